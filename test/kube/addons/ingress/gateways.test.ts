@@ -28,6 +28,7 @@ import {
   serviceOf,
   storedProxy,
   tlsSecret,
+  waitingProxyPod,
   written,
 } from './objects.ts'
 
@@ -296,6 +297,16 @@ void t.test('a bad listener is reported, and the others are served', async (t) =
     listeners?.map((one) => problemsIn(one.conditions)),
     table.map(([, expected]) => expected),
   )
+})
+
+void t.test("a Gateway says that its proxy's image is missing", async (t) => {
+  const objects = [gateway([HTTP]), ...CLASSES]
+  const first = planOf(gateways, objects)
+  const pod = waitingProxyPod(first, 'ImagePullBackOff')
+  t.equal(wokenBy(gateways, undefined, pod, storedProxy(first)).length, 1)
+  const stuck = planOf(gateways, [...objects, ...storedProxy(first), pod])
+  t.equal(problemsIn((stuck.status as GatewayStatus).conditions), 'Programmed ProxyImageMissing')
+  t.match(eventsOf(stuck), [/ProxyImageMissing: .* cannot pull its image haproxy:0$/])
 })
 
 void t.test('the last good Gateway and rules stay in force until they are deleted', async (t) => {

@@ -29,6 +29,7 @@ import {
   serviceOf,
   storedProxy,
   tlsSecret,
+  waitingProxyPod,
   written,
 } from './objects.ts'
 
@@ -205,6 +206,19 @@ void t.test('what an Ingress asks of other controllers gets a warning', async (t
     /^web IgnoredAnnotations: .*: nginx.ingress.kubernetes.io.auth-type$/,
     'web LiteralPath: "/*" is matched as a literal prefix',
   ])
+})
+
+void t.test("an Ingress says that its proxy's image is missing", async (t) => {
+  const first = plan([WEB, ...serviceOf('a')])
+  const objects = [WEB, ...serviceOf('a'), ...storedProxy(first)]
+  t.same(eventsOf(plan([...objects, waitingProxyPod(first, 'ContainerCreating')])), [])
+  const pod = waitingProxyPod(first, 'ErrImagePull')
+  t.equal(wokenBy(ingresses, undefined, pod, objects).length, 1)
+  const stuck = plan([...objects, pod])
+  t.same(eventsOf(stuck), [
+    'web ProxyImageMissing: the proxy kube-system/keelson-ingress cannot pull its image haproxy:0',
+  ])
+  t.same(eventsOf(plan([...objects, waitingProxyPod(first, 'ImagePullBackOff')], stuck.memory)), [])
 })
 
 void t.test('a damaged Secret leaves its last good certificate in use', async (t) => {

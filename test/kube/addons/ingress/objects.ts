@@ -1,7 +1,8 @@
 import type { Test } from 'tap'
 import type { ProxyFiles } from '../../../../src/kube/addons/proxy/configuration.ts'
 import type { Listener, Pool } from '../../../../src/kube/addons/proxy/model.ts'
-import { Secret, Service } from '../../../../src/kube/api/generated/core.ts'
+import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
+import { Pod, Secret, Service } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import type { KubeObject, Resource } from '../../../../src/kube/api/objects/resource.ts'
 import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
@@ -71,6 +72,16 @@ export function storedProxy(plan: Plan<unknown>): KubeObject[] {
   return writesOf(plan).flatMap((write) =>
     write.verb === 'create' ? [stored(write.resource, write.object)] : [],
   )
+}
+
+/** A pod of the proxy that a plan creates, whose container waits for this reason. */
+export function waitingProxyPod(plan: Plan<unknown>, reason: string): Pod {
+  const { labels } = written(plan, Deployment)[0]?.metadata ?? {}
+  const container = { name: 'proxy', image: 'haproxy:0', state: { waiting: { reason } } }
+  return stored(Pod, {
+    metadata: { ...metadataOf('kube-system/proxy'), labels },
+    status: { containerStatuses: [container] },
+  })
 }
 
 /** The files in the Secret that a plan writes. */

@@ -14,6 +14,7 @@ import type {
   ListenerStatus,
 } from '../../gateway-api/types.ts'
 import type { LastGood } from '../last-good.ts'
+import { missingImageOf } from '../missing-image.ts'
 import { addressesOf, proxyAt } from '../proxy-objects.ts'
 import { certificatesOf } from './certificates.ts'
 import { conflictOf, kindsOf, listenerProblemOf } from './listeners.ts'
@@ -86,7 +87,8 @@ function waitingOf(context: Context<unknown>, proxy: string): Problem | undefine
     return { reason: 'NoResources', message: `cannot write the proxy: ${context.refused.message}` }
   }
   if (!context.get(Deployment, proxyAt(proxy))?.status.availableReplicas) {
-    return { reason: 'Pending', message: `the Deployment kube-system/${proxy} has no ready pod` }
+    const message = `the Deployment kube-system/${proxy} has no ready pod`
+    return missingImageOf(context, proxy) ?? { reason: 'Pending', message }
   }
   if (addressesOf(context, proxy).length > 0) return undefined
   const message = `the Service kube-system/${proxy} has no address of a load balancer`

@@ -1,5 +1,5 @@
 import { Deployment } from '../../../api/generated/apps.ts'
-import { ConfigMap, Namespace, Secret, Service } from '../../../api/generated/core.ts'
+import { ConfigMap, Namespace, Pod, Secret, Service } from '../../../api/generated/core.ts'
 import { EndpointSlice } from '../../../api/generated/discovery.ts'
 import { keyOf, type KubeObject } from '../../../api/objects/resource.ts'
 import type { Index } from '../../../client/cache/cache.ts'
@@ -7,7 +7,7 @@ import type { View } from '../../../client/cache/view.ts'
 import type { Watch } from '../../../client/runner/controller.ts'
 import { Gateway, GatewayClass, HTTPRoute, ReferenceGrant } from '../../gateway-api/types.ts'
 import { serviceKeyOf } from '../../proxy/pools.ts'
-import { proxyNameOf } from '../proxy-objects.ts'
+import { proxyAt, proxyNameOf } from '../proxy-objects.ts'
 import { isSettings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { gatewayKeysOf, ROUTES_BY_SERVICE } from './attachment.ts'
@@ -33,6 +33,11 @@ export const GATEWAY_WATCHES: readonly Watch[] = [
     view.list(HTTPRoute, metadata.name).flatMap(gatewayKeysOf),
   ),
   watchEach(Deployment, ownerOf),
+  watchEach(Pod, (pod, view) => {
+    const name = proxyNameOf(pod)
+    const deployment = name === undefined ? undefined : view.get(Deployment, proxyAt(name))
+    return deployment === undefined ? [] : ownerOf(deployment)
+  }),
   watchEach(Secret, (one, view) => [
     ...ownerOf(one),
     ...keysOf(view.find(BY_SECRET, keyOf(one.metadata))),

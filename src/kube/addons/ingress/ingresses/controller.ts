@@ -1,5 +1,5 @@
 import { Deployment } from '../../../api/generated/apps.ts'
-import { ConfigMap, Node, Secret, Service } from '../../../api/generated/core.ts'
+import { ConfigMap, Node, Pod, Secret, Service } from '../../../api/generated/core.ts'
 import { EndpointSlice } from '../../../api/generated/discovery.ts'
 import { Ingress, IngressClass } from '../../../api/generated/networking.ts'
 import {
@@ -26,6 +26,7 @@ import { serviceKeyOf } from '../../proxy/pools.ts'
 import { renderProxy } from '../../proxy/render.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
+import { missingImageOf } from '../missing-image.ts'
 import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
 import { addressesOf, proxyAt, proxyNameOf, removeProxy, writeProxy } from '../proxy-objects.ts'
@@ -64,6 +65,7 @@ export const ingresses: Controller = defineSingleton<Reported>({
     wakeIf(IngressClass, () => true),
     wakeIf(ConfigMap, isSettings),
     wakeIf(Deployment, isProxy),
+    wakeIf(Pod, isProxy),
     wakeIf(Secret, (one, view) => isProxy(one) || isIn(view, BY_SECRET, keyOf(one.metadata))),
     wakeIf(Service, (one, view) => isProxy(one) || isIn(view, BY_SERVICE, keyOf(one.metadata))),
     wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
@@ -93,9 +95,10 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     ...ours.flatMap(foreignFeaturesOf),
     ...simulationNotices(context, ours),
   )
-  if (context.refused !== undefined) {
-    const notice = warning('ProxyNotUpdated', context.refused.message)
-    notices.push(...ours.map((about) => ({ ...notice, about })))
+  const refused = context.refused && { reason: 'ProxyNotUpdated', message: context.refused.message }
+  for (const problem of [refused, missingImageOf(context, PROXY)]) {
+    if (problem === undefined) continue
+    notices.push(...ours.map((about) => ({ ...warning(problem.reason, problem.message), about })))
   }
   const statuses = statusWrites(context, all, new Set(built.served))
   // A Service that goes takes with it the address by which a stale status is recognized.
