@@ -14,9 +14,13 @@ const CALLER = {
   type: 'object',
   required: ['serviceAccount'],
   properties: {
-    namespace: NAME,
-    serviceAccount: NAME,
-    ports: { type: 'array', items: { type: 'integer' } },
+    namespace: { ...NAME, description: "The caller's namespace; by default the policy's." },
+    serviceAccount: { ...NAME, description: `The caller's service account, or "*".` },
+    ports: {
+      type: 'array',
+      items: { type: 'integer' },
+      description: 'Ports of the pod, not of its Service; all by default.',
+    },
   },
 }
 
@@ -25,8 +29,13 @@ const SPEC = {
   type: 'object',
   required: ['serviceAccount'],
   properties: {
-    serviceAccount: NAME,
-    allow: { type: 'array', maxItems: 64, items: CALLER },
+    serviceAccount: { ...NAME, description: 'The service account of the called pods, or "*".' },
+    allow: {
+      type: 'array',
+      maxItems: 64,
+      items: CALLER,
+      description: 'Who may call. Callers that no policy lists, and plain text, are refused.',
+    },
   },
 }
 
