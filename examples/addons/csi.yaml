@@ -1,6 +1,6 @@
-# A CSI driver without sidecars or RBAC, and a pod that keeps a file on one of its volumes.
+# A CSI driver without sidecars or RBAC, and its class. csi-claim.yaml uses it.
 # Put in the name, image and arguments of your own driver: this one exists only in Keelson's tests.
-#   kubectl get csinodes,pvc,pv,volumeattachments
+#   kubectl get csinodes
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
@@ -68,29 +68,3 @@ metadata:
 provisioner: folders.example.com
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: data
-spec:
-  storageClassName: folders
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests: { storage: 1Gi }
----
-apiVersion: v1
-kind: Pod
-metadata:
-  name: writer
-spec:
-  securityContext: { runAsUser: 1000, fsGroup: 2000 }
-  containers:
-    - name: main
-      image: busybox:stable
-      command: [sh, -c, 'trap exit TERM; echo kept >/data/file; sleep 86400 & wait']
-      volumeMounts:
-        - { name: data, mountPath: /data }
-  volumes:
-    - name: data
-      persistentVolumeClaim: { claimName: data }

@@ -5,13 +5,13 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: shop
+  name: site
 ---
 apiVersion: federation.keelson.io/v1alpha1
 kind: Placement
 metadata:
   name: web
-  namespace: shop
+  namespace: site
 spec:
   clusters:
     - name: main

@@ -24,23 +24,6 @@ spec:
     - serviceAccount: client
       ports: [80]
 ---
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web, namespace: shop }
-spec:
-  parentRefs:
-    - { group: '', kind: Service, name: web }
-  rules:
-    - matches:
-        - headers: [{ name: x-canary, value: 'yes' }]
-      backendRefs:
-        - { name: web-v2, port: 80 }
-    - backendRefs:
-        - { name: web-v1, port: 80, weight: 90 }
-        - { name: web-v2, port: 80, weight: 10 }
-      timeouts: { request: 10s }
-      retry: { attempts: 2, codes: [503] }
----
 apiVersion: v1
 kind: Service
 metadata: { name: web, namespace: shop }
@@ -61,6 +44,23 @@ metadata: { name: web-v2, namespace: shop }
 spec:
   selector: { app: web, version: v2 }
   ports: [{ name: http, port: 80 }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web, namespace: shop }
+spec:
+  parentRefs:
+    - { group: '', kind: Service, name: web }
+  rules:
+    - matches:
+        - headers: [{ name: x-canary, value: 'yes' }]
+      backendRefs:
+        - { name: web-v2, port: 80 }
+    - backendRefs:
+        - { name: web-v1, port: 80, weight: 90 }
+        - { name: web-v2, port: 80, weight: 10 }
+      timeouts: { request: 10s }
+      retry: { attempts: 2, codes: [503] }
 ---
 apiVersion: apps/v1
 kind: Deployment

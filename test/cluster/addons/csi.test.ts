@@ -64,7 +64,7 @@ void t.test("a Go driver works behind Kubernetes' registrar", await needsNodes('
   const nodesWithDriver = () =>
     box.nodes.filter(({ name }) => driverEntry(box.get(CSINode, name), DRIVER)).length
 
-  await box.kubectl(['apply', '-f', 'examples/addons/csi.yaml'])
+  await box.kubectl(['apply', '-f=examples/addons/csi.yaml', '-f=examples/addons/csi-claim.yaml'])
   await box.until('both nodes have the driver', () => nodesWithDriver() === 2)
   const { nodeName = '' } = (await box.podWhen('writer', 'is ready', isReady)).spec
   const nodeStatus = () => box.get(Node, nodeName)?.status

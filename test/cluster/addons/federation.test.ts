@@ -71,7 +71,7 @@ async function kubectl(t: Test, { kubeconfig }: Cluster, line: string): Promise<
 }
 
 function podsOf({ world }: Cluster): readonly Pod[] {
-  return world.informers.of(Pod).cache.list('shop')
+  return world.informers.of(Pod).cache.list('site')
 }
 
 /** Resolves when the Placement's current spec is ready. Rejects with the cause if it is not. */
@@ -167,26 +167,26 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
 
   await kubectl(t, hub, `apply -f ${EXAMPLE}`)
   await runs('6 3 3')
-  await kubectl(t, hub, '-n shop wait --for=condition=Ready placement/web')
-  t.match(await kubectl(t, hub, '-n shop get placements'), /True +Placed +12 +12 +main=6,us-1=3/)
+  await kubectl(t, hub, '-n site wait --for=condition=Ready placement/web')
+  t.match(await kubectl(t, hub, '-n site get placements'), /True +Placed +12 +12 +main=6,us-1=3/)
   t.match(await kubectl(t, hub, 'get memberclusters'), /us-2 +True +Reachable +v1\.\d+/)
-  t.match(await kubectl(t, us2, '-n shop get configmap page -o yaml'), 'Hello from America')
+  t.match(await kubectl(t, us2, '-n site get configmap page -o yaml'), 'Hello from America')
   t.match(await federation('status'), { code: 0, out: /12\/12.*main 6\/6, us-1 3\/3, us-2 3\/3/ })
   await t.rejects(
-    kubectl(t, us2, '-n shop run on-host --image=a --overrides={"spec":{"hostPID":true}}'),
+    kubectl(t, us2, '-n site run on-host --image=a --overrides={"spec":{"hostPID":true}}'),
     /violates PodSecurity "baseline/,
   )
 
   await placeEachKind(t, hub, members)
 
   const mistake = '[{"op":"replace","path":"/spec/clusters/0/name","value":"mian"}]'
-  await kubectl(t, hub, `-n shop patch placement web --type=json -p ${mistake}`)
-  await kubectl(t, hub, '-n shop wait --for=condition=Accepted=False placement/web')
+  await kubectl(t, hub, `-n site patch placement web --type=json -p ${mistake}`)
+  await kubectl(t, hub, '-n site wait --for=condition=Accepted=False placement/web')
   t.match(await federation('status'), { code: 3, err: /no member cluster "mian"; the last valid/ })
-  t.match(await kubectl(t, hub, '-n shop get events'), /Warning +UnknownCluster/)
+  t.match(await kubectl(t, hub, '-n site get events'), /Warning +UnknownCluster/)
   await runs('6 3 3')
   await kubectl(t, hub, `apply -f ${EXAMPLE}`)
-  await kubectl(t, hub, '-n shop wait --for=condition=Ready placement/web')
+  await kubectl(t, hub, '-n site wait --for=condition=Ready placement/web')
 
   const relayed = `${us2.kubeconfig}.relayed`
   const direct = readFileSync(us2.kubeconfig, 'utf8')
@@ -210,10 +210,10 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
     `replicas ran elsewhere ${movedMs} ms after the cut (stated: ${FAILOVER_MS + PROBE_MS})`,
   )
   t.comment(`the surplus was gone ${returnedMs} ms after the return`)
-  t.match(await kubectl(t, hub, '-n shop get events'), /ClusterLost[^]*ClusterReturned/)
+  t.match(await kubectl(t, hub, '-n site get events'), /ClusterLost[^]*ClusterReturned/)
 
-  await kubectl(t, us2, '-n shop scale deployment web --replicas=1')
-  await kubectl(t, us2, '-n shop wait --for=jsonpath={.spec.replicas}=3 deployment/web')
+  await kubectl(t, us2, '-n site scale deployment web --replicas=1')
+  await kubectl(t, us2, '-n site wait --for=jsonpath={.spec.replicas}=3 deployment/web')
   await runs('6 3 3')
 
   const left = await done(federation('leave us-2 --output json'))
@@ -225,7 +225,7 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
     const names = [...accounts.items, ...(await hub.world.client.list(Secret, inSystem)).items]
     return names.every(({ metadata }) => !metadata.name.endsWith('us-2'))
   })
-  t.equal(await us2.world.client.get(ConfigMap, { namespace: 'shop', name: 'page' }), undefined)
+  t.equal(await us2.world.client.get(ConfigMap, { namespace: 'site', name: 'page' }), undefined)
   await done(joinAs('us-2', us2, '--label region=us'))
   await runs('6 3 3')
 
@@ -235,15 +235,15 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
   t.match(await federation('status'), { code: 1, err: /cannot reach the hub/ })
   await wait(PROBE_MS)
   t.same(uids(), before, 'the members run on without the hub')
-  await kubectl(t, us2, '-n shop delete pods --all')
+  await kubectl(t, us2, '-n site delete pods --all')
   await runs('6 3 3')
 
   const replaced = uids()
-  await kubectl(t, us2, '-n shop delete configmap page')
+  await kubectl(t, us2, '-n site delete configmap page')
   await startUp(t, HUB_FLAGS, hub.dir)
   await until(
     'the hub has restarted and restored the ConfigMap',
-    () => us2.world.client.get(ConfigMap, { namespace: 'shop', name: 'page' }).then(Boolean),
+    () => us2.world.client.get(ConfigMap, { namespace: 'site', name: 'page' }).then(Boolean),
     WAIT_MS,
   )
   await until('all is ready', async () => (await federation('status')).code === 0, WAIT_MS)
