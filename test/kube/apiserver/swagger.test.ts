@@ -1,6 +1,7 @@
 import protobuf from 'protobufjs'
 import t from 'tap'
 import { customKinds } from '../../../src/kube/apiserver/crd/custom-kinds.ts'
+import { structuralType } from '../../../src/kube/apiserver/crd/structural-schema.ts'
 import { OpenApi } from '../../../src/kube/apiserver/openapi/open-api.ts'
 import {
   swaggerPieces,
@@ -11,7 +12,9 @@ import { packDocuments } from '../../../src/kube/apiserver/openapi/built-in-docu
 import { packedDocuments } from '../../../src/kube/apiserver/openapi/packed-documents.ts'
 import { swaggerProtobuf } from '../../../src/kube/apiserver/openapi/swagger-protobuf.ts'
 import { allDescriptions } from '../../../src/kube/api/descriptions.ts'
+import { partOf } from '../../../src/kube/api/json.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
+import { openApiSchemas } from '../../../src/kube/api/open-api-schemas.ts'
 import { typeSchema } from '../../../src/kube/api/types.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 
@@ -93,6 +96,24 @@ void t.test('all types are told in either form', async (t) => {
   }
   const names = definitions.additionalProperties.map(({ name }) => name)
   t.same(names, Object.keys(plain.definitions))
+})
+
+t.test('Swagger lets a client accept what the schema of a CRD accepts', (t) => {
+  const size = { type: 'integer' }
+  const open = {
+    type: 'object',
+    properties: { size },
+    'x-kubernetes-preserve-unknown-fields': true,
+  }
+  const properties = { size, names: { type: 'array', items: { type: 'string' } }, open }
+  const type = structuralType('shop.v1.Shop', { type: 'object', properties })
+  const [shop, inner] = [type, type.byName.get('open')?.object?.()].map(
+    (one) => one && [...openApiSchemas([one], new Map(), 'v2')][0]?.[1],
+  )
+  const fields = partOf(shop ?? {}, 'properties')
+  t.strictSame([fields['size'], partOf(fields, 'names')['items']], [{}, {}])
+  t.same([inner?.['type'], inner?.['properties']], ['object', undefined])
+  t.end()
 })
 
 t.test('what is explained is there', (t) => {
