@@ -18,15 +18,15 @@ const KEYS_PER_TXN = 125
 const DEPLOYMENTS = 250
 const REPLICAS = 20
 
-/** Each route, a text that it shows with its first data, and one that it shows with all. */
+/** Each route, a text that it shows with its first data, and perhaps one for all data. */
 const PAGES: Record<string, readonly [first: RegExp, all?: RegExp]> = {
   '/overview': [/Pods\s+\d/, /Pods\s+5,000\n/],
-  '/nodes': [/node-1\b/, /\d+ \/ 110/],
+  '/nodes': [/sim-1\b/],
   '/workloads': [/app-1\b/],
   '/pods': [/app-\d+-/, /5,000 pods\n/],
   '/events': [/app-\d+/, /\d events\n/],
   '/members': [/Leader/],
-  '/keys': [/flat/],
+  '/keys': [/keelson/],
   '/keys?prefix=/flat/': [/key-000001/],
 }
 
@@ -95,7 +95,7 @@ async function large(rig: Rig): Promise<void> {
   const { t, page, signIn, open } = rig
   await fill(rig)
   await signIn('/leases')
-  for (const [route, [first, all = first]] of Object.entries(PAGES)) {
+  for (const [route, [first, all]] of Object.entries(PAGES)) {
     const timesOf = async (act: () => Promise<unknown>): Promise<string> => {
       const began = performance.now()
       const timeOf = async (text: RegExp): Promise<number> => {
@@ -103,7 +103,8 @@ async function large(rig: Rig): Promise<void> {
         return Math.round(performance.now() - began)
       }
       await act()
-      const times = `first ${await timeOf(first)} ms, all ${await timeOf(all)} ms`
+      let times = `first data ${await timeOf(first)} ms`
+      if (all !== undefined) times += `, all ${await timeOf(all)} ms`
       await wait(2000)
       return times
     }
