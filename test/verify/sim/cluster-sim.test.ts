@@ -6,7 +6,7 @@ import { ACTIVITIES } from '../../../src/verify/workloads/cluster/index.ts'
 t.setTimeout(300_000)
 
 t.test('a run with every activity passes, and judges each kind of workload', async (t) => {
-  const users = { activities: ACTIVITIES, thinkMs: 4000 }
+  const users = { activities: ACTIVITIES, thinkMs: 3000 }
   const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs: 5000, losesNode: false }
   const { problem, inconclusive, checks } = await runClusterSeed(1, options)
   t.strictSame({ problem, inconclusive }, { problem: undefined, inconclusive: undefined })
