@@ -65,8 +65,10 @@ function drawBox(key: string, place: Place): VNode {
 function drawEdge(pair: Pair, places: ReadonlyMap<string, Place>, busiest: number): VNode {
   const from = cornerOf(places.get(pair.from) ?? NOWHERE)
   const to = cornerOf(places.get(pair.to) ?? NOWHERE)
-  const [x1, y1] = [from.x + BOX.width, from.y + BOX.height / 2]
-  const [x2, y2] = [to.x, to.y + BOX.height / 2]
+  const x1 = from.x + BOX.width
+  const y1 = from.y + BOX.height / 2
+  const x2 = to.x
+  const y2 = to.y + BOX.height / 2
   const reach = (STEP.x - BOX.width) / 2
   // An edge that leads back, or skips a column, arches over the boxes between its ends.
   const lift = to.x - from.x === STEP.x ? 0 : BOX.height

@@ -26,7 +26,7 @@ export interface Outbound {
   readonly pods: ReadonlyMap<string, string>
 }
 
-/** Who calls, and the routes that are in force, the oldest first. */
+/** The calling side of a sidecar, with the routes that are in force, the oldest first. */
 export interface Client {
   readonly namespace: string
   readonly credentials: Credentials

@@ -13,7 +13,7 @@ const ACCOUNT = /^(\*|[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?)$/
 /** A line of HAProxy's configuration has at most 64 words. */
 const PORTS_MAX = 32
 
-/** Who may call the pods of an account. */
+/** The callers that the pods of a service account accept. */
 export interface Access {
   readonly allowsPlainText: boolean
   /** Each has a namespace, and only valid names. Undefined allows every identity of the mesh. */
