@@ -1,7 +1,7 @@
 import { parseAddress } from '../../api/addresses.ts'
 import { ConfigMap, Node, Service } from '../../api/generated/core.ts'
 import { CLOUD_SETTINGS, PROVIDED_NODE_IP } from '../../api/objects/cloud.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { areAllSimulated } from '../../api/objects/simulated.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { View } from '../../client/cache/view.ts'
 import { warning, type Notice } from '../../client/events.ts'
@@ -69,8 +69,7 @@ function balancersOf(services: readonly Service[], view: View): ReadonlyMap<Serv
       .flatMap(({ ip }) => ip ?? []),
     ...nodes.flatMap(({ status }) => status.addresses ?? []).map(({ address }) => address),
   ])
-  const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED_LABEL] === 'true'
-  if (nodes.length === 0 || !nodes.every(isSimulated)) return balancers
+  if (!areAllSimulated(nodes)) return balancers
   for (const [service, balancer] of balancers) {
     const message = `${balancer.message}; the nodes are simulated, so nothing answers there`
     if (balancer.problem === undefined) balancers.set(service, { ...balancer, message })

@@ -1,10 +1,10 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Node } from '../../api/generated/core.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { rpcsOf } from '../../csi/capabilities.ts'
 import { CsiError, inProcess, type Csi, type RelayedAnswer } from '../../csi/driver.ts'
 import type { ControllerRpcType } from '../../csi/generated/messages.ts'
-import { isSimulated } from './drivers.ts'
 
 const SIMULATED_RPCS = [
   'CREATE_DELETE_VOLUME',

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { PersistentVolume, PersistentVolumeClaim, type Node } from '../../api/generated/core.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import { SELECTED_NODE } from '../../api/objects/volumes.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import { ApiRefusal } from '../../client/api-client.ts'
 import { normal, warning, type Notice } from '../../client/events.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
@@ -14,7 +15,7 @@ import type { Volume } from '../../csi/generated/messages.ts'
 import { secretData } from '../../csi/secrets.ts'
 import { controllerRpcs, driverOn } from './agent-calls.ts'
 import { dataSourceOf, type DataSource } from './data-source.ts'
-import { isNodeReady, isSimulated } from './drivers.ts'
+import { isNodeReady } from './drivers.ts'
 import {
   CLONING,
   PROVISIONING,

@@ -3,9 +3,9 @@ import { Node, type PersistentVolume } from '../../api/generated/core.ts'
 import { CSIDriver, CSINode } from '../../api/generated/storage.ts'
 import { isTrue } from '../../api/objects/conditions.ts'
 import { controllersMode, driverEntry } from '../../api/objects/csi.ts'
-import { compareText, type KubeObject } from '../../api/objects/resource.ts'
+import { compareText } from '../../api/objects/resource.ts'
 import { hasSameLabels, nodeSelectorMatches } from '../../api/objects/selectors.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import type { View } from '../../client/cache/view.ts'
 import { watch, type Watch } from '../../client/runner/controller.ts'
 
@@ -17,11 +17,6 @@ export function isManaged(view: View, name: string): boolean {
 /** Whether each node's driver knows only the volumes and snapshots of that node. */
 export function isNodeLocal(view: View, name: string): boolean {
   return controllersMode(view.get(CSIDriver, { name })) === 'node-local'
-}
-
-/** Whether a node or a volume is simulated. */
-export function isSimulated({ metadata }: KubeObject): boolean {
-  return metadata.labels?.[SIMULATED_LABEL] === 'true'
 }
 
 /** Whether a node's agent reports, and so can probably be called. */

@@ -2,6 +2,7 @@ import { PersistentVolume } from '../../api/generated/core.ts'
 import { VolumeAttachment } from '../../api/generated/storage.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import { PROVISIONED_BY } from '../../api/objects/volumes.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import { ATTACHMENTS_BY_VOLUME } from '../../client/cache/indexes.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
@@ -10,7 +11,7 @@ import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner
 import { secretData } from '../../csi/secrets.ts'
 import { driverOn, SIMULATED_DRIVER } from './agent-calls.ts'
 import { driverPlan } from './driver-task.ts'
-import { driverWatches, isManaged, isSimulated, requireNode } from './drivers.ts'
+import { driverWatches, isManaged, requireNode } from './drivers.ts'
 import { attachedFinalizer, DELETION_SECRET, RECLAIMING } from './marks.ts'
 
 const FAILURE = { reason: 'VolumeFailedDelete', prefix: '' }

@@ -3,9 +3,10 @@ import type { Node, NodeSelector } from '../../api/generated/core.ts'
 import { CSINode, type StorageClass } from '../../api/generated/storage.ts'
 import { driverEntry } from '../../api/objects/csi.ts'
 import { allowsNode } from '../../api/objects/volumes.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { Topology, TopologyRequirement } from '../../csi/generated/messages.ts'
-import { isNodeLocal, isSimulated, nodesOf } from './drivers.ts'
+import { isNodeLocal, nodesOf } from './drivers.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 

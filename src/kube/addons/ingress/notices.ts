@@ -1,6 +1,6 @@
 import { Node } from '../../api/generated/core.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { areAllSimulated } from '../../api/objects/simulated.ts'
 import { normal, type Notice } from '../../client/events.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { Plan } from '../../client/runner/controller.ts'
@@ -22,9 +22,7 @@ export function reportOnce(
 
 /** Tells the users of a cluster without real nodes why their address does not answer. */
 export function simulationNotices(view: View, objects: readonly KubeObject[]): readonly Notice[] {
-  const nodes = view.list(Node)
-  const isSimulated = (node: Node): boolean => node.metadata.labels?.[SIMULATED_LABEL] === 'true'
-  if (nodes.length === 0 || !nodes.every(isSimulated)) return []
+  if (!areAllSimulated(view.list(Node))) return []
   const notice = normal('Simulated', 'the nodes are simulated, so the proxy answers no request')
   return objects.map((about) => ({ ...notice, about }))
 }

@@ -1,14 +1,14 @@
 import { errorText } from '../../../base/index.ts'
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
 import { isDeleting, keyOf, type Draft } from '../../api/objects/resource.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { isSimulated, SIMULATED_LABEL } from '../../api/objects/simulated.ts'
 import { defaultClassName, refersTo } from '../../api/objects/volumes.ts'
 import type { View } from '../../client/cache/view.ts'
 import { normal } from '../../client/events.ts'
 import type { Context } from '../../client/runner/controller.ts'
 import { hasFinalizer } from '../../client/runner/finalizers.ts'
 import { create, patch } from '../../client/runner/writes.ts'
-import { isNodeLocal, isSimulated, nodeForVolume } from '../csi/drivers.ts'
+import { isNodeLocal, nodeForVolume } from '../csi/drivers.ts'
 import { secretReference } from '../csi/secrets.ts'
 import {
   CONTENT_PROTECTION,

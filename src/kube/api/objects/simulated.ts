@@ -1,3 +1,5 @@
+import type { KubeObject } from './resource.ts'
+
 import { NANO, parseQuantity } from '../quantity.ts'
 
 /** The label, with the value `true`, of a Node whose containers are only simulated. */
@@ -12,4 +14,14 @@ const USAGE_MAX = 2 ** 60
 export function parseUsage(text: string): number | undefined {
   const amount = Number(parseQuantity(text)?.nano) / Number(NANO)
   return amount >= 0 && amount <= USAGE_MAX ? amount : undefined
+}
+
+/** Whether a node, or a volume of one, is only simulated. */
+export function isSimulated({ metadata }: KubeObject): boolean {
+  return metadata.labels?.[SIMULATED_LABEL] === 'true'
+}
+
+/** Whether there are nodes and all are simulated, so that no pod answers a request. */
+export function areAllSimulated(nodes: readonly KubeObject[]): boolean {
+  return nodes.length > 0 && nodes.every(isSimulated)
 }

@@ -3,7 +3,7 @@ import type { Node, Pod } from '../../api/generated/core.ts'
 import { isTrue } from '../../api/objects/conditions.ts'
 import { controllerOf } from '../../api/objects/owners.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import type { ApiContext } from '../context.ts'
 import { Deadline } from '../flow/deadline.ts'
 import type { RequestNotes } from '../request-notes.ts'
@@ -57,7 +57,7 @@ export class Gathering {
     for (const name of names) {
       const node = this.#get(HOMES.nodes + name) as Node | undefined
       if (!isTrue(node?.status.conditions, 'Ready')) problems.set(name, 'it is not ready')
-      else if (node?.metadata.labels?.[SIMULATED_LABEL] !== 'true') real.push(name)
+      else if (node === undefined || !isSimulated(node)) real.push(name)
       else this.#sources.set(name, 'simulated')
     }
     if (this.#sources.size > 0) this.#notes.warn(SIMULATED_NOTE)

@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net'
 import type { Node } from '../../api/generated/core.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { isSimulated } from '../../api/objects/simulated.ts'
 import { warning, type Notice } from '../../client/events.ts'
 import { contains, parseSubnet, type Subnet } from '../ipv4.ts'
 
@@ -28,7 +28,7 @@ export function subnetWarnings({ spec }: Node, cluster: Subnet): Notice[] {
 
 /** Undefined for a node to which no route leads: it is simulated, or lacks address or subnet. */
 export function peerOf(node: Node): Peer | undefined {
-  if (node.metadata.labels?.[SIMULATED_LABEL] === 'true') return undefined
+  if (isSimulated(node)) return undefined
   const subnet = subnetOf(node)
   const { address } =
     node.status.addresses?.find((each) => each.type === 'InternalIP' && isIPv4(each.address)) ?? {}
