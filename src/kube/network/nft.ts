@@ -10,6 +10,11 @@ export function chain(table: string, name: string, rules: readonly string[], hoo
   return [`add chain ${table} ${name}${hook}`, ...added]
 }
 
+/** The kernel's tables, each as its family and name. */
+export async function listTables(): Promise<string[]> {
+  return (await runProgram(['nft', 'list', 'tables'])).match(/(?<=^table )\S+ \S+/gm) ?? []
+}
+
 /** Applies steps as one transaction, or as several if the kernel cannot take so much at once. */
 export async function applySteps(steps: readonly string[]): Promise<void> {
   if (steps.length > 0 && !(await tryTransaction(steps))) await applyInParts(steps)

@@ -1,7 +1,7 @@
 import { assert, errorText } from '../../base/index.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
-import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import type { NetworkWorld } from '../../kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
 import { runNodeAgent } from '../../kube/node/agent.ts'
 import { PodConfigurer, type ConfigurerOptions } from '../../kube/node/config/pod-configurer.ts'
@@ -36,7 +36,7 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
 
 /** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
 export class RealNode {
-  readonly #world: KubeWorld
+  readonly #world: NetworkWorld
   readonly #setup: NodeSetup
   readonly #networkSysctls: NetworkSysctls
   readonly #cri: CriClient
@@ -48,7 +48,7 @@ export class RealNode {
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
 
-  constructor(world: KubeWorld, setup: NodeSetup, networkSysctls: NetworkSysctls) {
+  constructor(world: NetworkWorld, setup: NodeSetup, networkSysctls: NetworkSysctls) {
     const { runtimeEndpoint, rootDir } = setup.flags
     this.#world = world
     this.#setup = setup

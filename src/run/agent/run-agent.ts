@@ -3,11 +3,14 @@ import { aborted, UsageError } from '../../base/index.ts'
 import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import { runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
+import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
+import { withHostWatch, type NetworkWorld } from '../../kube/network/host/host-watch.ts'
 import {
+  keepLoopbackBalancers,
   LOOPBACK_SYSCTLS,
   prepareLoopbackBalancers,
 } from '../../kube/network/pod-network/loopback-balancers.ts'
+import { DNS_LISTEN_PORT } from '../../kube/network/pod-network/node-config.ts'
 import { runPodNetwork } from '../../kube/network/pod-network/pod-network.ts'
 import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
@@ -47,7 +50,7 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
   tuneEngineForAgent()
   world.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
-    await Promise.race([runParts(world, setup), aborted(world.signal)])
+    await Promise.race([runParts(withHostWatch(world, setup.name), setup), aborted(world.signal)])
   } catch (error) {
     if (!world.signal.aborted) throw error
   } finally {
@@ -56,7 +59,7 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
   }
 }
 
-async function runParts(world: KubeWorld, setup: NodeSetup): Promise<void> {
+async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
   const { flags, name: nodeName, ip: nodeIp } = setup
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
   await thawLeftPods(world.clock, flags.rootDir)
@@ -64,15 +67,20 @@ async function runParts(world: KubeWorld, setup: NodeSetup): Promise<void> {
     flags.loopbackLoadBalancers &&
     backend !== 'none' &&
     (await prepareLoopbackBalancers(nodeIp, world.log))
+  if (hasLoopbackBalancers) keepLoopbackBalancers(world, nodeIp)
+  const dnsAddress = flags.dns ? (flags.clusterDns ?? NODE_DNS_IP) : undefined
+  if (dnsAddress !== undefined) keepDnsAddress(world, dnsAddress)
   const node = new RealNode(world, setup, hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined)
   const network = { nodeName, nodeIp, clusterCidr, cniConfDir, onReady: () => node.onNetwork() }
   await Promise.all([
     node.run(),
-    backend !== 'none' && runPodNetwork(world, { ...network, backend, hasLoopbackBalancers }),
+    backend !== 'none' &&
+      runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
     flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr }),
-    flags.dns &&
+    dnsAddress !== undefined &&
       runClusterDns(world, {
-        address: flags.clusterDns ?? NODE_DNS_IP,
+        address: dnsAddress,
+        port: backend === 'none' ? 53 : DNS_LISTEN_PORT,
         domain: flags.clusterDomain,
         upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
       }),

@@ -38,6 +38,8 @@ void t.test('what runs does not depend on a connection', await needsNodes(), asy
       t.same(box.get(Pod, 'web')?.status.containerStatuses, before?.containerStatuses)
       t.equal(await box.sh('web', 'hostname -i'), before?.podIP)
     }
+    const monitors = await pidsOf('node-1', '[^ ]*/(nft|ip -oneline) monitor .*')
+    t.equal(monitors.split('\n').length, 2, "the killed agent's monitors have ended with it")
   })
 
   await t.test(

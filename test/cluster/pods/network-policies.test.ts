@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap'
 import { Event, Namespace, Pod } from '../../../src/kube/api/generated/core.ts'
+import { LOOPBACK_BALANCER_CIDR } from '../../../src/kube/api/objects/cloud.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import type { PodCluster } from '../../../src/verify/bench/index.ts'
@@ -182,6 +183,39 @@ const restart: Check = async (t, grid, cluster) => {
   t.equal(answer, 'node-1', 'a pod on the host network is not selected')
 }
 
+const removals: Check = async (t, grid, cluster) => {
+  const box = grid.box('x')
+  const onNode = (script: string) => control(cluster, 'exec', 'node-1', '--', 'sh', '-c', script)
+  const restored = (...things: string[]) =>
+    box.until(`Events name ${things.join()}`, async () => {
+      const { items } = await box.client.list(Event, { namespace: 'default' })
+      const reports = items.filter(({ reason }) => reason === 'NetworkRestored')
+      return things.every((thing) => reports.some(({ message }) => message?.includes(thing)))
+    })
+  const ports = [{ containerPort: 8080, hostPort: 24_000 }]
+  await box.server('mapped', { nodeName: 'node-1' }, 'mapped', { ports })
+  await box.service('mapped')
+  await closeXa(t, grid)
+  const { items } = await box.client.list(Event, { namespace: 'default' })
+  t.notOk(
+    items.some(({ reason }) => reason === 'NetworkRestored'),
+    'its own changes are no loss',
+  )
+  const works = async (title: string): Promise<void> => {
+    const script = `${ask('mapped.x', 80)}; ${ask(box.nodes[0]?.ip ?? '', 24_000)}`
+    await grid.box('y').prints('DNS, a Service and a hostPort', 'a', script, 'mapped\nmapped')
+    t.same(await grid.mismatches(({ to }) => to === 'x/a'), [], title)
+  }
+
+  await onNode('nft flush ruleset')
+  await restored('ip keelson-policies', 'bridge keelson-policies', 'keelson-loopback', 'hostPorts')
+  await works('the policy holds after a flush')
+  const loopback = `ip route del local ${LOOPBACK_BALANCER_CIDR} dev lo`
+  await onNode(`ip link del cni0; ip address del 169.254.20.10/32 dev lo; ${loopback}`)
+  await restored('link cni0', 'address 169.254.20.10', `route ${LOOPBACK_BALANCER_CIDR}`)
+  await works('and on a new bridge')
+}
+
 const unfiltered: Check = async (t, grid, cluster) => {
   const turnOff = 'echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables'
   await control(cluster, 'exec', 'node-1', '--', 'sh', '-c', turnOff)
@@ -202,6 +236,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'a forged source, a broadcast and IPv6 do not pass': detours,
   'no container starts before its rules apply': firstPacket,
   'a restart of the agent opens no gap': restart,
+  'rules, links and addresses that another program removes are put back': removals,
   'without br_netfilter an isolated pod is closed to its neighbours': unfiltered,
 }
 

@@ -97,13 +97,15 @@ const commands = {
     const { runServiceProxy } = await import('../../../src/kube/network/proxy/service-proxy.ts')
     const { httpClient } = await import('../client/http-client.ts')
     running = new AbortController()
-    const world = withInformers({
+    const { withHostWatch } = await import('../../../src/kube/network/host/host-watch.ts')
+    const informed = withInformers({
       client: new KubeClient(httpClient({ url, name: 'test' })),
       clock,
       random: seededRandom(1),
       log: { ...SILENT_LOG, warn: (...line) => warnings.push(JSON.stringify(line)) },
       signal: running.signal,
     })
+    const world = withHostWatch(informed, options.nodeName)
     void runServiceProxy(world, options)
     await new Promise<void>((onReady) => void runPodNetwork(world, { ...options, onReady }))
   },

@@ -78,6 +78,13 @@ function shows(host: Host, command: string, text: string, isShown = true): Promi
   return eventually(`${command} ${isShown ? 'shows' : 'lacks'} ${text}`, check)
 }
 
+function nextWarnings(host: Host): Promise<string[]> {
+  return eventually('the agent warns', async () => {
+    const lines = await host.call('warnings')
+    return lines.length > 0 ? lines : undefined
+  })
+}
+
 /** The names of the pods that answer 30 connections. */
 async function answerers(from: Host, address: string, port: number): Promise<string[]> {
   const names = new Set<string>()
@@ -148,9 +155,10 @@ async function checkEndpoints(t: Test, cluster: Cluster): Promise<void> {
   t.strictSame(await answerers(b, one.address, NODE_PORT), chosen, 'affinity survives a change')
 
   await one.call('run', ['nft', 'delete', 'table', 'ip', 'keelson-services'])
+  await shows(one, 'nft list tables', 'keelson-services')
   await setWeb(cluster, { internalTrafficPolicy: 'Local' }, both)
   t.strictSame(await answerers(b, WEB, 80), ['a'], 'a lost table is made anew')
-  t.match(await one.call('warnings'), [/cannot update the rules for Services/])
+  t.match(await nextWarnings(one), [/restored removed parts.*table ip keelson-services/])
 }
 
 async function checkExternal(t: Test, cluster: Cluster): Promise<void> {
@@ -190,6 +198,20 @@ async function checkLinkLoss(t: Test, { two, a, c }: Cluster): Promise<void> {
   t.equal(await c.call('tcp', a.address, 8080), `a ${c.address}`)
 }
 
+/** Runs commands that remove something on node-2, and waits until the agent names it. */
+async function checkRemovals(t: Test, { two, a, c }: Cluster, removals: Record<string, string>) {
+  for (const [command, named] of Object.entries(removals)) {
+    await two.call('run', command.split(' '))
+    await eventually(`the agent has restored ${named}`, async () => {
+      return (await two.call('warnings')).some((line) => line.includes(named))
+    })
+    await eventually('c reaches a', async () =>
+      (await c.call('tcp', a.address, 8080)).startsWith('a '),
+    )
+    t.pass(command)
+  }
+}
+
 async function checkLoopback(t: Test, { one, a }: Cluster): Promise<void> {
   const routeLoopback = (link: string) => `echo 1 >/proc/sys/net/ipv4/conf/${link}/route_localnet`
   await one.call('serve', 'node')
@@ -225,6 +247,12 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     await t.test('pods, nodes and Services reach each other', (t) => checkPaths(t, cluster))
     await t.test('traffic follows the endpoints', (t) => checkEndpoints(t, cluster))
     await t.test('external traffic keeps to its policy', (t) => checkExternal(t, cluster))
+    await t.test('what is removed is put back', (t) =>
+      checkRemovals(t, cluster, {
+        'ip route del 10.244.1.0/24': 'the routes to other nodes',
+        'nft flush ruleset': 'table ip keelson-pods',
+      }),
+    )
     await t.test('routes return with their link', (t) => checkLinkLoss(t, cluster))
     await t.test("a pod cannot reach its node's loopback", (t) => checkLoopback(t, cluster))
     await t.test("nor its neighbour's", (t) => checkNeighbourLoopback(t, cluster))
@@ -234,5 +262,10 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     const cluster = await startCluster(t, 'vxlan', 20)
     t.match(await cluster.a.call('run', ['ip', 'link', 'show', 'eth0']), 'mtu 1450')
     await checkPaths(t, cluster)
+    await checkRemovals(t, cluster, {
+      'ip neigh del 10.244.1.0 dev keelson-vxlan': 'the routes to other nodes',
+      'ip link del keelson-vxlan': 'link keelson-vxlan',
+      'ip link set keelson-vxlan down': 'link keelson-vxlan',
+    })
   })
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { NetworkWorld } from '../../../src/kube/network/host/host-watch.ts'
 import { parseClusterCidr } from '../../../src/kube/network/ipv4.ts'
 import { peersOf, subnetWarnings } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
@@ -68,7 +68,7 @@ void t.test('paths change by difference', async (t) => {
 void t.test('a cluster range that is not IPv4 is refused', async (t) => {
   const options = { nodeName: 'n', nodeIp: SELF.address, cniConfDir: t.testdir() }
   await t.rejects(
-    runPodNetwork({} as KubeWorld, { ...options, backend: 'routes', clusterCidr: 'fd00::/48' }),
+    runPodNetwork({} as NetworkWorld, { ...options, backend: 'routes', clusterCidr: 'fd00::/48' }),
     { message: 'the cluster CIDR fd00::/48 is not an IPv4 range' },
   )
 })

@@ -5,6 +5,8 @@ import { networkInterfaces } from 'node:os'
 import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { runProgram } from '../../../os/index.ts'
+import type { NetworkWorld } from '../host/host-watch.ts'
+import { syncOnDemand } from '../sync-on-demand.ts'
 import { Responder } from './responder.ts'
 import { framed, framesOf, type Transport } from './wire.ts'
 
@@ -30,7 +32,7 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
   const { address, port = 53 } = options
   const domain = options.domain.toLowerCase().replace(/\.$/, '')
   // A node that uses this server itself would make each outside name loop.
-  const own = [`${address}:${port}`, ...(port === 53 ? [address] : [])]
+  const own = [address, `${address}:53`, `${address}:${port}`]
   const upstreams = options.upstreams.filter((server) => !own.includes(server))
   const responder = new Responder(world, { address, domain }, upstreams)
   const log = new ThrottledLog(world.clock, world.log)
@@ -56,11 +58,21 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
   }
 }
 
-async function addAddress(address: string): Promise<void> {
+/** Puts the server's address back when it is removed, until the world's signal aborts. */
+export function keepDnsAddress(world: NetworkWorld, address: string): void {
+  const requestSync = syncOnDemand(world, "the address of the node's DNS", async () => {
+    if (await addAddress(address)) world.host.reportRestored([`address ${address}`])
+  })
+  world.host.watchLinks((event) => event.includes(` ${address}/`), requestSync)
+}
+
+/** Resolves with whether the node lacked the address. */
+async function addAddress(address: string): Promise<boolean> {
   const present = Object.values(networkInterfaces()).flat()
-  if (present.some((one) => one?.address === address)) return
+  if (present.some((one) => one?.address === address)) return false
   // With the scope `host`, the kernel never picks it as the source of an outgoing packet.
   await runProgram(['ip', 'address', 'replace', `${address}/32`, 'dev', 'lo', 'scope', 'host'])
+  return true
 }
 
 function udpServer(respond: Respond, onError: (error: unknown) => void): UdpSocket {

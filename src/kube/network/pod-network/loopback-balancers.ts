@@ -3,7 +3,9 @@
 import { errorText, type Log } from '../../../base/index.ts'
 import { LOOPBACK_BALANCER_CIDR as CIDR } from '../../api/objects/cloud.ts'
 import { runProgram } from '../../../os/index.ts'
+import type { NetworkWorld } from '../host/host-watch.ts'
 import { chain, transact } from '../nft.ts'
+import { syncOnDemand } from '../sync-on-demand.ts'
 
 const TABLE = 'bridge keelson-loopback'
 
@@ -15,6 +17,40 @@ export const LOOPBACK_SYSCTLS = { 'net.ipv4.conf.all.route_localnet': '1' } as c
  * {@link LOOPBACK_SYSCTLS} would open (CVE-2020-8558). Resolves with whether pods may have them.
  */
 export async function prepareLoopbackBalancers(nodeIp: string, log: Log): Promise<boolean> {
+  try {
+    await Promise.all([writeTable(), addRoute(nodeIp)])
+    return true
+  } catch (error) {
+    log.warn(`pods cannot reach load balancers in ${CIDR}`, { error: errorText(error) })
+    return false
+  }
+}
+
+/** Puts back what {@link prepareLoopbackBalancers} has made, until the world's signal aborts. */
+export function keepLoopbackBalancers(world: NetworkWorld, nodeIp: string): void {
+  const lost = new Set<string>()
+  const requestSync = syncOnDemand(world, 'the path to load balancers', async () => {
+    for (const table of await findLost([TABLE])) lost.add(`table ${table}`)
+    if (lost.size > 0) await writeTable()
+    world.host.reportRestored([...lost])
+    lost.clear()
+    if ((await runProgram(['ip', 'route', 'show', 'table', 'local', CIDR])) !== '') return
+    await addRoute(nodeIp)
+    world.host.reportRestored([`route ${CIDR}`])
+  })
+  const findLost = world.host.watchTables(requestSync)
+  world.host.watchLinks(
+    (event) => event.includes(CIDR) || event.includes(` ${nodeIp}/`),
+    requestSync,
+  )
+}
+
+/** The usual source, 127.0.0.1, could not leave the node for an endpoint. */
+async function addRoute(nodeIp: string): Promise<void> {
+  await runProgram(['ip', 'route', 'replace', 'local', CIDR, 'dev', 'lo', 'src', nodeIp])
+}
+
+function writeTable(): Promise<void> {
   const rules = [
     // A tag would hide the packet from the other rules, and the receiver ignores the tag 0.
     'ether type { 8021q, 8021ad } drop',
@@ -23,15 +59,5 @@ export async function prepareLoopbackBalancers(nodeIp: string, log: Log): Promis
   ]
   const hook = ' { type filter hook prerouting priority -300; }'
   const fresh = ['add', 'delete', 'add'].map((verb) => `${verb} table ${TABLE}`)
-  try {
-    await Promise.all([
-      transact([...fresh, ...chain(TABLE, 'prerouting', rules, hook)]),
-      // The usual source, 127.0.0.1, could not leave the node for an endpoint.
-      runProgram(['ip', 'route', 'replace', 'local', CIDR, 'dev', 'lo', 'src', nodeIp]),
-    ])
-    return true
-  } catch (error) {
-    log.warn(`pods cannot reach load balancers in ${CIDR}`, { error: errorText(error) })
-    return false
-  }
+  return transact([...fresh, ...chain(TABLE, 'prerouting', rules, hook)])
 }

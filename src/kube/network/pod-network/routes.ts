@@ -56,6 +56,13 @@ export function pathCommands(present: Paths, wanted: Paths): { ip: string[]; bri
   }
 }
 
+/** Whether every wanted entry is present. */
+export function hasPaths(present: Paths, wanted: Paths): boolean {
+  return (['routes', 'neighbours', 'forwarding'] as const).every((table) =>
+    [...wanted[table]].every(([key, value]) => present[table].get(key) === value),
+  )
+}
+
 function commands(table: string, scope: string, present: Entries, wanted: Entries): string[] {
   const stale = [...present.keys()].filter((key) => !wanted.has(key))
   const changed = [...wanted].filter(([key, value]) => present.get(key) !== value)

@@ -3,8 +3,8 @@ import { deferred, errorText } from '../../../base/index.ts'
 import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
 import type { Informer } from '../../client/cache/informer.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
+import type { FindLost, NetworkWorld } from '../host/host-watch.ts'
 import { subnetOf } from '../pod-network/peers.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { catchUpWithPolicies } from './catch-up.ts'
@@ -41,19 +41,20 @@ const UNGUARDED =
 
 /** Keeps a node's rules for network policies until the world's signal aborts, and leaves them. */
 export class PolicyEnforcer {
-  readonly #world: KubeWorld
+  readonly #world: NetworkWorld
   readonly #options: EnforcerOptions
   readonly #policies: Informer<NetworkPolicy>
   readonly #nodes: Informer<Node>
   readonly #tables: PolicyTables
   readonly #events: EventRecorder
   readonly #requestSync: () => void
+  readonly #findLost: FindLost
   readonly #waiters = new Set<Waiter>()
   readonly #warned = new Set<string>()
   #peers: PeerWatch | undefined
   #attachments: readonly Attachment[] | undefined
 
-  constructor(world: KubeWorld, options: EnforcerOptions) {
+  constructor(world: NetworkWorld, options: EnforcerOptions) {
     this.#world = world
     this.#options = options
     this.#policies = world.informers.of(NetworkPolicy)
@@ -61,6 +62,7 @@ export class PolicyEnforcer {
     this.#tables = new PolicyTables(options.stateDir)
     this.#events = new EventRecorder(world, { component: 'kubelet', host: options.nodeName })
     this.#requestSync = syncOnDemand(world, 'the rules for network policies', () => this.#sync())
+    this.#findLost = world.host.watchTables(this.#requestSync)
     this.#policies.subscribe(this.#requestSync)
     this.#nodes.subscribe((now, before) => {
       if (now?.metadata.name !== options.nodeName) return
@@ -94,7 +96,10 @@ export class PolicyEnforcer {
     if (this.#world.signal.aborted) return
     const waiters = [...this.#waiters]
     try {
+      const lost = await this.#findLost(this.#tables.names)
+      if (lost.length > 0) this.#tables.forget()
       const isCovered = await this.#apply()
+      this.#world.host.reportRestored(lost.map((table) => `table ${table}`))
       for (const { sandboxId, resolve } of waiters) if (isCovered(sandboxId)) resolve()
     } catch (error) {
       const message = `cannot apply the network policies: ${errorText(error)}`
@@ -131,7 +136,7 @@ export class PolicyEnforcer {
     if (subnet === undefined || this.#world.signal.aborted) return undefined
     const policies = this.#policies.cache.list()
     const pods = podRulesOf({ ...peers.list(), policies, attachments, subnet, dnsAddress })
-    return { pods, attachments, subnet, isBridgeFiltered, hasTunnel }
+    return { pods, attachments, subnet, isBridgeFiltered, hasTunnel, dnsAddress }
   }
 
   /** While the runtime is down its pods keep their addresses, and policies must still change. */

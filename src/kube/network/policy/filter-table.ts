@@ -2,7 +2,7 @@
 // conntrack holds for its connection. So replies pass, a Service counts as its endpoint, and no
 // connection outlives its permission or passes to the next owner of an address.
 import { chain } from '../nft.ts'
-import { BRIDGE } from '../pod-network/node-config.ts'
+import { BRIDGE, DNS_LISTEN_PORT } from '../pod-network/node-config.ts'
 import { TUNNEL_PORT } from '../pod-network/routes.ts'
 import type { Direction, Grant, Grants, NodeRules, PodRules } from './model.ts'
 import { ipv4Text, rangeText, type Range } from './ranges.ts'
@@ -19,8 +19,8 @@ const ENDS = {
 const ELEMENTS_PER_STEP = 200
 
 /** The steps that fill the table. It sees no packet until {@link filterHooks} have run. */
-export function filterSteps(table: string, { pods }: NodeRules): string[] {
-  const writer = new FilterWriter(table)
+export function filterSteps(table: string, { pods, dnsAddress }: NodeRules): string[] {
+  const writer = new FilterWriter(table, dnsAddress)
   writer.addDirection('ingress', pods)
   writer.addDirection('egress', pods)
   return writer.steps
@@ -60,11 +60,13 @@ export function filterHooks(table: string, { subnet: { cidr }, hasTunnel }: Node
 class FilterWriter {
   readonly steps: string[]
   readonly #table: string
+  readonly #dnsAddress: string | undefined
   readonly #sets = new Map<string, string>()
   readonly #chains = new Map<Grants, string>()
 
-  constructor(table: string) {
+  constructor(table: string, dnsAddress: string | undefined) {
     this.#table = table
+    this.#dnsAddress = dnsAddress
     this.steps = [`add table ${table}`]
   }
 
@@ -91,8 +93,18 @@ class FilterWriter {
     if (known !== undefined) return known
     const name = `policy-${this.#chains.size}`
     this.#chains.set(grants, name)
-    this.#addChain(name, [...new Set(grants.map((grant) => this.#rule(grant)))])
+    this.#addChain(name, [...new Set(grants.flatMap((grant) => this.#rules(grant)))])
     return name
+  }
+
+  /** The node's DNS counts as port 53, though its queries are translated to another. */
+  #rules(grant: Grant): string[] {
+    const { ports } = grant
+    const rule = this.#rule(grant)
+    if (this.#dnsAddress === undefined || !ports || ports.first > 53 || ports.last < 53)
+      return [rule]
+    const moved = { ...ports, first: DNS_LISTEN_PORT, last: DNS_LISTEN_PORT }
+    return [rule, `${DESTINATION} ${this.#dnsAddress} ${this.#rule({ ...grant, ports: moved })}`]
   }
 
   #rule({ sources, destinations, ports }: Grant): string {

@@ -68,6 +68,8 @@ export interface NodeRules {
   readonly attachments: readonly Attachment[]
   /** Whether VXLAN joins the nodes. */
   readonly hasTunnel: boolean
+  /** Where the node serves the cluster's DNS, if it does. */
+  readonly dnsAddress?: string | undefined
   readonly subnet: Subnet
   /** Whether bridged packets pass netfilter, which needs the kernel's br_netfilter. */
   readonly isBridgeFiltered: boolean

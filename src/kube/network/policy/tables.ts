@@ -1,14 +1,13 @@
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { runProgram } from '../../../os/index.ts'
-import { applySteps, transact } from '../nft.ts'
+import { applySteps, listTables, transact } from '../nft.ts'
 import { filterHooks, filterSteps } from './filter-table.ts'
 import { guardHooks, guardSteps } from './guard-table.ts'
 import type { NodeRules } from './model.ts'
 
 const NAME = 'keelson-policies'
-const LISTED = new RegExp(`(?<=^table )\\w+ ${NAME}-\\d+$`, 'gm')
+const OWN = new RegExp(`^\\w+ ${NAME}-\\d+$`)
 
 /** The kernel's tables for network policies. They stay when the agent ends. */
 export class PolicyTables {
@@ -26,6 +25,17 @@ export class PolicyTables {
   /** Whether the kernel is known to have no tables. */
   get isEmpty(): boolean {
     return this.#present?.length === 0
+  }
+
+  /** The tables that are known to be in force. */
+  get names(): readonly string[] {
+    return this.#present ?? []
+  }
+
+  /** Makes the next `replace` write the tables, even if the rules are the same. */
+  forget(): void {
+    this.#present = undefined
+    this.#applied = undefined
   }
 
   /**
@@ -60,10 +70,9 @@ export class PolicyTables {
   /** The tables that exist. They count as unknown until the caller's change has succeeded. */
   async #takePresent(): Promise<readonly string[]> {
     const known = this.#present
-    this.#present = undefined
-    this.#applied = undefined
+    this.forget()
     if (known !== undefined && known.length > 0) return known
-    return (await runProgram(['nft', 'list', 'tables'])).match(LISTED) ?? []
+    return (await listTables()).filter((table) => OWN.test(table))
   }
 }
 

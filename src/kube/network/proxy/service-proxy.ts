@@ -4,6 +4,7 @@ import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
+import type { NetworkWorld } from '../host/host-watch.ts'
 import { parseClusterCidr } from '../ipv4.ts'
 import { applySteps } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
@@ -26,7 +27,7 @@ export interface ServiceProxyOptions {
  * signal aborts, and leaves the rules in place.
  */
 export async function runServiceProxy(
-  world: KubeWorld,
+  world: NetworkWorld,
   { nodeName, clusterCidr }: ServiceProxyOptions,
 ): Promise<void> {
   const proxy = new ServiceProxy(world, nodeName, parseClusterCidr(clusterCidr).cidr)
@@ -35,7 +36,13 @@ export async function runServiceProxy(
   const slices = world.informers.of(EndpointSlice)
   // The rules of an earlier run stay until both caches are complete.
   await Promise.all([services.synced, slices.synced])
-  const requestSync = syncOnDemand(world, 'the rules for Services', () => proxy.sync())
+  const requestSync = syncOnDemand(world, 'the rules for Services', async () => {
+    const lost = await findLost(proxy.tables)
+    if (lost.length > 0) proxy.forgetTable()
+    await proxy.sync()
+    world.host.reportRestored(lost.map((table) => `table ${table}`))
+  })
+  const findLost = world.host.watchTables(requestSync)
   const markChanged = (keys: readonly string[]): void => {
     for (const key of keys) proxy.changed.add(key)
     requestSync()
@@ -71,6 +78,17 @@ class ServiceProxy {
     this.#clusterCidr = clusterCidr
     this.#healthChecks = new HealthChecks(world)
     this.#cleanUdpFlows = udpFlowCleaner(world)
+  }
+
+  get tables(): string[] {
+    return this.#table === undefined ? [] : [this.#table.name]
+  }
+
+  /** Makes the next sync start afresh. UDP flows that began without the rules then end too. */
+  forgetTable(): void {
+    this.#table = undefined
+    for (const key of this.#applied.keys()) this.changed.add(key)
+    this.#applied.clear()
   }
 
   async sync(): Promise<void> {

@@ -14,7 +14,7 @@ import { Machine, type MachineHost, type MachineSpec } from './machine.ts'
 import { openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
-import { findCniPlugins } from './requirements.ts'
+import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
 import { programDirs, type Script } from './script.ts'
 
 const KEEP_ALIVE_MS = 60_000

@@ -1,12 +1,10 @@
-import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
+import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
 import { isRoot } from './namespaces.ts'
 import { withProgramDirs } from './script.ts'
 
 const PROGRAMS = ['containerd', 'runc', 'ip', 'nft', 'unshare', 'nsenter', 'setpriv']
-const CNI_DIRS = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni']
-const CNI_PLUGINS = ['bridge', 'host-local', 'loopback', 'portmap']
 
 const APT = `sudo apt-get install containerd containernetworking-plugins iproute2 iptables nftables slirp4netns uidmap`
 const INSTALL_COMMANDS = {
@@ -17,12 +15,6 @@ const INSTALL_COMMANDS = {
 /** The command that installs everything that machines need, for this host's package manager. */
 export function installCommand(): string {
   return Object.entries(INSTALL_COMMANDS).find(([manager]) => findProgram(manager))?.[1] ?? APT
-}
-
-/** The folder of the standard CNI plugins. `CNI_PATH` replaces the usual places. */
-export function findCniPlugins(): string | undefined {
-  const dirs = process.env['CNI_PATH']?.split(':') ?? CNI_DIRS
-  return dirs.find((dir) => CNI_PLUGINS.every((plugin) => findProgram(join(dir, plugin))))
 }
 
 /** Why this host cannot run machines, and what changes that; undefined if it can. */

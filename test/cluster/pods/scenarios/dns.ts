@@ -1,4 +1,4 @@
-import { type PodScenario } from '../pod-box.ts'
+import { ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** A script that prints the sorted addresses of a name. */
 function addressesOf(name: string): string {
@@ -71,6 +71,25 @@ export const DNS: readonly PodScenario[] = [
         new RegExp(`8080 first\\.${full}`),
       )
       t.equal(await box.sh('named', 'hostname; hostname -f'), `first\nfirst.${full}`)
+    },
+  },
+  {
+    title: "pods that take port 53 of their node leave the cluster's DNS working",
+    async run(box) {
+      const { name: nodeName, ip = '' } = box.nodes[0] ?? {}
+      const { clusterIP = '' } = (await box.service('web')).spec
+      const ports = [{ containerPort: 8080, hostPort: 53, protocol: 'UDP' as const }]
+      const listen = `socat TCP-LISTEN:53,fork,reuseaddr SYSTEM:'echo host' & ${IDLE}`
+      await Promise.all([
+        box.server('mapped', { nodeName }, 'mapped', { ports }),
+        box.start('host', { nodeName, hostNetwork: true, containers: [shell(listen)] }),
+        box.start('client', { nodeName }),
+      ])
+      const both = `${ask(ip, 53, 'UDP')}; ${ask(ip, 53)}`
+      await box.prints('both pods answer', 'client', both, 'mapped\nhost')
+      await box.prints('DNS over UDP', 'client', resolved('web'), clusterIP)
+      const overTcp = `export RES_OPTIONS=use-vc; ${resolved('web')}`
+      await box.prints('DNS over TCP', 'client', overTcp, clusterIP)
     },
   },
   {

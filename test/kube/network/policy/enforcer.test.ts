@@ -7,6 +7,7 @@ import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { withInformers, type KubeWorld } from '../../../../src/kube/client/cache/informers.ts'
 import { runProgram } from '../../../../src/os/index.ts'
+import { withHostWatch } from '../../../../src/kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../../../src/kube/network/policy/enforcer.ts'
 import type { Attachment } from '../../../../src/kube/network/policy/model.ts'
 import { podRulesOf } from '../../../../src/kube/network/policy/pod-rules.ts'
@@ -52,7 +53,7 @@ async function startNode(t: Test, unwatchable?: string) {
     link,
   }
   const start = (own: KubeWorld): PolicyEnforcer =>
-    new PolicyEnforcer(own, {
+    new PolicyEnforcer(withHostWatch(own, 'n'), {
       nodeName: 'n',
       stateDir: dir,
       dnsAddress: undefined,

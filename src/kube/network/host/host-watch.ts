@@ -1,0 +1,129 @@
+import { Node } from '../../api/generated/core.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { EventRecorder, warning } from '../../client/events.ts'
+import { listTables } from '../nft.ts'
+import { syncOnDemand } from '../sync-on-demand.ts'
+import { runMonitor } from './monitor.ts'
+
+/** One reload of a firewall takes the tables of several owners, and deserves one report. */
+const REPORT_DELAY_MS = 1000
+
+/** The world of the parts that keep something in the node's kernel. */
+export interface NetworkWorld extends KubeWorld {
+  readonly host: HostWatch
+}
+
+/** Resolves with those of an owner's tables that have gone since the last call. */
+export type FindLost = (tables: readonly string[]) => Promise<string[]>
+
+/** Whether a table, named with its family, may have been deleted. */
+type Suspicion = (table: string) => boolean
+
+type TableListener = (suspicion: Suspicion, isGap: boolean) => void
+
+/** Adds a {@link HostWatch} to a world. */
+export function withHostWatch(world: KubeWorld, nodeName: string): NetworkWorld {
+  return { ...world, host: new HostWatch(world, nodeName) }
+}
+
+/**
+ * Tells the owners of tables, routes and links when another program may have removed them, and
+ * reports what they have put back. Each of its two monitors starts on first use.
+ */
+export class HostWatch {
+  readonly #world: KubeWorld
+  readonly #nodeName: string
+  readonly #events: EventRecorder
+  readonly #tableListeners: TableListener[] = []
+  readonly #linkListeners: ((event?: string) => void)[] = []
+  readonly #restored = new Set<string>()
+
+  constructor(world: KubeWorld, nodeName: string) {
+    this.#world = world
+    this.#nodeName = nodeName
+    this.#events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  }
+
+  /**
+   * Calls `requestSync` when a table may be gone. The owner then asks within its sync, where it
+   * cannot take a change of its own for a loss. The answer costs a call of nft only after an event.
+   */
+  watchTables(requestSync: () => void): FindLost {
+    const suspicions: Suspicion[] = []
+    this.#listenToTables((suspicion) => {
+      suspicions.push(suspicion)
+      requestSync()
+    })
+    return async (tables) => {
+      const taken = suspicions.length
+      const suspects = tables.filter((table) => suspicions.some((isSuspect) => isSuspect(table)))
+      const present = suspects.length > 0 ? await listTables() : []
+      suspicions.splice(0, taken)
+      return suspects.filter((table) => !present.includes(table))
+    }
+  }
+
+  /** Calls `onDeleted` when one of these tables is deleted, or if none exists after a gap. */
+  watchDeletions(tables: readonly string[], onDeleted: () => void): void {
+    this.#listenToTables((suspicion, isGap) => {
+      if (isGap ? tables.every(suspicion) : tables.some(suspicion)) onDeleted()
+    })
+  }
+
+  /** Calls `requestSync` for each line of `ip monitor label` that matches, and after a gap. */
+  watchLinks(concerns: (event: string) => boolean, requestSync: () => void): void {
+    if (this.#linkListeners.length === 0) this.#monitorLinks()
+    this.#linkListeners.push((event) => {
+      if (event === undefined || concerns(event)) requestSync()
+    })
+  }
+
+  /** Logs what an owner has put back, and records an Event on the Node. */
+  reportRestored(things: readonly string[]): void {
+    if (things.length === 0) return
+    if (this.#restored.size === 0) this.#world.clock.after(REPORT_DELAY_MS, () => this.#report())
+    for (const thing of things) this.#restored.add(thing)
+  }
+
+  #report(): void {
+    const { log, informers, signal } = this.#world
+    const restored = [...this.#restored].toSorted().join(', ')
+    this.#restored.clear()
+    if (signal.aborted) return
+    log.warn("restored removed parts of the node's network", { restored })
+    const node = informers.of(Node).cache.get(this.#nodeName)
+    const message = `Restored removed parts of the node's network: ${restored}`
+    if (node !== undefined) this.#events.record(node, warning('NetworkRestored', message))
+  }
+
+  #listenToTables(listener: TableListener): void {
+    if (this.#tableListeners.length === 0) this.#monitorTables()
+    this.#tableListeners.push(listener)
+  }
+
+  /** Only tables are followed, so the monitor neither prints nor remembers a Service's rules. */
+  #monitorTables(): void {
+    const tell: TableListener = (suspicion, isGap) => {
+      for (const listener of this.#tableListeners) listener(suspicion, isGap)
+    }
+    // A large update overflows the monitor's buffer. This listing delays no owner's next update.
+    const onGap = syncOnDemand(this.#world, 'the list of nftables tables', async () => {
+      const present = await listTables()
+      tell((table) => !present.includes(table), true)
+    })
+    const onLine = (line: string): void => {
+      const deleted = /^delete table (\S+ \S+)/.exec(line)?.[1]
+      if (deleted !== undefined) tell((table) => table === deleted, false)
+      else if (line.includes('lost some netlink events')) onGap()
+    }
+    void runMonitor(this.#world, ['nft', 'monitor', 'destroy', 'tables'], { onLine, onGap })
+  }
+
+  #monitorLinks(): void {
+    const tell = (event?: string): void => {
+      for (const listener of this.#linkListeners) listener(event)
+    }
+    const command = ['ip', '-oneline', 'monitor', 'label', 'link', 'address', 'route', 'neigh']
+    void runMonitor(this.#world, command, { onLine: tell, onGap: () => tell() })
+  }
+}
