@@ -23,7 +23,13 @@ import {
   terminationMessage,
   writeHostsFile,
 } from './pod-files.ts'
-import { parseResolvConf, podResolver, type NodeDns } from './resolver.ts'
+import {
+  isLoopback,
+  parseResolvConf,
+  podResolver,
+  UPSTREAM_FILES,
+  type NodeDns,
+} from './resolver.ts'
 import { ignoredFields, type NodeFeatures } from './review.ts'
 import { serviceVariables } from './service-links.ts'
 
@@ -38,6 +44,8 @@ export interface ConfigurerOptions {
   readonly clusterDomain: string
   /** The path of the node's `resolv.conf`. */
   readonly resolvConf: string
+  /** The files that may name the servers behind a stub on loopback, if not the usual ones. */
+  readonly upstreamFiles?: readonly string[] | undefined
   readonly logsDir: string
   /** Seccomp profiles are in its subdirectory `seccomp`. */
   readonly rootDir: string
@@ -133,8 +141,11 @@ export class PodConfigurer {
 
   /** The file is read each time, because DHCP clients and VPNs rewrite it. */
   #dns(): NodeDns {
-    const { clusterDns, clusterDomain, resolvConf } = this.#options
-    return { clusterDns, clusterDomain, nodeResolver: parseResolvConf(textOrEmpty(resolvConf)) }
+    const { clusterDns, clusterDomain, resolvConf, upstreamFiles = UPSTREAM_FILES } = this.#options
+    const nodeResolver = parseResolvConf(textOrEmpty(resolvConf))
+    const files = nodeResolver.servers.some(isLoopback) ? upstreamFiles : []
+    const upstreamServers = files.flatMap((file) => parseResolvConf(textOrEmpty(file)).servers)
+    return { clusterDns, clusterDomain, nodeResolver, upstreamServers }
   }
 
   #hostsFile(pod: Pod, podIps: readonly string[]): string {

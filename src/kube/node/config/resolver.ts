@@ -14,7 +14,15 @@ export interface NodeDns {
   readonly clusterDns: string | undefined
   readonly clusterDomain: string
   readonly nodeResolver: Resolver
+  /** The servers that a resolver on the node's loopback forwards to, as far as they are known. */
+  readonly upstreamServers?: readonly string[] | undefined
 }
+
+/** Where systemd-resolved and NetworkManager list the servers behind their stubs. */
+export const UPSTREAM_FILES: readonly string[] = [
+  '/run/systemd/resolve/resolv.conf',
+  '/run/NetworkManager/no-stub-resolv.conf',
+]
 
 /** The limits of the C libraries' resolvers. */
 const SERVERS_MAX = 3
@@ -75,9 +83,29 @@ function wantsClusterDns({ spec: { dnsPolicy, hostNetwork } }: Pod): boolean {
   return dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork)
 }
 
-function policyResolver(pod: Pod, { clusterDns, clusterDomain, nodeResolver }: NodeDns): Resolver {
+/** Whether a server's address means another one in each network namespace. */
+export function isLoopback(server: string): boolean {
+  return server.startsWith('127.') || server === '::1' || server === '0.0.0.0'
+}
+
+/** A pod cannot reach its node's loopback. The cluster's DNS can, and so is the last resort. */
+function reachableServers({
+  nodeResolver: { servers },
+  upstreamServers = [],
+  clusterDns,
+}: NodeDns): string[] {
+  if (!servers.some(isLoopback)) return servers
+  const choices = [servers, upstreamServers, clusterDns === undefined ? [] : [clusterDns]]
+  const reachable = choices.map((choice) => choice.filter((server) => !isLoopback(server)))
+  return reachable.find(({ length }) => length > 0) ?? servers
+}
+
+function policyResolver(pod: Pod, dns: NodeDns): Resolver {
+  const { clusterDns, clusterDomain, nodeResolver } = dns
   if (pod.spec.dnsPolicy === 'None') return { servers: [], searches: [], options: [] }
-  if (!wantsClusterDns(pod) || clusterDns === undefined) return nodeResolver
+  if (!wantsClusterDns(pod) || clusterDns === undefined) {
+    return pod.spec.hostNetwork ? nodeResolver : { ...nodeResolver, servers: reachableServers(dns) }
+  }
   const services = `svc.${clusterDomain}`
   const own = [`${pod.metadata.namespace}.${services}`, services, clusterDomain]
   return {

@@ -32,6 +32,7 @@ async function start(t: Test) {
     clusterDns: '169.254.20.10',
     clusterDomain: 'cluster.local',
     resolvConf: join(dir, 'resolv.conf'),
+    upstreamFiles: [join(dir, 'upstream.conf')],
     logsDir: dir,
     rootDir: dir,
     cgroups: true,
@@ -73,6 +74,19 @@ void t.test("a sandbox gets its RuntimeClass's handler and the node's domains", 
   const { config, runtimeHandler } = await configurer.sandbox(pod, RUN)
   t.equal(runtimeHandler, 'runsc')
   t.equal(config.dnsConfig?.searches?.at(-1), 'lan')
+})
+
+void t.test("dnsPolicy Default gives the servers behind the node's stub", async (t) => {
+  const { configurer, dir } = await start(t)
+  const serversOf = (spec = {}) =>
+    configurer.sandboxConfig(podOf({ dnsPolicy: 'Default', ...spec }), RUN).dnsConfig?.servers
+  writeFileSync(join(dir, 'resolv.conf'), 'nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .')
+  t.strictSame(serversOf(), ['169.254.20.10'], "the cluster's DNS, while none is known")
+  writeFileSync(join(dir, 'upstream.conf'), 'nameserver 192.168.1.1\nnameserver 192.168.1.2')
+  t.strictSame(serversOf(), ['192.168.1.1', '192.168.1.2'])
+  t.strictSame(serversOf({ hostNetwork: true }), ['127.0.0.53'], 'the stub, where it is in reach')
+  writeFileSync(join(dir, 'resolv.conf'), 'nameserver ::1\nnameserver 192.168.1.9')
+  t.strictSame(serversOf(), ['192.168.1.9'])
 })
 
 void t.test('the termination message comes from its file, or from the log', async (t) => {
