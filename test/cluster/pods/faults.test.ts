@@ -24,8 +24,9 @@ void t.test('what runs does not depend on a connection', await needsNodes(), asy
       timeoutSeconds: 20,
       failureThreshold: 1,
     }
+    const resources = { requests: { cpu: '500m' } }
     await Promise.all([
-      box.server('web', { nodeName: 'node-1' }, 'web', { livenessProbe }),
+      box.server('web', { nodeName: 'node-1' }, 'web', { livenessProbe, resources }),
       box.start('client', { nodeName: 'node-2' }),
       box.service('web'),
     ])
@@ -40,6 +41,14 @@ void t.test('what runs does not depend on a connection', await needsNodes(), asy
     }
     const monitors = await pidsOf('node-1', '[^ ]*/(nft|ip -oneline) monitor .*')
     t.equal(monitors.split('\n').length, 2, "the killed agent's monitors have ended with it")
+    await box.start('more', { nodeName: 'node-1', containers: [shell(IDLE, { resources })] })
+    const files = 'cpu/kubepods/burstable/cpu.shares kubepods/burstable/cpu.weight'
+    const read = `cd /sys/fs/cgroup; cat ${files} 2>/dev/null || true`
+    t.match(
+      await control(cluster, 'exec', 'node-1', '--', 'sh', '-c', read),
+      /^(1024|39)\s*$/,
+      'the weight of the Burstable class counts the adopted pod and the new one',
+    )
   })
 
   await t.test(

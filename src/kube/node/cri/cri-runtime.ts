@@ -1,6 +1,8 @@
 import { errorText, sleep } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
 import type { Notice } from '../../client/events.ts'
+import { podResources } from '../config/resources.ts'
 import type {
   ChangeCause,
   PodState,
@@ -103,6 +105,11 @@ export class CriRuntime implements Runtime {
 
   review(pod: Pod): readonly Notice[] {
     this.#parts.volumes.update(pod)
+    this.#countRequests(pod).catch((error: unknown) => {
+      this.#parts.log.warn('cannot set the CPU weight of Burstable pods', {
+        error: errorText(error),
+      })
+    })
     return this.#parts.config.review(pod)
   }
 
@@ -167,5 +174,12 @@ export class CriRuntime implements Runtime {
 
   probe(id: string, _kind: ProbeKind, probe: Probe): Promise<string | undefined> {
     return containers.runAgainst(this.#parts, bareId(id), probe, probe.timeoutSeconds * 1000)
+  }
+
+  /** A pod that has a start time was admitted, by this agent or an earlier one. */
+  async #countRequests(pod: Pod): Promise<void> {
+    const { cgroups } = this.#parts
+    if (isTerminal(pod)) await cgroups?.discount(pod.metadata.uid)
+    else if (pod.status.startTime) await cgroups?.adopt(pod, podResources(pod))
   }
 }

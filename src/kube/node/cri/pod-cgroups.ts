@@ -1,9 +1,11 @@
 import type { ContainerConfig, LinuxContainerResources } from './generated/messages.ts'
 
+const BURSTABLE = ['kubepods', 'burstable']
+
 /** The cgroups in which the kubelet keeps the pods of each QoS class. */
 const PARENTS: Readonly<Record<string, readonly string[]>> = {
   Guaranteed: ['kubepods'],
-  Burstable: ['kubepods', 'burstable'],
+  Burstable: BURSTABLE,
   BestEffort: ['kubepods', 'besteffort'],
 }
 
@@ -33,6 +35,11 @@ export interface CgroupOwner {
 /** The cgroup of each pod, which holds its containers and the limits of the whole pod. */
 export class PodCgroups {
   readonly #driver: CgroupDriver
+  /** The CPU shares of each Burstable pod that may run, by uid. */
+  readonly #burstable = new Map<string, number>()
+  /** The sum that their parent has, and the end of the last write. Writes must not overtake. */
+  #burstableShares = 0
+  #weighed = Promise.resolve()
   #hasBestEffort = false
 
   constructor(driver: CgroupDriver) {
@@ -59,12 +66,41 @@ export class PodCgroups {
       await this.#driver.apply(name.slice(0, -1), {})
       this.#hasBestEffort = true
     }
+    if (pod.status.qosClass === 'Burstable') {
+      this.#burstable.set(pod.metadata.uid, resources.cpuShares ?? 0)
+      await this.#weighBurstable()
+    }
     await this.#driver.apply(name, resources)
+  }
+
+  /** Counts the requests of a pod that an earlier agent has started. Others are counted already. */
+  async adopt(pod: CgroupOwner, { cpuShares = 0 }: LinuxContainerResources): Promise<void> {
+    if (pod.status.qosClass !== 'Burstable' || this.#burstable.has(pod.metadata.uid)) return
+    this.#burstable.set(pod.metadata.uid, cpuShares)
+    await this.#weighBurstable()
+  }
+
+  /** Stops counting the requests of a pod that has ended. */
+  async discount(uid: string): Promise<void> {
+    if (this.#burstable.delete(uid)) await this.#weighBurstable()
   }
 
   /** The pod may be gone from the API, so its cgroup is looked for in each class. */
   async remove(uid: string): Promise<void> {
     await Promise.all(Object.keys(PARENTS).map((qos) => this.#driver.remove(nameOf(uid, qos))))
+    await this.discount(uid)
+  }
+
+  /** The class competes with each Guaranteed pod, so it weighs as much as its pods request. */
+  #weighBurstable(): Promise<void> {
+    const write = async (): Promise<void> => {
+      const cpuShares = [...this.#burstable.values()].reduce((sum, shares) => sum + shares, 0)
+      if (cpuShares === this.#burstableShares) return
+      await this.#driver.apply(BURSTABLE, { cpuShares })
+      this.#burstableShares = cpuShares
+    }
+    this.#weighed = this.#weighed.then(write, write)
+    return this.#weighed
   }
 }
 

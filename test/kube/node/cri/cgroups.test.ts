@@ -6,8 +6,9 @@ import { PodCgroups } from '../../../../src/kube/node/cri/pod-cgroups.ts'
 import { SystemdDriver } from '../../../../src/kube/node/cri/systemd-driver.ts'
 import { realClock } from '../../../../src/os/index.ts'
 
-const podOf = (qosClass: string) => ({ metadata: { uid: 'a-1' }, status: { qosClass } })
+const podOf = (qosClass: string, uid = 'a-1') => ({ metadata: { uid }, status: { qosClass } })
 const limits = { cpuShares: 1024, cpuQuota: 25_500, memoryLimitInBytes: 1 << 20 }
+const NO_LIMIT = 2n ** 64n - 1n
 const reader = (root: string) => (path: string) => readFileSync(join(root, path), 'utf8')
 
 void t.test('cgroup v1 gets each limit in its hierarchy', async (t) => {
@@ -35,6 +36,25 @@ void t.test('cgroup v2 gets its controllers from each ancestor', async (t) => {
   t.strictSame(values, ['39', '25500 100000', '1048576'])
 })
 
+void t.test('the Burstable class weighs as much as its pods request', async (t) => {
+  const root = t.testdir({ 'cgroup.controllers': 'cpu memory' })
+  const weight = () => reader(root)('kubepods/burstable/cpu.weight')
+  const cgroups = new PodCgroups(new CgroupfsDriver(root, realClock))
+  await cgroups.apply(podOf('Burstable', 'small'), { cpuShares: 10 })
+  await cgroups.apply(podOf('Guaranteed', 'other'), limits)
+  t.equal(weight(), '1')
+  await Promise.all([
+    cgroups.apply(podOf('Burstable', 'new'), limits),
+    cgroups.adopt(podOf('Burstable', 'old'), limits),
+  ])
+  t.equal(weight(), '79')
+  await cgroups.apply(podOf('Burstable', 'new'), { cpuShares: 2048 })
+  t.equal(weight(), '118', 'after a resize')
+  await cgroups.discount('new')
+  await cgroups.remove('old')
+  t.equal(weight(), '1')
+})
+
 void t.test('systemd gets a slice, which is updated if it exists and stopped once', async (t) => {
   const slice = 'kubepods-burstable-poda_1.slice'
   const root = t.testdir({
@@ -51,10 +71,19 @@ void t.test('systemd gets a slice, which is updated if it exists and stopped onc
   await cgroups.apply(podOf('Burstable'), limits)
   await cgroups.remove('a-1')
   const properties = '3 CPUWeight t 39 CPUQuotaPerSecUSec t 260000 MemoryMax t 1048576'
+  const weigh = (weight: number): string[] => {
+    const all = `3 CPUWeight t ${weight} CPUQuotaPerSecUSec t ${NO_LIMIT} MemoryMax t ${NO_LIMIT}`
+    return [
+      `StartTransientUnit ssa(sv)a(sa(sv)) kubepods-burstable.slice replace ${all} 0`,
+      `SetUnitProperties sba(sv) kubepods-burstable.slice true ${all}`,
+    ]
+  }
   t.strictSame(commands, [
+    ...weigh(39),
     `StartTransientUnit ssa(sv)a(sa(sv)) ${slice} replace ${properties} 0`,
     `SetUnitProperties sba(sv) ${slice} true ${properties}`,
     `systemctl stop ${slice}`,
+    ...weigh(1),
   ])
   t.equal(cgroups.parentOf(podOf('Burstable')), `/kubepods.slice/kubepods-burstable.slice/${slice}`)
 })
