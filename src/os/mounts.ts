@@ -9,6 +9,8 @@ export interface MountEntry {
   readonly point: string
   /** The options of this mount, such as `ro`. */
   readonly options: readonly string[]
+  /** The options of the file system, such as `seclabel`. */
+  readonly superOptions: readonly string[]
 }
 
 /** The mounts in the text of a mountinfo file. */
@@ -16,7 +18,14 @@ export function parseMountTable(mountinfo: string): readonly MountEntry[] {
   const lines = mountinfo.split('\n').filter(Boolean)
   return lines.map((line) => {
     const [, , device = '', root = '', point = '', options = ''] = line.split(' ', 6)
-    return { device, root: unescaped(root), point: unescaped(point), options: options.split(',') }
+    const superOptions = line.slice(line.lastIndexOf(' ') + 1).split(',')
+    return {
+      device,
+      root: unescaped(root),
+      point: unescaped(point),
+      options: options.split(','),
+      superOptions,
+    }
   })
 }
 

@@ -15,6 +15,8 @@ export interface ReadyVolume {
   readonly isReadOnly?: boolean
   /** Whether the agent writes its files, and containers only read them. */
   readonly isManaged?: boolean
+  /** Whether the runtime gives its files the pod's SELinux label, where SELinux runs. */
+  readonly isRelabelled?: boolean
   /** Whether the path is a block device. */
   readonly isBlock?: boolean
   /** Called when the pod's labels, annotations or spec have changed. */
@@ -40,7 +42,8 @@ export async function containerMounts(
   const mounts: (Mount & Placed)[] = []
   const managed: Placed[] = []
   for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
-    const { path, isReadOnly = false, isManaged = false, isBlock } = await volumeOf(mount.name)
+    const volume = await volumeOf(mount.name)
+    const { path, isReadOnly = false, isManaged = false, isRelabelled = false, isBlock } = volume
     if (isBlock) throw wrongMode(mount.name, 'Block', 'volumeMounts')
     const subPath = subPathOf(mount, expand)
     const hostPath = subPath === '' ? path : join(bindDir, `${index}`)
@@ -53,7 +56,7 @@ export async function containerMounts(
     const containerPath = posix.resolve('/', mount.mountPath)
     const readonly = mount.readOnly === true || isReadOnly || isManaged
     const propagation = PROPAGATIONS[mount.mountPropagation ?? 'None']
-    mounts.push({ containerPath, hostPath, readonly, propagation })
+    mounts.push({ containerPath, hostPath, readonly, propagation, selinuxRelabel: isRelabelled })
     if (isManaged && subPath === '') managed.push({ containerPath, hostPath })
   }
   for (const outer of managed) for (const inner of mounts) makeMountPoint(outer, inner)

@@ -54,3 +54,9 @@ async function detach(points: readonly string[]): Promise<void> {
   }
   await runProgram(['umount', '-n', '--lazy', '--no-canonicalize', ...tops])
 }
+
+/** Whether the file system that holds a path stores an SELinux label for each file. */
+export function keepsLabels(mountinfo: string, path: string): boolean {
+  const holder = parseMountTable(mountinfo).findLast(({ point }) => isWithin(path, point))
+  return holder?.superOptions.includes('seclabel') === true
+}

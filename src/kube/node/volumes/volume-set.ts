@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { mkdirSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { errorText } from '../../../base/index.ts'
@@ -7,7 +8,7 @@ import type { Container, Pod, Volume } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
 import type { Device, Mount } from '../cri/generated/messages.ts'
-import type { CsiVolumes } from '../csi/model.ts'
+import type { CsiUse, CsiVolumes } from '../csi/model.ts'
 import { StartError } from '../runtime/start-error.ts'
 import { setUpNodePath, volumeOfClaim } from './claim.ts'
 import {
@@ -21,6 +22,7 @@ import { asProjected } from './content.ts'
 import { setUpEmptyDir } from './empty-dir.ts'
 import { FileVolume, type VolumeWorld } from './file-volume.ts'
 import { setUpHostPath } from './host-path.ts'
+import { keepsLabels } from './mount-table.ts'
 
 /** Where the volumes of a pod live. */
 export interface PodDirs {
@@ -133,7 +135,7 @@ export class VolumeSet {
     const files = this.#files.get(name) ?? new FileVolume(this.#world, path, spec)
     this.#files.set(name, files)
     await files.setUp()
-    return { path, isManaged: true }
+    return { path, isManaged: true, isRelabelled: true }
   }
 
   async #setUpOther(volume: Volume): Promise<ReadyVolume> {
@@ -143,10 +145,10 @@ export class VolumeSet {
     const own = join(this.#dirs.disk, 'volumes', name)
     if (emptyDir) {
       await setUpEmptyDir(own, emptyDir, pod, allocatableOf(node()))
-      return { path: own }
+      return { path: own, isRelabelled: true }
     }
     if (hostPath) return setUpHostPath(hostPath).then(() => ({ path: hostPath.path }))
-    if (volume.csi) return this.#csi.setUp({ pod, volume })
+    if (volume.csi) return this.#setUpCsi({ pod, volume }, false)
     const claimName = claimNameOf(pod, volume)
     if (claimName === undefined) {
       const type = Object.keys(volume).find((field) => field !== 'name')
@@ -155,9 +157,17 @@ export class VolumeSet {
     const isReadOnly = persistentVolumeClaim?.readOnly === true
     const use = { pod, claimName, isEphemeral: !!ephemeral, isReadOnly, marker: `${own}.owned` }
     const persistent = await volumeOfClaim(client, node(), use)
-    if (!persistent.spec.csi) return { path: await setUpNodePath(persistent, use), isReadOnly }
-    const published = await this.#csi.setUp({ pod, volume, persistent })
-    return { ...published, isReadOnly: isReadOnly || published.isReadOnly }
+    if (persistent.spec.csi) return this.#setUpCsi({ pod, volume, persistent }, isReadOnly)
+    // As under the kubelet, a hostPath keeps its labels, on which the host's programs depend.
+    const isRelabelled = persistent.spec.local !== undefined && !isReadOnly
+    return { path: await setUpNodePath(persistent, use), isReadOnly, isRelabelled }
+  }
+
+  async #setUpCsi(use: CsiUse, isClaimReadOnly: boolean): Promise<ReadyVolume> {
+    const published = await this.#csi.setUp(use)
+    const isReadOnly = isClaimReadOnly || published.isReadOnly
+    const mountinfo = isReadOnly ? '' : await readFile('/proc/self/mountinfo', 'utf8')
+    return { ...published, isReadOnly, isRelabelled: keepsLabels(mountinfo, published.path) }
   }
 
   #track<Result>(work: Promise<Result>): Promise<Result> {

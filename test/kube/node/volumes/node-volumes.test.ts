@@ -12,7 +12,7 @@ import { controllerReference } from '../../../../src/kube/api/objects/owners.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import type { ClientWorld } from '../../../../src/kube/client/world.ts'
 import { findProgram } from '../../../../src/os/index.ts'
-import { mountPointsIn } from '../../../../src/kube/node/volumes/mount-table.ts'
+import { keepsLabels, mountPointsIn } from '../../../../src/kube/node/volumes/mount-table.ts'
 import { bindSubPath } from '../../../../src/kube/node/volumes/sub-path.ts'
 import { startWorld } from '../../client/world-rig.ts'
 import {
@@ -148,6 +148,28 @@ inMountNamespace(() => {
     const ownerReferences = [controllerReference(ephemeral)]
     await world.client.patch(PersistentVolumeClaim, claim, { metadata: { ownerReferences } })
     t.strictSame(await start(ephemeral), [path])
+  })
+
+  void t.test("SELinux relabels a pod's own volumes, and never the host's files", async (t) => {
+    const world = await startWorld(t)
+    const path = scratchDir(t)
+    await bind(world, 'local', { local: { path } })
+    await bind(world, 'host', { hostPath: { path } })
+    const pod = await createPod(world, [
+      { emptyDir: {} },
+      { downwardAPI: {} },
+      { persistentVolumeClaim: { claimName: 'local' } },
+      { persistentVolumeClaim: { claimName: 'local', readOnly: true } },
+      { persistentVolumeClaim: { claimName: 'host' } },
+      { hostPath: { path } },
+    ])
+    const mounts = await startVolumes(t, world, scratchDir(t)).mountsOf(pod)
+    const relabelled = mounts.map(({ selinuxRelabel }) => selinuxRelabel)
+    t.strictSame(relabelled, [true, true, true, false, false, false])
+    const mountinfo = `1 0 8:1 / / rw shared:1 - xfs /dev/sda1 rw,seclabel,attr2
+2 1 0:50 / /pods/a/mount rw - nfs4 server:/a rw,vers=4.2`
+    t.ok(keepsLabels(mountinfo, '/pods/b/mount'), 'a CSI volume counts by its file system')
+    t.notOk(keepsLabels(mountinfo, '/pods/a/mount'))
   })
 
   void t.test('a subPath is created, is bound once, and never leaves its volume', async (t) => {
