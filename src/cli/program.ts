@@ -14,6 +14,7 @@ import { kubeconfigCommand } from './commands/kubeconfig.ts'
 import { initCommand, joinCommand } from './commands/join.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
+import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
 import { tokenCommand } from './commands/token.ts'
@@ -52,6 +53,7 @@ function commands(): readonly Command[] {
     initCommand(),
     tokenCommand(),
     joinCommand(),
+    resetCommand(),
     agentCommand(),
     imageCommand(),
     federationCommand(),

@@ -41,7 +41,11 @@ t.test("every command has the control plane's flags, but for those that it choos
   ]
   t.same(lacking('object', 'serve'), [])
   t.same([lacking('init'), lacking('join')], [chosen, chosen])
-  t.same(lacking('up'), [...chosen, 'service-cluster-ip-range', 'audit-log-path'])
+  t.same(lacking('up'), [
+    ...chosen.toSpliced(1, 0, 'cluster-cidr'),
+    'service-cluster-ip-range',
+    'audit-log-path',
+  ])
 })
 
 t.test('object serve takes the names of server, and its own earlier ones', async (t) => {
@@ -86,6 +90,6 @@ t.test('flags of init with which no member starts are refused before they are ke
     checkServerFlags(dir, { name: 'a', ip: '192.0.2.1', serverFlags, peers: [], isLearner: false })
   await t.resolves(check('--tls-san=a', '--backup-schedule='))
   await t.rejects(check('--service-node-port-range=2-1'), /not a port range/)
-  await t.rejects(check('--backup-keep=5'), /--backup-to/)
+  await t.rejects(check('--backup-to=', '--backup-keep=5'), /--backup-to/)
   await t.rejects(check('--encryption-provider-config=none.yaml'), /none\.yaml/)
 })

@@ -1,22 +1,27 @@
-import { existsSync } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseImageReference } from '../../kube/api/objects/image-reference.ts'
 import type { ImageStore } from '../../kube/addons/images/store.ts'
+import type { NamedImage, RuntimeImages } from '../../run/containerd/images.ts'
 import { bytesText } from '../ctl/output/go-text.ts'
 import { showProgress } from '../ctl/output/progress.ts'
 import { directory } from '../flags/read-argument.ts'
 import { show, write, type OutputForm, type View } from '../printer.ts'
 
+const UP_DIR = 'data'
+
 interface ImageFlags {
-  readonly dataDir: string
+  readonly dataDir?: string
   readonly output: OutputForm
   readonly name?: string
 }
 
-/** `keelson image`: manages the images in the registry of `keelson up`, running or not. */
+/** `keelson image`: manages a machine's images, or those of `keelson up`, running or not. */
 export function imageCommand(): Command {
-  const image = new Command('image').description('manage the images in the registry of keelson up')
+  const image = new Command('image').description(
+    'manage the images of this machine, or in the registry of keelson up',
+  )
   image
     .command('load')
     .description('load images from an OCI or docker save archive, plain or gzipped')
@@ -29,40 +34,59 @@ export function imageCommand(): Command {
     .action((_flags: object, self: Command) => list(self.optsWithGlobals()))
   image
     .command('rm')
-    .description('remove images and free their space; nodes keep the copies that they have')
+    .description('remove images and free their space; the nodes of up keep their copies')
     .argument('<names...>', 'image names, such as nginx:1.27')
     .action((names: string[], _flags: object, self: Command) =>
       remove(names, self.optsWithGlobals()),
     )
   for (const command of image.commands) {
-    const option = new Option('--data-dir <dir>', 'the directory that keelson up uses')
-    command.addOption(option.argParser(directory).default('data'))
+    const option = new Option(
+      '--data-dir <dir>',
+      `the directory of up, init or join (default: ${UP_DIR} if it exists, or the machine's)`,
+    )
+    command.addOption(option.argParser(directory))
   }
   return image
 }
 
-async function load(file: string, { dataDir, output, name }: ImageFlags): Promise<void> {
+async function load(file: string, flags: ImageFlags): Promise<void> {
   if (file === '-' && process.stdin.isTTY) {
     throw new InvalidArgumentError('- reads a pipe, as in docker save IMAGE | keelson image load -')
   }
+  const machine = await openMachine(flags)
+  const images = await (machine === undefined
+    ? loadIntoRegistry(file, flags)
+    : machine.load(file === '-' ? process.stdin : createReadStream(file), flags.name))
+  const rows = images.map((image) => [image.name, image.digest])
+  const lines = images.map((image) => `loaded ${image.name} (${image.digest})`)
+  await report(lines, { json: { images }, head: ['name', 'digest'], rows }, flags.output)
+}
+
+async function loadIntoRegistry(
+  file: string,
+  { dataDir = UP_DIR, name }: ImageFlags,
+): Promise<readonly NamedImage[]> {
   const { loadArchive } = await import('../../kube/addons/images/load-archive.ts')
   const store = await openStore(dataDir)
   const progress = await showProgress({ stderrIsTerminal: process.stderr.isTTY }, bytesText)
-  const images = await loadArchive(store, file === '-' ? process.stdin : file, {
+  return loadArchive(store, file === '-' ? process.stdin : file, {
     name,
     onProgress: (done, total) => {
       if (total !== undefined) progress.set(done, total)
     },
   }).finally(progress.end)
-  const rows = images.map((image) => [image.name, image.digest])
-  const lines = images.map((image) => `loaded ${image.name} (${image.digest})`)
-  await report(lines, { json: { images }, head: ['name', 'digest'], rows }, output)
 }
 
-async function list({ dataDir, output }: ImageFlags): Promise<void> {
+async function list(flags: ImageFlags): Promise<void> {
+  const { dataDir = UP_DIR, output } = flags
   const { listImages } = await import('../../kube/addons/images/manage.ts')
-  const images = existsSync(storeDir(dataDir)) ? await listImages(await openStore(dataDir)) : []
-  if (images.length === 0 && output !== 'json') console.error(`there are no images in ${dataDir}`)
+  const ofNode = await (await openMachine(flags))?.list()
+  const images =
+    ofNode?.map((image) => ({ ...image, source: 'node' })) ??
+    (existsSync(storeDir(dataDir)) ? await listImages(await openStore(dataDir)) : [])
+  if (images.length === 0 && output !== 'json') {
+    console.error(`there are no images ${ofNode ? 'on this machine' : `in ${dataDir}`}`)
+  }
   const rows = images.map(({ name, digest, size, source }) => [
     name,
     digest,
@@ -72,13 +96,21 @@ async function list({ dataDir, output }: ImageFlags): Promise<void> {
   await show({ json: { images }, head: ['name', 'digest', 'size', 'source'], rows }, output)
 }
 
-async function remove(names: readonly string[], { dataDir, output }: ImageFlags): Promise<void> {
-  if (!existsSync(storeDir(dataDir))) throw new Error(`there are no images in ${dataDir}`)
+async function remove(names: readonly string[], flags: ImageFlags): Promise<void> {
+  const { dataDir = UP_DIR, output } = flags
+  const machine = await openMachine(flags)
+  if (machine === undefined && !existsSync(storeDir(dataDir))) {
+    throw new Error(`there are no images in ${dataDir}`)
+  }
   const { removeByName } = await import('../../kube/addons/images/manage.ts')
-  const json = await removeByName(await openStore(dataDir), names)
+  const json = await (machine?.remove(names) ?? removeByName(await openStore(dataDir), names))
   const { removed, freedBytes } = json
   const lines = [...removed.map((name) => `removed ${name}`), `freed ${bytesText(freedBytes)}`]
   await report(lines, { json, head: ['removed'], rows: removed.map((name) => [name]) }, output)
+}
+
+async function openMachine({ dataDir }: ImageFlags): Promise<RuntimeImages | undefined> {
+  return (await import('../../run/machine/machine-images.ts')).machineImages(dataDir, UP_DIR)
 }
 
 function report(lines: readonly string[], view: View, output: OutputForm): Promise<void> {

@@ -1,15 +1,23 @@
+import { existsSync } from 'node:fs'
 import { Command, InvalidArgumentError } from 'commander'
-import { errorText } from '../../base/index.ts'
+import { errorText, UsageError } from '../../base/index.ts'
 import { splitToken } from '../../kube/api/objects/bootstrap-token.ts'
+import type { Prepared } from '../../run/machine/run-join.ts'
 import {
+  CONFIG_FILE,
+  CONFIG_KEYS,
   INIT_SETTINGS,
   JOIN_SETTINGS,
   MEMBER_MACHINE_SETTINGS,
+  type InitSettings,
   type JoinSettings,
 } from '../../run/settings/machine.ts'
+import { readSettings, type Given } from '../../run/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
+
+// What runs a machine is imported late, because every command loads this file.
 
 /** Runs `keelson join` or `init` without loading the other commands, which would stay in memory. */
 export function runJoinCommand(args: readonly string[]): Promise<number> {
@@ -21,9 +29,14 @@ export function initCommand(): Command {
   const command = new Command('init').description(
     'run the first machine of a cluster: a member, an API server and a node',
   )
-  return withSettings(command, INIT_SETTINGS, async (flags) => {
-    // Imported late, because every command loads this file.
-    await (await import('../../run/machine/run-join.ts')).runInit(flags)
+  return withSettings(command, INIT_SETTINGS, async (line) => {
+    const given = await withConfig(line, line.given)
+    const stray = Object.keys(given).find((name) => !(name in INIT_SETTINGS))
+    if (stray !== undefined) {
+      throw new UsageError(`${line.config ?? CONFIG_FILE}: ${stray} is a key of keelson join`)
+    }
+    const { prepareInit } = await import('../../run/machine/run-join.ts')
+    await launch('init', line, () => prepareInit(readSettings(INIT_SETTINGS, given)))
   })
 }
 
@@ -31,23 +44,64 @@ export function initCommand(): Command {
 export function joinCommand(): Command {
   const command = new Command('join')
     .description('run this machine as a node of a cluster; keelson token create prints the line')
-    .argument('<url>', 'URL of an API server', httpsUrl)
-  return withSettings(command, JOIN_SETTINGS, async (flags, url = '') => {
-    checkSecrets(flags)
-    await (await import('../../run/machine/run-join.ts')).runJoin(url, flags)
+    .argument('[url]', "URL of an API server (default: the config file's server)", httpsUrl)
+  return withSettings(command, JOIN_SETTINGS, async (parsed, url) => {
+    // Every user of the machine can read a command line.
+    process.title = 'keelson join'
+    const line = { ...parsed, given: { ...parsed.given, ...(url && { server: [url] }) } }
+    const flags = readSettings(JOIN_SETTINGS, await withConfig(line, line.given))
+    const server = checkJoin(flags)
+    const { prepareJoin } = await import('../../run/machine/run-join.ts')
+    await launch('join', line, () => prepareJoin(server, flags))
   })
 }
 
-/** These are checked here, because commander would repeat a bad value in its message. */
-function checkSecrets({ token, controlPlane, certificateKey, given }: JoinSettings): void {
-  if (splitToken(token) === undefined) {
+/** The config file's settings, each replaced by the flag of its name. */
+async function withConfig({ config, install }: InitSettings, given: Given): Promise<Given> {
+  const path = config ?? CONFIG_FILE
+  if (!existsSync(path)) {
+    if (config === undefined || install) return given
+    throw new UsageError(`there is no config file ${path}`)
+  }
+  const { readMachineConfig } = await import('../../run/settings/machine-config.ts')
+  return { ...(await readMachineConfig(path, CONFIG_KEYS)), ...given }
+}
+
+async function launch(
+  command: 'init' | 'join',
+  { install: isInstall, config, output, given }: InitSettings,
+  prepare: () => Promise<Prepared>,
+): Promise<void> {
+  if (!isInstall) {
+    const { runMachine } = await import('../../run/machine/run-join.ts')
+    return runMachine(await prepare())
+  }
+  const { install } = await import('../../run/machine/life/install.ts')
+  const done = await install({ command, config, given, prepare, tell: console.error })
+  if (output === 'json') return console.log(JSON.stringify(done))
+  console.log(`the node ${done.node} is ready`)
+  if (done.kubeconfig !== null) console.log(`export KUBECONFIG=${done.kubeconfig}`)
+}
+
+/** Returns the server's URL. The secrets are checked here: commander would repeat a bad value. */
+function checkJoin(flags: JoinSettings): string {
+  const { server, token, caHash, controlPlane, certificateKey, given } = flags
+  if (server === undefined || caHash === undefined) {
+    const missing = server === undefined ? 'the URL of an API server' : '--ca-hash'
+    throw new InvalidArgumentError(`${missing} is required; keelson token create prints the line`)
+  }
+  if (token !== undefined && splitToken(token) === undefined) {
     throw new InvalidArgumentError('--token must have the form abcdef.0123456789abcdef')
   }
-  if (controlPlane && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
+  if (controlPlane && token !== undefined && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
     const source = 'which keelson token create --control-plane prints'
     throw new InvalidArgumentError(`--control-plane needs the --certificate-key ${source}`)
   }
   const ofMember = ['certificate-key', 'server-flag', ...Object.keys(MEMBER_MACHINE_SETTINGS)]
-  const stray = controlPlane ? undefined : ofMember.find((name) => name in given)
-  if (stray !== undefined) throw new InvalidArgumentError(`--${stray} needs --control-plane`)
+  // A node's agent has that flag too.
+  const stray = ofMember.find((name) => name in given && name !== 'cluster-cidr')
+  if (stray !== undefined && !controlPlane) {
+    throw new InvalidArgumentError(`--${stray} needs --control-plane`)
+  }
+  return httpsUrl(server)
 }

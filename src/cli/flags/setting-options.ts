@@ -36,7 +36,7 @@ export function addFlags(command: Command, table: Table): Given {
     }
     const { form } = row.kind
     const option = new Option(`--${name} ${form}`.trim(), helpOf(row)).hideHelp(row.help === '')
-    add(option.makeOptionMandatory(row.isRequired === true))
+    add(option)
     if (row.off !== undefined) add(new Option(`--no-${name}`, row.off), 'false')
     if (row.formerly !== undefined) add(new Option(`--${row.formerly} ${form}`).hideHelp())
   }
@@ -50,10 +50,11 @@ function helpOf({
   ignored,
   refused,
   formerly,
+  isChosen,
 }: Setting): string {
   const facts = [
     kind.choices && `choices: ${kind.choices.map((one) => `"${one}"`).join(', ')}`,
-    fallback === '' || fallback === 'false' ? '' : `default: ${fallback}`,
+    fallback === '' || fallback === 'false' || isChosen ? '' : `default: ${fallback}`,
     formerly && `also --${formerly}`,
   ].filter(Boolean)
   const text = (ignored && `ignored: ${ignored}`) ?? (refused && `refused: ${refused}`) ?? help

@@ -2,6 +2,7 @@ import type { Addon } from '../addons/addon.ts'
 import { ADDONS } from '../addons/index.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import { CONTROLLERS } from '../controllers/index.ts'
+import { podCidrs, podCidrsOf } from '../controllers/nodes/pod-cidrs.ts'
 
 /** The older names that kube-controller-manager still takes. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
@@ -43,8 +44,13 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
  * Chooses as kube-controller-manager's `--controllers` does: the first entry that names a
  * controller decides, and `*` turns on the rest. Throws for an unknown name.
  */
-export function selectControllers(entries: readonly string[]): readonly Controller[] {
-  return select('controller', CONTROLLERS, entries, ALIASES)
+export function selectControllers(
+  entries: readonly string[],
+  clusterCidr?: string,
+): readonly Controller[] {
+  const chosen = select('controller', CONTROLLERS, entries, ALIASES)
+  if (clusterCidr === undefined) return chosen
+  return chosen.map((one) => (one === podCidrs ? podCidrsOf(clusterCidr) : one))
 }
 
 /** Chooses add-ons in the same way. `none` is the empty list. */

@@ -21,7 +21,7 @@ export function controlPlaneOptions(
     ranges: readRanges(settings.serviceClusterIpRange, settings.serviceNodePortRange),
     components: {
       holder,
-      controllers: selectControllers(settings.controllers),
+      controllers: selectControllers(settings.controllers, settings.clusterCidr),
       runsScheduler: settings.scheduler,
       addons: selectAddons(settings.addons),
     },

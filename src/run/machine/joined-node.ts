@@ -9,6 +9,7 @@ import type { ClientWorld } from '../../kube/client/world.ts'
 import { failoverWorld } from '../agent/api-servers.ts'
 import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
+import { startContainerd } from '../containerd/own-containerd.ts'
 import type { Machine } from './machine.ts'
 import { FILES, readCa, readPair, writePair } from './machine-dir.ts'
 import { expiryOf, keepCertificate } from './renewal.ts'
@@ -34,6 +35,11 @@ export async function runJoinedNode({ machine, url }: NodeOrder): Promise<void> 
     obtain: () => obtain(world, machine, []),
     use: (pair) => (client = pair),
   })
+  if (machine.containerdDir !== undefined) {
+    await startContainerd(machine.containerdDir, flags, world).catch((error: unknown) => {
+      if (!world.signal.aborted) throw error
+    })
+  }
   await runNode(world, { flags, name, ip, tls: { ca }, ...(await keepServing(world, machine)) })
 }
 

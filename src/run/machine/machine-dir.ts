@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
-import { MEMBER_FILES } from './machine.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import { MEMBER_FILES, type Machine } from './machine.ts'
 
 /** The names in a machine's data directory. A `.pem` file holds a certificate and its key. */
 export const FILES = {
@@ -17,6 +18,9 @@ export const FILES = {
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
   store: 'store',
+  node: 'node.json',
+  containerd: 'node-runtime',
+  backups: 'backups',
   ...MEMBER_FILES,
 } as const
 
@@ -32,17 +36,27 @@ export interface MemberRecord {
   readonly isLearner: boolean
 }
 
+/** Where a machine's node keeps things, so that other commands need none of its flags. */
+export interface NodeRecord extends Pick<
+  NodeSettings,
+  'rootDir' | 'podLogsDir' | 'cniConfDir' | 'runtimeEndpoint' | 'clusterCidr' | 'clusterDns'
+> {
+  readonly name: string
+}
+
 /**
  * Rejects if another process runs the machine of this directory. The lock is a socket without a
- * file, so the kernel releases it when this process ends.
+ * file, so the kernel releases it when this process ends. Resolves with a function that does so
+ * sooner.
  */
-export async function lockMachine(dir: string): Promise<void> {
+export async function lockMachine(dir: string): Promise<() => Promise<unknown>> {
   const address = `\0keelson-${createHash('sha256').update(dir).digest('hex')}`
   const lock = createServer((socket) => socket.destroy()).unref()
   await once(lock.listen(address), 'listening').catch((cause: unknown) => {
     if (!hasCode(cause, 'EADDRINUSE')) throw cause
     throw new Error(`keelson init or join already runs in ${dir}; stop it first`)
   })
+  return () => once(lock.close(), 'close')
 }
 
 /** Undefined if the machine is no member. */
@@ -53,6 +67,18 @@ export async function readMemberRecord(dir: string): Promise<MemberRecord | unde
 /** Replaces the record durably. */
 export function writeMemberRecord(dir: string, record: MemberRecord): Promise<void> {
   return replaceFile(join(dir, FILES.member), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
+}
+
+/** Undefined if the machine has not started since Keelson 0.2. */
+export function readNodeRecord(dir: string): Promise<NodeRecord | undefined> {
+  return parseFile(join(dir, FILES.node), (text) => JSON.parse(text) as NodeRecord)
+}
+
+/** Replaces the record durably. */
+export function writeNodeRecord({ dir, name, flags }: Machine): Promise<void> {
+  const { rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns } = flags
+  const record = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
+  return replaceFile(join(dir, FILES.node), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
 }
 
 /** The cluster's CA as PEM. Undefined if the machine has not joined. */

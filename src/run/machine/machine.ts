@@ -1,4 +1,5 @@
 import type { NodeSettings } from '../settings/node.ts'
+import type { RuntimeSettings } from '../settings/runtime.ts'
 
 /** The internal `keelson` command with which a member starts the node of its machine. */
 export const NODE_COMMAND = '__node'
@@ -9,7 +10,9 @@ export interface Machine {
   readonly dir: string
   readonly name: string
   readonly ip: string
-  readonly flags: NodeSettings
+  readonly flags: NodeSettings & RuntimeSettings
+  /** The folder of the machine's own containerd. Undefined if it uses the host's. */
+  readonly containerdDir: string | undefined
 }
 
 /** Where a member's data directory has the administrator's kubeconfig and the API's keys. */

@@ -3,8 +3,9 @@ import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { MEMBER_MACHINE_SETTINGS, type InitSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
-import { argumentsOf, type Given } from '../settings/setting.ts'
+import { argumentsOf, readSettings, type Given } from '../settings/setting.ts'
 import { FILES, type MemberRecord } from './machine-dir.ts'
+import { RANGE_FLAGS, type Ranges } from './ranges.ts'
 
 /** The ports of a member. They are the same on every machine. */
 export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
@@ -14,6 +15,14 @@ const DEFAULTS = [
   '--auto-compaction-retention=1h',
   '--auto-compaction-near-quota',
   '--max-learners=8',
+]
+
+/** For a member whose operator has chosen no place for backups. The keys lie next door anyway. */
+const DAILY_BACKUPS = [
+  `--backup-to=${FILES.backups}`,
+  '--backup-schedule=24h',
+  '--backup-keep=7',
+  '--backup-keys',
 ]
 
 /** The URL of one of a member's ports. */
@@ -65,7 +74,32 @@ export async function checkServerFlags(dir: string, record: MemberRecord): Promi
 /** The settings of the member in `dir`. */
 export function memberSetup(dir: string, record: MemberRecord): Promise<ServerSetup> {
   const own = Object.entries(ownFlags(dir, record)).map(([name, value]) => `--${name}=${value}`)
-  return readServerSetup(givenBy([...DEFAULTS, ...record.serverFlags, ...own]), process.env)
+  const chosen = givenBy(record.serverFlags)
+  const isChosen = 'backup-to' in chosen || chosen['backup-schedule']?.at(-1) === ''
+  const backups = isChosen ? [] : DAILY_BACKUPS
+  return readServerSetup(
+    givenBy([...DEFAULTS, ...backups, ...record.serverFlags, ...own]),
+    process.env,
+  )
+}
+
+/** The ranges that these flags of a member name. */
+export function givenRanges(serverFlags: readonly string[]): Partial<Ranges> {
+  const given = givenBy(serverFlags)
+  const pods = given[RANGE_FLAGS.pods]?.at(-1)
+  const services = given[RANGE_FLAGS.services]?.at(-1)
+  return { ...(pods !== undefined && { pods }), ...(services !== undefined && { services }) }
+}
+
+/** The ranges of a member with these flags. Keelson 0.2 left the defaults out. */
+export function rangesOf(serverFlags: readonly string[]): Ranges {
+  const { clusterCidr, serviceClusterIpRange } = readSettings(MEMBER_MACHINE_SETTINGS)
+  return { pods: clusterCidr, services: serviceClusterIpRange, ...givenRanges(serverFlags) }
+}
+
+/** The flags that set these ranges. */
+export function rangeFlags({ pods, services }: Ranges): readonly string[] {
+  return [`--${RANGE_FLAGS.pods}=${pods}`, `--${RANGE_FLAGS.services}=${services}`]
 }
 
 /** Both ports of the store admit only certificates of the store's CA, which signs nothing else. */

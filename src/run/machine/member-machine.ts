@@ -7,6 +7,7 @@ import { Secret } from '../../kube/api/generated/core.ts'
 import { ApiAuthority } from '../../kube/pki/authority.ts'
 import { keepRenewed } from '../../kube/pki/renewal.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconfig.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import { runMember } from '../member/run-member.ts'
@@ -17,9 +18,10 @@ import { withToken, type Invitation } from './enrol.ts'
 import { NODE_COMMAND, type Machine } from './machine.ts'
 import { ensureOwnCertificate, type NodeOrder } from './joined-node.ts'
 import { bundleSecretName, openBundle, type KeyBundle } from './key-bundle.ts'
-import { FILES, writeMemberRecord, writePair, type MemberRecord } from './machine-dir.ts'
+import { FILES, writePair, type MemberRecord } from './machine-dir.ts'
 import { memberSetup, PORTS, urlOf } from './member-flags.ts'
 import { promote, storeIdentity } from './membership.ts'
+import { announce } from './published.ts'
 import { MAIN } from '../program-path.ts'
 
 /** Creates the keys of a new cluster. */
@@ -65,7 +67,6 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   const { dir, ip } = machine
   const world = { clock: realClock, log: kubeLog(), signal: new AbortController().signal }
   const url = urlOf(ip, 'api')
-  await writeMemberRecord(dir, record)
   const renew = async (): Promise<void> =>
     writePair(join(dir, FILES.storeCertificate), await storeIdentity(machine))
   await renew()
@@ -80,6 +81,7 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   const voting = record.isLearner ? promote(dir, record, world.log) : Promise.resolve()
   const agent = { name: "the node's agent", run: () => runNodeOnce({ machine, url }, cwd) }
   void voting.then(() => keepRunning(agent, world))
+  void voting.then(async () => announce(await loadKubeconfig({ file, env: {} }), record, world.log))
   // The agent and the renewals would keep the process alive.
   const status = await memberSetup(dir, record)
     .then(runMember)

@@ -1,83 +1,136 @@
-import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
+import { contains, parseClusterCidr } from '../../kube/network/ipv4.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
-import {
-  assertRoot,
-  awaitSocket,
-  defaultAddress,
-  defaultName,
-  prepareMachine,
-} from '../agent/host.ts'
-import { checkedFlags } from '../agent/run-agent.ts'
-import { readNodeName } from '../settings/kinds.ts'
+import { awaitSocket, prepareMachine } from '../agent/host.ts'
+import { configureContainerd } from '../containerd/own-containerd.ts'
+import type { InitSettings, JoinSettings } from '../settings/machine.ts'
 import { caHashOf, discoverCa } from './discovery.ts'
 import type { Invitation } from './enrol.ts'
-import type { Machine } from './machine.ts'
-import type { JoinSettings, InitSettings } from '../settings/machine.ts'
 import { runJoinedNode } from './joined-node.ts'
 import { unpackBundle } from './key-bundle.ts'
 import {
   FILES,
-  lockMachine,
   readCa,
-  readMemberRecord,
   readPair,
+  writeMemberRecord,
+  writeNodeRecord,
   type MemberRecord,
 } from './machine-dir.ts'
-import { checkServerFlags, mergeServerFlags, serverFlagsOf } from './member-flags.ts'
+import type { Machine } from './machine.ts'
+import {
+  checkServerFlags,
+  givenRanges,
+  mergeServerFlags,
+  rangeFlags,
+  rangesOf,
+  serverFlagsOf,
+  urlOf,
+} from './member-flags.ts'
+import { openMachine, type OpenMachine } from './open-machine.ts'
+import { readRanges } from './published.ts'
+import { chooseRanges, clashesOf, hostNetworks, type Ranges } from './ranges.ts'
 import { expiryOf } from './renewal.ts'
 
 // The member and the X.509 library are imported late: a node that resumes needs neither.
 
-/** `keelson init`: starts a new cluster, or resumes the member of this machine. */
-export async function runInit(flags: InitSettings): Promise<void> {
-  const { machine, record } = await openMachine(flags)
-  const { dir, name, ip } = machine
-  if (record !== undefined) return resumeMember(machine, record, flags)
-  if (existsSync(join(dir, FILES.client))) {
-    throw new Error(`${dir} belongs to a node of a cluster; delete it, or pass another --data-dir`)
-  }
-  const serverFlags = await mergeServerFlags([], serverFlagsOf(flags))
-  const first = { name, ip, serverFlags, peers: [], isLearner: false }
-  const { assertPortsFree, createKeys, runMemberMachine } = await import('./member-machine.ts')
-  await assertPortsFree(ip)
-  await checkNewMachine(machine)
-  await checkServerFlags(dir, first)
-  await createKeys(dir)
-  return runMemberMachine(machine, first)
+/** These are remembered like an operator's flags, so that older clusters stay as they are. */
+const NEW_CLUSTER_FLAGS = ['--addons=*']
+
+/** A machine that belongs to a cluster, and whose directory has all that it needs to start. */
+export interface Prepared extends OpenMachine {
+  /** The API server that its node asks first. */
+  readonly url: string
 }
 
-/** `keelson join`: joins a cluster, or resumes without the token if the machine has joined. */
-export async function runJoin(url: string, given: JoinSettings): Promise<void> {
-  // Every user of the machine can read a command line.
-  process.title = 'keelson join'
+type Enrolled = Omit<Prepared, 'unlock'>
+
+/** Runs the machine in this process until it is stopped. */
+export async function runMachine({ machine, record, url }: Prepared): Promise<void> {
+  if (record === undefined) return runJoinedNode({ machine, url })
+  return (await import('./member-machine.ts')).runMemberMachine(machine, record)
+}
+
+/** `keelson init`: makes a new cluster, unless this machine is a member already. */
+export function prepareInit(flags: InitSettings): Promise<Prepared> {
+  return prepare(flags, (machine) => createCluster(machine, flags))
+}
+
+/** `keelson join`: joins a cluster. A machine that has joined needs no token. */
+export async function prepareJoin(url: string, given: JoinSettings): Promise<Prepared> {
   const { token, caHash = '', certificateKey, ...others } = given
   const { token: _, 'certificate-key': __, ...texts } = given.given
   const flags = { ...others, given: texts }
-  const { machine, record } = await openMachine(flags)
-  const known = await readCa(machine.dir)
+  const known = await readCa(flags.dataDir)
   if (known !== undefined && caHashOf(known) !== caHash) {
-    const advice = 'check --ca-hash, or delete the directory to join anew'
-    throw new Error(`${machine.dir} belongs to a cluster with another CA; ${advice}`)
+    const advice = 'check --ca-hash, or run keelson reset to join anew'
+    throw new Error(`${flags.dataDir} belongs to a cluster with another CA; ${advice}`)
   }
-  if (record !== undefined) return resumeMember(machine, record, flags)
-  const client = await readPair(join(machine.dir, FILES.client))
-  const isEnrolled = client !== undefined && expiryOf(client) > realClock.wallTime()
-  if (isEnrolled && certificateKey === undefined) await prepareMachine(machine.flags)
-  else {
-    const invitation = { url, token, ca: await discoverCa(url, caHash) }
-    await checkNewMachine(machine)
-    if (certificateKey !== undefined) {
-      return joinAsMember(machine, invitation, { ...flags, certificateKey, isEnrolled })
+  return prepare(flags, async (machine) => {
+    const client = await readPair(join(machine.dir, FILES.client))
+    const isEnrolled = client !== undefined && expiryOf(client) > realClock.wallTime()
+    if (isEnrolled && !flags.controlPlane) {
+      await prepareMachine(machine.flags)
+      return { machine, url, record: undefined }
     }
-    await (await import('./enrol.ts')).enrol(machine, invitation)
-    console.error(`this machine has joined as the node ${machine.name}`)
+    if (token === undefined) {
+      throw new UsageError('this machine needs a --token; keelson token create prints the line')
+    }
+    const invitation = { url, token, ca: await discoverCa(url, caHash) }
+    if (certificateKey === undefined) return joinAsNode(machine, invitation)
+    return joinAsMember(machine, invitation, { ...flags, certificateKey, isEnrolled })
+  })
+}
+
+async function prepare(
+  flags: InitSettings,
+  enrol: (machine: Machine) => Promise<Enrolled>,
+): Promise<Prepared> {
+  const { machine: opened, record: known, unlock } = await openMachine(flags)
+  try {
+    const enrolled = await (known ? resumeMember(opened, known, flags) : enrol(opened))
+    const { machine, record } = enrolled
+    if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags)
+    await writeNodeRecord(machine)
+    if (record !== undefined) await writeMemberRecord(machine.dir, record)
+    return { ...enrolled, unlock }
+  } catch (error) {
+    await unlock()
+    throw error
   }
-  return runJoinedNode({ machine, url })
+}
+
+async function createCluster(machine: Machine, flags: InitSettings): Promise<Enrolled> {
+  const { dir, name, ip } = machine
+  if (existsSync(join(dir, FILES.client))) {
+    throw new Error(`${dir} belongs to a node of a cluster; run keelson reset first`)
+  }
+  const given = await mergeServerFlags(NEW_CLUSTER_FLAGS, serverFlagsOf(flags))
+  const ranges = chooseRanges(givenRanges(given), await hostNetworks())
+  const serverFlags = await mergeServerFlags(given, rangeFlags(ranges))
+  const record = { name, ip, serverFlags, peers: [], isLearner: false }
+  const { assertPortsFree, createKeys } = await import('./member-machine.ts')
+  await assertPortsFree(ip)
+  await claimNewMachine(machine)
+  await checkServerFlags(dir, record)
+  await createKeys(dir)
+  return asMember(machine, record)
+}
+
+async function joinAsNode(opened: Machine, invitation: Invitation): Promise<Enrolled> {
+  const { enrol, withToken } = await import('./enrol.ts')
+  const ranges = await withToken(invitation, readRanges)
+  if (ranges !== undefined) await assertFree(ranges)
+  const machine = withPodRange(opened, ranges?.pods ?? opened.flags.clusterCidr)
+  await claimNewMachine(machine)
+  // Once it has a certificate, the machine resumes without asking for the ranges again.
+  await writeNodeRecord(machine)
+  await enrol(machine, invitation)
+  console.error(`this machine has joined as the node ${machine.name}`)
+  return { machine, url: invitation.url, record: undefined }
 }
 
 /** All that can be checked comes before the first change to the cluster. */
@@ -85,73 +138,78 @@ async function joinAsMember(
   machine: Machine,
   invitation: Invitation,
   options: InitSettings & { readonly certificateKey: string; readonly isEnrolled: boolean },
-): Promise<void> {
+): Promise<Enrolled> {
   const { dir, name, ip } = machine
-  const { assertPortsFree, fetchBundle, runMemberMachine } = await import('./member-machine.ts')
+  const { assertPortsFree, fetchBundle } = await import('./member-machine.ts')
   const bundle = await fetchBundle(invitation, options.certificateKey)
-  const serverFlags = await mergeServerFlags(bundle.serverFlags, serverFlagsOf(options))
+  const serverFlags = await changedFlags(bundle.serverFlags, options)
+  if (!options.isEnrolled) await assertFree(rangesOf(serverFlags))
   await assertPortsFree(ip)
+  await claimNewMachine(machine)
   if (!options.isEnrolled) await (await import('./enrol.ts')).enrol(machine, invitation)
   await unpackBundle(dir, bundle)
   await checkServerFlags(dir, { name, ip, serverFlags, peers: [], isLearner: true })
   const peers = await (await import('./membership.ts')).addLearner(machine, bundle.ip)
-  return runMemberMachine(machine, { name, ip, serverFlags, peers, isLearner: true })
+  return asMember(machine, { name, ip, serverFlags, peers, isLearner: true })
 }
 
 async function resumeMember(
   machine: Machine,
   record: MemberRecord,
   flags: InitSettings,
-): Promise<void> {
+): Promise<Enrolled> {
   if (machine.ip !== record.ip) {
     throw new Error(
       `the member in ${machine.dir} has the address ${record.ip}, which cannot change`,
     )
   }
-  const serverFlags = await mergeServerFlags(record.serverFlags, serverFlagsOf(flags))
+  const serverFlags = await changedFlags(record.serverFlags, flags)
   if (serverFlags.join() !== record.serverFlags.join()) {
     await checkServerFlags(machine.dir, { ...record, serverFlags })
   }
-  const { runMemberMachine } = await import('./member-machine.ts')
-  return runMemberMachine(machine, { ...record, serverFlags })
+  return asMember(machine, { ...record, serverFlags })
 }
 
-/** A machine keeps the name under which it joined, even if its host name changes. */
-async function openMachine(
-  given: InitSettings,
-): Promise<{ readonly machine: Machine; readonly record: MemberRecord | undefined }> {
-  const flags = checkedFlags(given)
-  assertRoot()
-  const dir = resolve(flags.dataDir)
-  await lockMachine(dir)
-  const record = await readMemberRecord(dir)
-  const known = record?.name ?? (await certifiedName(dir))
-  const name = checkedName(flags.name ?? known ?? defaultName())
-  if (known !== undefined && name !== known) {
-    throw new Error(`${dir} belongs to the node ${known}; delete it to join as ${name}`)
+/** A member's flags with those of this command line. Running pods keep their range. */
+async function changedFlags(
+  earlier: readonly string[],
+  flags: InitSettings,
+): Promise<readonly string[]> {
+  const merged = await mergeServerFlags(earlier, serverFlagsOf(flags))
+  const before = rangesOf(earlier)
+  const after = rangesOf(merged)
+  const isWider = contains(parseClusterCidr(after.pods), parseClusterCidr(before.pods))
+  if (!isWider) console.error(`the cluster keeps its --cluster-cidr ${before.pods}`)
+  const ranges = isWider ? after : { ...after, pods: before.pods }
+  if (rangeFlags(ranges).join() !== rangeFlags(before).join()) await assertFree(ranges)
+  return isWider ? merged : mergeServerFlags(merged, rangeFlags(ranges))
+}
+
+function asMember(machine: Machine, record: MemberRecord): Enrolled {
+  const { pods } = rangesOf(record.serverFlags)
+  return { machine: withPodRange(machine, pods), url: urlOf(machine.ip, 'api'), record }
+}
+
+function withPodRange(machine: Machine, clusterCidr: string): Machine {
+  return { ...machine, flags: { ...machine.flags, clusterCidr } }
+}
+
+async function assertFree(ranges: Ranges): Promise<void> {
+  const [clash] = clashesOf(ranges, await hostNetworks())
+  if (clash === undefined) return
+  throw new Error(`the cluster's ${clash}, which this machine would no longer reach`)
+}
+
+/** Refuses a machine that could not run pods, and then makes its directory. */
+async function claimNewMachine({ dir, flags, containerdDir }: Machine): Promise<void> {
+  if (containerdDir === undefined) {
+    const { socketPath } = new CriClient(flags.runtimeEndpoint)
+    await awaitSocket({ clock: realClock, signal: new AbortController().signal }, socketPath)
   }
-  const ip = flags.nodeIp ?? record?.ip ?? defaultAddress()
-  return { machine: { dir, name, ip, flags }, record }
-}
-
-async function certifiedName(dir: string): Promise<string | undefined> {
-  const client = await readPair(join(dir, FILES.client))
-  return client && new X509Certificate(client.cert).subject.split(`CN=${NODE_USER_PREFIX}`)[1]
-}
-
-function checkedName(name: string): string {
-  try {
-    return readNodeName(name)
-  } catch {
-    const advice = 'pass --name with a DNS name in lower case'
-    throw new UsageError(`${JSON.stringify(name)} cannot name a node; ${advice}`)
-  }
-}
-
-/** Refuses a machine that could not run pods before it joins. */
-async function checkNewMachine({ dir, flags }: Machine): Promise<void> {
-  const { socketPath } = new CriClient(flags.runtimeEndpoint)
-  await awaitSocket({ clock: realClock, signal: new AbortController().signal }, socketPath)
   await prepareMachine(flags)
-  await makeFolder(dir)
+  await makeFolder(containerdDir ?? dir)
+  // The folder marks a machine with its own containerd. An earlier attempt may have left it.
+  if (containerdDir === undefined) {
+    await rm(join(dir, FILES.containerd), { recursive: true, force: true })
+  }
 }

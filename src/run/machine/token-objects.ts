@@ -11,6 +11,7 @@ import type { Draft, KubeObject, Resource } from '../../kube/api/objects/resourc
 import { NODES_GROUP } from '../../kube/api/objects/signing-requests.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { bundleSecretName } from './key-bundle.ts'
+import { RANGES } from './published.ts'
 
 const apiGroup = 'rbac.authorization.k8s.io'
 const CSR_ROLE = 'system:certificates.k8s.io:certificatesigningrequests'
@@ -25,6 +26,8 @@ const BINDINGS = [
   ['keelson:approve-new-nodes', `${CSR_ROLE}:nodeclient`, JOINERS],
   ['keelson:approve-node-renewals', `${CSR_ROLE}:selfnodeclient`, NODES_GROUP],
 ] as const
+
+type Subject = { readonly kind: 'User' | 'Group'; readonly name: string }
 
 /** A bootstrap token to store. */
 export interface NewToken extends TokenParts {
@@ -43,7 +46,8 @@ export async function allowJoins(client: KubeClient, kubeconfig: string): Promis
     ensure(client, ConfigMap, { metadata: CLUSTER_INFO, data }).then(() => {
       return client.patch(ConfigMap, CLUSTER_INFO, { data })
     }),
-    letRead(client, reader, 'system:anonymous', ConfigMap, CLUSTER_INFO.name),
+    letRead(client, reader, user('system:anonymous'), ConfigMap, CLUSTER_INFO.name),
+    letRead(client, RANGES, { kind: 'Group', name: JOINERS }, ConfigMap, RANGES.name),
     ...BINDINGS.map(([name, role, group]) =>
       ensure(client, ClusterRoleBinding, {
         metadata: { name },
@@ -74,14 +78,18 @@ export async function storeToken(client: KubeClient, token: NewToken): Promise<v
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: owner.name, uid: owner.uid }]
   const metadata = { ...bundleSecretName(id), ownerReferences }
   await client.create(Secret, { metadata, data: { keys: sealedKeys } })
-  await letRead(client, metadata, tokenUser(id), Secret, metadata.name)
+  await letRead(client, metadata, user(tokenUser(id)), Secret, metadata.name)
 }
 
-/** Lets a user get one object, by a Role and a RoleBinding with this metadata. */
+function user(name: string): Subject {
+  return { kind: 'User', name }
+}
+
+/** Lets a user or a group get one object, by a Role and a RoleBinding with this metadata. */
 async function letRead(
   client: KubeClient,
   metadata: { readonly namespace: string; readonly name: string },
-  user: string,
+  subject: Subject,
   { plural }: Resource,
   name: string,
 ): Promise<void> {
@@ -90,7 +98,7 @@ async function letRead(
   await ensure(client, RoleBinding, {
     metadata,
     roleRef: { apiGroup, kind: 'Role', name: metadata.name },
-    subjects: [{ apiGroup, kind: 'User', name: user }],
+    subjects: [{ apiGroup, ...subject }],
   })
 }
 

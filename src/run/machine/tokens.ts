@@ -18,6 +18,7 @@ import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
 import { caHashOf, clusterInfoText, commandClient } from './discovery.ts'
 import { packBundle, sealBundle } from './key-bundle.ts'
 import { FILES, readCa, readMemberRecord } from './machine-dir.ts'
+import { publishRanges } from './published.ts'
 import { allowJoins, MEMBER_JOINERS, storeToken } from './token-objects.ts'
 
 const HOUR_MS = 3_600_000
@@ -49,6 +50,10 @@ export async function createToken(flags: CreateFlags) {
   const keys = controlPlane ? await sealedKeys(flags.dataDir, caHash) : undefined
   const client = commandClient(access)
   await allowJoins(client, clusterInfoText(server, ca))
+  // The member publishes them too, but a new one may not have done so yet.
+  const own = await readCa(flags.dataDir).catch(() => undefined)
+  const record = own && caHashOf(own) === caHash && (await readMemberRecord(flags.dataDir))
+  if (record) await publishRanges(client, record)
   const id = randomText(6)
   const secret = randomText(16)
   const expiration = ttl === 0 ? undefined : timeText(realClock.wallTime() + ttl)
@@ -93,7 +98,8 @@ export async function deleteTokens(given: readonly string[], flags: TokenFlags) 
   return { deleted, missing }
 }
 
-function openAccess({ kubeconfig, context, dataDir }: TokenFlags): Promise<ApiAccess> {
+/** The administrator's access on a member, unless the flags name another kubeconfig. */
+export function openAccess({ kubeconfig, context, dataDir }: TokenFlags): Promise<ApiAccess> {
   const own = join(dataDir, FILES.kubeconfig)
   const file = kubeconfig ?? (existsSync(own) ? own : undefined)
   return loadKubeconfig({ file, context, env: process.env })

@@ -7,6 +7,7 @@ import {
   growingList,
   list,
   named,
+  podRange,
   readAddress,
   splitList,
   text,
@@ -60,6 +61,7 @@ export const CONTROL_PLANE_SETTINGS = {
       '',
       "IP address under which pods reach this Kubernetes API (default: the listener's)",
     ),
+    'cluster-cidr': podRange('10.244.0.0/16', 'CIDR range of all pods; each node gets a /24'),
     controllers: list(
       '*',
       'Kubernetes controllers to run: * for all, NAME to add one, -NAME to leave one out, ' +

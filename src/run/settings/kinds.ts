@@ -46,6 +46,15 @@ export const ipv4 = declare({
   parse: (given) => (isIPv4(given) ? given : want('an IPv4 address')),
 })
 
+/** The range of all pods. Each node gets a /24 of it. */
+export const podRange = declare({
+  form: '<cidr>',
+  parse: (given) => {
+    const [, address = ''] = /^(.*)\/([89]|1\d|2[0-4])$/.exec(given) ?? []
+    return isIPv4(address) ? given : want('an IPv4 range from /8 to /24, such as 10.244.0.0/16')
+  },
+})
+
 /** One of some words. */
 export function oneOf<const Word extends string>(...choices: readonly Word[]): Declare<Word> {
   const parse = (given: string): Word =>

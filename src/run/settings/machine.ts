@@ -1,11 +1,15 @@
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
-import { directory, named, toggle, want } from './kinds.ts'
+import { directory, file, named, oneOf, toggle, want } from './kinds.ts'
 import { NODE_SETTINGS } from './node.ts'
-import { declare, without, type Settings } from './setting.ts'
+import { RUNTIME_SETTINGS } from './runtime.ts'
+import { declare, without, type Setting, type Settings } from './setting.ts'
 
 /** The default of `--data-dir`. */
 export const MACHINE_DIR = '/var/lib/keelson/machine'
+
+/** The default of `--config`. */
+export const CONFIG_FILE = '/etc/keelson/config.yaml'
 
 const serverFlags = declare<readonly string[]>({
   form: '<--name=value>',
@@ -35,28 +39,57 @@ export const MEMBER_MACHINE_SETTINGS = {
   ...BACKUP_SETTINGS,
 }
 
-/** The flags of `keelson init`. */
-export const INIT_SETTINGS = {
+/** What `init` and `join` have in common. A default that they choose is left out of the help. */
+const MACHINE_KEYS = {
   'data-dir': directory(MACHINE_DIR, "directory of the machine's keys and data"),
   'server-flag': serverFlags(undefined, 'any other flag of keelson server; repeatable'),
   ...NODE_SETTINGS,
+  'runtime-endpoint': chosen(
+    NODE_SETTINGS['runtime-endpoint'],
+    "socket of the host's containerd (default: Keelson runs its own)",
+  ),
+  ...RUNTIME_SETTINGS,
   ...MEMBER_MACHINE_SETTINGS,
+  addons: chosen(
+    MEMBER_MACHINE_SETTINGS.addons,
+    `${MEMBER_MACHINE_SETTINGS.addons.help} (default: *)`,
+  ),
+  'cluster-cidr': chosen(
+    MEMBER_MACHINE_SETTINGS['cluster-cidr'],
+    'CIDR range of all pods (default: a /14 that the first machine does not route)',
+  ),
+  'service-cluster-ip-range': chosen(
+    MEMBER_MACHINE_SETTINGS['service-cluster-ip-range'],
+    'CIDR range of Services (default: a /16 that the first machine does not route)',
+  ),
 }
 
-/** The flags of `keelson join`. The secrets are any text here, since an error would repeat them. */
-export const JOIN_SETTINGS = {
-  token: named('<token>')('', {
-    help: 'bootstrap token; needed only until the machine has joined',
-    isRequired: true,
-  }),
-  'ca-hash': hash(undefined, {
-    help: "hash of the public key of the cluster's CA",
-    isRequired: true,
-  }),
+/** The flags that are no keys of the config file. */
+const LAUNCH_FLAGS = {
+  config: file(undefined, `YAML file with any of these flags as keys (default: ${CONFIG_FILE})`),
+  install: toggle('false', 'save the flags in that file, and run as a systemd service'),
+  output: oneOf('simple', 'json')('simple', 'output format of --install'),
+}
+
+/** The keys of the config file. The secrets are any text here, since an error would repeat them. */
+export const CONFIG_KEYS = {
+  server: named('<url>')(undefined, ''),
+  token: named('<token>')(undefined, 'bootstrap token; needed only until the machine has joined'),
+  'ca-hash': hash(undefined, "hash of the public key of the cluster's CA; required"),
   'control-plane': toggle('false', 'also run a member of the store and an API server'),
   'certificate-key': named('<hex>')(undefined, "decrypts the cluster's keys, for --control-plane"),
-  ...INIT_SETTINGS,
+  ...MACHINE_KEYS,
 }
+
+/** The flags of `keelson init`. */
+export const INIT_SETTINGS = { ...LAUNCH_FLAGS, ...MACHINE_KEYS }
+
+/** The flags of `keelson join`. Its URL is the setting `server`. */
+export const JOIN_SETTINGS = { ...LAUNCH_FLAGS, ...CONFIG_KEYS }
 
 export type InitSettings = Settings<typeof INIT_SETTINGS>
 export type JoinSettings = Settings<typeof JOIN_SETTINGS>
+
+function chosen<Value>(row: Setting<Value>, help: string): Setting<Value> {
+  return { ...row, help, isChosen: true }
+}

@@ -1,6 +1,16 @@
 import { parseQuantity } from '../../kube/api/quantity.ts'
 import { DEFAULT_THRESHOLDS, parseThresholds } from '../../kube/node/upkeep/thresholds.ts'
-import { between, file, ipv4, named, oneOf, readDuration, toggle, want } from './kinds.ts'
+import {
+  absolutePath,
+  between,
+  file,
+  ipv4,
+  named,
+  oneOf,
+  readDuration,
+  toggle,
+  want,
+} from './kinds.ts'
 import { declare, grouped, type Settings } from './setting.ts'
 
 /** Where an agent serves the cluster's DNS: a link-local address, the same on every node. */
@@ -8,7 +18,7 @@ export const NODE_DNS_IP = '169.254.20.10'
 
 type Pairs = Readonly<Record<string, string>>
 
-const dir = named('<dir>')
+const dir = declare({ form: '<dir>', parse: (given) => given, absolute: absolutePath })
 const percent = between(0, 100)
 const pairs = declare({ form: '<key=value>', parse: addPair })
 const quantities = declare({ form: '<resource=quantity>', parse: addQuantity })
@@ -23,7 +33,10 @@ const period = declare({
 export const NODE_SETTINGS = {
   name: named('<name>')(undefined, 'name of the node (default: the host name)'),
   label: pairs(undefined, 'a label of the node; repeatable'),
-  'runtime-endpoint': named('<path>')('/run/containerd/containerd.sock', "containerd's socket"),
+  'runtime-endpoint': named('<path>')('/run/containerd/containerd.sock', {
+    help: "containerd's socket",
+    formerly: 'container-runtime-endpoint',
+  }),
   'root-dir': dir('/var/lib/keelson', "directory of the pods' volumes"),
   'pod-logs-dir': dir('/var/log/pods', "directory of the containers' logs"),
   ...grouped('Network:', {

@@ -21,9 +21,10 @@ export interface About {
   readonly ignored?: string
   /** Why a value other than the default is an error: ignoring it would mislead the user. */
   readonly refused?: string
-  /** An earlier name, which still works. */
+  /** An earlier name, or another program's, which works too. */
   readonly formerly?: string
-  readonly isRequired?: boolean
+  /** The command works out a value of its own if none is given, so the help shows no default. */
+  readonly isChosen?: boolean
   /** The heading in the help. */
   readonly group?: string
 }

@@ -37,6 +37,7 @@ export const UP_SETTINGS = {
     CONTROL_PLANE_SETTINGS,
     'advertise-object-address',
     'audit-log-path',
+    'cluster-cidr',
     'listen-object-urls',
     'object-egress-socket',
     'object-keys-dir',

@@ -13,7 +13,7 @@ import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { findProgram, textOrEmpty } from '../../../src/os/index.ts'
-import { CNI_CONF_DIR } from '../../../src/run/up/lan/containerd-config.ts'
+import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
 import type { Machine } from '../../../src/run/up/lan/machine.ts'
@@ -103,6 +103,7 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     add('worker', 4),
   ])
   const flags = [
+    `--runtime-endpoint=${CONTAINERD_SOCKET}`,
     `--cni-conf-dir=${CNI_CONF_DIR}`,
     '--eviction-hard=memory.available<10Mi',
     '--image-gc-high-threshold=100',

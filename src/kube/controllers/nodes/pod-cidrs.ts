@@ -1,4 +1,5 @@
-import { boundsOf, parseNetwork } from '../../api/addresses.ts'
+import { assert } from '../../../base/index.ts'
+import { addressText, boundsOf, parseNetwork } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { warning, type Notice } from '../../client/events.ts'
@@ -10,65 +11,87 @@ import {
 } from '../../client/runner/controller.ts'
 import { patch } from '../../client/runner/writes.ts'
 
-const CLUSTER_CIDR = '10.244.0.0/16'
-const FIRST_ADDRESS = 0x0a_f4_00_00
-const RANGES = 256
 const RANGE_SIZE = 256
 
+/** The range of all pods, as a number of /24s. */
+interface Pool {
+  readonly cidr: string
+  readonly firstAddress: number
+  readonly ranges: number
+}
+
+/** The controller with the default of `--cluster-cidr`. */
+export const podCidrs = podCidrsOf('10.244.0.0/16')
+
 /** Gives each node a /24 that no other has. Its memory is the uids of the nodes that got none. */
-export const podCidrs: Controller = defineSingleton<ReadonlySet<string>>({
-  name: 'node-ipam-controller',
-  component: 'cidrAllocator',
-  watches: [
-    watch(Node, (now, before) => {
-      const isSettled = now && before && now.spec.podCIDR === before.spec.podCIDR
-      return isSettled ? [] : [SINGLETON_KEY]
-    }),
-  ],
-  plan({ list, memory, refused }) {
-    const nodes = list(Node)
-    // A node whose write was refused goes last, so that it does not hold up the others.
-    const refusedName = refused?.write.verb === 'patch' && refused.write.object.metadata.name
-    const rank = ({ metadata }: Node): number => Number(metadata.name === refusedName)
-    const waiting = nodes
-      .filter(({ spec }) => spec.podCIDR === undefined)
-      .toSorted((a, b) => rank(a) - rank(b) || oldestFirst(a, b))
-    const free = waiting.length === 0 ? [] : freeRanges(nodes)
-    const left = waiting.slice(free.length)
-    return {
-      // One at a time: a range is not offered to a second node while the first write may yet land.
-      writes: waiting.slice(0, free.length).map((node, at) => {
-        const podCIDR = `10.244.${free[at]}.0/24`
-        return patch(Node, node, { spec: { podCIDR, podCIDRs: [podCIDR] } })
+export function podCidrsOf(clusterCidr: string): Controller {
+  const pool = poolOf(clusterCidr)
+  return defineSingleton<ReadonlySet<string>>({
+    name: 'node-ipam-controller',
+    component: 'cidrAllocator',
+    watches: [
+      watch(Node, (now, before) => {
+        const isSettled = now && before && now.spec.podCIDR === before.spec.podCIDR
+        return isSettled ? [] : [SINGLETON_KEY]
       }),
-      events: left.filter(({ metadata }) => memory?.has(metadata.uid) !== true).map(noneLeft),
-      memory: new Set(left.map(({ metadata }) => metadata.uid)),
-    }
-  },
-})
+    ],
+    plan({ list, memory, refused }) {
+      const nodes = list(Node)
+      // A node whose write was refused goes last, so that it does not hold up the others.
+      const refusedName = refused?.write.verb === 'patch' && refused.write.object.metadata.name
+      const rank = ({ metadata }: Node): number => Number(metadata.name === refusedName)
+      const waiting = nodes
+        .filter(({ spec }) => spec.podCIDR === undefined)
+        .toSorted((a, b) => rank(a) - rank(b) || oldestFirst(a, b))
+      const free = waiting.length === 0 ? [] : freeRanges(pool, nodes)
+      const left = waiting.slice(free.length)
+      return {
+        // One at a time: a range is not offered again while its first write may yet land.
+        writes: waiting.slice(0, free.length).map((node, at) => {
+          const value = BigInt(pool.firstAddress + (free[at] ?? 0) * RANGE_SIZE)
+          const podCIDR = `${addressText({ family: 'IPv4', value })}/24`
+          return patch(Node, node, { spec: { podCIDR, podCIDRs: [podCIDR] } })
+        }),
+        events: left
+          .filter(({ metadata }) => memory?.has(metadata.uid) !== true)
+          .map((node) => noneLeft(pool, node)),
+        memory: new Set(left.map(({ metadata }) => metadata.uid)),
+      }
+    },
+  })
+}
+
+function poolOf(cidr: string): Pool {
+  const network = parseNetwork(cidr)
+  assert(network?.address.family === 'IPv4', 'the range of all pods is an IPv4 CIDR')
+  const [first = 0, last = 0] = boundsOf(network).map(Number)
+  return { cidr, firstAddress: first, ranges: (last - first + 1) / RANGE_SIZE }
+}
 
 /** Those after the highest used one come first, since a deleted node's pods may still be there. */
-function freeRanges(nodes: readonly Node[]): readonly number[] {
+function freeRanges(pool: Pool, nodes: readonly Node[]): readonly number[] {
   const used = new Set(
-    nodes.flatMap(({ spec }) => spec.podCIDRs ?? spec.podCIDR ?? []).flatMap(rangesIn),
+    nodes
+      .flatMap(({ spec }) => spec.podCIDRs ?? spec.podCIDR ?? [])
+      .flatMap((cidr) => rangesIn(pool, cidr)),
   )
-  const start = Math.max(-1, ...used) + 1
-  const all = Array.from({ length: RANGES }, (_, at) => (start + at) % RANGES)
+  const start = [...used].reduce((highest, range) => Math.max(highest, range), -1) + 1
+  const all = Array.from({ length: pool.ranges }, (_, at) => (start + at) % pool.ranges)
   return all.filter((range) => !used.has(range))
 }
 
 /** The ranges that a CIDR of any size overlaps. */
-function rangesIn(cidr: string): readonly number[] {
+function rangesIn(pool: Pool, cidr: string): readonly number[] {
   const network = parseNetwork(cidr)
   if (network?.address.family !== 'IPv4') return []
   const [first = 0, last = 0] = boundsOf(network).map((address) => {
-    return Math.floor((Number(address) - FIRST_ADDRESS) / RANGE_SIZE)
+    return Math.floor((Number(address) - pool.firstAddress) / RANGE_SIZE)
   })
   const from = Math.max(first, 0)
-  return Array.from({ length: Math.min(last, RANGES - 1) - from + 1 }, (_, at) => from + at)
+  return Array.from({ length: Math.min(last, pool.ranges - 1) - from + 1 }, (_, at) => from + at)
 }
 
-function noneLeft(node: Node): Notice {
-  const message = `Node ${node.metadata.name} status is now: CIDRNotAvailable; all ${RANGES} ranges of ${CLUSTER_CIDR} are taken`
+function noneLeft(pool: Pool, node: Node): Notice {
+  const message = `Node ${node.metadata.name} status is now: CIDRNotAvailable; all ${pool.ranges} ranges of ${pool.cidr} are taken`
   return { ...warning('CIDRNotAvailable', message), about: node }
 }

@@ -1,3 +1,4 @@
+import { CHOOSE_SNAPSHOTTER } from '../../containerd/config.ts'
 import { GATEWAY_IP } from './addresses.ts'
 import { mountScript, type Hierarchy } from './cgroups.ts'
 import { CNI_CONF_DIR } from './containerd-config.ts'
@@ -42,15 +43,6 @@ const RESOLV_CONF = `target=$(readlink -m /etc/resolv.conf)
 case $target in /run/* | /var/lib/*) mkdir -p "\${target%/*}"; touch "$target" ;; esac
 [ ! -e "$target" ] || mount --bind "$dir/resolv.conf" "$target"`
 
-/** Some file systems cannot hold an overlay. containerd then copies the layers. */
-const CHOOSE_SNAPSHOTTER = `cd /var/lib; mkdir -p probe/lower probe/upper probe/work
-snapshotter=native
-layers=lowerdir=probe/lower,upperdir=probe/upper,workdir=probe/work
-if mount -t overlay -o $layers overlay probe 2>/dev/null; then
-  snapshotter=overlayfs; umount probe
-fi
-cd /; rm -rf /var/lib/probe`
-
 /**
  * The shell script that is a machine's PID 1. It prints its pid on the host, then its snapshotter,
  * and waits for a line that says that eth0 exists. It then prints `started`, and `exited NAME
@@ -79,7 +71,9 @@ mount --make-rshared /
 rm -rf /var/lib/cni/networks /var/lib/cni/results
 mkdir -p /run/keelson ${CNI_CONF_DIR}
 ln -s "$dir/hosts" /run/keelson/hosts
+cd /var/lib
 ${CHOOSE_SNAPSHOTTER}
+cd /
 echo "$snapshotter"
 read -r _
 ip -batch - <<END

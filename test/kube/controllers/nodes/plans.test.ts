@@ -4,7 +4,7 @@ import { Node, Pod, type Taint } from '../../../../src/kube/api/generated/core.t
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
 import { nodeLifecycle } from '../../../../src/kube/controllers/nodes/lifecycle.ts'
-import { podCidrs } from '../../../../src/kube/controllers/nodes/pod-cidrs.ts'
+import { podCidrs, podCidrsOf } from '../../../../src/kube/controllers/nodes/pod-cidrs.ts'
 import { podGarbage } from '../../../../src/kube/controllers/nodes/pod-garbage.ts'
 import { taintEviction } from '../../../../src/kube/controllers/nodes/taint-eviction.ts'
 import { actionsOf, ago, NOW, planOf, stored, wokenBy, writesOf } from '../plan-rig.ts'
@@ -155,6 +155,8 @@ void t.test('each node gets a free /24, or an Event once', async (t) => {
   t.same(ranges([node('a'), node('b'), having('10.0.0.0/24')]), ['10.244.0.0/24', '10.244.1.0/24'])
   t.same(ranges([node('a'), having('10.244.2.0/23')]), ['10.244.4.0/24'])
   t.same(ranges([node('a'), having('10.244.128.0/17'), having('10.244.0.0/25')]), ['10.244.1.0/24'])
+  const wide = planOf(podCidrsOf('10.200.0.0/14'), [node('a'), having('10.200.255.0/24')])
+  t.match(writesOf(wide), [{ patch: { spec: { podCIDR: '10.201.0.0/24' } } }], 'the 257th node')
   const full = [node('a'), having('10.0.0.0/8')]
   const plan = planOf(podCidrs, full)
   t.same(actionsOf(plan), [])

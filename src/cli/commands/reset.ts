@@ -1,0 +1,42 @@
+import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
+import { confirmLosses } from '../confirm.ts'
+import { directory } from '../flags/read-argument.ts'
+import { show, type Output } from '../printer.ts'
+
+interface ResetFlags extends Output {
+  readonly dataDir?: string
+  readonly config?: string
+  readonly yes?: boolean
+}
+
+/** `keelson reset`: undoes `init` or `join`. It succeeds if there is nothing to undo, too. */
+export function resetCommand(): Command {
+  return new Command('reset')
+    .description('remove all that init or join has made on this machine, with its pods and data')
+    .option('--data-dir <dir>', "the machine's directory (default: the config file's)", directory)
+    .option('--config <file>', "the machine's config file (default: the service's)")
+    .option('-y, --yes', 'delete local volumes and a copy of the store without asking')
+    .action((_flags: object, command: Command) => run(command.optsWithGlobals()))
+}
+
+async function run({ dataDir, config, yes = false, output }: ResetFlags): Promise<void> {
+  const { planReset, reset } = await import('../../run/machine/life/reset.ts')
+  const plan = await planReset({
+    ...(dataDir !== undefined && { 'data-dir': [dataDir] }),
+    ...(config !== undefined && { config: [config] }),
+  })
+  if (plan !== undefined) {
+    const store =
+      `this deletes the copy of the store, the keys and the backups in ${plan.dir}; ` +
+      'if the cluster is to go on, run keelson machine remove on another member first'
+    const volumes = plan.volumes.map((name) => `this deletes the local volume or snapshot ${name}`)
+    await confirmLosses([...volumes, ...(plan.isMember ? [store] : [])], yes)
+    await reset(plan, console.error)
+  }
+  const done = plan
+    ? `removed the machine in ${plan.dir}`
+    : 'there is no machine; nothing to remove'
+  const json = { ok: true, done, volumes: plan?.volumes ?? [] }
+  await show({ json, head: ['done'], rows: [[printable(done)]] }, output)
+}

@@ -1,0 +1,114 @@
+// The containerd of `init` and `join`. It shares no setting, socket or folder with the host's.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { sleep, type Log } from '../../base/index.ts'
+import { CriClient } from '../../kube/node/cri/client.ts'
+import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import type { RuntimeSettings } from '../settings/runtime.ts'
+import { keepRunning } from '../supervisor/index.ts'
+import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
+import { CHOOSE_SNAPSHOTTER, configText } from './config.ts'
+import { hostsFiles } from './hosts.ts'
+
+/** Holds what a reboot must forget. */
+export const STATE_DIR = '/run/keelson/containerd'
+/** The socket, for `ctr --address` and `crictl --runtime-endpoint` too. */
+export const OWN_SOCKET = `${STATE_DIR}/containerd.sock`
+
+/** Where CNI add-ons install their plugins. */
+const ADDON_BIN_DIR = '/opt/cni/bin'
+const POLL_MS = 50
+
+type Flags = NodeSettings & RuntimeSettings
+
+/** Writes the configuration into `dir`, which also holds the images. */
+export async function configureContainerd(dir: string, flags: Flags): Promise<void> {
+  const hostsDir = join(dir, 'hosts')
+  await rm(hostsDir, { recursive: true, force: true })
+  await mkdir(hostsDir, { recursive: true })
+  for (const [registry, text] of hostsFiles(flags)) {
+    await mkdir(join(hostsDir, registry))
+    await writeFile(join(hostsDir, registry, 'hosts.toml'), text)
+  }
+  const text = configText({
+    paths: { root: join(dir, 'root'), state: STATE_DIR, socket: OWN_SOCKET },
+    cniBinDir: (flags.podNetwork === 'none' ? undefined : findCniPlugins()) ?? ADDON_BIN_DIR,
+    cniConfDir: flags.cniConfDir,
+    hostsDir,
+    snapshotter: snapshotterIn(dir) ?? (await probeSnapshotter(dir)),
+    sandboxImage: flags.sandboxImage,
+    cri: {
+      // containerd would fail every container where the kernel has AppArmor but the host no parser.
+      disable_apparmor: findProgram('apparmor_parser') === undefined,
+      restrict_oom_score_adj: !(await mayLowerOomScore()),
+      disable_hugetlb_controller: true,
+    },
+    runc: { Root: `${STATE_DIR}/runc`, SystemdCgroup: flags.cgroups && systemdOwnsCgroups() },
+  })
+  await replaceFile(configFile(dir), Buffer.from(text))
+}
+
+/** The snapshotter that was chosen at the first start. Another would not find the images. */
+export function snapshotterIn(dir: string): string | undefined {
+  return /^snapshotter = "(\w+)"/m.exec(textOrEmpty(configFile(dir)))?.[1]
+}
+
+/**
+ * Keeps containerd running until the signal aborts or this process ends, and resolves once it
+ * answers. Containers outlive it.
+ */
+export async function startContainerd(
+  dir: string,
+  { httpsProxy, proxyBypass = [] }: Partial<RuntimeSettings>,
+  world: { readonly log: Log; readonly signal: AbortSignal },
+): Promise<void> {
+  const bypass = ['localhost', '127.0.0.0/8', ...proxyBypass].join()
+  const proxy = httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy, NO_PROXY: bypass }
+  const env = { ...process.env, ...proxy, NOTIFY_SOCKET: undefined }
+  const program = findProgram('containerd') ?? 'containerd'
+  const run = async (): Promise<string> => {
+    const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), '--log-level=warn']
+    const child = spawn('setpriv', args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
+    const stop = (): boolean => child.kill()
+    world.signal.addEventListener('abort', stop)
+    const [code, signal] = await once(child, 'exit')
+    world.signal.removeEventListener('abort', stop)
+    return `${signal ?? code}`
+  }
+  void keepRunning({ name: 'containerd', run }, world)
+  while (!(await isAnswering(OWN_SOCKET))) await sleep(realClock, POLL_MS, world.signal)
+}
+
+/** Whether a runtime serves CRI at this socket. */
+export async function isAnswering(socket: string): Promise<boolean> {
+  const cri = new CriClient(socket)
+  const answer = cri.call('ListPodSandbox', {}).finally(() => cri.close())
+  return answer.then(Boolean, () => false)
+}
+
+function configFile(dir: string): string {
+  return join(dir, 'config.toml')
+}
+
+async function probeSnapshotter(dir: string): Promise<string> {
+  const script = `cd "$0"\n${CHOOSE_SNAPSHOTTER}\necho $snapshotter`
+  return (await runProgram(['sh', '-ec', script, dir])).trim()
+}
+
+/** Root lacks that right in many containers and in every user namespace. */
+function mayLowerOomScore(): Promise<boolean> {
+  const trial = runProgram(['sh', '-c', 'echo -998 >/proc/self/oom_score_adj'])
+  return trial.then(
+    () => true,
+    () => false,
+  )
+}
+
+/** On cgroup v2, systemd expects to be the only writer of the hierarchy's top. */
+function systemdOwnsCgroups(): boolean {
+  return existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers')
+}

@@ -1,0 +1,139 @@
+// `--install`: makes systemd run this machine, now and after every boot.
+import { existsSync } from 'node:fs'
+import { chmod } from 'node:fs/promises'
+import { delimiter, dirname, join, resolve } from 'node:path'
+import { errorText, sleep } from '../../../base/index.ts'
+import { Lease } from '../../../kube/api/generated/coordination.ts'
+import { Node } from '../../../kube/api/generated/core.ts'
+import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../../os/index.ts'
+import { assertRoot } from '../../agent/host.ts'
+import { MAIN } from '../../program-path.ts'
+import { updateMachineConfig } from '../../settings/machine-config.ts'
+import { CONFIG_FILE, CONFIG_KEYS } from '../../settings/machine.ts'
+import { without, type Given } from '../../settings/setting.ts'
+import { commandClient } from '../discovery.ts'
+import { FILES, readCa, readPair } from '../machine-dir.ts'
+import type { Prepared } from '../run-join.ts'
+import { isOwnUnit, UNIT, UNIT_FILE, unitText } from './unit.ts'
+
+const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
+const READY_MS = 600_000
+const POLL_MS = 500
+const LOG_ADVICE = 'see journalctl -u keelson'
+
+/** The command line of `init` or `join` that is to be installed. */
+export interface InstallOrder {
+  readonly command: 'init' | 'join'
+  readonly config: string | undefined
+  /** What the command line adds to the config file. */
+  readonly given: Given
+  /** Checks the settings and the host, and enrols the machine. */
+  readonly prepare: () => Promise<Prepared>
+  readonly tell: (progress: string) => void
+}
+
+/** The JSON of `--install`. Only a member has a kubeconfig. */
+export interface Installed {
+  readonly node: string
+  readonly server: string
+  readonly unit: string
+  readonly config: string
+  readonly kubeconfig: string | null
+}
+
+/** Resolves when the node is ready. A second run changes the settings, and restarts the service. */
+export async function install(order: InstallOrder): Promise<Installed> {
+  assertRoot()
+  assertInstallable()
+  const config = resolve(order.config ?? CONFIG_FILE)
+  const wasRunning = (await stateOfUnit()).isRunning
+  if (wasRunning) {
+    order.tell(`stopping ${UNIT}; pods keep running`)
+    await systemctl('stop', UNIT)
+  }
+  const prepared = await writeService(order, config).catch(async (error: unknown) => {
+    if (wasRunning) await systemctl('start', UNIT)
+    throw error
+  })
+  order.tell(`starting ${UNIT}`)
+  const began = realClock.wallTime()
+  await systemctl('enable', UNIT)
+  await systemctl('start', UNIT)
+  order.tell(`waiting for the node ${prepared.machine.name}`)
+  await awaitReady(prepared, began)
+  const { machine, url, record } = prepared
+  const kubeconfig = record === undefined ? null : join(machine.dir, FILES.kubeconfig)
+  return { node: machine.name, server: url, unit: UNIT, config, kubeconfig }
+}
+
+/** Runs systemd's client. */
+export function systemctl(...args: readonly string[]): Promise<string> {
+  return runProgram(['systemctl', ...args])
+}
+
+function assertInstallable(): void {
+  if (!existsSync('/run/systemd/system')) {
+    throw new Error('systemd does not run this host; let its init system run the line without it')
+  }
+  if (existsSync(UNIT_FILE) && !isOwnUnit(textOrEmpty(UNIT_FILE))) {
+    throw new Error(`${UNIT_FILE} was not written by --install; stop that service and remove it`)
+  }
+}
+
+async function writeService(order: InstallOrder, config: string): Promise<Prepared> {
+  const prepared = await order.prepare()
+  await prepared.unlock()
+  // A machine that has joined needs neither secret again.
+  await updateMachineConfig(config, without(CONFIG_KEYS, 'token', 'certificate-key'), order.given)
+  const command = [process.execPath, MAIN, order.command, `--config=${config}`]
+  await replaceFile(UNIT_FILE, Buffer.from(unitText(command, servicePath())))
+  await chmod(UNIT_FILE, 0o644)
+  await systemctl('daemon-reload')
+  order.tell(`wrote ${config} and ${UNIT_FILE}`)
+  return prepared
+}
+
+/** The service runs the programs that were checked, wherever this user's PATH has them. */
+function servicePath(): string {
+  const found = ['containerd', 'runc'].flatMap((name) => findProgram(name) ?? [])
+  const others = found.map((path) => dirname(path)).filter((dir) => !SYSTEM_PATH.includes(dir))
+  return [...new Set([...others, ...SYSTEM_PATH])].join(delimiter)
+}
+
+async function stateOfUnit(): Promise<{ readonly isRunning: boolean; readonly restarts: number }> {
+  const text = await systemctl('show', '--property=ActiveState,NRestarts', UNIT)
+  const restarts = Number(/^NRestarts=(\d+)/m.exec(text)?.[1] ?? 0)
+  return { isRunning: /^ActiveState=activ/m.test(text), restarts }
+}
+
+async function awaitReady(prepared: Prepared, since: number): Promise<void> {
+  const before = await stateOfUnit()
+  for (const end = realClock.now() + READY_MS; ; await sleep(realClock, POLL_MS)) {
+    const problem = await problemOf(prepared, since).catch(errorText)
+    if (problem === undefined) return
+    const { isRunning, restarts } = await stateOfUnit()
+    if (!isRunning || restarts > before.restarts) {
+      throw new Error(`${UNIT} is installed, but it has ended; ${LOG_ADVICE}`)
+    }
+    if (realClock.now() > end) throw new Error(`the node is not ready: ${problem}; ${LOG_ADVICE}`)
+  }
+}
+
+/** The Node's condition may be an earlier run's, so its Lease must be new too. */
+async function problemOf({ machine, url }: Prepared, since: number): Promise<string | undefined> {
+  const { dir, name } = machine
+  const pair = await readPair(join(dir, FILES.client))
+  if (pair === undefined) return 'it has no certificate'
+  const client = commandClient({
+    url,
+    ca: await readCa(dir),
+    credentials: { get: async () => pair },
+  })
+  const lease = await client.get(Lease, { namespace: 'kube-node-lease', name })
+  if (!(Date.parse(lease?.spec.renewTime ?? '') >= since)) return 'its agent has not reported'
+  const conditions = (await client.get(Node, { name }))?.status?.conditions ?? []
+  const ready = conditions.find(({ type }) => type === 'Ready')
+  // A network add-on can only be installed after this command has returned.
+  if (ready?.status === 'True' || machine.flags.podNetwork === 'none') return undefined
+  return ready?.message ?? 'it has no status'
+}

@@ -1,0 +1,61 @@
+// Removes what a node's agent and its CNI plugins have left in the host's network.
+import { existsSync } from 'node:fs'
+import { rm, rmdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
+import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
+import { ROUTE_PROTOCOL, TUNNEL } from '../../../kube/network/pod-network/routes.ts'
+import { findProgram, runProgram } from '../../../os/index.ts'
+import { NODE_DNS_IP } from '../../settings/node.ts'
+import type { NodeRecord } from '../machine-dir.ts'
+
+/** The IPAM plugin's record of the network `keelson`, and its parents. */
+const CNI_STATE = [
+  '/var/lib/cni/networks/keelson',
+  '/var/lib/cni/networks',
+  '/var/lib/cni/results',
+  '/var/lib/cni',
+] as const
+
+/** IP forwarding stays on, since another program may rely on it by now. */
+export async function removeNetwork({
+  cniConfDir,
+  clusterDns = NODE_DNS_IP,
+}: NodeRecord): Promise<void> {
+  const tables =
+    (await runProgram(['nft', 'list', 'tables'])).match(/^table \w+ keelson-\S+/gm) ?? []
+  await runProgram(['nft', '-f', '-'], { input: tables.map((one) => `delete ${one}\n`).join('') })
+  await removeHostPortChains()
+  const links = await runProgram(['ip', '-oneline', 'link', 'show'])
+  // With a network add-on, a bridge of that name is the add-on's.
+  const own = existsSync(join(cniConfDir, CNI_CONFIG_FILE)) ? [BRIDGE, TUNNEL] : [TUNNEL]
+  for (const name of own.filter((one) => links.includes(` ${one}:`)))
+    await ip('link', 'delete', name)
+  await ip('-4', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
+  const loopback = await ip('-4', '-oneline', 'address', 'show', 'dev', 'lo')
+  if (loopback.includes(` ${clusterDns}/32 `))
+    await ip('address', 'delete', `${clusterDns}/32`, 'dev', 'lo')
+  await rm(CNI_STATE[0], { recursive: true, force: true })
+  for (const dir of CNI_STATE) await rmdir(dir).catch(() => undefined)
+}
+
+/** The portmap plugin leaves its shared chains behind. Another runtime may still use them. */
+async function removeHostPortChains(): Promise<void> {
+  if (findProgram('iptables') === undefined) return
+  const rules = (await runProgram(['iptables', '-t', 'nat', '-S']).catch(() => '')).split('\n')
+  if (rules.some((rule) => rule.startsWith('-A CNI-HOSTPORT-DNAT '))) return
+  const chains = rules.flatMap((rule) => /^-N (CNI-HOSTPORT-\S+)$/.exec(rule)?.[1] ?? [])
+  if (chains.length === 0) return
+  const jumps = rules.filter((rule) => / -j CNI-HOSTPORT-/.test(rule))
+  const lines = [
+    '*nat',
+    ...jumps.map((rule) => rule.replace(/^-A/, '-D')),
+    ...chains.flatMap((chain) => [`-F ${chain}`, `-X ${chain}`]),
+    'COMMIT\n',
+  ]
+  await runProgram(['iptables-restore', '--noflush'], { input: lines.join('\n') })
+}
+
+function ip(...args: readonly string[]): Promise<string> {
+  return runProgram(['ip', ...args])
+}

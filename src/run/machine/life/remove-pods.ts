@@ -1,0 +1,104 @@
+// Ends a node's pods without an API server, and removes their mounts and cgroups.
+import { existsSync, realpathSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { errorText, SILENT_LOG, sleep, unlessThrown } from '../../../base/index.ts'
+import { thawLeftPods } from '../../../kube/addons/local-volumes/built-in.ts'
+import { CriClient } from '../../../kube/node/cri/client.ts'
+import { OWNED } from '../../../kube/node/cri/labels.ts'
+import { removePodLogs } from '../../../kube/node/cri/logs.ts'
+import { ifExists, isWithin, readMountTable, realClock, runProgram } from '../../../os/index.ts'
+import { isAnswering, snapshotterIn, startContainerd } from '../../containerd/own-containerd.ts'
+import { removalScript } from '../../up/lan/cgroups.ts'
+import type { NodeRecord } from '../machine-dir.ts'
+import { systemctl } from './install.ts'
+
+const CGROUPS = '/sys/fs/cgroup'
+const START_MS = 120_000
+/** As long as `docker stop` waits. */
+const GRACE_S = 10
+const POLL_MS = 50
+
+/** Removes the pods through containerd, whose CNI plugins then release addresses and ports. */
+export async function removePods(
+  node: NodeRecord,
+  ownContainerd: string | undefined,
+  tell: (progress: string) => void,
+): Promise<void> {
+  await thawLeftPods(realClock, node.rootDir)
+  if (ownContainerd === undefined) {
+    if (await isAnswering(node.runtimeEndpoint)) return removeThrough(node)
+    throw new Error(`containerd does not answer at ${node.runtimeEndpoint}; start it first`)
+  }
+  // Without a configuration it has never run.
+  if (snapshotterIn(ownContainerd) === undefined) return
+  // That of a machine which has just been stopped may still be ending.
+  await untilSilent(node.runtimeEndpoint)
+  const stopping = new AbortController()
+  const timer = realClock.after(START_MS, () =>
+    stopping.abort(new Error('containerd does not start')),
+  )
+  const log = { ...SILENT_LOG, error: tell }
+  try {
+    await startContainerd(ownContainerd, {}, { log, signal: stopping.signal })
+    timer.cancel()
+    await removeThrough(node)
+  } finally {
+    timer.cancel()
+    stopping.abort()
+  }
+  await untilSilent(node.runtimeEndpoint)
+}
+
+/** Unmounts these folders and all below them. Rejects if a mount stays: its files must be kept. */
+export async function unmountBelow(dirs: readonly string[]): Promise<void> {
+  const real = dirs.flatMap((dir) => unlessThrown(() => realpathSync(dir)) ?? [])
+  const mounts = (): readonly string[] =>
+    readMountTable()
+      .map(({ point }) => point)
+      .filter((point) => real.some((dir) => isWithin(point, dir)))
+  let problem = ''
+  for (const point of mounts().toReversed()) {
+    await runProgram(['umount', '--lazy', point]).catch((error) => (problem = errorText(error)))
+  }
+  const [left] = mounts()
+  if (left !== undefined) throw new Error(`cannot unmount ${left}, so its files stay: ${problem}`)
+}
+
+/** Removes the pods' cgroups. The kernel keeps any that still has a process. */
+export async function removeCgroups(): Promise<void> {
+  const hierarchies = ['', ...((await ifExists(readdir(CGROUPS))) ?? [])]
+  const named = (name: string): string[] =>
+    hierarchies.map((one) => join(CGROUPS, one, name)).filter(existsSync)
+  const slices = named('kubepods.slice')
+  if (slices.length > 0) await systemctl('stop', 'kubepods.slice').catch(() => undefined)
+  await runProgram(['sh', '-c', removalScript([...slices, ...named('kubepods')])])
+}
+
+async function removeThrough({ runtimeEndpoint, podLogsDir }: NodeRecord): Promise<void> {
+  const cri = new CriClient(runtimeEndpoint)
+  const filter = { labelSelector: OWNED }
+  try {
+    const { containers = [] } = await cri.call('ListContainers', { filter })
+    const stops = containers.map(({ id: containerId }) => {
+      return cri.call('StopContainer', { containerId, timeout: GRACE_S })
+    })
+    // Stopping the sandbox kills what is left.
+    await Promise.allSettled(stops)
+    const { items = [] } = await cri.call('ListPodSandbox', { filter })
+    for (const { id: podSandboxId, metadata } of items) {
+      await cri.call('StopPodSandbox', { podSandboxId })
+      await removePodLogs(podLogsDir, metadata?.uid ?? '')
+      await cri.call('RemovePodSandbox', { podSandboxId })
+    }
+  } finally {
+    cri.close()
+  }
+}
+
+async function untilSilent(socket: string): Promise<void> {
+  for (const end = realClock.now() + START_MS; await isAnswering(socket);) {
+    if (realClock.now() > end) throw new Error(`another process still runs containerd at ${socket}`)
+    await sleep(realClock, POLL_MS)
+  }
+}

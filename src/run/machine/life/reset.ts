@@ -1,0 +1,119 @@
+// `keelson reset`: removes what `init` or `join` has made. Each step can be repeated after a kill.
+import { existsSync } from 'node:fs'
+import { readdir, rm, rmdir } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { LOCAL_DRIVER } from '../../../kube/addons/local-volumes/names.ts'
+import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
+import { ifExists, textOrEmpty } from '../../../os/index.ts'
+import { assertRoot } from '../../agent/host.ts'
+import { STATE_DIR } from '../../containerd/own-containerd.ts'
+import { CONFIG_FILE, CONFIG_KEYS } from '../../settings/machine.ts'
+import { readMachineConfig } from '../../settings/machine-config.ts'
+import { readSettings, type Given } from '../../settings/setting.ts'
+import { FILES, lockMachine, readNodeRecord, type NodeRecord } from '../machine-dir.ts'
+import { systemctl } from './install.ts'
+import { removeNetwork } from './remove-network.ts'
+import { removeCgroups, removePods, unmountBelow } from './remove-pods.ts'
+import { isOwnUnit, UNIT, UNIT_FILE } from './unit.ts'
+
+/** What the agent makes in its `--root-dir`. Anything else there belongs to another program. */
+const IN_ROOT_DIR = [
+  'pods',
+  'memory',
+  'plugins',
+  'plugins_registry',
+  'api-servers',
+  'network-policies',
+]
+const ROOT_MARK = 'keelson-agent'
+
+/** What a reset would remove. */
+export interface ResetPlan {
+  readonly dir: string
+  readonly node: NodeRecord
+  readonly config: string
+  readonly hasUnit: boolean
+  /** The names of the local volumes and of their snapshots. */
+  readonly volumes: readonly string[]
+  readonly isMember: boolean
+}
+
+/** Undefined if this host has no such machine. `given` has `config` and `data-dir`, or neither. */
+export async function planReset(given: Given): Promise<ResetPlan | undefined> {
+  assertRoot()
+  const unit = textOrEmpty(UNIT_FILE)
+  const installed = isOwnUnit(unit) ? configOf(unit) : undefined
+  const config = resolve(given['config']?.at(-1) ?? installed ?? CONFIG_FILE)
+  const stored = await readMachineConfig(config, CONFIG_KEYS)
+  const flags = readSettings(CONFIG_KEYS, { ...stored, ...given })
+  const dir = resolve(flags.dataDir)
+  // The unit and its config file belong to the machine that the file names.
+  const hasUnit = config === installed && resolve(readSettings(CONFIG_KEYS, stored).dataDir) === dir
+  const record = await readNodeRecord(dir)
+  const marks = [FILES.client, FILES.member, FILES.containerd].map((name) => join(dir, name))
+  if (record === undefined && !hasUnit && !marks.some(existsSync)) return undefined
+  const node = record ?? { ...flags, name: flags.name ?? '', rootDir: resolve(flags.rootDir) }
+  const driverDir = join(node.rootDir, 'plugins', LOCAL_DRIVER)
+  const lists = ['volumes', 'snapshots'].map((kind) => ifExists(readdir(join(driverDir, kind))))
+  const volumes = (await Promise.all(lists)).flatMap((names) => names ?? [])
+  return { dir, node, config, hasUnit, volumes, isMember: existsSync(join(dir, FILES.member)) }
+}
+
+/** Rejects if the machine runs in the foreground, or if a mount would expose other data. */
+export async function reset(plan: ResetPlan, tell: (progress: string) => void): Promise<void> {
+  const { dir, node } = plan
+  if (plan.hasUnit) {
+    tell(`stopping ${UNIT}`)
+    await systemctl('disable', '--now', UNIT)
+  }
+  const unlock = await lockMachine(dir)
+  const containerdDir = join(dir, FILES.containerd)
+  const hasOwnRuntime = existsSync(containerdDir)
+  // Without the mark, the folder and the pod network may be a kubelet's.
+  const hasRun = existsSync(join(node.rootDir, ROOT_MARK))
+  if (hasRun) {
+    tell('removing the pods')
+    await removePods(node, hasOwnRuntime ? containerdDir : undefined, tell)
+    await unmountBelow(IN_ROOT_DIR.map((name) => join(node.rootDir, name)))
+    tell('removing links, routes, rules and cgroups')
+    await removeNetwork(node)
+    await removeCgroups()
+    await rm(join(node.cniConfDir, CNI_CONFIG_FILE), { force: true })
+  }
+  tell('removing the files')
+  if (hasOwnRuntime) {
+    await unmountBelow([STATE_DIR, containerdDir])
+    await remove(dirname(STATE_DIR), ['containerd'])
+  }
+  if (hasRun) await remove(node.rootDir, [...IN_ROOT_DIR, ROOT_MARK])
+  // The records go last, so that a second run finds all the rest.
+  const { client, node: nodeRecord, ...others } = FILES
+  await remove(dir, [...Object.values(others), client, nodeRecord])
+  for (const folder of [node.podLogsDir, node.rootDir]) await removeIfEmpty(folder)
+  if (plan.hasUnit) await removeUnit(plan.config)
+  await unlock()
+}
+
+function configOf(unit: string): string | undefined {
+  const [, word] = /^ExecStart=.* ("--config=.*")$/m.exec(unit) ?? []
+  if (word === undefined) return undefined
+  const flag = JSON.parse(word) as string
+  return flag.slice('--config='.length).replaceAll(/([%$])\1/g, '$1')
+}
+
+async function removeUnit(config: string): Promise<void> {
+  await rm(UNIT_FILE, { force: true })
+  await systemctl('daemon-reload')
+  // A file in another place is the operator's own.
+  if (config === CONFIG_FILE) await remove(dirname(config), ['config.yaml'])
+}
+
+/** Removes entries of a folder, and then the folder if that has emptied it. */
+async function remove(dir: string, names: readonly string[]): Promise<void> {
+  for (const name of names) await rm(join(dir, name), { recursive: true, force: true })
+  await removeIfEmpty(dir)
+}
+
+function removeIfEmpty(dir: string): Promise<void> {
+  return rmdir(dir).catch(() => undefined)
+}

@@ -1,0 +1,93 @@
+// What `init` and `join` make of their flags and of the data directory, before they change it.
+import { X509Certificate } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { UsageError } from '../../base/index.ts'
+import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
+import { textOrEmpty } from '../../os/index.ts'
+import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
+import { checkedFlags } from '../agent/run-agent.ts'
+import { OWN_SOCKET } from '../containerd/own-containerd.ts'
+import { readNodeName } from '../settings/kinds.ts'
+import type { InitSettings } from '../settings/machine.ts'
+import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
+import {
+  FILES,
+  lockMachine,
+  readMemberRecord,
+  readNodeRecord,
+  readPair,
+  type MemberRecord,
+} from './machine-dir.ts'
+import type { Machine } from './machine.ts'
+
+/** A machine whose directory this process has locked. */
+export interface OpenMachine {
+  readonly machine: Machine
+  /** Undefined unless the machine is a member. */
+  readonly record: MemberRecord | undefined
+  readonly unlock: () => Promise<unknown>
+}
+
+/** A machine keeps the name under which it joined, even if its host name changes. */
+export async function openMachine(given: InitSettings): Promise<OpenMachine> {
+  const checked = checkedFlags(given)
+  assertRoot()
+  const dir = resolve(checked.dataDir)
+  const unlock = await lockMachine(dir)
+  try {
+    const record = await readMemberRecord(dir)
+    const known = record?.name ?? (await certifiedName(dir))
+    const name = checkedName(checked.name ?? known ?? defaultName())
+    if (known !== undefined && name !== known) {
+      throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
+    }
+    const ip = checked.nodeIp ?? record?.ip ?? defaultAddress()
+    const clusterCidr = (await readNodeRecord(dir))?.clusterCidr ?? checked.clusterCidr
+    const flags = { ...checked, clusterCidr }
+    return { machine: { dir, name, ip, ...runtimeOf(dir, flags, known) }, record, unlock }
+  } catch (error) {
+    await unlock()
+    throw error
+  }
+}
+
+/** A machine keeps the containerd that has its pods. A new one runs its own by default. */
+function runtimeOf(
+  dir: string,
+  flags: InitSettings,
+  knownName: string | undefined,
+): Pick<Machine, 'flags' | 'containerdDir'> {
+  const containerdDir = join(dir, FILES.containerd)
+  const isGiven = (name: string): boolean => name in flags.given
+  const hasOwn = knownName === undefined ? !isGiven('runtime-endpoint') : existsSync(containerdDir)
+  if (!hasOwn) {
+    const stray = Object.keys(RUNTIME_SETTINGS).find(isGiven)
+    if (stray === undefined) return { flags, containerdDir: undefined }
+    throw new UsageError(`--${stray} has no effect, since this machine uses the host's containerd`)
+  }
+  if (isGiven('runtime-endpoint')) {
+    const advice = 'leave --runtime-endpoint out, or run keelson reset first'
+    throw new UsageError(`this machine's pods are in its own containerd; ${advice}`)
+  }
+  const unfit = flags.registryCa?.find(([, file]) => !textOrEmpty(file).includes('CERTIFICATE'))
+  if (unfit !== undefined) throw new UsageError(`--registry-ca: ${unfit[1]} holds no certificate`)
+  // A network add-on writes to the usual folder. Otherwise no file of the host may come first.
+  const isShared = isGiven('cni-conf-dir') || flags.podNetwork === 'none'
+  const cniConfDir = isShared ? resolve(flags.cniConfDir) : join(containerdDir, 'cni')
+  return { flags: { ...flags, runtimeEndpoint: OWN_SOCKET, cniConfDir }, containerdDir }
+}
+
+async function certifiedName(dir: string): Promise<string | undefined> {
+  const client = await readPair(join(dir, FILES.client))
+  return client && new X509Certificate(client.cert).subject.split(`CN=${NODE_USER_PREFIX}`)[1]
+}
+
+function checkedName(name: string): string {
+  try {
+    return readNodeName(name)
+  } catch {
+    const advice = 'pass --name with a DNS name in lower case'
+    throw new UsageError(`${JSON.stringify(name)} cannot name a node; ${advice}`)
+  }
+}

@@ -1,0 +1,49 @@
+import { resolve } from 'node:path'
+import { growingList, named, want } from './kinds.ts'
+import { declare, grouped, type Declare, type Settings } from './setting.ts'
+
+/** A registry's name becomes that of a folder. */
+const HOST = /^[a-z0-9][-a-z0-9.]*(:\d+)?$/
+
+type ByRegistry = readonly (readonly [registry: string, value: string])[]
+
+const proxy = declare({
+  form: '<url>',
+  parse: (given) => (isHttpUrl(given) ? given : want('a URL such as http://proxy:3128')),
+})
+
+/** What the containerd of `init` and `join` reads. */
+export const RUNTIME_SETTINGS = grouped('Images:', {
+  'sandbox-image': named('<image>')(undefined, "a pod's pause image (default: containerd's)"),
+  'registry-mirror': byRegistry('url', (registry, url) => {
+    const isValid = (registry === '*' || HOST.test(registry)) && isHttpUrl(url)
+    return isValid ? url : want('REGISTRY=URL, such as docker.io=https://mirror.example')
+  })(undefined, 'try this mirror before the registry, or before any for *; repeatable'),
+  'registry-ca': byRegistry('file', (registry, path) => {
+    const isValid = HOST.test(registry) && path !== ''
+    return isValid ? resolve(path) : want('REGISTRY=FILE, such as registry.example:5000=ca.crt')
+  })(undefined, 'the CA of a registry or a mirror; repeatable'),
+  'https-proxy': proxy(undefined, 'pull images through this proxy (default: $HTTPS_PROXY)'),
+  'proxy-bypass': growingList('', 'hosts, domains and CIDRs that are reached without that proxy'),
+})
+
+export type RuntimeSettings = Settings<typeof RUNTIME_SETTINGS>
+
+function byRegistry(
+  noun: string,
+  read: (registry: string, value: string) => string,
+): Declare<ByRegistry> {
+  const pairOf = (given: string): ByRegistry[number] => {
+    const [, registry = '', value = ''] = /^([^=]*)=(.*)$/.exec(given) ?? []
+    return [registry, read(registry, value)]
+  }
+  return declare<ByRegistry>({
+    form: `<registry=${noun}>`,
+    parse: (given, earlier = []) => [...earlier, pairOf(given)],
+    absolute: (given) => pairOf(given).join('='),
+  })
+}
+
+function isHttpUrl(given: string): boolean {
+  return /^https?:\/\/\S+$/.test(given) && URL.canParse(given)
+}

@@ -1,0 +1,97 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import t from 'tap'
+import { hostsFiles } from '../../../src/run/containerd/hosts.ts'
+import { unitText } from '../../../src/run/machine/life/unit.ts'
+import { chooseRanges, networksIn } from '../../../src/run/machine/ranges.ts'
+import { readMachineConfig, updateMachineConfig } from '../../../src/run/settings/machine-config.ts'
+import { CONFIG_KEYS } from '../../../src/run/settings/machine.ts'
+import { readSettings } from '../../../src/run/settings/setting.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+
+const file = join(temporaryDir(t), 'config.yaml')
+
+async function read(text?: string | Buffer) {
+  if (text !== undefined) writeFileSync(file, text)
+  return readSettings(CONFIG_KEYS, await readMachineConfig(file, CONFIG_KEYS))
+}
+
+await t.test('a config file has the flags as keys, and its values stay text', async (t) => {
+  const text = `name: no
+label: {version: 1.10}
+tls-san: [a, b]
+addons: ['*', -mesh]
+no-dns: yes
+cgroups: off
+container-runtime-endpoint: /run/a.sock
+node-ip:
+`
+  const wanted = {
+    name: 'no',
+    label: { version: '1.10' },
+    tlsSan: ['a', 'b'],
+    addons: ['*', '-mesh'],
+    dns: false,
+    cgroups: false,
+    runtimeEndpoint: '/run/a.sock',
+    nodeIp: undefined,
+  }
+  t.has(await read(text), wanted)
+  t.has(await read(Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le')), wanted)
+  t.same((await read('# Nothing yet.\n')).given, {})
+})
+
+await t.test('a mistake in a config file is named, without quoting a secret', async (t) => {
+  await t.rejects(read('node_ip: 10.0.0.1'), /config.yaml: unknown key node_ip/)
+  await t.rejects(read('port: many'), /"many" for --port: want a number/)
+  await t.rejects(read('name: {a: b}'), /name: want a value/)
+  await t.rejects(read('- name: a'), /want keys and values/)
+  await t.rejects(read('name: a\nname: b'), /line 2 is not valid YAML: duplicate key/)
+  t.notMatch(await read('token: *abcdef.0123456789abcdef').catch(String), 'abcdef')
+})
+
+await t.test('an install adds its flags, with absolute paths, and keeps the rest', async (t) => {
+  writeFileSync(file, '# Rack 1.\nname: a\nno-dns: true\n')
+  const given = { dns: ['true'], 'root-dir': ['pods'], label: ['a=1', 'b=2'], addons: ['csi', '*'] }
+  await updateMachineConfig(file, CONFIG_KEYS, given)
+  t.match(readFileSync(file, 'utf8'), /^# Rack 1.\nname: a\n/)
+  const label = { a: '1', b: '2' }
+  t.has(await read(), { name: 'a', dns: true, rootDir: resolve('pods'), label, addons: ['*'] })
+})
+
+await t.test('a new cluster takes ranges that hide nothing of the host', async (t) => {
+  const choose = (dsts: string[], given = {}, resolvConf = '') =>
+    chooseRanges(
+      given,
+      networksIn(
+        dsts.map((dst) => ({ dst, dev: 'eth0' })),
+        resolvConf,
+      ),
+    )
+  const usual = { pods: '10.244.0.0/14', services: '10.96.0.0/16' }
+  t.same(choose(['default', '0.0.0.0/1', '10.0.0.0/24', '172.17.0.0/16']), usual)
+  t.same(choose(['10.0.0.0/8']), { pods: '172.28.0.0/14', services: '172.27.0.0/16' })
+  t.has(choose([], {}, 'nameserver 10.96.0.10\n'), { services: '10.196.0.0/16' })
+  t.has(choose([], { pods: '10.96.0.0/12' }), { services: '10.196.0.0/16' })
+  t.same(chooseRanges({}, networksIn([{ dst: '10.244.0.0/24', dev: 'cni0' }], '')), usual)
+  t.throws(() => choose(['10.0.0.0/8', '172.16.0.0/12', '100.64.0.0/10']), /free --cluster-cidr/)
+  t.throws(() => choose(['10.99.3.4'], { pods: '10.99.0.0/16' }), /overlaps the route to 10.99.3.4/)
+  t.throws(() => choose([], { pods: '10.0.0.0/8', services: '10.1.0.0/24' }), /the pods' range/)
+})
+
+await t.test("mirrors and CAs become containerd's files", async (t) => {
+  const mirrors = ['*=https://m.example:5000', 'docker.io=http://hub.example']
+  const cas = ['m.example:5000=/m.crt', 'own.example=/own.crt']
+  const given = { 'registry-mirror': mirrors, 'registry-ca': cas }
+  const files = hostsFiles(readSettings(CONFIG_KEYS, given))
+  const any = '[host."https://m.example:5000"]\ncapabilities = ["pull","resolve"]\nca = "/m.crt"\n'
+  t.equal(files.get('_default'), any)
+  t.equal(files.get('own.example'), `ca = "/own.crt"\n${any}`)
+  t.match(files.get('docker.io'), /^\[host."http:\/\/hub.example"]\n[^\n]+\n$/)
+  t.throws(() => readSettings(CONFIG_KEYS, { 'registry-ca': ['../x=a'] }), /want REGISTRY=FILE/)
+})
+
+await t.test('a path stays one word in the unit', async (t) => {
+  const text = unitText(['/opt/a b/node', '--config=/50%/$HOME/"x"\n'], '/bin')
+  t.match(text, String.raw`ExecStart="/opt/a b/node" "--config=/50%%/$$HOME/\"x\"\n"`)
+})
