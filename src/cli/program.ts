@@ -4,6 +4,7 @@ import { clusterCommand } from './commands/cluster.ts'
 import { consoleCommand } from './commands/console.ts'
 import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
+import { doctorCommand } from './commands/doctor.ts'
 import { downCommand } from './commands/down.ts'
 import { explain } from './explain.ts'
 import { federationCommand } from './commands/federation.ts'
@@ -50,6 +51,7 @@ function commands(): readonly Command[] {
     clusterCommand(),
     runWithClusterCommand(),
     consoleCommand(),
+    doctorCommand(),
     initCommand(),
     tokenCommand(),
     joinCommand(),

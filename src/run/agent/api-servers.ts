@@ -39,9 +39,7 @@ export function followApiServers(
   file: string,
   onServers: (origins: readonly string[]) => void,
 ): void {
-  let known = textOrEmpty(file)
-    .split('\n')
-    .filter((line) => line.startsWith('https://') && URL.canParse(line))
+  let known = readOrigins(file)
   let saved = Promise.resolve()
   onServers(known)
   const slices = new Informer(EndpointSlice, world, SLICES)
@@ -57,6 +55,17 @@ export function followApiServers(
       })
   }
   void slices.synced.then(() => slices.subscribe(update))
+}
+
+/** The origins of the API servers that the agent of a directory remembers. */
+export function knownApiServers(dir: string): readonly string[] {
+  return readOrigins(join(dir, FILE))
+}
+
+function readOrigins(file: string): readonly string[] {
+  return textOrEmpty(file)
+    .split('\n')
+    .filter((line) => line.startsWith('https://') && URL.canParse(line))
 }
 
 function originsOf({ endpoints, ports }: EndpointSlice): readonly string[] {

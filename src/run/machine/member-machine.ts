@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { errorText, UsageError } from '../../base/index.ts'
 import { Secret } from '../../kube/api/generated/core.ts'
@@ -19,7 +18,7 @@ import { NODE_COMMAND, type Machine } from './machine.ts'
 import { ensureOwnCertificate, type NodeOrder } from './joined-node.ts'
 import { bundleSecretName, openBundle, type KeyBundle } from './key-bundle.ts'
 import { FILES, writePair, type MemberRecord } from './machine-dir.ts'
-import { memberSetup, PORTS, urlOf } from './member-flags.ts'
+import { memberSetup, urlOf } from './member-flags.ts'
 import { promote, storeIdentity } from './membership.ts'
 import { announce } from './published.ts'
 import { MAIN } from '../program-path.ts'
@@ -46,17 +45,6 @@ export async function fetchBundle(invitation: Invitation, key: string): Promise<
   if (sealed !== undefined) return openBundle(sealed, key)
   const advice = 'make one with keelson token create --control-plane'
   throw new Error(`the token ${id} lets a machine join only as a node; ${advice}`)
-}
-
-/** Throws if a member could not listen at this address. */
-export async function assertPortsFree(ip: string): Promise<void> {
-  for (const port of Object.values(PORTS)) {
-    const server = createServer()
-    await once(server.listen(port, ip), 'listening').catch((cause: unknown) => {
-      throw new Error(`a member cannot listen on ${ip}:${port}: ${errorText(cause)}`, { cause })
-    })
-    await once(server.close(), 'close')
-  }
 }
 
 /**

@@ -3,9 +3,8 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { contains, parseClusterCidr } from '../../kube/network/ipv4.ts'
-import { CriClient } from '../../kube/node/cri/client.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
-import { awaitSocket, prepareMachine } from '../agent/host.ts'
+import { prepareMachine } from '../agent/host.ts'
 import { configureContainerd } from '../containerd/own-containerd.ts'
 import type { InitSettings, JoinSettings } from '../settings/machine.ts'
 import { caHashOf, discoverCa } from './discovery.ts'
@@ -112,9 +111,8 @@ async function createCluster(machine: Machine, flags: InitSettings): Promise<Enr
   const ranges = chooseRanges(givenRanges(given), await hostNetworks())
   const serverFlags = await mergeServerFlags(given, rangeFlags(ranges))
   const record = { name, ip, serverFlags, peers: [], isLearner: false }
-  const { assertPortsFree, createKeys } = await import('./member-machine.ts')
-  await assertPortsFree(ip)
-  await claimNewMachine(machine)
+  const { createKeys } = await import('./member-machine.ts')
+  await claimNewMachine(withPodRange(machine, ranges.pods), true)
   await checkServerFlags(dir, record)
   await createKeys(dir)
   return asMember(machine, record)
@@ -125,7 +123,7 @@ async function joinAsNode(opened: Machine, invitation: Invitation): Promise<Enro
   const ranges = await withToken(invitation, readRanges)
   if (ranges !== undefined) await assertFree(ranges)
   const machine = withPodRange(opened, ranges?.pods ?? opened.flags.clusterCidr)
-  await claimNewMachine(machine)
+  await claimNewMachine(machine, false)
   // Once it has a certificate, the machine resumes without asking for the ranges again.
   await writeNodeRecord(machine)
   await enrol(machine, invitation)
@@ -140,12 +138,11 @@ async function joinAsMember(
   options: InitSettings & { readonly certificateKey: string; readonly isEnrolled: boolean },
 ): Promise<Enrolled> {
   const { dir, name, ip } = machine
-  const { assertPortsFree, fetchBundle } = await import('./member-machine.ts')
+  const { fetchBundle } = await import('./member-machine.ts')
   const bundle = await fetchBundle(invitation, options.certificateKey)
   const serverFlags = await changedFlags(bundle.serverFlags, options)
   if (!options.isEnrolled) await assertFree(rangesOf(serverFlags))
-  await assertPortsFree(ip)
-  await claimNewMachine(machine)
+  await claimNewMachine(withPodRange(machine, rangesOf(serverFlags).pods), true)
   if (!options.isEnrolled) await (await import('./enrol.ts')).enrol(machine, invitation)
   await unpackBundle(dir, bundle)
   await checkServerFlags(dir, { name, ip, serverFlags, peers: [], isLearner: true })
@@ -201,11 +198,12 @@ async function assertFree(ranges: Ranges): Promise<void> {
 }
 
 /** Refuses a machine that could not run pods, and then makes its directory. */
-async function claimNewMachine({ dir, flags, containerdDir }: Machine): Promise<void> {
-  if (containerdDir === undefined) {
-    const { socketPath } = new CriClient(flags.runtimeEndpoint)
-    await awaitSocket({ clock: realClock, signal: new AbortController().signal }, socketPath)
-  }
+async function claimNewMachine(machine: Machine, isMember: boolean): Promise<void> {
+  const { dir, ip, flags, containerdDir } = machine
+  const hostRuntime = containerdDir === undefined ? flags.runtimeEndpoint : undefined
+  const { assertFitHost } = await import('../doctor/machine-checks.ts')
+  const plan = { dir, ip, isMember, podCidr: flags.clusterCidr, hostRuntime, flags }
+  await assertFitHost(plan, (text) => console.error(`warning: ${text}`))
   await prepareMachine(flags)
   await makeFolder(containerdDir ?? dir)
   // The folder marks a machine with its own containerd. An earlier attempt may have left it.

@@ -136,6 +136,16 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     return textOrEmpty(known).trim().split('\n').length === 3
   })
 
+  const doctor = async (machine: Machine): Promise<string> => {
+    const program = keelson(machine, ['doctor'])
+    await program.exited
+    return program.stdout
+  }
+  const healthy = await doctor(second)
+  t.match(healthy, /^ok +machines +10 ports of 4 machines answer$/m)
+  t.match(healthy, /^ok +addresses /m)
+  t.match(healthy, /^ok +certificates +the first of \d ends on/m)
+
   await first.kill()
   const killedAt = Date.now()
   await soon('the worker renews its lease elsewhere', async () => {
@@ -145,6 +155,7 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
   t.equal(await logOfNewPod(access, 'after-the-loss'), 'after-the-loss\n')
   t.ok(await isReady(client, 'worker'))
   t.match(node.stderr, /changing the API server/)
+  t.match(await doctor(second), new RegExp(`^warning +machines +the agent at ${first.ip}:`, 'm'))
 
   // The same line works after a reboot, although its server and its token are gone.
   await output(second, 'token', 'delete', asNode[3] ?? '')

@@ -1,8 +1,8 @@
 import { access, constants, readFile } from 'node:fs/promises'
 import { findProgram, runProgram } from '../../../os/index.ts'
+import { hostManager, installCommand } from '../../doctor/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
 import type { Namespaces } from './namespaces.ts'
-import { installCommand } from './requirements.ts'
 import { Script } from './script.ts'
 
 const TAP = 'tap0'
@@ -20,7 +20,9 @@ const MASQUERADE = `table ip outside {
  */
 export async function connectOutside({ holder, ids, enter }: Namespaces): Promise<Script> {
   if (findProgram('slirp4netns') === undefined) {
-    throw new Error(`slirp4netns is not installed; run ${installCommand()}`)
+    throw new Error(
+      `slirp4netns is not installed; run ${installCommand(['slirp4netns'], hostManager())}`,
+    )
   }
   await access('/dev/net/tun', constants.R_OK | constants.W_OK).catch((cause: unknown) => {
     throw new Error('this user cannot open /dev/net/tun', { cause })

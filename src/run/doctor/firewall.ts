@@ -1,0 +1,181 @@
+// A packet must pass every table, so no rule of the agent can open another program's firewall.
+// The judgement does not evaluate rules. It looks for a default that drops, and then for an
+// accepting rule that names the pods or a port.
+import { listTables } from '../../kube/network/nft.ts'
+import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
+import { runProgram } from '../../os/index.ts'
+import { verdictsOf, type Finding } from './finding.ts'
+
+/** The rules of other programs. */
+export interface FirewallFacts {
+  /** The output of `iptables -S`. */
+  readonly iptables: string
+  /** nft's listing of each table for IPv4, by its family and name. */
+  readonly tables: Readonly<Record<string, string>>
+}
+
+/** What has to pass. */
+export interface FirewallNeeds {
+  /** The range of all pods' addresses. */
+  readonly podCidr: string
+  /** The ports that other machines call. */
+  readonly ports: readonly Port[]
+}
+
+/** A port that other machines call. */
+export interface Port {
+  readonly number: number
+  readonly protocol: 'tcp' | 'udp'
+}
+
+/** A hook at which a firewall drops what no rule accepts. */
+interface Filter {
+  readonly name: string
+  readonly hook: 'input' | 'forward'
+  /** The rules that accept at this hook. */
+  readonly accepts: readonly string[]
+  readonly allowPods: (cidr: string) => readonly string[]
+  readonly allowPort: (port: Port) => string
+  /** What has to follow the commands. */
+  readonly ending: string
+}
+
+const HOOKS = ['input', 'forward'] as const
+const LOSSES = {
+  input: 'pods cannot reach the DNS and the API on their node',
+  forward: 'pods cannot reach other pods or the outside',
+}
+
+const { ok, warning } = verdictsOf('firewall')
+
+/** Lists the rules. It needs root, and finds none without. */
+export async function gatherFirewall(signal: AbortSignal): Promise<FirewallFacts> {
+  const list = (...command: string[]) => runProgram(command, { signal }).catch(() => '')
+  const names = (await listTables().catch(() => [])).filter((name) =>
+    /^(ip|inet) (?!keelson-)/.test(name),
+  )
+  const tables = names.map(
+    async (name) => [name, await list('nft', 'list', 'table', ...name.split(' '))] as const,
+  )
+  return {
+    iptables: await list('iptables', '-S'),
+    tables: Object.fromEntries(await Promise.all(tables)),
+  }
+}
+
+/** Only warns, because a rule that it does not recognize may let the packets pass. */
+export function judgeFirewall(facts: FirewallFacts, { podCidr, ports }: FirewallNeeds): Finding[] {
+  const filters = [
+    ...iptablesFilters(facts.iptables),
+    ...Object.entries(facts.tables).flatMap(([table, text]) =>
+      table === 'inet firewalld' ? firewalldFilters(text) : nftFilters(table, text),
+    ),
+  ]
+  const findings = filters.flatMap((filter) => {
+    const { name, hook, accepts, ending } = filter
+    const names = (word: string): boolean =>
+      accepts.some((rule) => rule.split(/[\s",:{}]+|(?<=\d)-(?=\d)/).includes(word))
+    const remedy = (commands: readonly string[]): string =>
+      `run ${commands.map((command) => `sudo ${command}`).join(' && ')}${ending}`
+    const found: Finding[] = []
+    if (!names(podCidr) && !names(BRIDGE)) {
+      const message = `${name} has no ${hook} rule for ${podCidr}, so ${LOSSES[hook]}`
+      found.push(warning(message, remedy(filter.allowPods(podCidr))))
+    }
+    const closed = hook === 'input' ? ports.filter(({ number }) => !names(`${number}`)) : []
+    if (closed.length > 0) {
+      const message = `${name} has no rule for ${closed.map(portText).join(', ')}, which other machines call`
+      found.push(warning(message, remedy(closed.map(filter.allowPort))))
+    }
+    return found
+  })
+  if (findings.length > 0) return findings
+  const names = [...new Set(filters.map(({ name }) => name))]
+  return [
+    ok(names.length > 0 ? `the cluster has rules in ${names.join(', ')}` : 'none drops by default'),
+  ]
+}
+
+function portText({ number, protocol }: Port): string {
+  return `${number}/${protocol}`
+}
+
+/** ufw and Docker write through iptables, whose rules may not be in nftables. */
+function iptablesFilters(listing: string): Filter[] {
+  const rules = listing.split('\n')
+  return HOOKS.flatMap((hook) => {
+    const chain = hook.toUpperCase()
+    if (!new RegExp(`^-(P ${chain}|A ${chain} -j) (DROP|REJECT)`, 'm').test(listing)) return []
+    const own = new RegExp(
+      `^-A (${chain}|ufw-\\w+-${hook}${hook === 'forward' ? '|DOCKER-USER' : ''}) `,
+    )
+    const accepts = rules.filter((rule) => own.test(rule) && rule.endsWith('-j ACCEPT'))
+    const isUfw =
+      rules.includes(`-A ${chain} -j ufw-before-${hook}`) && listing.includes('-A ufw-before-')
+    return { hook, accepts, ...(isUfw ? ufwCommands(hook) : iptablesCommands(chain)) }
+  })
+}
+
+type Commands = Omit<Filter, 'hook' | 'accepts'>
+
+function ufwCommands(hook: Filter['hook']): Commands {
+  return {
+    name: 'ufw',
+    allowPods: (cidr) =>
+      hook === 'input'
+        ? [`ufw allow from ${cidr}`]
+        : [`ufw route allow from ${cidr}`, `ufw route allow to ${cidr}`],
+    allowPort: (port) => `ufw allow ${portText(port)}`,
+    ending: '',
+  }
+}
+
+function iptablesCommands(chain: string): Commands {
+  const ends = chain === 'INPUT' ? ['-s'] : ['-s', '-d']
+  return {
+    name: 'iptables',
+    allowPods: (cidr) => ends.map((end) => `iptables -I ${chain} ${end} ${cidr} -j ACCEPT`),
+    allowPort: ({ number, protocol }) =>
+      `iptables -I INPUT -p ${protocol} --dport ${number} -j ACCEPT`,
+    ending: ' # and again at each boot',
+  }
+}
+
+/** firewalld rejects at the end of its zones. One trusted source opens both hooks. */
+function firewalldFilters(listing: string): Filter[] {
+  const accepts = listing.split('\n').filter((rule) => /\baccept\b|_trusted\b/.test(rule))
+  const filter: Filter = {
+    name: 'firewalld',
+    hook: 'input',
+    accepts,
+    allowPods: (cidr) => [`firewall-cmd --permanent --zone=trusted --add-source=${cidr}`],
+    allowPort: (port) => `firewall-cmd --permanent --add-port=${portText(port)}`,
+    ending: ' && sudo firewall-cmd --reload',
+  }
+  return [filter]
+}
+
+function nftFilters(table: string, listing: string): Filter[] {
+  const chains = [...listing.matchAll(/^\tchain (\S+) \{\n([^]*?)^\t\}/gm)]
+  const acceptsOf = (body: string): string[] =>
+    body.split('\n').filter((rule) => /\baccept\b/.test(rule))
+  const called = chains.flatMap(([, , body = '']) =>
+    body.includes(' hook ') ? [] : acceptsOf(body),
+  )
+  return chains.flatMap(([, chain = '', body = '']) => {
+    const hook = HOOKS.find((each) => body.includes(`type filter hook ${each} `))
+    const drops = /policy drop;|^\t\t(counter packets \d+ bytes \d+ )?(drop|reject)\b/m.test(body)
+    const isOfIptables = table === 'ip filter' && chain === hook?.toUpperCase()
+    if (hook === undefined || !drops || isOfIptables) return []
+    const insert = (match: string): string => `nft insert rule ${table} ${chain} ${match} accept`
+    const ends = hook === 'input' ? ['saddr'] : ['saddr', 'daddr']
+    return {
+      name: `the nftables table ${table}`,
+      hook,
+      accepts: [...acceptsOf(body), ...called],
+      allowPods: (cidr: string) => ends.map((end) => insert(`ip ${end} ${cidr}`)),
+      allowPort: ({ number, protocol }: Port) => insert(`${protocol} dport ${number}`),
+      ending: ' # and add the same to /etc/nftables.conf',
+    }
+  })
+}

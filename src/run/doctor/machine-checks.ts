@@ -1,0 +1,107 @@
+import { TUNNEL_PORT } from '../../kube/network/pod-network/routes.ts'
+import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
+import { textOrEmpty } from '../../os/index.ts'
+import { PORTS } from '../machine/member-flags.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import { gatherDisk, judgeDisk } from './disk.ts'
+import { findingText, type Finding } from './finding.ts'
+import { gatherFirewall, judgeFirewall, type Port } from './firewall.ts'
+import { gatherPorts, judgePorts, NO_ADDRESS } from './ports.ts'
+import { gatherPrograms, judgePrograms, type ProgramNeeds } from './programs.ts'
+import { gatherRuntime, judgeRuntime } from './runtime.ts'
+import * as system from './system.ts'
+
+/** No program that a check asks may hold up a start for longer. */
+const PATIENCE_MS = 5000
+/** The highest of the default thresholds for eviction. */
+const LEAST_FREE = 0.15
+
+/** The machine that a host is, or is to become. */
+export interface MachinePlan {
+  readonly dir: string
+  readonly isMember: boolean
+  /** The range of all pods' addresses. */
+  readonly podCidr: string
+  /** The socket of the host's containerd, if the machine is to use that one. */
+  readonly hostRuntime: string | undefined
+  readonly flags: Pick<
+    NodeSettings,
+    'podNetwork' | 'serviceProxy' | 'cniConfDir' | 'cgroups' | 'resolvConf' | 'port'
+  >
+}
+
+/** A machine that has yet to join. */
+export interface NewMachinePlan extends MachinePlan {
+  /** Undefined if none is given, and the host has no default route. */
+  readonly ip: string | undefined
+}
+
+/** The checks of the host, which hold before a machine joins and while it runs. */
+export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
+  const { flags, hostRuntime, podCidr } = plan
+  const signal = AbortSignal.timeout(PATIENCE_MS)
+  const [firewall, isSynchronized, disk, runtime] = await Promise.all([
+    gatherFirewall(signal),
+    system.gatherClock(signal),
+    gatherDisk(plan.dir),
+    hostRuntime === undefined ? [] : checkRuntime(hostRuntime, flags),
+  ])
+  const ports = tcpPortsOf(plan).map((number): Port => ({ number, protocol: 'tcp' }))
+  if (flags.podNetwork === 'vxlan') ports.push({ number: TUNNEL_PORT, protocol: 'udp' })
+  return [
+    system.judgeKernel(system.gatherKernel()),
+    ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
+    ...judgePrograms(gatherPrograms(programsOf(plan))),
+    ...runtime,
+    ...judgeFirewall(firewall, { podCidr, ports }),
+    system.judgeResolver(flags.resolvConf, textOrEmpty(flags.resolvConf)),
+    system.judgeClock(isSynchronized),
+    ...judgeDisk(disk, LEAST_FREE),
+  ]
+}
+
+/** {@link checkHost}, and the ports, which are free only before the machine runs. */
+export async function checkNewHost(plan: NewMachinePlan): Promise<Finding[]> {
+  const { ip } = plan
+  const ports =
+    ip === undefined ? [NO_ADDRESS] : judgePorts(ip, await gatherPorts(ip, tcpPortsOf(plan)))
+  return [...(await checkHost(plan)), ...ports]
+}
+
+/** Tells the warnings about a new machine's host, and rejects with all of its failures. */
+export async function assertFitHost(
+  plan: NewMachinePlan,
+  warn: (text: string) => void,
+): Promise<void> {
+  const findings = await checkNewHost(plan)
+  const textsOf = (wanted: Finding['level']): string[] =>
+    findings.filter(({ level }) => level === wanted).map(findingText)
+  const failures = textsOf('failure')
+  if (failures.length > 0) throw new Error(failures.join('\n'))
+  for (const text of textsOf('warning')) warn(text)
+}
+
+async function checkRuntime(endpoint: string, flags: MachinePlan['flags']): Promise<Finding[]> {
+  const dirs = { confDir: flags.cniConfDir, pluginDir: findCniPlugins() }
+  const network = flags.podNetwork === 'none' ? undefined : dirs
+  return judgeRuntime(endpoint, await gatherRuntime(endpoint), network)
+}
+
+function tcpPortsOf({ isMember, flags }: MachinePlan): number[] {
+  return [...(isMember ? Object.values(PORTS) : []), flags.port].filter((port) => port !== 0)
+}
+
+/** The host's containerd brings its own runc, and says itself where it finds the plugins. */
+function programsOf({ hostRuntime, flags }: MachinePlan): ProgramNeeds {
+  const hasNetwork = flags.podNetwork !== 'none'
+  const hasOwnRuntime = hostRuntime === undefined
+  return {
+    required: [
+      ...(hasOwnRuntime ? (['containerd', 'runc'] as const) : []),
+      ...(hasNetwork ? (['ip'] as const) : []),
+      ...(hasNetwork || flags.serviceProxy ? (['nft'] as const) : []),
+      ...(hasNetwork && hasOwnRuntime ? (['the CNI plugins'] as const) : []),
+    ],
+    optional: ['iptables', 'conntrack', 'setpriv'],
+  }
+}

@@ -1,0 +1,93 @@
+import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
+import { findProgram } from '../../os/index.ts'
+import { verdictsOf, type Finding } from './finding.ts'
+
+const INSTALL = {
+  apt: 'sudo apt-get install',
+  dnf: 'sudo dnf install',
+  pacman: 'sudo pacman -S',
+}
+
+/** A package manager. */
+export type Manager = keyof typeof INSTALL
+
+/** Each program's package: Debian's name, and the others' where they differ. */
+const PACKAGES = {
+  containerd: { apt: 'containerd' },
+  runc: { apt: 'runc' },
+  ip: { apt: 'iproute2', dnf: 'iproute' },
+  nft: { apt: 'nftables' },
+  unshare: { apt: 'util-linux' },
+  nsenter: { apt: 'util-linux' },
+  setpriv: { apt: 'util-linux' },
+  'the CNI plugins': { apt: 'containernetworking-plugins', pacman: 'cni-plugins' },
+  iptables: { apt: 'iptables', dnf: 'iptables-nft', pacman: 'iptables-nft' },
+  conntrack: { apt: 'conntrack', dnf: 'conntrack-tools', pacman: 'conntrack-tools' },
+  slirp4netns: { apt: 'slirp4netns' },
+  newuidmap: { apt: 'uidmap', dnf: 'shadow-utils', pacman: 'shadow' },
+} satisfies Record<string, Partial<Record<Manager, string>>>
+
+/** A program that nodes use. */
+export type Program = keyof typeof PACKAGES
+
+/** What is lost without each program that a node can do without. */
+const LOSSES: Partial<Record<Program, string>> = {
+  iptables: 'a pod with a hostPort may not start',
+  conntrack: 'UDP clients may keep sending to a pod that is gone',
+  slirp4netns: 'pods have no way out',
+  newuidmap: 'only root exists in containers',
+  setpriv: "the agent's helpers may outlive it",
+}
+
+/** The programs that a kind of node uses. */
+export interface ProgramNeeds {
+  readonly required: readonly Program[]
+  readonly optional: readonly Program[]
+}
+
+/** Those of the needed programs that the host lacks. */
+export interface ProgramFacts extends ProgramNeeds {
+  readonly manager: Manager
+}
+
+const { ok, warning, failure } = verdictsOf('programs')
+
+/** Looks for the programs on the PATH. */
+export function gatherPrograms({ required, optional }: ProgramNeeds): ProgramFacts {
+  const isMissing = (name: Program): boolean =>
+    (name === 'the CNI plugins' ? findCniPlugins() : findProgram(name)) === undefined
+  return {
+    required: required.filter(isMissing),
+    optional: optional.filter(isMissing),
+    manager: hostManager(),
+  }
+}
+
+/** The package manager of this host. */
+export function hostManager(): Manager {
+  return (['dnf', 'pacman'] as const).find((name) => findProgram(name)) ?? 'apt'
+}
+
+/**
+ * The command that installs exactly these programs. It must name no other: Docker's containerd.io
+ * conflicts with the packages containerd and runc, so apt would remove Docker for them.
+ */
+export function installCommand(programs: readonly Program[], manager: Manager): string {
+  const names = programs.map((program) => {
+    const packages: Partial<Record<Manager, string>> = PACKAGES[program]
+    return packages[manager] ?? packages.apt
+  })
+  return [INSTALL[manager], ...new Set(names)].join(' ')
+}
+
+/** A failure's command also installs the optional programs, so that one run is enough. */
+export function judgePrograms({ required, optional, manager }: ProgramFacts): Finding[] {
+  if (required.length > 0) {
+    const command = installCommand([...required, ...optional], manager)
+    return [failure(`this host lacks ${required.join(', ')}`, `run ${command}`)]
+  }
+  if (optional.length === 0) return [ok('all are installed')]
+  return optional.map((name) =>
+    warning(`without ${name}, ${LOSSES[name]}`, `run ${installCommand([name], manager)}`),
+  )
+}

@@ -1,0 +1,113 @@
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { unlessThrown, UsageError } from '../../base/index.ts'
+import { textOrEmpty } from '../../os/index.ts'
+import { defaultAddress } from '../agent/host.ts'
+import { FILES, readMemberRecord, readNodeRecord } from '../machine/machine-dir.ts'
+import { rangesOf } from '../machine/member-flags.ts'
+import { hostNetworks } from '../machine/ranges.ts'
+import { DOCTOR_SETTINGS, type DoctorSettings } from '../settings/doctor.ts'
+import { readMachineConfig } from '../settings/machine-config.ts'
+import { CONFIG_FILE, CONFIG_KEYS } from '../settings/machine.ts'
+import { readSettings } from '../settings/setting.ts'
+import { planCgroups } from '../up/lan/cgroups.ts'
+import { isRoot } from '../up/lan/namespaces.ts'
+import { judgeNewRanges, judgeRanges } from './addresses.ts'
+import { gatherDisk, judgeDisk } from './disk.ts'
+import { verdictsOf, type Finding } from './finding.ts'
+import { gatherCertificates, gatherReach, judgeCertificates, judgeReach } from './joined.ts'
+import { checkHost, checkNewHost } from './machine-checks.ts'
+import { gatherKernel, judgeKernel, judgeResolver } from './system.ts'
+import { checkForRealNodes, NOT_LINUX } from './up-checks.ts'
+
+/** What was checked, and what was found. */
+export interface Diagnosis {
+  /** The command for which the host was checked, or `machine` if it belongs to a cluster. */
+  readonly subject: 'up' | 'init' | 'join' | 'machine'
+  readonly findings: readonly Finding[]
+}
+
+/** `keelson doctor`: runs the checks that concern this host. */
+export async function runDoctor(flags: DoctorSettings): Promise<Diagnosis> {
+  const subject = flags.for ?? (isRoot() ? 'init' : 'up')
+  if (process.platform !== 'linux') return { subject, findings: [NOT_LINUX] }
+  if (subject === 'up') return { subject, findings: await checkForUp(flags) }
+  if (!isRoot()) {
+    const { failure } = verdictsOf('user')
+    return { subject, findings: [failure('a machine runs as root', 'run this command with sudo')] }
+  }
+  const configured = await withConfig(flags)
+  const dir = resolve(configured.dataDir)
+  return existsSync(join(dir, FILES.ca))
+    ? { subject: 'machine', findings: await checkMachine(dir, configured) }
+    : { subject, findings: await checkForMachine(dir, configured, subject === 'init') }
+}
+
+/** Reads the config file as `init` and `join` do. */
+async function withConfig({ config, given }: DoctorSettings): Promise<DoctorSettings> {
+  const keys = await readMachineConfig(config ?? CONFIG_FILE, CONFIG_KEYS)
+  if (keys === undefined && config !== undefined)
+    throw new UsageError(`there is no config file ${config}`)
+  return readSettings(DOCTOR_SETTINGS, { ...keys, ...given })
+}
+
+/** A machine that joins gets its cluster's ranges, which `join` itself compares with the host. */
+async function checkForMachine(
+  dir: string,
+  flags: DoctorSettings,
+  isFirst: boolean,
+): Promise<Finding[]> {
+  const { given } = flags
+  const wanted = {
+    ...(given['cluster-cidr'] && { pods: flags.clusterCidr }),
+    ...(given['service-cluster-ip-range'] && { services: flags.serviceClusterIpRange }),
+  }
+  // A missing `ip` is reported with the programs.
+  const { finding, ranges } = judgeNewRanges(wanted, await hostNetworks().catch(() => []))
+  const host = await checkNewHost({
+    dir,
+    ip: flags.nodeIp ?? unlessThrown(defaultAddress),
+    isMember: isFirst,
+    podCidr: ranges?.pods ?? flags.clusterCidr,
+    hostRuntime: given['runtime-endpoint'] && flags.runtimeEndpoint,
+    flags,
+  })
+  return isFirst ? [...host, finding] : host
+}
+
+async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding[]> {
+  const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
+  const flags = { ...given, ...node }
+  const ranges = member ? rangesOf(member.serverFlags) : { pods: flags.clusterCidr, services: '' }
+  const hostRuntime = existsSync(join(dir, FILES.containerd)) ? undefined : flags.runtimeEndpoint
+  const [host, networks, reach] = await Promise.all([
+    checkHost({ dir, isMember: member !== undefined, podCidr: ranges.pods, hostRuntime, flags }),
+    hostNetworks().catch(() => []),
+    gatherReach(dir, flags.rootDir),
+  ])
+  return [
+    ...host,
+    ...judgeRanges(ranges, networks),
+    ...judgeReach(reach),
+    ...judgeCertificates(gatherCertificates(dir), Date.now()),
+  ]
+}
+
+/** The nodes of `up` have their own namespaces, so the host's ports and firewall do not matter. */
+async function checkForUp({ dataDir, given, resolvConf }: DoctorSettings): Promise<Finding[]> {
+  const { ok, warning } = verdictsOf('cgroups')
+  const [nodes, { obstacle }, disk] = await Promise.all([
+    checkForRealNodes(),
+    planCgroups(process.geteuid?.() ?? 0),
+    gatherDisk(resolve(given['data-dir'] ? dataDir : '.')),
+  ])
+  return [
+    judgeKernel(gatherKernel()),
+    obstacle === undefined
+      ? ok('containers can have limits')
+      : warning(`containers get no limits: ${obstacle}`, 'use root, or have systemd delegate them'),
+    ...nodes,
+    judgeResolver(resolvConf, textOrEmpty(resolvConf)),
+    ...judgeDisk(disk, 0),
+  ]
+}

@@ -1,0 +1,85 @@
+// The kernel, its cgroups, the resolver and the clock.
+import { existsSync } from 'node:fs'
+import { release } from 'node:os'
+import { isLoopback, parseResolvConf } from '../../kube/node/config/resolver.ts'
+import { runProgram, textOrEmpty } from '../../os/index.ts'
+import { verdictsOf, type Finding } from './finding.ts'
+
+const CGROUPS = '/sys/fs/cgroup'
+const MODULES_FILE = '/etc/modules-load.d/br_netfilter.conf'
+/** The controllers that requests and limits need. */
+const CONTROLLERS = ['cpu', 'memory']
+
+/** What the kernel offers. */
+export interface KernelFacts {
+  readonly release: string
+  readonly hasBridgeFilter: boolean
+}
+
+/** The mounted cgroups. */
+export interface CgroupFacts {
+  readonly version: 1 | 2
+  readonly controllers: readonly string[]
+}
+
+/** Reads the kernel's facts. */
+export function gatherKernel(): KernelFacts {
+  return { release: release(), hasBridgeFilter: existsSync('/proc/sys/net/bridge') }
+}
+
+/** The agent loads no module, because that would change the bridges of other programs too. */
+export function judgeKernel({ release: version, hasBridgeFilter }: KernelFacts): Finding {
+  const { ok, warning } = verdictsOf('kernel')
+  if (hasBridgeFilter) return ok(`Linux ${version}, with br_netfilter`)
+  return warning(
+    'without br_netfilter, a pod under a network policy cannot talk to the pods of its node',
+    `run sudo modprobe br_netfilter && echo br_netfilter | sudo tee ${MODULES_FILE}`,
+  )
+}
+
+/** Reads which controllers are mounted. */
+export function gatherCgroups(): CgroupFacts {
+  const unified = `${CGROUPS}/cgroup.controllers`
+  if (existsSync(unified)) return { version: 2, controllers: textOrEmpty(unified).split(/\s+/) }
+  return { version: 1, controllers: CONTROLLERS.filter((name) => existsSync(`${CGROUPS}/${name}`)) }
+}
+
+/** Without a controller the agent cannot make any pod's cgroup. */
+export function judgeCgroups({ version, controllers }: CgroupFacts): Finding {
+  const { ok, failure } = verdictsOf('cgroups')
+  const missing = CONTROLLERS.filter((name) => !controllers.includes(name))
+  if (missing.length === 0) return ok(`version ${version}, with ${CONTROLLERS.join(' and ')}`)
+  const boot = missing.map((name) => `cgroup_enable=${name}`).join(' ')
+  return failure(
+    `cgroup v${version} lacks the controller ${missing.join(' and ')}`,
+    `boot the kernel with ${boot}, or pass --no-cgroups to run pods without limits`,
+  )
+}
+
+/** Judges the text of the `resolv.conf` at a path. */
+export function judgeResolver(path: string, text: string): Finding {
+  const { ok, warning } = verdictsOf('resolver')
+  const { servers } = parseResolvConf(text)
+  if (servers.length === 0) {
+    const message = `${path} names no server, so pods resolve only the cluster's names`
+    return warning(message, 'add a nameserver line, or pass --resolv-conf')
+  }
+  const stub = servers.every(isLoopback) ? ', a stub that the agent asks for its pods' : ''
+  return ok(`${servers.join(', ')}${stub}`)
+}
+
+/** Whether the clock is synchronized. Undefined on a host without systemd. */
+export async function gatherClock(signal: AbortSignal): Promise<boolean | undefined> {
+  const command = ['timedatectl', 'show', '--property=NTPSynchronized', '--value']
+  const answer = await runProgram(command, { signal }).catch(() => undefined)
+  return answer === undefined ? undefined : answer.trim() === 'yes'
+}
+
+/** Certificates and tokens are judged by each machine's own clock. */
+export function judgeClock(isSynchronized: boolean | undefined): Finding {
+  const { ok, warning } = verdictsOf('clock')
+  if (isSynchronized === undefined) return ok('not checked, because timedatectl does not answer')
+  if (isSynchronized) return ok('synchronized')
+  const message = 'the clock is not synchronized, so other machines may refuse its certificates'
+  return warning(message, 'run sudo timedatectl set-ntp true')
+}

@@ -1,0 +1,28 @@
+import { oneOf, toggle } from './kinds.ts'
+import { INIT_SETTINGS } from './machine.ts'
+import type { Settings } from './setting.ts'
+
+/** The flags of `keelson doctor`. It takes those flags of `init` that change what a host needs. */
+export const DOCTOR_SETTINGS = {
+  for: oneOf(
+    'up',
+    'init',
+    'join',
+  )(undefined, 'the command to check for (default: init as root, else up)'),
+  strict: toggle('false', 'exit with 1 after a warning too'),
+  config: INIT_SETTINGS.config,
+  'data-dir': INIT_SETTINGS['data-dir'],
+  'root-dir': INIT_SETTINGS['root-dir'],
+  'runtime-endpoint': INIT_SETTINGS['runtime-endpoint'],
+  'node-ip': INIT_SETTINGS['node-ip'],
+  'pod-network': INIT_SETTINGS['pod-network'],
+  'cni-conf-dir': INIT_SETTINGS['cni-conf-dir'],
+  'cluster-cidr': INIT_SETTINGS['cluster-cidr'],
+  'service-cluster-ip-range': INIT_SETTINGS['service-cluster-ip-range'],
+  'service-proxy': INIT_SETTINGS['service-proxy'],
+  'resolv-conf': INIT_SETTINGS['resolv-conf'],
+  cgroups: INIT_SETTINGS.cgroups,
+  port: INIT_SETTINGS.port,
+}
+
+export type DoctorSettings = Settings<typeof DOCTOR_SETTINGS>
