@@ -109,6 +109,7 @@ export const ON_HOST_NETWORK = [
   'cluster/python-client',
   'kube/api/generated',
   'package/install',
+  'package/release',
   'tidy/audit',
 ]
 

@@ -1,0 +1,116 @@
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { findProgram, runProgram } from '../../src/os/index.ts'
+import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
+import type { RunningUp } from '../console/running-up.ts'
+
+// Builds a release, and uses it on a PATH without Node.
+const lacking = ['micromamba', 'dpkg'].find((name) => findProgram(name) === undefined)
+const skip = lacking === undefined ? false : `${lacking} is not on PATH`
+t.setTimeout(900_000)
+
+const dir = temporaryDir(t)
+const out = join(dir, 'out')
+const tree = join(dir, 'a folder')
+const env = { PATH: join(dir, 'bin'), HOME: dir }
+const keelson = join(env.PATH, 'keelson')
+
+const fileOf = (ending: string): string =>
+  join(out, readdirSync(out).find((name) => name.endsWith(ending)) ?? ending)
+
+t.test('the checksums are those of the tarball and the .deb', { skip }, async (t) => {
+  await runProgram([process.execPath, 'cluster-scripts/release/main.mjs', '--quick', out])
+  const lines = [fileOf('.tar.gz'), fileOf('.deb')].map((file) => {
+    const hash = createHash('sha256').update(readFileSync(file)).digest('hex')
+    return `${hash}  ${file.slice(out.length + 1)}\n`
+  })
+  t.equal(readFileSync(join(out, 'SHA256SUMS'), 'utf8'), lines.join(''))
+})
+
+t.test('the tarball runs a cluster on its own Node, through a link', { skip }, async (t) => {
+  mkdirSync(tree)
+  mkdirSync(env.PATH)
+  await runProgram(['tar', '-xzf', fileOf('.tar.gz'), '--strip-components=1', '-C', tree])
+  symlinkSync(join(tree, 'bin/keelson'), keelson)
+  const flags = ['--runtime=simulated', '--json', `--data-dir=${join(dir, 'data')}`]
+  const up = startProgram(t, keelson, ['up', ...flags], { cwd: dir, env })
+  await until('up has started', () => up.stdout.includes('\n') || up.ending !== undefined, 120_000)
+  if (up.ending !== undefined) throw new Error(`keelson up ended: ${up.stderr}`)
+  const record = JSON.parse(up.stdout) as RunningUp['record']
+  const endpoints = `--endpoints=${record.members.map((member) => member.client).join()}`
+  const client = async (...args: string[]): Promise<string> => {
+    const program = startProgram(t, keelson, [...args, endpoints], { env })
+    await program.exited
+    return program.stdout + program.stderr
+  }
+  t.equal(await client('put', 'a', 'b'), 'OK\n')
+  t.match(await client('user', 'add', 'ann:secret'), /created/, 'the addon of bcrypt loads')
+  const kubectl = ['kubectl', `--kubeconfig=${record.kubeconfig}`]
+  t.match(await runProgram([...kubectl, 'get', 'namespaces']), /kube-system/)
+  t.match(await (await fetch(record.console)).text(), /<script/)
+
+  const mapped = readFileSync(`/proc/${up.pid}/maps`, 'utf8').match(/\/.*\.so\b.*/g) ?? []
+  const ofGlibc = /\/(ld-linux[^/]*|lib(c|m|dl|rt|pthread|resolv|nss_\w+))[.-][^/]*$/
+  t.match(mapped.join(), 'libnode.so')
+  const foreign = mapped.filter((file) => !file.startsWith(tree) && !ofGlibc.test(file))
+  t.strictSame(foreign, [], 'it needs only glibc from the host')
+})
+
+t.test(
+  'its Node is 24, trusts public CAs, and reads no settings from /tmp',
+  { skip },
+  async (t) => {
+    const facts = 'process.version + " " + tls.getCACertificates().length'
+    const node = ['env', '-i', join(tree, 'node/bin/node')]
+    t.match(await runProgram([...node, '-p', facts]), /^v24\.\S+ \d{3}$/m)
+    const library = readFileSync(join(tree, 'node/lib/libcrypto.so.3'), 'latin1')
+    t.equal(/OPENSSLDIR: "(.*?)"/.exec(library)?.[1], '/usr/lib/keelson/node/ssl')
+  },
+)
+
+t.test('it has the licences of Node, its libraries and the packages', { skip }, async (t) => {
+  const text = readFileSync(join(tree, 'LICENSES'), 'utf8')
+  const titles = [...text.matchAll(/^={80}\n(\S+)/gm)].map(([, name]) => name)
+  const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+    dependencies: object
+  }
+  const bundled = ['nodejs', 'openssl', 'icu', 'libstdcxx', 'preact', '@xterm/xterm']
+  const missing = [...bundled, ...Object.keys(dependencies)].filter((one) => !titles.includes(one))
+  t.strictSame(missing, [])
+  t.match(text, 'The LevelDB Authors')
+})
+
+const BASE = ['libc6', 'containernetworking-plugins', 'iproute2', 'iptables', 'nftables']
+/** Stand-ins for installed packages. Docker's has the relations that its real one declares. */
+const RUNTIMES = {
+  "Docker's containerd.io": [
+    'containerd.io\nProvides: containerd, runc\nConflicts: containerd, runc',
+  ],
+  "Debian's containerd": ['containerd', 'runc'],
+}
+
+/** Installs the .deb in a new root that has only the records of these packages. */
+async function installBeside(root: string, packages: readonly string[]): Promise<void> {
+  const fields = 'Status: install ok installed\nVersion: 9\nArchitecture: all\n'
+  mkdirSync(join(root, 'var/lib/dpkg'), { recursive: true })
+  const records = packages.map((one) => `Package: ${one}\n${fields}`)
+  writeFileSync(join(root, 'var/lib/dpkg/status'), records.join('\n'))
+  const force = '--force-script-chrootless,not-root,unsafe-io'
+  await runProgram(['dpkg', `--root=${root}`, `--log=${root}/log`, force, '-i', fileOf('.deb')])
+}
+
+for (const [name, packages] of Object.entries(RUNTIMES)) {
+  t.test(`the .deb installs beside ${name}`, { skip }, async (t) => {
+    const root = temporaryDir(t)
+    await installBeside(root, [...BASE, ...packages])
+    const program = startProgram(t, join(root, 'usr/bin/keelson'), ['--version'], { env })
+    await program.exited
+    t.match(program.stdout, /Keelson Version: \d/)
+  })
+}
+
+t.test('the .deb asks for a containerd', { skip }, async (t) => {
+  await t.rejects(installBeside(temporaryDir(t), BASE), /depends on containerd|dependency problems/)
+})
