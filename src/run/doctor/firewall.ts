@@ -1,9 +1,9 @@
 // A packet must pass every table, so no rule of the agent can open another program's firewall.
 // The judgement does not evaluate rules. It looks for a default that drops, and then for an
 // accepting rule that names the pods or a port.
-import { listTables } from '../../kube/network/nft.ts'
+import { errorText } from '../../base/index.ts'
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
-import { runProgram } from '../../os/index.ts'
+import { findProgram, runProgram } from '../../os/index.ts'
 import { verdictsOf, type Finding } from './finding.ts'
 
 /** The rules of other programs. */
@@ -12,6 +12,8 @@ export interface FirewallFacts {
   readonly iptables: string
   /** nft's listing of each table for IPv4, by its family and name. */
   readonly tables: Readonly<Record<string, string>>
+  /** Why a listing is missing. */
+  readonly problem?: string | undefined
 }
 
 /** What has to pass. */
@@ -48,19 +50,22 @@ const LOSSES = {
 
 const { ok, warning } = verdictsOf('firewall')
 
-/** Lists the rules. It needs root, and finds none without. */
+/** Lists the rules, which needs root. A program that the host lacks has made none. */
 export async function gatherFirewall(signal: AbortSignal): Promise<FirewallFacts> {
-  const list = (...command: string[]) => runProgram(command, { signal }).catch(() => '')
-  const names = (await listTables().catch(() => [])).filter((name) =>
-    /^(ip|inet) (?!keelson-)/.test(name),
-  )
-  const tables = names.map(
-    async (name) => [name, await list('nft', 'list', 'table', ...name.split(' '))] as const,
-  )
-  return {
-    iptables: await list('iptables', '-S'),
-    tables: Object.fromEntries(await Promise.all(tables)),
+  let problem: string | undefined
+  const list = async (program: string, ...args: string[]): Promise<string> => {
+    if (findProgram(program) === undefined) return ''
+    return runProgram([program, ...args], { signal }).catch((error: unknown) => {
+      problem ??= signal.aborted ? `${program} does not answer` : errorText(error)
+      return ''
+    })
   }
+  const iptables = await list('iptables', '-S')
+  const names = (await list('nft', 'list', 'tables')).match(/(?<=^table )(ip|inet) \S+/gm) ?? []
+  const tables = names
+    .filter((name) => !name.includes(' keelson-'))
+    .map(async (name) => [name, await list('nft', 'list', 'table', ...name.split(' '))] as const)
+  return { iptables, tables: Object.fromEntries(await Promise.all(tables)), problem }
 }
 
 /** Only warns, because a rule that it does not recognize may let the packets pass. */
@@ -89,6 +94,10 @@ export function judgeFirewall(facts: FirewallFacts, { podCidr, ports }: Firewall
     }
     return found
   })
+  if (facts.problem !== undefined) {
+    const remedy = 'check by hand that no firewall drops the packets of pods'
+    findings.push(warning(`cannot list all rules: ${facts.problem}`, remedy))
+  }
   if (findings.length > 0) return findings
   const names = [...new Set(filters.map(({ name }) => name))]
   return [

@@ -13,6 +13,8 @@ import * as system from './system.ts'
 
 /** No program that a check asks may hold up a start for longer. */
 const PATIENCE_MS = 5000
+/** The firewall takes several calls, and its rules decide whether pods work. */
+const FIREWALL_PATIENCE_MS = 60_000
 /** The highest of the default thresholds for eviction. */
 const LEAST_FREE = 0.15
 
@@ -41,7 +43,7 @@ export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
   const { flags, hostRuntime, podCidr } = plan
   const signal = AbortSignal.timeout(PATIENCE_MS)
   const [firewall, isSynchronized, disk, runtime] = await Promise.all([
-    gatherFirewall(signal),
+    gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
     system.gatherClock(signal),
     gatherDisk(plan.dir),
     hostRuntime === undefined ? [] : checkRuntime(hostRuntime, flags),

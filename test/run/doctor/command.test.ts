@@ -62,6 +62,13 @@ if (isInOwnNetwork(import.meta.url, [], ['ip', 'nft', 'iptables', 'containerd', 
     t.equal(opened.code, 0)
   })
 
+  void t.test('a firewall that cannot be listed does not count as open', async (t) => {
+    const bin = temporaryDir(t)
+    writeFileSync(join(bin, 'iptables'), '#!/bin/sh\necho locked >&2; exit 4', { mode: 0o755 })
+    const { of } = await doctor(t, [], { ...process.env, PATH: `${bin}:${process.env['PATH']}` })
+    t.match(of('firewall').at(-1), { level: 'warning', message: /iptables failed: locked/ })
+  })
+
   void t.test('doctor and init refuse a port that is taken', async (t) => {
     const server = createServer().listen(10_250, IP)
     t.teardown(() => void server.close())
