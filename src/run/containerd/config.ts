@@ -45,6 +45,8 @@ export function configText(config: ContainerdConfig): string {
     table(`${CRI}.containerd`, { snapshotter }),
     table(`${CRI}.containerd.runtimes.runc`, { runtime_type: 'io.containerd.runc.v2' }),
     table(`${CRI}.containerd.runtimes.runc.options`, config.runc),
+    // Since 2.0 it would take /run/nri/nri.sock away from the host's containerd.
+    table('plugins."io.containerd.nri.v1.nri"', { disable: true }),
     // Since 2.1 the transfer service pulls, and by default it unpacks only for overlayfs.
     table('[plugins."io.containerd.transfer.v1.local".unpack_config]', {
       platform: 'linux',
