@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os'
 import { Secret, type Node } from '../../api/generated/core.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { runProgram } from '../../../os/index.ts'
@@ -58,20 +59,26 @@ export async function assemble(
 ): Promise<Parts> {
   const { config, sources } = options
   const kind = options.cgroups ? await readCgroupDriver(call) : 'none'
+  const cpus = availableParallelism()
   const drivers = {
-    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock)),
-    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram)),
+    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock), cpus),
+    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram), cpus),
     none: () => undefined,
   }
+  const cgroups = drivers[kind]()
   return {
     ...options,
     clock,
     log,
     signal,
     call,
-    cache: new PodCache({ call, terminationMessage: (one) => config.terminationMessage(one) }),
+    cache: new PodCache({
+      call,
+      terminationMessage: (one) => config.terminationMessage(one),
+      oomKills: (uid) => cgroups?.oomKills(uid) ?? 0,
+    }),
     images: new Images(call, (pod, name) => sources.get(Secret, pod, name), options.localRegistry),
     shims: new ShimSweeper({ clock, log, signal }, options.cri),
-    cgroups: drivers[kind](),
+    cgroups,
   }
 }

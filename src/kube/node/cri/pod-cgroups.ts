@@ -1,3 +1,5 @@
+import { join } from 'node:path'
+import { textOrEmpty } from '../../../os/index.ts'
 import type { ContainerConfig, LinuxContainerResources } from './generated/messages.ts'
 
 const BURSTABLE = ['kubepods', 'burstable']
@@ -41,9 +43,22 @@ export class PodCgroups {
   #burstableShares = 0
   #weighed = Promise.resolve()
   #hasBestEffort = false
+  /** The CPU shares that the parent of all pods has yet to get. */
+  #dueShares: number
 
-  constructor(driver: CgroupDriver) {
+  /** As with the kubelet, all pods together weigh 1024 shares for each of the node's `cpus`. */
+  constructor(driver: CgroupDriver, cpus = 0) {
     this.#driver = driver
+    this.#dueShares = cpus * 1024
+  }
+
+  /** How many processes of the pod the OOM killer has ended. Always 0 under cgroup v1. */
+  oomKills(uid: string, root = CGROUP_ROOT): number {
+    if (this.#driver.version === 1) return 0
+    const events = Object.keys(PARENTS).map((qos) =>
+      textOrEmpty(join(root, this.#driver.pathOf(nameOf(uid, qos)), 'memory.events')),
+    )
+    return Number(/^oom_kill (\d+)/m.exec(events.join(''))?.[1] ?? 0)
   }
 
   /** The `cgroupParent` of the pod's sandbox. */
@@ -61,6 +76,10 @@ export class PodCgroups {
   /** Creates the pod's cgroup if need be, and sets its limits. */
   async apply(pod: CgroupOwner, resources: LinuxContainerResources): Promise<void> {
     const name = nameOf(pod.metadata.uid, pod.status.qosClass)
+    if (this.#dueShares > 0) {
+      await this.#driver.apply(name.slice(0, 1), { cpuShares: this.#dueShares })
+      this.#dueShares = 0
+    }
     if (pod.status.qosClass === 'BestEffort' && !this.#hasBestEffort) {
       // Pods without requests get only the CPU time that the others leave.
       await this.#driver.apply(name.slice(0, -1), {})

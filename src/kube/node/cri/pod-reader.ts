@@ -9,6 +9,9 @@ import type {
 import { OWNED, POD_UID } from './labels.ts'
 import { repairOf, runOf, sandboxOf } from './statuses.ts'
 
+/** The exit code after SIGKILL. */
+const KILLED = 137
+
 /** A container's status, and the run that it stands for. */
 export interface ContainerRecord {
   readonly status: ContainerStatus
@@ -20,12 +23,15 @@ export interface PodRecord {
   readonly sandboxes: ReadonlyMap<string, PodSandboxStatus>
   readonly containers: ReadonlyMap<string, ContainerRecord>
   readonly state: PodState
+  /** The pod's count of OOM kills when one of its containers was last found killed. */
+  readonly oomKills?: number | undefined
 }
 
 /** What reading a pod needs. */
 export interface PodReader {
   readonly call: Call
   readonly terminationMessage: (status: ContainerStatus) => Promise<string | undefined>
+  readonly oomKills?: ((podUid: string) => number) | undefined
 }
 
 /** Reads a pod in two calls, and one more for each part whose state differs from `before`. */
@@ -39,15 +45,42 @@ export async function readPod(
     reader.call('ListPodSandbox', { filter }),
     reader.call('ListContainers', { filter }),
   ])
-  const [sandboxes, containers] = await Promise.all([
+  const [sandboxes, read] = await Promise.all([
     byId(items, (item) => readSandbox(reader, item, before?.sandboxes.get(item.id ?? ''))),
     byId(listed, (item) => readContainer(reader, item, before?.containers.get(item.id ?? ''))),
   ])
+  const { containers, oomKills } = withOomKills(read, before, () => reader.oomKills?.(uid) ?? 0)
   const state = {
     sandboxes: [...sandboxes.values()].map(sandboxOf),
     runs: [...containers.values()].map(({ run }) => run),
   }
-  return { sandboxes, containers, state }
+  return { sandboxes, containers, state, oomKills }
+}
+
+/**
+ * systemd may remove a container's cgroup before containerd has seen the OOM kill there. The pod's
+ * cgroup still counts it, so a container that is found killed after the count has risen is blamed.
+ */
+export function withOomKills(
+  containers: PodRecord['containers'],
+  before: Pick<PodRecord, 'containers' | 'oomKills'> | undefined,
+  count: () => number,
+): Pick<PodRecord, 'containers' | 'oomKills'> {
+  const known = before?.oomKills ?? 0
+  const killed = [...containers].filter(
+    ([id, { run }]) =>
+      (run.exit?.code === KILLED || run.exit?.reason === 'OOMKilled') &&
+      before?.containers.get(id)?.run.exit === undefined,
+  )
+  if (killed.length === 0) return { containers, oomKills: known }
+  const oomKills = count()
+  const isExplained = killed.some(([, { run }]) => run.exit?.reason === 'OOMKilled')
+  if (oomKills <= known || isExplained) return { containers, oomKills }
+  const blamed = killed.map(([id, { status, run }]) => {
+    const exit = run.exit && { ...run.exit, reason: 'OOMKilled' }
+    return [id, { status, run: { ...run, exit } }] as const
+  })
+  return { containers: new Map([...containers, ...blamed]), oomKills }
 }
 
 /** Reads each item, oldest first in the result, and leaves out those that are gone. */

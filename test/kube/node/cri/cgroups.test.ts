@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CgroupfsDriver } from '../../../../src/kube/node/cri/cgroupfs-driver.ts'
 import { PodCgroups } from '../../../../src/kube/node/cri/pod-cgroups.ts'
+import { withOomKills, type ContainerRecord } from '../../../../src/kube/node/cri/pod-reader.ts'
+import { runOf } from '../../../../src/kube/node/cri/statuses.ts'
 import { SystemdDriver } from '../../../../src/kube/node/cri/systemd-driver.ts'
 import { realClock } from '../../../../src/os/index.ts'
 
@@ -34,6 +36,30 @@ void t.test('cgroup v2 gets its controllers from each ancestor', async (t) => {
   const files = ['cpu.weight', 'cpu.max', 'memory.max']
   const values = files.map((file) => read(`kubepods/burstable/poda-1/${file}`))
   t.strictSame(values, ['39', '25500 100000', '1048576'])
+})
+
+void t.test("all pods together weigh as much as the node's CPUs", async (t) => {
+  const root = t.testdir({ 'cgroup.controllers': 'cpu memory' })
+  await new PodCgroups(new CgroupfsDriver(root, realClock), 8).apply(podOf('BestEffort'), {})
+  t.equal(reader(root)('kubepods/cpu.weight'), '313')
+})
+
+void t.test("an OOM kill that containerd has missed shows in the pod's cgroup", async (t) => {
+  const events = { 'memory.events': 'oom 1\noom_kill 2\n' }
+  const root = t.testdir({
+    'cgroup.controllers': '',
+    kubepods: { burstable: { 'poda-1': events } },
+  })
+  const cgroups = new PodCgroups(new CgroupfsDriver(root, realClock))
+  const count = () => cgroups.oomKills('a-1', root)
+  const exited = (id: string, exitCode: number): [string, ContainerRecord] => {
+    const status = { id, exitCode, state: 'CONTAINER_EXITED' } as const
+    return [id, { status, run: runOf(status, 'sandbox') }]
+  }
+  const first = withOomKills(new Map([exited('fails', 1), exited('eats', 137)]), undefined, count)
+  const later = withOomKills(new Map([...first.containers, exited('killed', 137)]), first, count)
+  const reasons = [...later.containers.values()].map(({ run }) => run.exit?.reason)
+  t.strictSame(reasons, ['Error', 'OOMKilled', 'Error'])
 })
 
 void t.test('the Burstable class weighs as much as its pods request', async (t) => {
