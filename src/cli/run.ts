@@ -3,7 +3,7 @@ import { BACKUP_JOB_COMMAND } from '../run/backups/jobs.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
-import { NODE_COMMAND } from '../run/machine/machine.ts'
+import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
 
 const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
 
@@ -44,6 +44,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
     return (await import('./commands/join.ts')).runJoinCommand(args)
   }
   if (first === NODE_COMMAND) return (await import('../run/machine/joined-node.ts')).runNodeChild()
+  if (first === STOP_COMMAND) return (await import('../run/agent/shutdown.ts')).endPodsAtShutdown()
   if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
   if (first === 'chaos')
     return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1))

@@ -6,6 +6,7 @@ export type Pressure = 'MemoryPressure' | 'DiskPressure'
 
 /** What changes in the status of a real node. */
 export interface Health {
+  readonly isShuttingDown?: boolean | undefined
   readonly runtimeProblem?: string | undefined
   readonly networkProblem?: string | undefined
   readonly pressures?: readonly Pressure[] | undefined

@@ -1,6 +1,6 @@
 import { errorText, sleep } from '../../base/index.ts'
 import { Node, Pod } from '../api/generated/core.ts'
-import { isTerminal } from '../api/objects/pods.ts'
+import { isReady, isTerminal } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { EventRecorder } from '../client/events.ts'
@@ -9,7 +9,7 @@ import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { cleanUp } from './perform.ts'
 import { PodWorker, type WorkerHost } from './pod-worker.ts'
-import { rejectionOf, resizeProblemOf } from './pods/admission.ts'
+import { isCritical, rejectionOf, resizeProblemOf } from './pods/admission.ts'
 import type { Cause } from './pods/model.ts'
 import { removalActions } from './pods/stopping.ts'
 import { RuntimeDownError } from './runtime/start-error.ts'
@@ -19,6 +19,11 @@ const REPORTERS = 16
 const RETRY_MAX_MS = 5000
 /** The same while the runtime is down. */
 const RUNTIME_RETRY_MS = 500
+/** The longest grace periods at a shutdown. Critical pods end last, since others may need them. */
+const SHUTDOWN_GRACE_SECONDS = { ordinary: 60, critical: 15 }
+/** What a shutdown waits beyond a grace period, for sandboxes and for the last statuses. */
+const SHUTDOWN_SLACK_MS = 10_000
+const SHUTDOWN_POLL_MS = 200
 const DONE: Turn = { hasFailed: false }
 
 /**
@@ -34,6 +39,7 @@ export class NodePods {
   readonly #subscribers: ((podUid: string) => void)[] = []
   #node: Node
   #networkProblem: string | undefined
+  #isShuttingDown = false
 
   constructor(
     world: ClientWorld,
@@ -87,6 +93,16 @@ export class NodePods {
     this.#syncs.add(podUid)
   }
 
+  /** Ends all pods in order, and starts no more. The next agent starts them again. */
+  async shutDown(): Promise<void> {
+    this.#isShuttingDown = true
+    const all = [...this.#workers.values()]
+    const critical = all.filter(({ pod }) => isCritical(pod))
+    const ordinary = all.filter(({ pod }) => !isCritical(pod))
+    await this.#endAll(ordinary, SHUTDOWN_GRACE_SECONDS.ordinary)
+    await this.#endAll(critical, SHUTDOWN_GRACE_SECONDS.critical)
+  }
+
   /** Call it once all pods of the node are known: whatever else the runtime has is removed. */
   async start(): Promise<void> {
     const { runtime, wake, signal } = this.#host
@@ -127,8 +143,28 @@ export class NodePods {
     if (known !== undefined) return this.#update(known, now)
     const worker = new PodWorker(now, this.#host)
     if (now.status.startTime !== undefined) worker.admission = { rejection: undefined }
+    if (this.#isShuttingDown) worker.shutDown(0)
     this.#workers.set(now.metadata.uid, worker)
     this.#syncs.add(now.metadata.uid)
+  }
+
+  async #endAll(workers: readonly PodWorker[], graceSeconds: number): Promise<void> {
+    const { runtime, clock, signal } = this.#host
+    const end = clock.now() + graceSeconds * 1000 + SHUTDOWN_SLACK_MS
+    for (const worker of workers) {
+      worker.shutDown(graceSeconds)
+      this.#syncs.add(worker.pod.metadata.uid)
+    }
+    const hasEnded = async ({ pod }: PodWorker): Promise<boolean> => {
+      const { sandboxes } = await runtime.podState(pod.metadata.uid)
+      const isShown = !isReady(pod) || !this.#workers.has(pod.metadata.uid)
+      return isShown && !sandboxes.some((sandbox) => sandbox.isReady)
+    }
+    for (const worker of workers) {
+      while (clock.now() < end && !(await hasEnded(worker).catch(() => false))) {
+        await sleep(clock, SHUTDOWN_POLL_MS, signal)
+      }
+    }
   }
 
   async #listPods(): Promise<readonly string[]> {

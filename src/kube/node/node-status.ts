@@ -69,7 +69,9 @@ export function nodeStatus(
 
 function conditionsOf(health: Health): readonly NodeCondition[] {
   const { runtimeProblem, networkProblem, pressures = [] } = health
-  const problem = runtimeProblem ?? networkProblem
+  const problem = health.isShuttingDown
+    ? 'node is shutting down'
+    : (runtimeProblem ?? networkProblem)
   const rows = [
     pressures.includes('MemoryPressure')
       ? [

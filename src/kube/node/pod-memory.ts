@@ -11,6 +11,7 @@ export class PodMemory implements Memory {
   readonly firstSeenAt: number
   rejection: Cause | undefined
   eviction: Cause | undefined
+  shutdownGraceSeconds: number | undefined
   stoppingSince: number | undefined
   holdsVolumes = false
   isReleased = false

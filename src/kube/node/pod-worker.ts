@@ -73,6 +73,11 @@ export class PodWorker {
     this.#memory.eviction ??= cause
   }
 
+  /** Stops the containers and the sandbox for good, without failing the pod. */
+  shutDown(graceSecondsMax: number): void {
+    this.#memory.shutdownGraceSeconds = graceSecondsMax
+  }
+
   /** Plans and starts what is due. Resolves with the delay until the next call, in milliseconds. */
   async sync(): Promise<number> {
     const { runtime, clock, signal } = this.#host

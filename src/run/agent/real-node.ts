@@ -21,6 +21,7 @@ import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import { NODE_DNS_IP, type NodeSettings } from '../settings/node.ts'
 import { awaitSocket, describeMachine } from './host.ts'
+import { serveShutdown } from './shutdown.ts'
 
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
 const STATUS_DELAY_MS = 1000
@@ -84,6 +85,7 @@ export class RealNode {
         this.#pods = pods
         for (const listener of this.#listeners) pods.subscribe(listener)
         this.#csi.start()
+        serveShutdown(this.#world.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
       },
       onNode: () => this.#csi.onChange(),
@@ -93,6 +95,12 @@ export class RealNode {
   /** Call it when the CNI configuration has been written. */
   onNetwork(): void {
     void this.#check?.check()
+  }
+
+  async #shutDown(pods: NodePods): Promise<void> {
+    this.#world.log.info('the machine shuts down; ending the pods')
+    this.#health.update({ isShuttingDown: true })
+    await pods.shutDown()
   }
 
   #node(): Node {

@@ -3,6 +3,8 @@ import type { RuntimeSettings } from '../settings/runtime.ts'
 
 /** The internal `keelson` command with which a member starts the node of its machine. */
 export const NODE_COMMAND = '__node'
+/** The internal `keelson` command that systemd runs before it stops the service. */
+export const STOP_COMMAND = '__stop'
 
 /** A machine that is, or is about to be, a node of a cluster. */
 export interface Machine {

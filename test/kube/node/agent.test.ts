@@ -1,12 +1,15 @@
 import t, { type Test } from 'tap'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
 import { Event, Namespace, Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { PriorityClass } from '../../../src/kube/api/generated/scheduling.ts'
 import { withCondition } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
+import { SIMULATED_PREFIX } from '../../../src/kube/api/objects/simulated.ts'
 import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import type { Api } from '../../../src/kube/client/kube-client.ts'
 import { runNodeAgent } from '../../../src/kube/node/agent.ts'
+import type { NodePods } from '../../../src/kube/node/node-pods.ts'
 import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { eventually, startWorld } from '../client/world-rig.ts'
@@ -107,6 +110,40 @@ void t.test('an agent restores what the node controller marked as lost', async (
     return node?.status.conditions?.find((one) => one.type === 'Ready' && one.status === 'True')
   })
   t.equal(ready.reason, 'KubeletReady')
+})
+
+void t.test('a shutdown ends critical pods last, and the next agent starts all', async (t) => {
+  const world = await startCluster(t)
+  const runtime = new SimulatedRuntime(world.clock, 'n1')
+  let pods: NodePods | undefined
+  const run = (own: KubeWorld) =>
+    runNodeAgent(own, { name: 'n1', runtime, onRegistered: (given) => (pods = given) })
+  const stop = launch(t, world, run)
+  await world.client.create(PriorityClass, {
+    metadata: { name: 'system-node-critical' },
+    value: 2_000_001_000,
+  })
+  const slow = { annotations: { [`${SIMULATED_PREFIX}stop-delay`]: '1s' } }
+  await createPod(world, 'web', { metadata: slow })
+  await createPod(world, 'driver', { spec: { priorityClassName: 'system-node-critical' } })
+  for (const name of ['web', 'driver']) await podWhen(world, name, isReady)
+  const stateOf = ({ status }: Pod) => status.containerStatuses?.[0]?.state
+
+  const ending = pods?.shutDown()
+  const draining = await podWhen(world, 'web', (pod) => !isReady(pod))
+  t.ok(stateOf(draining)?.running, 'it loses its traffic before it has ended')
+  await podWhen(world, 'driver', isReady)
+  const late = await createPod(world, 'late')
+  await ending
+  t.same((await runtime.podState(late.metadata.uid)).runs, [], 'no pod starts any more')
+  for (const name of ['web', 'driver']) {
+    const pod = await podWhen(world, name, (one) => stateOf(one)?.terminated)
+    t.equal(pod.status.phase, 'Running')
+  }
+
+  await stop()
+  launch(t, world, run)
+  for (const name of ['web', 'driver', 'late']) await podWhen(world, name, isReady)
 })
 
 void t.test('a restarted agent adopts what runs, and removes what the API lacks', async (t) => {

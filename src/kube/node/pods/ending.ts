@@ -42,7 +42,9 @@ export function endingOf(views: readonly ContainerView[], seen: Observation): En
   const finishedAt = finishTime(views)
   const deadline = deadlineOf(seen)
   if (now >= deadline && finishedAt >= deadline) return { isOver, failure: DEADLINE_EXCEEDED }
-  return finishedAt < Infinity || isDeleting(pod) ? { isOver } : undefined
+  if (finishedAt < Infinity || isDeleting(pod)) return { isOver }
+  // The pod gets no final phase, so that it starts again after the boot.
+  return memory.shutdownGraceSeconds === undefined ? undefined : { isOver: false }
 }
 
 /** A deleted pod's sandbox may still run: its removal then tears the network down only once. */

@@ -31,6 +31,8 @@ export interface Memory {
   readonly rejection?: Cause | undefined
   /** Why the node evicts the pod. */
   readonly eviction?: Cause | undefined
+  /** Set while the machine shuts down: the longest grace period that the pod then gets. */
+  readonly shutdownGraceSeconds?: number | undefined
   /** Whether the runtime may still hold volumes of the pod. */
   readonly holdsVolumes: boolean
   /** Whether the runtime has removed all that it had of the pod. */

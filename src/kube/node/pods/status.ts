@@ -91,7 +91,7 @@ function conditionsOf(
   const verdicts: Readonly<Record<string, Verdict | undefined>> = {
     PodReadyToStartContainers: { status: isFinal || !readySandbox(seen) ? 'False' : 'True' },
     Initialized: phase === 'Succeeded' ? { ...TRUE, reason: 'PodCompleted' } : initialized,
-    Ready: containersReady === TRUE ? gatesVerdict(pod) : containersReady,
+    Ready: containersReady === TRUE ? readyVerdict(seen) : containersReady,
     ContainersReady: containersReady,
     PodScheduled: TRUE,
     ...resizeVerdicts(views, seen),
@@ -114,6 +114,11 @@ function unless(lacking: Views, reason: string, adjective: string): Verdict {
   if (lacking.length === 0) return TRUE
   const names = lacking.map(({ spec }) => spec.name).join(' ')
   return falseFor({ reason, message: `containers with ${adjective} status: [${names}]` })
+}
+
+function readyVerdict({ pod, memory }: Observation): Verdict {
+  if (memory.shutdownGraceSeconds === undefined) return gatesVerdict(pod)
+  return falseFor({ reason: 'NodeShutdown', message: 'node is shutting down' })
 }
 
 function gatesVerdict({ spec, status }: Pod): Verdict {

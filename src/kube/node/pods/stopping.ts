@@ -50,7 +50,8 @@ export function stoppingSteps(
   const running = views.filter(({ role, run }) => run?.state === 'running' && role !== 'ephemeral')
   if (running.length === 0) return sandboxSteps(views, ending, seen)
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds
-  const grace = memory.eviction === undefined ? asked : EVICTION_GRACE_SECONDS
+  const allowed = Math.min(asked, memory.shutdownGraceSeconds ?? Infinity)
+  const grace = memory.eviction === undefined ? allowed : EVICTION_GRACE_SECONDS
   const others = running.filter(({ role }) => role !== 'sidecar')
   const next = others.length > 0 ? others : running.slice(-1)
   return running.flatMap((view) => [

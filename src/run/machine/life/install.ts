@@ -1,6 +1,6 @@
 // `--install`: makes systemd run this machine, now and after every boot.
 import { existsSync } from 'node:fs'
-import { chmod } from 'node:fs/promises'
+import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { errorText, sleep } from '../../../base/index.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'
@@ -14,7 +14,7 @@ import { without, type Given } from '../../settings/setting.ts'
 import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
 import type { Prepared } from '../run-join.ts'
-import { isOwnUnit, UNIT, UNIT_FILE, unitText } from './unit.ts'
+import { isOwnUnit, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const READY_MS = 600_000
@@ -88,6 +88,8 @@ async function writeService(order: InstallOrder, config: string): Promise<Prepar
   const command = [process.execPath, MAIN, order.command, `--config=${config}`]
   await replaceFile(UNIT_FILE, Buffer.from(unitText(command, servicePath())))
   await chmod(UNIT_FILE, 0o644)
+  await mkdir(dirname(SCOPES_FILE), { recursive: true })
+  await writeFile(SCOPES_FILE, SCOPES_TEXT)
   await systemctl('daemon-reload')
   order.tell(`wrote ${config} and ${UNIT_FILE}`)
   return prepared

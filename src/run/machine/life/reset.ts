@@ -14,7 +14,7 @@ import { FILES, lockMachine, readNodeRecord, type NodeRecord } from '../machine-
 import { systemctl } from './install.ts'
 import { removeNetwork } from './remove-network.ts'
 import { removeCgroups, removePods, unmountBelow } from './remove-pods.ts'
-import { isOwnUnit, UNIT, UNIT_FILE } from './unit.ts'
+import { isOwnUnit, SCOPES_FILE, UNIT, UNIT_FILE } from './unit.ts'
 
 /** What the agent makes in its `--root-dir`. Anything else there belongs to another program. */
 const IN_ROOT_DIR = [
@@ -102,6 +102,8 @@ function configOf(unit: string): string | undefined {
 }
 
 async function removeUnit(config: string): Promise<void> {
+  await rm(SCOPES_FILE, { force: true })
+  await removeIfEmpty(dirname(SCOPES_FILE))
   await rm(UNIT_FILE, { force: true })
   await systemctl('daemon-reload')
   // A file in another place is the operator's own.

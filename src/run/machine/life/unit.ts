@@ -1,4 +1,7 @@
 // The systemd unit of a machine. Pure.
+import { basename } from 'node:path'
+import { RUNTIME_DIR } from '../../agent/shutdown.ts'
+import { STOP_COMMAND } from '../machine.ts'
 
 /** The name that `systemctl` and `journalctl` take. */
 export const UNIT = 'keelson.service'
@@ -6,21 +9,33 @@ export const UNIT_FILE = `/etc/systemd/system/${UNIT}`
 
 const MARK = '# Written by keelson --install, which replaces it.'
 
-/** The unit that runs a command line. `path` is the PATH on which it finds containerd. */
+/** Without this file, a shutdown would signal all containers before the unit's ExecStop. */
+export const SCOPES_FILE = '/etc/systemd/system/cri-containerd-.scope.d/keelson.conf'
+export const SCOPES_TEXT = `${MARK}\n[Unit]\nBefore=${UNIT}\n`
+
+/**
+ * The unit that runs a command line, which starts with Node and the program's script. `path` is the
+ * PATH on which it finds containerd.
+ */
 export function unitText(command: readonly string[], path: string): string {
   return `${MARK} Use "systemctl edit keelson" for changes.
 
 [Unit]
 Description=Keelson, a Kubernetes machine
 Wants=network-online.target
-After=network-online.target
+After=network-online.target dbus.service containerd.service
 StartLimitIntervalSec=0
 
 [Service]
 Type=exec
 Environment=${quoted(`PATH=${path}`)}
 EnvironmentFile=-/etc/keelson/environment
-ExecStart=${command.map((word) => quoted(word).replaceAll('$', '$$$$')).join(' ')}
+ExecStart=${commandLine(command)}
+# Ends the pods, but only when the machine shuts down.
+ExecStop=-${commandLine([...command.slice(0, 2), STOP_COMMAND])}
+TimeoutStopSec=120
+RuntimeDirectory=${basename(RUNTIME_DIR)}
+RuntimeDirectoryMode=0700
 Restart=always
 RestartSec=2
 # Pods keep running while the service restarts.
@@ -40,6 +55,10 @@ WantedBy=multi-user.target
 /** Whether `unitText` made this text. An operator's own unit is never replaced or removed. */
 export function isOwnUnit(text: string): boolean {
   return text.startsWith(MARK)
+}
+
+function commandLine(words: readonly string[]): string {
+  return words.map((word) => quoted(word).replaceAll('$', '$$$$')).join(' ')
 }
 
 /** systemd reads C's escapes in quotes, and `%` as the start of a specifier. */

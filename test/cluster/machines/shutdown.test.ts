@@ -1,0 +1,45 @@
+// The unit's ExecStop on real containers. `npm run test:vm` has systemd run it in a real reboot.
+import t from 'tap'
+import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
+import { needsNodes } from '../pods/set-up.ts'
+import { NODE_FLAGS, startHosts } from './installed.ts'
+
+t.setTimeout(600_000)
+
+const container = {
+  name: 'main',
+  image: IMAGE,
+  command: ['sh', '-c', 'trap "sleep 1; echo TERM >>/notes/all; exit" TERM; sleep 999 & wait'],
+  lifecycle: { preStop: { exec: { command: ['sh', '-c', 'echo preStop >>/notes/all'] } } },
+  volumeMounts: [{ name: 'notes', mountPath: '/notes' }],
+}
+const volumes = [{ name: 'notes', hostPath: { path: '/run/notes' } }]
+const spec = { containers: [container], volumes }
+const POD = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec }
+const READY = `wait -n=default pod/web --for=condition=Ready --timeout=${PATIENCE_MS}ms`
+
+/** Runs ExecStop while systemd reports this state, and prints what the pod has noted. */
+function execStop(state: string): string {
+  return `printf '#!/bin/sh\\necho ${state}' >/var/lib/stub/systemctl
+chmod +x /var/lib/stub/systemctl
+PATH=/var/lib/stub:$PATH sh -c "$(sed -n 's/^ExecStop=-//p' /etc/systemd/system/keelson.service)"
+cat /run/notes/all`
+}
+
+void t.test('only a shutdown ends the pods, and they come back', await needsNodes(), async (t) => {
+  const host = await (await startHosts(t))('first')
+  const { kubectl } = host
+  await host.shell('mkdir /run/keelson.service /run/notes /var/lib/stub; touch /run/notes/all')
+  await host.keelson('init', '--install', ...NODE_FLAGS)
+  await host.keelson('image', 'load', await writeImage(host.machine.dir))
+  await kubectl('create -n=default -f -', JSON.stringify(POD))
+  await kubectl(READY)
+
+  t.equal(await host.shell(execStop('running')), '')
+  t.equal(await host.shell(execStop('stopping')), 'preStop\nTERM')
+  t.match(await kubectl('get node/first'), 'NotReady')
+
+  await host.keelson('init', '--install')
+  await kubectl(READY)
+  t.equal(await kubectl('get -n=default pod/web -o=jsonpath={..restartCount}'), '1')
+})
