@@ -12,9 +12,10 @@ import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
 import { imageCommand } from './commands/image.ts'
 import { kubeconfigCommand } from './commands/kubeconfig.ts'
-import { initCommand, joinCommand } from './commands/join.ts'
+import { initCommand, joinCommand, upgradeCommand } from './commands/join.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
+import { machineCommand } from './commands/machine.ts'
 import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
@@ -55,6 +56,8 @@ function commands(): readonly Command[] {
     initCommand(),
     tokenCommand(),
     joinCommand(),
+    machineCommand(),
+    upgradeCommand(),
     resetCommand(),
     agentCommand(),
     imageCommand(),

@@ -2,19 +2,20 @@ import { existsSync } from 'node:fs'
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, UsageError } from '../../base/index.ts'
 import { splitToken } from '../../kube/api/objects/bootstrap-token.ts'
+import { CONFIG_FILE } from '../../run/machine/machine.ts'
 import type { Prepared } from '../../run/machine/run-join.ts'
 import {
-  CONFIG_FILE,
   CONFIG_KEYS,
   INIT_SETTINGS,
   JOIN_SETTINGS,
   MEMBER_MACHINE_SETTINGS,
-  type InitSettings,
+  type MachineSettings,
   type JoinSettings,
 } from '../../run/settings/machine.ts'
 import { readSettings, type Given } from '../../run/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
+import { show, type Output } from '../printer.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
 
 // What runs a machine is imported late, because every command loads this file.
@@ -56,8 +57,23 @@ export function joinCommand(): Command {
   })
 }
 
+/** `keelson upgrade`: restarts the service with this program, which may be newer or older. */
+export function upgradeCommand(): Command {
+  return new Command('upgrade')
+    .description("save the store, and restart this machine's service with this program")
+    .option('--force', 'go on without a backup, and although a member is down')
+    .action((_: object, command: Command) => upgrade(command.optsWithGlobals()))
+}
+
+async function upgrade({ force, output }: Output & { readonly force?: boolean }): Promise<void> {
+  const { upgrade: run } = await import('../../run/machine/life/upgrade.ts')
+  const json = await run(force ?? false, console.error)
+  const done = `the node ${json.node} is ready with Keelson ${json.version}`
+  await show({ json, head: ['done'], rows: [[done]] }, output)
+}
+
 /** The config file's settings, each replaced by the flag of its name. */
-async function withConfig({ config, install }: InitSettings, given: Given): Promise<Given> {
+async function withConfig({ config, install }: MachineSettings, given: Given): Promise<Given> {
   const path = config ?? CONFIG_FILE
   if (!existsSync(path)) {
     if (config === undefined || install) return given
@@ -69,7 +85,7 @@ async function withConfig({ config, install }: InitSettings, given: Given): Prom
 
 async function launch(
   command: 'init' | 'join',
-  { install: isInstall, config, output, given }: InitSettings,
+  { install: isInstall, config, output, given }: MachineSettings,
   prepare: () => Promise<Prepared>,
 ): Promise<void> {
   if (!isInstall) {
@@ -97,7 +113,12 @@ function checkJoin(flags: JoinSettings): string {
     const source = 'which keelson token create --control-plane prints'
     throw new InvalidArgumentError(`--control-plane needs the --certificate-key ${source}`)
   }
-  const ofMember = ['certificate-key', 'server-flag', ...Object.keys(MEMBER_MACHINE_SETTINGS)]
+  const ofMember = [
+    'api-address',
+    'certificate-key',
+    'server-flag',
+    ...Object.keys(MEMBER_MACHINE_SETTINGS),
+  ]
   // A node's agent has that flag too.
   const stray = ofMember.find((name) => name in given && name !== 'cluster-cidr')
   if (stray !== undefined && !controlPlane) {

@@ -1,8 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { printable } from '../../base/index.ts'
 import { show, type Output } from '../printer.ts'
-import { directory, duration, httpsUrl } from '../flags/read-argument.ts'
-import { MACHINE_DIR } from '../../run/settings/machine.ts'
+import { duration, httpsUrl } from '../flags/read-argument.ts'
+import { withMachineDir } from '../flags/machine-dir.ts'
 import type * as Tokens from '../../run/machine/tokens.ts'
 
 /** `keelson token`: the bootstrap tokens with which machines join. */
@@ -54,9 +54,7 @@ async function deleteTokens(
 }
 
 function subcommand(name: string, description: string): Command {
-  return new Command(name)
-    .description(description)
-    .option('--data-dir <dir>', 'the directory of keelson init or join', directory, MACHINE_DIR)
+  return withMachineDir(new Command(name).description(description))
     .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
     .option('--context <name>', 'kubeconfig context (default: the current context)')
 }

@@ -4,6 +4,7 @@ import type { Metric } from '../api/prometheus.ts'
 import { ApiError } from './api-error.ts'
 import { AuditTrail, type AuditLog } from './audit/trail.ts'
 import { authenticate } from './authn/authenticate.ts'
+import { isRemovedNode } from './authn/removed-nodes.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
 import { isPrivileged, refusalOf } from './authz/authorize.ts'
@@ -45,6 +46,7 @@ export interface ObjectApiOptions {
 export class ObjectApi implements RequestHandler {
   readonly #context: ApiContext
   readonly #places: readonly ObjectStorage[]
+  readonly #configMaps: ObjectStorage
   readonly #options: ObjectApiOptions
   readonly #health: Health
   readonly #flow: FlowControl
@@ -60,6 +62,7 @@ export class ObjectApi implements RequestHandler {
   ) {
     this.#context = context
     this.#places = [context, ...elsewhere.values()]
+    this.#configMaps = elsewhere.get('configmaps/') ?? context
     this.#options = options
     this.#health = new Health(this.#places, context.clock)
     this.#flow = new FlowControl(options.limits ?? FLOW_LIMITS, context.clock, options.log)
@@ -138,6 +141,9 @@ export class ObjectApi implements RequestHandler {
     const isPlain = isPrivileged(user) && request.headers['impersonate-user'] === undefined
     // An unloaded cache has no bindings, and clients do not retry after a 403.
     for (const cache of policy.caches) if (cache.revision === 0 && !isPlain) await loaded(cache)
+    if (isRemovedNode(request.peer, this.#configMaps.registry)) {
+      throw new ApiError('Unauthorized', 'Unauthorized')
+    }
     const other = impersonatedUser(request, user, authorize)
     if (other !== undefined) trail?.impersonates(other)
     return other ?? user

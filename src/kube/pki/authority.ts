@@ -49,6 +49,8 @@ export interface Subject {
   readonly isAlsoClient?: boolean
   /** How long the certificate is valid; {@link CERTIFICATE_DAYS} by default. */
   readonly days?: number
+  /** How long before now its validity starts; an hour by default. */
+  readonly earlierMs?: number
 }
 
 /**
@@ -141,13 +143,14 @@ export class ApiAuthority {
     hosts = [],
     isAlsoClient,
     days = CERTIFICATE_DAYS,
+    earlierMs,
   }: Subject): Promise<KeyPair> {
     const isServer = hosts.length > 0
     const purposes = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
     if (isServer && isAlsoClient === true) purposes.push(ExtendedKeyUsage.clientAuth)
     const keys = await newKeys()
     const cert = await this.#certify({
-      ...validFor(days),
+      ...validFor(days, earlierMs),
       subject: literalName([...groups.map((group) => ['O', group] as const), ['CN', name]]),
       publicKey: await PublicKey.create(keys.publicKey, webcrypto),
       usages: KeyUsageFlags.digitalSignature,

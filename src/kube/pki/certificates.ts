@@ -32,12 +32,12 @@ export async function readKeys(text: string): Promise<webcrypto.CryptoKeyPair> {
 }
 
 /** A random serial number and the validity period for a new certificate. */
-export function validFor(days: number) {
+export function validFor(days: number, earlierMs: number = EARLIER_MS) {
   const now = Date.now()
   return {
     // The first byte keeps the DER integer positive and minimal.
     serialNumber: `01${randomBytes(16).toString('hex')}`,
-    notBefore: new Date(now - EARLIER_MS),
+    notBefore: new Date(now - earlierMs),
     notAfter: new Date(now + days * DAY_MS),
   }
 }

@@ -16,11 +16,9 @@ import {
   type JsonGeneralName,
   type X509Certificate,
 } from '@peculiar/x509'
-import type { Grant } from '../api/objects/signing-requests.ts'
+import { BACKDATE_MS, type Grant } from '../api/objects/signing-requests.ts'
 import { algorithm, validFor } from './certificates.ts'
 
-/** Upstream's allowance for a verifier whose clock is behind. */
-export const BACKDATE_MS: number = 5 * 60_000
 const DAY_SECONDS = 86_400
 
 /** The content of a certificate that is not a CA's. */

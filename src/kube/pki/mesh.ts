@@ -11,7 +11,8 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509'
 import { algorithm, keyText, newKeys, readKeys } from './certificates.ts'
-import { BACKDATE_MS, literalName, signLeaf } from './leaf.ts'
+import { BACKDATE_MS } from '../api/objects/signing-requests.ts'
+import { literalName, signLeaf } from './leaf.ts'
 
 const AUTHORITY_MS = 10 * 365 * 86_400_000
 

@@ -5,6 +5,7 @@ import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
 import { withHostWatch, type NetworkWorld } from '../../kube/network/host/host-watch.ts'
+import { keepLanBalancers } from '../../kube/network/host/lan-balancers.ts'
 import {
   keepLoopbackBalancers,
   LOOPBACK_SYSCTLS,
@@ -77,6 +78,7 @@ async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
     backend !== 'none' &&
       runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
     flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr }),
+    flags.serviceProxy && keepLanBalancers(world, { nodeName, nodeIp }),
     dnsAddress !== undefined &&
       runClusterDns(world, {
         address: dnsAddress,

@@ -1,11 +1,14 @@
 import { BackupFile, EtcdBackup } from '../../backup/index.ts'
-import { bytesToLatin1 } from '../../base/index.ts'
+import { bytesToLatin1, decodeJson, unlessThrown } from '../../base/index.ts'
 import { ENCRYPTED } from '../../kube/apiserver/storage/encryption/encryption.ts'
+import { RANGES } from '../machine/published.ts'
+import type { Ranges } from '../machine/ranges.ts'
 import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../up/nodes/node-names.ts'
 import type { BackupContents } from './jobs.ts'
 
 const OBJECTS = '/registry/'
 const NODES = `${OBJECTS}minions/`
+const RANGES_KEY = `${OBJECTS}configmaps/${RANGES.namespace}/${RANGES.name}`
 
 /** Checks a snapshot file, and reads what its newest revision has of Kubernetes. */
 export async function inspect(path: string): Promise<BackupContents> {
@@ -22,6 +25,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
   const encrypted = new Set<string>()
   const nodes = new Set<string>()
   let hasObjects = false
+  let ranges: Ranges | undefined
   for (const { kv } of backup.writes()) {
     const key = bytesToLatin1(kv.key)
     if (!key.startsWith(OBJECTS)) continue
@@ -29,6 +33,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     // A delete has no value, and so leaves both sets.
     const isEncrypted = bytesToLatin1(kv.value.subarray(0, ENCRYPTED.length)) === ENCRYPTED
     encrypted[isEncrypted ? 'add' : 'delete'](key)
+    if (key === RANGES_KEY) ranges = rangesIn(kv.value)
     if (!key.startsWith(NODES)) continue
     const isOwn = isEncrypted || Buffer.from(kv.value).includes(`"${OWN_LABEL}"`)
     nodes[isOwn ? 'add' : 'delete'](key.slice(NODES.length))
@@ -42,5 +47,12 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     hasEncryptedObjects: encrypted.size > 0,
     realNodes: highest(REAL_NODE_PREFIX),
     simulatedNodes: highest(SIMULATED_NODE_PREFIX),
+    ranges,
   }
+}
+
+function rangesIn(value: Uint8Array): Ranges | undefined {
+  const stored = unlessThrown(() => decodeJson(value) as { readonly data?: Partial<Ranges> })
+  const { pods, services } = stored?.data ?? {}
+  return pods === undefined || services === undefined ? undefined : { pods, services }
 }

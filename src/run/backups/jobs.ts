@@ -1,5 +1,6 @@
 import type { BackupOrder, Location, Origin, Survey } from '../../backup/archive/index.ts'
 import type { RestoreOptions } from '../../backup/index.ts'
+import type { Ranges } from '../machine/ranges.ts'
 
 /** The hidden command that runs one job in a child process. */
 export const BACKUP_JOB_COMMAND = 'backup-job'
@@ -10,7 +11,7 @@ export const BACKUP_JOB_COMMAND = 'backup-job'
  */
 export const BUMP_REVISIONS = 1_000_000_000
 
-/** What `keelson up` must know of a backup before it starts on it. */
+/** What `up` and `init` must know of a backup before they start on it. */
 export interface BackupContents {
   /** Whether it has Kubernetes objects. */
   readonly hasObjects: boolean
@@ -18,6 +19,8 @@ export interface BackupContents {
   /** The numbers of `up`'s own nodes. */
   readonly realNodes: number
   readonly simulatedNodes: number
+  /** The address ranges, if a cluster of `init` has published them without encryption. */
+  readonly ranges?: Ranges | undefined
 }
 
 /** The input and the result of each job. `take` also reads a snapshot from its standard input. */

@@ -11,7 +11,7 @@ import { textOrEmpty } from '../../os/index.ts'
 import { knownApiServers } from '../agent/api-servers.ts'
 import { commandClient } from '../machine/discovery.ts'
 import { FILES, readCa, readMemberRecord, readPair } from '../machine/machine-dir.ts'
-import { PORTS, urlOf } from '../machine/member-flags.ts'
+import { PORTS, urlOf } from '../machine/machine.ts'
 import { verdictsOf, type Finding } from './finding.ts'
 
 const CONNECT_MS = 3000

@@ -1,7 +1,7 @@
 import { TUNNEL_PORT } from '../../kube/network/pod-network/routes.ts'
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { textOrEmpty } from '../../os/index.ts'
-import { PORTS } from '../machine/member-flags.ts'
+import { PORTS } from '../machine/machine.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { gatherDisk, judgeDisk } from './disk.ts'
 import { findingText, type Finding } from './finding.ts'

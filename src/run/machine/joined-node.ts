@@ -3,7 +3,11 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
-import { NODE_USER_PREFIX, NODES_GROUP } from '../../kube/api/objects/signing-requests.ts'
+import {
+  BACKDATE_MS,
+  NODE_USER_PREFIX,
+  NODES_GROUP,
+} from '../../kube/api/objects/signing-requests.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
 import { failoverWorld } from '../agent/api-servers.ts'
@@ -109,5 +113,7 @@ async function obtain(
 async function issue({ dir, name }: Machine, hosts: readonly string[]): Promise<KeyPair> {
   const { ApiAuthority } = await import('../../kube/pki/authority.ts')
   const authority = await ApiAuthority.open(join(dir, FILES.keys))
-  return authority.issue({ name: NODE_USER_PREFIX + name, groups: [NODES_GROUP], hosts })
+  const subject = { name: NODE_USER_PREFIX + name, groups: [NODES_GROUP], hosts }
+  // The API tells by the start of a certificate whether it is older than a removal.
+  return authority.issue({ ...subject, earlierMs: BACKDATE_MS })
 }

@@ -9,7 +9,7 @@ const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
 /** What a new member gets from the member that made its token. */
-export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'serverFlags'> {
+export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'serverFlags' | 'apiAddress'> {
   /** The content of the keys directory in base64, by relative path. */
   readonly files: Readonly<Record<string, string>>
 }
@@ -25,7 +25,7 @@ export function bundleSecretName(id: string): {
 /** Reads the bundle of the member in `dir`. */
 export async function packBundle(
   dir: string,
-  { ip, serverFlags }: MemberRecord,
+  { ip, serverFlags, apiAddress }: MemberRecord,
 ): Promise<KeyBundle> {
   const root = join(dir, FILES.keys)
   const files: Record<string, string> = {}
@@ -33,7 +33,7 @@ export async function packBundle(
     const file = join(root, path)
     if ((await stat(file)).isFile()) files[path] = await readFile(file, 'base64')
   }
-  return { ip, serverFlags, files }
+  return { ip, serverFlags, apiAddress, files }
 }
 
 /** Writes the keys directory of a new member. */

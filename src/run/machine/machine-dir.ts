@@ -14,13 +14,14 @@ export const FILES = {
   ca: 'ca.crt',
   client: 'node-client.pem',
   serving: 'node-serving.pem',
-  member: 'member.json',
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
   store: 'store',
   node: 'node.json',
   containerd: 'node-runtime',
   backups: 'backups',
+  restoring: 'restoring',
+  upgrades: 'upgrades',
   ...MEMBER_FILES,
 } as const
 
@@ -32,6 +33,8 @@ export interface MemberRecord {
   readonly serverFlags: readonly string[]
   /** The members that this one joined. The first machine has none. */
   readonly peers: readonly { readonly name: string; readonly ip: string }[]
+  /** The virtual IP of the API, if the cluster has one. */
+  readonly apiAddress?: string | undefined
   /** Whether it still has to be promoted. */
   readonly isLearner: boolean
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { RuntimeImages } from '../containerd/images.ts'
 import { snapshotterIn } from '../containerd/own-containerd.ts'
-import { MACHINE_DIR } from '../settings/machine.ts'
+import { installedDir } from './installed-dir.ts'
 import { FILES, readNodeRecord } from './machine-dir.ts'
 
 /**
@@ -13,7 +13,7 @@ export async function machineImages(
   given: string | undefined,
   upDir: string,
 ): Promise<RuntimeImages | undefined> {
-  const dir = given ?? (existsSync(upDir) ? upDir : MACHINE_DIR)
+  const dir = given ?? (existsSync(upDir) ? upDir : await installedDir())
   // Other users cannot look into a machine's directory, and mean their own `up`.
   const record = existsSync(join(dir, FILES.node)) ? await readNodeRecord(dir) : undefined
   if (record === undefined) return undefined

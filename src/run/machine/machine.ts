@@ -17,5 +17,23 @@ export interface Machine {
   readonly containerdDir: string | undefined
 }
 
-/** Where a member's data directory has the administrator's kubeconfig and the API's keys. */
-export const MEMBER_FILES = { kubeconfig: 'admin.kubeconfig', keys: 'keys' } as const
+/** The default of `--data-dir`. */
+export const MACHINE_DIR = '/var/lib/keelson/machine'
+
+/** The default of `--config`. */
+export const CONFIG_FILE = '/etc/keelson/config.yaml'
+
+/** Where a member's data directory has its record, its kubeconfig and the API's keys. */
+export const MEMBER_FILES = {
+  member: 'member.json',
+  kubeconfig: 'admin.kubeconfig',
+  keys: 'keys',
+} as const
+
+/** The ports of a member. They are the same on every machine. */
+export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
+
+/** The URL of one of a member's ports. */
+export function urlOf(ip: string, port: keyof typeof PORTS): string {
+  return `https://${ip}:${PORTS[port]}`
+}

@@ -1,14 +1,12 @@
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
-import { MEMBER_MACHINE_SETTINGS, type InitSettings } from '../settings/machine.ts'
+import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
 import { argumentsOf, readSettings, type Given } from '../settings/setting.ts'
 import { FILES, type MemberRecord } from './machine-dir.ts'
+import { urlOf } from './machine.ts'
 import { RANGE_FLAGS, type Ranges } from './ranges.ts'
-
-/** The ports of a member. They are the same on every machine. */
-export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
 
 /** An operator may override these. Learners that failed joins left must not block later ones. */
 const DEFAULTS = [
@@ -25,13 +23,8 @@ const DAILY_BACKUPS = [
   '--backup-keys',
 ]
 
-/** The URL of one of a member's ports. */
-export function urlOf(ip: string, port: keyof typeof PORTS): string {
-  return `https://${ip}:${PORTS[port]}`
-}
-
 /** The flags of `keelson server` that the command line of `init` or `join` sets. */
-export function serverFlagsOf({ given, serverFlag = [] }: InitSettings): readonly string[] {
+export function serverFlagsOf({ given, serverFlag = [] }: MachineSettings): readonly string[] {
   return [...argumentsOf(MEMBER_MACHINE_SETTINGS, given), ...serverFlag]
 }
 
@@ -77,8 +70,12 @@ export function memberSetup(dir: string, record: MemberRecord): Promise<ServerSe
   const chosen = givenBy(record.serverFlags)
   const isChosen = 'backup-to' in chosen || chosen['backup-schedule']?.at(-1) === ''
   const backups = isChosen ? [] : DAILY_BACKUPS
+  const { ip, apiAddress } = record
+  // The API server of such a member listens on all addresses, so it must be told its own.
+  const advertised = apiAddress === undefined ? [] : [`--advertise-object-address=${ip}`]
+  const names = apiAddress === undefined ? [] : [`--tls-san=${apiAddress},${ip}`]
   return readServerSetup(
-    givenBy([...DEFAULTS, ...backups, ...record.serverFlags, ...own]),
+    givenBy([...DEFAULTS, ...backups, ...advertised, ...record.serverFlags, ...names, ...own]),
     process.env,
   )
 }
@@ -103,7 +100,8 @@ export function rangeFlags({ pods, services }: Ranges): readonly string[] {
 }
 
 /** Both ports of the store admit only certificates of the store's CA, which signs nothing else. */
-function ownFlags(dir: string, { name, ip, peers }: MemberRecord): Record<string, string> {
+function ownFlags(dir: string, record: MemberRecord): Record<string, string> {
+  const { name, ip, peers, apiAddress } = record
   const certificate = join(dir, FILES.storeCertificate)
   const ca = join(dir, FILES.storeKeys, 'ca.crt')
   const members = [...peers, { name, ip }].map((one) => `${one.name}=${urlOf(one.ip, 'peer')}`)
@@ -126,7 +124,7 @@ function ownFlags(dir: string, { name, ip, peers }: MemberRecord): Record<string
     'peer-client-cert-auth': 'true',
     // A machine with several addresses may call from another. Every member has the CA's key anyway.
     'peer-skip-client-san-verification': 'true',
-    'listen-object-urls': urlOf(ip, 'api'),
+    'listen-object-urls': urlOf(apiAddress === undefined ? ip : '0.0.0.0', 'api'),
     'object-keys-dir': join(dir, FILES.keys),
   }
 }

@@ -12,14 +12,15 @@ import { realClock, replaceFile } from '../../os/index.ts'
 import { runMember } from '../member/run-member.ts'
 import { keepRunning } from '../supervisor/index.ts'
 import { kubeLog } from '../control-plane/remote-world.ts'
+import { apiAddressHolder } from './api-address.ts'
 import { commandClient } from './discovery.ts'
 import { withToken, type Invitation } from './enrol.ts'
-import { NODE_COMMAND, type Machine } from './machine.ts'
+import { NODE_COMMAND, urlOf, type Machine } from './machine.ts'
 import { ensureOwnCertificate, type NodeOrder } from './joined-node.ts'
 import { bundleSecretName, openBundle, type KeyBundle } from './key-bundle.ts'
 import { FILES, writePair, type MemberRecord } from './machine-dir.ts'
-import { memberSetup, urlOf } from './member-flags.ts'
-import { promote, storeIdentity } from './membership.ts'
+import { memberSetup } from './member-flags.ts'
+import { promote, publishAddress, storeIdentity } from './membership.ts'
 import { announce } from './published.ts'
 import { MAIN } from '../program-path.ts'
 
@@ -54,15 +55,17 @@ export async function fetchBundle(invitation: Invitation, key: string): Promise<
 export async function runMemberMachine(machine: Machine, record: MemberRecord): Promise<never> {
   const { dir, ip } = machine
   const world = { clock: realClock, log: kubeLog(), signal: new AbortController().signal }
+  const { apiAddress } = record
   const url = urlOf(ip, 'api')
+  const server = urlOf(apiAddress ?? ip, 'api')
   const renew = async (): Promise<void> =>
     writePair(join(dir, FILES.storeCertificate), await storeIdentity(machine))
   await renew()
   void keepRenewed('store', renew, world)
   const file = join(dir, FILES.kubeconfig)
-  await maintainAdminKubeconfig({ file, keysDir: join(dir, FILES.keys), server: url }, world)
+  await maintainAdminKubeconfig({ file, keysDir: join(dir, FILES.keys), server }, world)
   await ensureOwnCertificate(machine)
-  world.log.info('starting a member and a node', { server: url, kubeconfig: file })
+  world.log.info('starting a member and a node', { server, kubeconfig: file })
   const cwd = process.cwd()
   // A relative path in a server flag then means the same on every machine.
   process.chdir(dir)
@@ -70,9 +73,11 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   const agent = { name: "the node's agent", run: () => runNodeOnce({ machine, url }, cwd) }
   void voting.then(() => keepRunning(agent, world))
   void voting.then(async () => announce(await loadKubeconfig({ file, env: {} }), record, world.log))
+  void voting.then(() => publishAddress(dir, record, world.log))
+  const companion = apiAddress === undefined ? undefined : apiAddressHolder(apiAddress, ip)
   // The agent and the renewals would keep the process alive.
   const status = await memberSetup(dir, record)
-    .then(runMember)
+    .then((setup) => runMember(setup, companion))
     .catch((error: unknown) => {
       console.error(`keelson: ${errorText(error)}`)
       return error instanceof UsageError ? 2 : 1

@@ -5,9 +5,8 @@ import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import { realClock } from '../../os/index.ts'
 import { commandClient } from './discovery.ts'
-import type { Machine } from './machine.ts'
+import { urlOf, type Machine } from './machine.ts'
 import { FILES, readCa, writeMemberRecord, type MemberRecord } from './machine-dir.ts'
-import { urlOf } from './member-flags.ts'
 
 /** The leader refuses changes until its peers have been connected for five seconds. */
 const HEALTHY_WAIT_MS = 30_000
@@ -29,16 +28,68 @@ export async function storeIdentity({ dir, name, ip }: Place): Promise<KeyPair &
 export async function addLearner(place: Place, viaIp: string): Promise<MemberRecord['peers']> {
   const store = connect({ endpoints: [urlOf(viaIp, 'client')], tls: await storeIdentity(place) })
   try {
-    for (const end = realClock.now() + HEALTHY_WAIT_MS; ; await sleep(realClock, RETRY_MS)) {
-      try {
-        return await addOnce(store, place)
-      } catch (cause) {
-        if (errorText(cause).includes(UNHEALTHY) && realClock.now() < end) continue
-        throw new Error(`cannot add a member through ${viaIp}: ${errorText(cause)}`, { cause })
-      }
-    }
+    return await whenHealthy(() => addOnce(store, place))
+  } catch (cause) {
+    throw new Error(`cannot add a member through ${viaIp}: ${errorText(cause)}`, { cause })
   } finally {
     store.close()
+  }
+}
+
+/** Runs requests against the member of this machine. */
+export async function withOwnStore<Result>(
+  dir: string,
+  record: MemberRecord,
+  use: (store: Client) => Promise<Result>,
+): Promise<Result> {
+  const tls = await storeIdentity({ ...record, dir })
+  const store = connect({ endpoints: [urlOf(record.ip, 'client')], tls })
+  try {
+    return await use(store)
+  } finally {
+    store.close()
+  }
+}
+
+/** The store refuses if the members that remain would have no majority. */
+export async function removeMember(store: Client, id: bigint): Promise<void> {
+  await whenHealthy(() => store.membership.remove(id)).catch((cause: unknown) => {
+    throw new Error(`the store keeps the member: ${errorText(cause)}`, { cause })
+  })
+}
+
+/** Tells the store this member's address, which may have changed since its last start. */
+export async function publishAddress(dir: string, record: MemberRecord, log: Log): Promise<void> {
+  const { name, ip } = record
+  const notes = new ThrottledLog(realClock, log)
+  const update = async (store: Client): Promise<void> => {
+    const members = await store.members({ serializable: true })
+    const own = members.find((one) => one.name === name)
+    if (own === undefined || isAt(own, ip)) return
+    // The others cannot reach this member yet, so it must ask them.
+    const others = members.filter((one) => one !== own).flatMap((one) => one.clientUrls)
+    const tls = await storeIdentity({ ...record, dir })
+    const via = others.length === 0 ? store : connect({ endpoints: others, tls })
+    await via.membership.update(own.id, [urlOf(ip, 'peer')]).finally(() => via.close())
+    log.info('the member has a new address', { address: ip })
+  }
+  for (let tries = 1; ; tries++) {
+    await sleep(realClock, RETRY_MS)
+    try {
+      return await withOwnStore(dir, record, update)
+    } catch (error) {
+      if (tries > 3) notes.warn("cannot check the member's address", { error: errorText(error) })
+    }
+  }
+}
+
+async function whenHealthy<Result>(change: () => Promise<Result>): Promise<Result> {
+  for (const end = realClock.now() + HEALTHY_WAIT_MS; ; await sleep(realClock, RETRY_MS)) {
+    try {
+      return await change()
+    } catch (error) {
+      if (!errorText(error).includes(UNHEALTHY) || realClock.now() > end) throw error
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 // What `init` and `join` make of their flags and of the data directory, before they change it.
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
@@ -9,7 +10,7 @@ import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
 import { OWN_SOCKET } from '../containerd/own-containerd.ts'
 import { readNodeName } from '../settings/kinds.ts'
-import type { InitSettings } from '../settings/machine.ts'
+import type { MachineSettings } from '../settings/machine.ts'
 import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
 import {
   FILES,
@@ -30,7 +31,7 @@ export interface OpenMachine {
 }
 
 /** A machine keeps the name under which it joined, even if its host name changes. */
-export async function openMachine(given: InitSettings): Promise<OpenMachine> {
+export async function openMachine(given: MachineSettings): Promise<OpenMachine> {
   const checked = checkedFlags(given)
   assertRoot()
   const dir = resolve(checked.dataDir)
@@ -42,7 +43,7 @@ export async function openMachine(given: InitSettings): Promise<OpenMachine> {
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
-    const ip = checked.nodeIp ?? record?.ip ?? defaultAddress()
+    const ip = checked.nodeIp ?? presentAddress(record?.ip) ?? defaultAddress()
     const clusterCidr = (await readNodeRecord(dir))?.clusterCidr ?? checked.clusterCidr
     const flags = { ...checked, clusterCidr }
     return { machine: { dir, name, ip, ...runtimeOf(dir, flags, known) }, record, unlock }
@@ -55,7 +56,7 @@ export async function openMachine(given: InitSettings): Promise<OpenMachine> {
 /** A machine keeps the containerd that has its pods. A new one runs its own by default. */
 function runtimeOf(
   dir: string,
-  flags: InitSettings,
+  flags: MachineSettings,
   knownName: string | undefined,
 ): Pick<Machine, 'flags' | 'containerdDir'> {
   const containerdDir = join(dir, FILES.containerd)
@@ -76,6 +77,12 @@ function runtimeOf(
   const isShared = isGiven('cni-conf-dir') || flags.podNetwork === 'none'
   const cniConfDir = isShared ? resolve(flags.cniConfDir) : join(containerdDir, 'cni')
   return { flags: { ...flags, runtimeEndpoint: OWN_SOCKET, cniConfDir }, containerdDir }
+}
+
+/** A member moves only if the host no longer has its address. */
+function presentAddress(ip: string | undefined): string | undefined {
+  const all = Object.values(networkInterfaces()).flatMap((found = []) => found)
+  return all.some(({ address }) => address === ip) ? ip : undefined
 }
 
 async function certifiedName(dir: string): Promise<string | undefined> {

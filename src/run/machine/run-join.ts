@@ -6,7 +6,7 @@ import { contains, parseClusterCidr } from '../../kube/network/ipv4.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
 import { prepareMachine } from '../agent/host.ts'
 import { configureContainerd } from '../containerd/own-containerd.ts'
-import type { InitSettings, JoinSettings } from '../settings/machine.ts'
+import type { InitSettings, JoinSettings, MachineSettings } from '../settings/machine.ts'
 import { caHashOf, discoverCa } from './discovery.ts'
 import type { Invitation } from './enrol.ts'
 import { runJoinedNode } from './joined-node.ts'
@@ -19,7 +19,7 @@ import {
   writeNodeRecord,
   type MemberRecord,
 } from './machine-dir.ts'
-import type { Machine } from './machine.ts'
+import { urlOf, type Machine } from './machine.ts'
 import {
   checkServerFlags,
   givenRanges,
@@ -27,7 +27,6 @@ import {
   rangeFlags,
   rangesOf,
   serverFlagsOf,
-  urlOf,
 } from './member-flags.ts'
 import { openMachine, type OpenMachine } from './open-machine.ts'
 import { readRanges } from './published.ts'
@@ -55,6 +54,12 @@ export async function runMachine({ machine, record, url }: Prepared): Promise<vo
 
 /** `keelson init`: makes a new cluster, unless this machine is a member already. */
 export function prepareInit(flags: InitSettings): Promise<Prepared> {
+  if (flags.restore !== undefined && existsSync(join(flags.dataDir, FILES.member))) {
+    const advice = 'start it without --restore, or run keelson reset first'
+    throw new Error(
+      `${flags.dataDir} holds a member, and a restore never overwrites data; ${advice}`,
+    )
+  }
   return prepare(flags, (machine) => createCluster(machine, flags))
 }
 
@@ -85,7 +90,7 @@ export async function prepareJoin(url: string, given: JoinSettings): Promise<Pre
 }
 
 async function prepare(
-  flags: InitSettings,
+  flags: MachineSettings,
   enrol: (machine: Machine) => Promise<Enrolled>,
 ): Promise<Prepared> {
   const { machine: opened, record: known, unlock } = await openMachine(flags)
@@ -95,6 +100,7 @@ async function prepare(
     if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags)
     await writeNodeRecord(machine)
     if (record !== undefined) await writeMemberRecord(machine.dir, record)
+    await rm(join(machine.dir, FILES.restoring), { recursive: true, force: true })
     return { ...enrolled, unlock }
   } catch (error) {
     await unlock()
@@ -108,14 +114,29 @@ async function createCluster(machine: Machine, flags: InitSettings): Promise<Enr
     throw new Error(`${dir} belongs to a node of a cluster; run keelson reset first`)
   }
   const given = await mergeServerFlags(NEW_CLUSTER_FLAGS, serverFlagsOf(flags))
-  const ranges = chooseRanges(givenRanges(given), await hostNetworks())
+  const apiAddress = await apiAddressOf(machine, flags.apiAddress, true)
+  const backup = await (await import('./life/restore.ts')).openBackup(machine, flags, console.error)
+  const ranges = backup
+    ? await restoredRanges(backup.contents.ranges, flags)
+    : chooseRanges(givenRanges(given), await hostNetworks())
   const serverFlags = await mergeServerFlags(given, rangeFlags(ranges))
-  const record = { name, ip, serverFlags, peers: [], isLearner: false }
+  const record = { name, ip, serverFlags, apiAddress, peers: [], isLearner: false }
   const { createKeys } = await import('./member-machine.ts')
   await claimNewMachine(withPodRange(machine, ranges.pods), true)
+  await backup?.restoreKeys()
   await checkServerFlags(dir, record)
+  await backup?.restoreStore()
   await createKeys(dir)
   return asMember(machine, record)
+}
+
+/** The objects of a backup have addresses of its ranges, so the cluster keeps those. */
+async function restoredRanges(stored: Ranges | undefined, flags: MachineSettings): Promise<Ranges> {
+  const given = stored ? await changedFlags(rangeFlags(stored), flags) : serverFlagsOf(flags)
+  const ranges = rangesOf(given)
+  if (!stored) console.error(`the backup names no ranges; using ${rangeFlags(ranges).join(' ')}`)
+  await assertFree(ranges)
+  return ranges
 }
 
 async function joinAsNode(opened: Machine, invitation: Invitation): Promise<Enrolled> {
@@ -135,42 +156,53 @@ async function joinAsNode(opened: Machine, invitation: Invitation): Promise<Enro
 async function joinAsMember(
   machine: Machine,
   invitation: Invitation,
-  options: InitSettings & { readonly certificateKey: string; readonly isEnrolled: boolean },
+  options: MachineSettings & { readonly certificateKey: string; readonly isEnrolled: boolean },
 ): Promise<Enrolled> {
   const { dir, name, ip } = machine
   const { fetchBundle } = await import('./member-machine.ts')
   const bundle = await fetchBundle(invitation, options.certificateKey)
   const serverFlags = await changedFlags(bundle.serverFlags, options)
+  const apiAddress = await apiAddressOf(machine, options.apiAddress ?? bundle.apiAddress, false)
   if (!options.isEnrolled) await assertFree(rangesOf(serverFlags))
   await claimNewMachine(withPodRange(machine, rangesOf(serverFlags).pods), true)
   if (!options.isEnrolled) await (await import('./enrol.ts')).enrol(machine, invitation)
   await unpackBundle(dir, bundle)
   await checkServerFlags(dir, { name, ip, serverFlags, peers: [], isLearner: true })
   const peers = await (await import('./membership.ts')).addLearner(machine, bundle.ip)
-  return asMember(machine, { name, ip, serverFlags, peers, isLearner: true })
+  return asMember(machine, { name, ip, serverFlags, apiAddress, peers, isLearner: true })
 }
 
 async function resumeMember(
   machine: Machine,
   record: MemberRecord,
-  flags: InitSettings,
+  flags: MachineSettings,
 ): Promise<Enrolled> {
-  if (machine.ip !== record.ip) {
-    throw new Error(
-      `the member in ${machine.dir} has the address ${record.ip}, which cannot change`,
-    )
-  }
+  const { ip } = machine
+  if (ip !== record.ip) console.error(`the member moves from ${record.ip} to ${ip}`)
+  const { apiAddress = record.apiAddress } = flags
+  const isSame = apiAddress === record.apiAddress && ip === record.ip
+  if (!isSame) await apiAddressOf(machine, apiAddress, false)
   const serverFlags = await changedFlags(record.serverFlags, flags)
   if (serverFlags.join() !== record.serverFlags.join()) {
     await checkServerFlags(machine.dir, { ...record, serverFlags })
   }
-  return asMember(machine, { ...record, serverFlags })
+  return asMember(machine, { ...record, ip, serverFlags, apiAddress })
+}
+
+async function apiAddressOf(
+  { ip }: Machine,
+  address: string | undefined,
+  isNew: boolean,
+): Promise<string | undefined> {
+  if (address === undefined) return undefined
+  await (await import('./api-address.ts')).checkApiAddress(address, ip, isNew)
+  return address
 }
 
 /** A member's flags with those of this command line. Running pods keep their range. */
 async function changedFlags(
   earlier: readonly string[],
-  flags: InitSettings,
+  flags: MachineSettings,
 ): Promise<readonly string[]> {
   const merged = await mergeServerFlags(earlier, serverFlagsOf(flags))
   const before = rangesOf(earlier)

@@ -10,6 +10,7 @@ import {
   serveDebugSocket,
   startMember,
   switchable,
+  type Member,
 } from '../../member/index.ts'
 import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
 import { Acceptor } from '../../rpc/index.ts'
@@ -39,17 +40,21 @@ const WAIT_ELECTION_TIMEOUTS = 2
 /** When damage was last found, in Unix seconds. It outlasts the restart that repairs the damage. */
 let damagedAt = 0
 
+/** Code of the caller that runs while the member serves. It is closed before leadership moves. */
+export type MemberCompanion = (member: Member, log: Log) => { close(): Promise<void> }
+
 /** What the components of a member are made from. */
 export interface MemberPlan {
   readonly flags: ServerSettings
   readonly backups: PlannedBackups | undefined
+  readonly companion?: MemberCompanion | undefined
   readonly log: Log
 }
 
 /** Starts the components of a member. Resolves when clients are served. */
 export async function startComponents(
   supervisor: Supervisor,
-  { flags, backups: plan, log }: MemberPlan,
+  { flags, backups: plan, companion, log }: MemberPlan,
   onFatal: (error: Error) => void,
 ): Promise<void> {
   const dataDir = dataDirOf(flags)
@@ -166,11 +171,15 @@ export async function startComponents(
     // The gRPC server stops later, so clients can still call while leadership moves.
     stop: () => member.resign(),
   })
-  // The code of the last two is imported only if a flag asks for them.
+  // The code of the API and of the console is imported only if a flag asks for them.
   if (flags.listenObjectUrls.length > 0) {
     const { ownControlPlane } = await import('./own-control-plane.ts')
     const own = { id: member.identity.id, keysDir, services: clients.services, ...limits }
     await supervisor.start(ownControlPlane(flags, own, log))
+  }
+  if (companion !== undefined) {
+    const start = () => companion(member, log)
+    await supervisor.start({ name: "the member's companion", start, stop: close })
   }
   if (flags.listenConsoleUrls.length > 0) {
     const { ownConsole } = await import('../console/member-console.ts')

@@ -16,7 +16,7 @@ import { keepRunning, Supervisor } from '../supervisor/index.ts'
 import { notifyReady } from '../supervisor/notify-ready.ts'
 import { tuneEngine } from '../supervisor/tune-engine.ts'
 import { refuseFlags } from './check-settings.ts'
-import { startComponents, type MemberPlan } from './components.ts'
+import { startComponents, type MemberCompanion, type MemberPlan } from './components.ts'
 import { dataDirOf } from './member-options.ts'
 
 /** After a fault, whatever has not closed within this time is left to process exit. */
@@ -35,7 +35,10 @@ type Ending =
  * Runs one member until it is signalled, and resolves with the exit status. Rejects before it has
  * a log, with a `UsageError` if the settings are wrong.
  */
-export async function runMember({ flags, warnings }: ServerSetup): Promise<number> {
+export async function runMember(
+  { flags, warnings }: ServerSetup,
+  companion?: MemberCompanion,
+): Promise<number> {
   const backups = await checkSettings(flags)
   tuneEngine()
   const log = openLog(flags)
@@ -52,7 +55,10 @@ export async function runMember({ flags, warnings }: ServerSetup): Promise<numbe
   let supervisor = new Supervisor(log)
   let last: Ending | undefined
   const run = async (): Promise<string | undefined> => {
-    const ending = await Promise.race([signalled, runOnce(supervisor, { flags, backups, log })])
+    const ending = await Promise.race([
+      signalled,
+      runOnce(supervisor, { flags, backups, companion, log }),
+    ])
     // Restart only while the directory holds a member: otherwise a start would bootstrap a new one.
     if (
       'signal' in ending ||

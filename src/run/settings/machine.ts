@@ -1,15 +1,10 @@
+import { CONFIG_FILE, MACHINE_DIR } from '../machine/machine.ts'
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
-import { directory, file, named, oneOf, toggle, want } from './kinds.ts'
+import { directory, file, ipv4, named, oneOf, toggle, want } from './kinds.ts'
 import { NODE_SETTINGS } from './node.ts'
 import { RUNTIME_SETTINGS } from './runtime.ts'
 import { declare, without, type Setting, type Settings } from './setting.ts'
-
-/** The default of `--data-dir`. */
-export const MACHINE_DIR = '/var/lib/keelson/machine'
-
-/** The default of `--config`. */
-export const CONFIG_FILE = '/etc/keelson/config.yaml'
 
 const serverFlags = declare<readonly string[]>({
   form: '<--name=value>',
@@ -43,6 +38,7 @@ export const MEMBER_MACHINE_SETTINGS = {
 const MACHINE_KEYS = {
   'data-dir': directory(MACHINE_DIR, "directory of the machine's keys and data"),
   'server-flag': serverFlags(undefined, 'any other flag of keelson server; repeatable'),
+  'api-address': ipv4(undefined, 'unused address of the LAN at which the API survives a member'),
   ...NODE_SETTINGS,
   'runtime-endpoint': chosen(
     NODE_SETTINGS['runtime-endpoint'],
@@ -82,11 +78,20 @@ export const CONFIG_KEYS = {
 }
 
 /** The flags of `keelson init`. */
-export const INIT_SETTINGS = { ...LAUNCH_FLAGS, ...MACHINE_KEYS }
+export const INIT_SETTINGS = {
+  ...LAUNCH_FLAGS,
+  restore: named('<backup>')(
+    undefined,
+    'start from a backup, or the newest in a folder or at s3://',
+  ),
+  ...MACHINE_KEYS,
+}
 
 /** The flags of `keelson join`. Its URL is the setting `server`. */
 export const JOIN_SETTINGS = { ...LAUNCH_FLAGS, ...CONFIG_KEYS }
 
+/** What `init` and `join` both have. */
+export type MachineSettings = Settings<typeof LAUNCH_FLAGS & typeof MACHINE_KEYS>
 export type InitSettings = Settings<typeof INIT_SETTINGS>
 export type JoinSettings = Settings<typeof JOIN_SETTINGS>
 

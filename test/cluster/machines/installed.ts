@@ -45,14 +45,26 @@ export interface Host {
   log(): string
 }
 
-/** Starts a LAN without a way out, and returns the function that adds a machine to it. */
-export async function startHosts(t: Test): Promise<(name: string) => Promise<Host>> {
+/**
+ * Starts a LAN without a way out, and returns the function that adds a machine to it.
+ * `sandboxImage` is for the hosts' own containerd.
+ */
+export async function startHosts(
+  t: Test,
+  sandboxImage?: string,
+): Promise<(name: string) => Promise<Host>> {
   const dir = join(temporaryDir(t), 'lan')
   const lan = await Lan.start({ dir, isOffline: true })
   t.teardown(() => lan.stop().then(() => removeLanDir(dir)))
   let count = 0
   return async (name) => {
-    const machine = await lan.addMachine({ name, index: ++count, services: {}, prepare: PREPARE })
+    const machine = await lan.addMachine({
+      name,
+      index: ++count,
+      sandboxImage,
+      services: {},
+      prepare: PREPARE,
+    })
     const bin = join(machine.dir, 'bin')
     mkdirSync(bin)
     writeFileSync(join(bin, 'systemctl'), SYSTEMCTL, { mode: 0o755 })

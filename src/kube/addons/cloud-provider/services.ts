@@ -1,5 +1,5 @@
 import { Node, Service, type ServiceStatus } from '../../api/generated/core.ts'
-import { wantsBalancer } from '../../api/objects/cloud.ts'
+import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
 import { conditionOf, withCondition, withoutCondition } from '../../api/objects/conditions.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
@@ -14,7 +14,6 @@ import { update, type Write } from '../../client/runner/writes.ts'
 import type { Balancer, CloudProvider } from './provider.ts'
 
 /** It also marks the Services that are this controller's. */
-const CONDITION = 'AddressAssigned'
 
 /**
  * Writes a provider's load balancers into the statuses of Services. It has one key, so each plan
@@ -54,7 +53,7 @@ function matters(service: Service | undefined): boolean {
 }
 
 function isMarked({ status }: Service): boolean {
-  return conditionOf(status.conditions, CONDITION) !== undefined
+  return conditionOf(status.conditions, ADDRESS_ASSIGNED) !== undefined
 }
 
 /** An address without the condition is another provider's. */
@@ -65,7 +64,7 @@ function isOurs(service: Service): boolean {
 
 /** The API server has cleared the address, when the type changed. */
 function unmark(service: Service): Write {
-  const conditions = withoutCondition(service.status.conditions, CONDITION)
+  const conditions = withoutCondition(service.status.conditions, ADDRESS_ASSIGNED)
   const notice = normal('DeletedLoadBalancer', 'Deleted load balancer')
   return writeStatus(service, { ...service.status, conditions }, notice)
 }
@@ -73,7 +72,7 @@ function unmark(service: Service): Write {
 function report(service: Service, balancer: Balancer, now: number): readonly Write[] {
   const { address: ip, problem, message } = balancer
   const condition = {
-    type: CONDITION,
+    type: ADDRESS_ASSIGNED,
     status: problem === undefined ? 'True' : 'False',
     reason: problem ?? 'Assigned',
     message,

@@ -13,6 +13,9 @@ export const PROVIDED_NODE_IP = 'alpha.kubernetes.io/provided-node-ip'
 /** The ConfigMap with the settings of the built-in cloud provider. */
 export const CLOUD_SETTINGS = { namespace: 'kube-system', name: 'keelson-cloud-provider' } as const
 
+/** The condition that the built-in cloud provider sets on its Services. */
+export const ADDRESS_ASSIGNED = 'AddressAssigned'
+
 /** How the addresses of `keelson up`'s load balancers begin. A host has them without any set-up. */
 export const LOOPBACK_BALANCER_PREFIX = '127.240.'
 

@@ -4,6 +4,9 @@ import type {
 } from '../generated/certificates.ts'
 import { timeText } from '../times.ts'
 
+/** How long before its issue a certificate is valid: upstream's allowance for slow clocks. */
+export const BACKDATE_MS: number = 5 * 60_000
+
 /** The built-in signers. */
 export const SIGNERS = {
   client: 'kubernetes.io/kube-apiserver-client',

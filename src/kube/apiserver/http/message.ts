@@ -10,8 +10,8 @@ type Credentials =
   | { readonly type: 'insecure' }
   /** TLS without a trusted client certificate. */
   | { readonly type: 'unidentified' }
-  /** The user of a trusted client certificate, or of an in-memory transport. */
-  | { readonly type: 'identified'; readonly user: User }
+  /** The user of a trusted certificate, with its start in Unix ms, or of an in-memory transport. */
+  | { readonly type: 'identified'; readonly user: User; readonly validFrom?: number }
 
 /** Request headers by lower-case name. The values of a repeated header are joined by `, `. */
 export type RequestHeaders = Readonly<Record<string, string | undefined>>

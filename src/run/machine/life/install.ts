@@ -9,10 +9,11 @@ import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '..
 import { assertRoot } from '../../agent/host.ts'
 import { MAIN } from '../../program-path.ts'
 import { updateMachineConfig } from '../../settings/machine-config.ts'
-import { CONFIG_FILE, CONFIG_KEYS } from '../../settings/machine.ts'
+import { CONFIG_KEYS } from '../../settings/machine.ts'
 import { without, type Given } from '../../settings/setting.ts'
 import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
+import { CONFIG_FILE } from '../machine.ts'
 import type { Prepared } from '../run-join.ts'
 import { isOwnUnit, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 

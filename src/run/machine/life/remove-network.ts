@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { heldAddresses, releaseAddress } from '../../../kube/network/host/lan-address.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL, TUNNEL } from '../../../kube/network/pod-network/routes.ts'
@@ -26,6 +27,7 @@ export async function removeNetwork({
     (await runProgram(['nft', 'list', 'tables'])).match(/^table \w+ keelson-\S+/gm) ?? []
   await runProgram(['nft', '-f', '-'], { input: tables.map((one) => `delete ${one}\n`).join('') })
   await removeHostPortChains()
+  for (const { address, link } of await heldAddresses()) await releaseAddress(address, link)
   const links = await runProgram(['ip', '-oneline', 'link', 'show'])
   // With a network add-on, a bridge of that name is the add-on's.
   const own = existsSync(join(cniConfDir, CNI_CONFIG_FILE)) ? [BRIDGE, TUNNEL] : [TUNNEL]

@@ -7,14 +7,15 @@ import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.t
 import { ifExists, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { STATE_DIR } from '../../containerd/own-containerd.ts'
-import { CONFIG_FILE, CONFIG_KEYS } from '../../settings/machine.ts'
+import { CONFIG_KEYS } from '../../settings/machine.ts'
 import { readMachineConfig } from '../../settings/machine-config.ts'
 import { readSettings, type Given } from '../../settings/setting.ts'
 import { FILES, lockMachine, readNodeRecord, type NodeRecord } from '../machine-dir.ts'
+import { CONFIG_FILE } from '../machine.ts'
 import { systemctl } from './install.ts'
 import { removeNetwork } from './remove-network.ts'
 import { removeCgroups, removePods, unmountBelow } from './remove-pods.ts'
-import { isOwnUnit, SCOPES_FILE, UNIT, UNIT_FILE } from './unit.ts'
+import { configOf, SCOPES_FILE, UNIT, UNIT_FILE } from './unit.ts'
 
 /** What the agent makes in its `--root-dir`. Anything else there belongs to another program. */
 const IN_ROOT_DIR = [
@@ -41,8 +42,7 @@ export interface ResetPlan {
 /** Undefined if this host has no such machine. `given` has `config` and `data-dir`, or neither. */
 export async function planReset(given: Given): Promise<ResetPlan | undefined> {
   assertRoot()
-  const unit = textOrEmpty(UNIT_FILE)
-  const installed = isOwnUnit(unit) ? configOf(unit) : undefined
+  const installed = configOf(textOrEmpty(UNIT_FILE))
   const config = resolve(given['config']?.at(-1) ?? installed ?? CONFIG_FILE)
   const stored = await readMachineConfig(config, CONFIG_KEYS)
   const flags = readSettings(CONFIG_KEYS, { ...stored, ...given })
@@ -50,13 +50,14 @@ export async function planReset(given: Given): Promise<ResetPlan | undefined> {
   // The unit and its config file belong to the machine that the file names.
   const hasUnit = config === installed && resolve(readSettings(CONFIG_KEYS, stored).dataDir) === dir
   const record = await readNodeRecord(dir)
-  const marks = [FILES.client, FILES.member, FILES.containerd].map((name) => join(dir, name))
-  if (record === undefined && !hasUnit && !marks.some(existsSync)) return undefined
+  const has = (name: string): boolean => existsSync(join(dir, name))
+  const marks = [FILES.client, FILES.member, FILES.containerd, FILES.restoring]
+  if (record === undefined && !hasUnit && !marks.some(has)) return undefined
   const node = record ?? { ...flags, name: flags.name ?? '', rootDir: resolve(flags.rootDir) }
   const driverDir = join(node.rootDir, 'plugins', LOCAL_DRIVER)
   const lists = ['volumes', 'snapshots'].map((kind) => ifExists(readdir(join(driverDir, kind))))
   const volumes = (await Promise.all(lists)).flatMap((names) => names ?? [])
-  return { dir, node, config, hasUnit, volumes, isMember: existsSync(join(dir, FILES.member)) }
+  return { dir, node, config, hasUnit, volumes, isMember: [FILES.member, FILES.backups].some(has) }
 }
 
 /** Rejects if the machine runs in the foreground, or if a mount would expose other data. */
@@ -92,13 +93,6 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
   for (const folder of [node.podLogsDir, node.rootDir]) await removeIfEmpty(folder)
   if (plan.hasUnit) await removeUnit(plan.config)
   await unlock()
-}
-
-function configOf(unit: string): string | undefined {
-  const [, word] = /^ExecStart=.* ("--config=.*")$/m.exec(unit) ?? []
-  if (word === undefined) return undefined
-  const flag = JSON.parse(word) as string
-  return flag.slice('--config='.length).replaceAll(/([%$])\1/g, '$1')
 }
 
 async function removeUnit(config: string): Promise<void> {

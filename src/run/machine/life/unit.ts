@@ -61,6 +61,14 @@ function commandLine(words: readonly string[]): string {
   return words.map((word) => quoted(word).replaceAll('$', '$$$$')).join(' ')
 }
 
+/** The config file that a unit of `unitText` names. Undefined for any other text. */
+export function configOf(text: string): string | undefined {
+  const [, word] = /^ExecStart=.* ("--config=.*")$/m.exec(text) ?? []
+  if (word === undefined || !isOwnUnit(text)) return undefined
+  const flag = JSON.parse(word) as string
+  return flag.slice('--config='.length).replaceAll(/([%$])\1/g, '$1')
+}
+
 /** systemd reads C's escapes in quotes, and `%` as the start of a specifier. */
 function quoted(word: string): string {
   return JSON.stringify(word).replaceAll('%', '%%')

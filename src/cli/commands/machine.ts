@@ -1,0 +1,58 @@
+import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
+import type { RemoveFlags } from '../../run/machine/cluster/remove.ts'
+import type { TokenFlags } from '../../run/machine/tokens.ts'
+import { confirmLosses } from '../confirm.ts'
+import { withMachineDir } from '../flags/machine-dir.ts'
+import { duration } from '../flags/read-argument.ts'
+import { show, type Output } from '../printer.ts'
+
+// What reaches the cluster is imported late, because every command loads this file.
+
+/** `keelson machine`: the machines of a cluster that `keelson init` has started. */
+export function machineCommand(): Command {
+  const list = subcommand('list', 'list the machines, with their roles and states')
+    .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
+    .action((_: object, command: Command) => listMachines(command.optsWithGlobals()))
+  const remove = subcommand('remove', 'drain a machine, take it out of the store, end its access')
+    .argument('<name>', 'another machine than this member')
+    .option('--force', 'delete its pods at once, whatever their disruption budgets say')
+    .option('--timeout <duration>', 'how long the drain may take (default: 5m)', duration)
+    .option('-y, --yes', 'give up its local volumes without asking')
+    .action((name: string, _: object, command: Command) => {
+      return removeMachine(name, command.optsWithGlobals())
+    })
+  return new Command('machine')
+    .description('list and remove the machines of a cluster')
+    .addCommand(list)
+    .addCommand(remove)
+}
+
+async function listMachines(flags: TokenFlags & Output): Promise<void> {
+  const { listMachines: list } = await import('../../run/machine/cluster/list.ts')
+  const machines = await list(flags)
+  const head = ['name', 'address', 'role', 'state', 'version'] as const
+  const rows = machines.map((machine) => head.map((key) => printable(machine[key])))
+  await show({ json: { machines }, head, rows }, flags.output)
+}
+
+async function removeMachine(
+  name: string,
+  flags: RemoveFlags & Output & { readonly yes?: boolean },
+): Promise<void> {
+  const { planRemoval } = await import('../../run/machine/cluster/remove.ts')
+  const removal = await planRemoval(name, flags)
+  const losses = removal.volumes.map(({ name: volume, claim }) => {
+    const also = claim === null ? '' : `, and deletes its claim ${claim}`
+    return `this gives up the local volume ${volume}${also}`
+  })
+  await confirmLosses(losses, flags.yes ?? false)
+  await removal.run((progress) => console.error(printable(progress)))
+  const json = { removed: name, volumes: removal.volumes }
+  const done = `removed ${printable(name)}; if it still runs, run keelson reset there`
+  await show({ json, head: ['done'], rows: [[done]] }, flags.output)
+}
+
+function subcommand(name: string, description: string): Command {
+  return withMachineDir(new Command(name).description(description))
+}

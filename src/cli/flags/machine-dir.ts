@@ -1,0 +1,12 @@
+import type { Command } from 'commander'
+import { installedDir } from '../../run/machine/installed-dir.ts'
+import { directory } from './read-argument.ts'
+
+/** Adds `--data-dir`, whose default is the directory of this host's machine. */
+export function withMachineDir(command: Command): Command {
+  return command
+    .option('--data-dir <dir>', "this machine's directory (default: the config file's)", directory)
+    .hook('preAction', async () => {
+      command.setOptionValue('dataDir', command.getOptionValue('dataDir') ?? (await installedDir()))
+    })
+}

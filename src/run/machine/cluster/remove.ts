@@ -1,0 +1,117 @@
+// `keelson machine remove`. Each step can be repeated, and the Node goes last.
+import { UsageError } from '../../../base/index.ts'
+import { LOCAL_DRIVER, NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
+import {
+  ConfigMap,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../kube/api/generated/core.ts'
+import { REMOVED_NODES } from '../../../kube/api/objects/removed-nodes.ts'
+import { keyOf } from '../../../kube/api/objects/resource.ts'
+import { timeText } from '../../../kube/api/times.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
+import { realClock } from '../../../os/index.ts'
+import { commandClient } from '../discovery.ts'
+import { readMemberRecord } from '../machine-dir.ts'
+import { urlOf } from '../machine.ts'
+import { removeMember, withOwnStore } from '../membership.ts'
+import { openAccess } from '../tokens.ts'
+import { drain, podsOn } from './drain.ts'
+import { isReady, nameOf } from './list.ts'
+
+const DRAIN_MS = 300_000
+
+/** The flags of `keelson machine remove`. */
+export interface RemoveFlags {
+  readonly dataDir: string
+  readonly force?: boolean
+  readonly timeout?: number
+}
+
+/** A removal that is checked, and has changed nothing yet. */
+export interface Removal {
+  /** The local volumes on the machine, each with its claim as `NAMESPACE/NAME`. */
+  readonly volumes: readonly { readonly name: string; readonly claim: string | null }[]
+  run(tell: (progress: string) => void): Promise<void>
+}
+
+/** Rejects unless this machine is a member, and the named one is another of its cluster. */
+export async function planRemoval(name: string, flags: RemoveFlags): Promise<Removal> {
+  const { dataDir, timeout = DRAIN_MS } = flags
+  const record = await readMemberRecord(dataDir)
+  if (record === undefined) {
+    throw new UsageError(`${dataDir} holds no member, so run this on a machine that is one`)
+  }
+  if (record.name === name) {
+    throw new UsageError('run this on another member; the last one needs only keelson reset')
+  }
+  // The cluster's virtual IP may be on the machine that leaves.
+  const client = commandClient({ ...(await openAccess({ dataDir })), url: urlOf(record.ip, 'api') })
+  const node = await client.get(Node, { name })
+  const members = await withOwnStore(dataDir, record, (store) => store.members())
+  const member = members.find((one) => nameOf(one) === name)
+  if (node === undefined && member === undefined) {
+    throw new Error(`there is no machine ${name}; keelson machine list shows them`)
+  }
+  const volumes = (await client.list(PersistentVolume)).items.filter((one) => isOn(one, name))
+  return {
+    volumes: volumes.map(({ metadata, spec: { claimRef } }) => ({
+      name: metadata.name,
+      claim: claimRef?.name === undefined ? null : keyOf({ ...claimRef, name: claimRef.name }),
+    })),
+    async run(tell) {
+      if (node && isReady(node) && !flags.force) await drain(client, name, timeout, tell)
+      else if (node) await client.patch(Node, { name }, { spec: { unschedulable: true } })
+      if (member !== undefined) {
+        tell(`taking ${name} out of the store`)
+        await withOwnStore(dataDir, record, (store) => removeMember(store, member.id))
+      }
+      tell(`ending the access of ${name}`)
+      await removeNode(client, name, volumes)
+    },
+  }
+}
+
+function isOn({ spec }: PersistentVolume, node: string): boolean {
+  const terms = spec.nodeAffinity?.required?.nodeSelectorTerms ?? []
+  const needs = terms.flatMap(({ matchExpressions = [] }) => matchExpressions)
+  const isHere = needs.some(({ key, values }) => key === NODE_KEY && values?.includes(node))
+  return spec.csi?.driver === LOCAL_DRIVER && isHere
+}
+
+async function removeNode(
+  client: KubeClient,
+  name: string,
+  volumes: readonly PersistentVolume[],
+): Promise<void> {
+  // With one manager for each node, no removal takes another's key away.
+  const data = { [name]: timeText(realClock.wallTime()) }
+  const manager = `keelson-remove-${name}`.slice(0, 128)
+  await client.apply(ConfigMap, { metadata: REMOVED_NODES, data }, manager)
+  for (const volume of volumes) await deleteClaim(client, volume)
+  for (const { metadata } of await podsOn(client, name)) {
+    await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(unlessGone)
+  }
+  for (const { metadata } of volumes) {
+    await client.delete(PersistentVolume, metadata).catch(unlessGone)
+    // Only the node could confirm that the files are deleted.
+    const patch = { metadata: { finalizers: null } }
+    await client.patch(PersistentVolume, metadata, patch).catch(unlessGone)
+  }
+  await client.delete(Node, { name }).catch(unlessGone)
+}
+
+/** A StatefulSet then makes a new claim, and its pod starts elsewhere with an empty volume. */
+async function deleteClaim(client: KubeClient, { spec }: PersistentVolume): Promise<void> {
+  const { namespace, name, uid } = spec.claimRef ?? {}
+  if (name === undefined || uid === undefined) return
+  const options = { preconditions: { uid } }
+  await client.delete(PersistentVolumeClaim, { namespace, name }, options).catch(unlessGone)
+}
+
+/** A conflict means that the name is another object's by now. */
+function unlessGone(error: unknown): void {
+  if (!hasStatus(error, 404, 409)) throw error
+}

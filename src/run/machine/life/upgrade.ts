@@ -1,0 +1,66 @@
+// `keelson upgrade`: restarts this machine's service with the program that runs the command.
+import { join } from 'node:path'
+import { saveBackup } from '../../../backup/index.ts'
+import type { Client } from '../../../client/index.ts'
+import { makeFolder, textOrEmpty } from '../../../os/index.ts'
+import { assertRoot } from '../../agent/host.ts'
+import { readMachineConfig } from '../../settings/machine-config.ts'
+import { CONFIG_KEYS, JOIN_SETTINGS } from '../../settings/machine.ts'
+import { readSettings } from '../../settings/setting.ts'
+import { KEELSON_VERSION } from '../../version.ts'
+import { FILES, readMemberRecord } from '../machine-dir.ts'
+import { withOwnStore } from '../membership.ts'
+import { prepareInit, prepareJoin } from '../run-join.ts'
+import { install, type Installed } from './install.ts'
+import { configOf, UNIT_FILE } from './unit.ts'
+
+/** The JSON of `keelson upgrade`. Only a member has a backup. */
+export interface Upgraded extends Installed {
+  readonly version: string
+  readonly backup: string | null
+}
+
+/** Resolves when the node is ready again. Pods keep running. */
+export async function upgrade(isForced: boolean, tell: (text: string) => void): Promise<Upgraded> {
+  assertRoot()
+  const config = configOf(textOrEmpty(UNIT_FILE))
+  if (config === undefined) {
+    const advice = 'stop the old program, and run its init or join line with --install'
+    throw new Error(`--install has not set this machine up; ${advice}`)
+  }
+  const given = (await readMachineConfig(config, CONFIG_KEYS)) ?? {}
+  const flags = readSettings(JOIN_SETTINGS, given)
+  const backup = isForced ? null : await saveStore(flags.dataDir, tell)
+  const { server } = flags
+  const prepare = () => {
+    return server ? prepareJoin(server, flags) : prepareInit({ ...flags, restore: undefined })
+  }
+  const command = server ? 'join' : 'init'
+  const done = await install({ command, config, given: {}, prepare, tell })
+  return { ...done, version: KEELSON_VERSION, backup }
+}
+
+/** Rejects if another member is down, since the restart could then cost the majority. */
+async function saveStore(dir: string, tell: (progress: string) => void): Promise<string | null> {
+  const record = await readMemberRecord(dir)
+  if (record === undefined) return null
+  return withOwnStore(dir, record, async (store) => {
+    await assertOthersRun(store, record.name)
+    const folder = join(dir, FILES.upgrades)
+    await makeFolder(folder)
+    const file = join(folder, 'before-upgrade.db')
+    tell(`saving the store in ${file}`)
+    await saveBackup(store.snapshot(), file, () => {})
+    return file
+  })
+}
+
+async function assertOthersRun(store: Client, own: string): Promise<void> {
+  const others = (await store.members()).filter(({ name, isLearner }) => name !== own && !isLearner)
+  for (const { name, clientUrls } of others) {
+    await store.status(clientUrls[0] ?? '').catch((cause: unknown) => {
+      const advice = 'bring it back or remove it first, or pass --force'
+      throw new Error(`the member ${name} does not answer; ${advice}`, { cause })
+    })
+  }
+}
