@@ -78,6 +78,11 @@ export function hostAndPort(host: string, port: number | string): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
+/** The host of a URL, without the brackets of an IPv6 address. */
+export function hostOfUrl(url: string): string {
+  return new URL(url).hostname.replace(/^\[|\]$/g, '')
+}
+
 /** The URL of a TCP endpoint. */
 export function endpointUrl(host: string, port: number, secure = false): string {
   return `${secure ? 'https' : 'http'}://${hostAndPort(host, port)}`

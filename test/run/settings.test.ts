@@ -41,11 +41,7 @@ t.test("every command has the control plane's flags, but for those that it choos
   ]
   t.same(lacking('object', 'serve'), [])
   t.same([lacking('init'), lacking('join')], [chosen, chosen])
-  t.same(lacking('up'), [
-    ...chosen.toSpliced(1, 0, 'cluster-cidr'),
-    'service-cluster-ip-range',
-    'audit-log-path',
-  ])
+  t.same(lacking('up'), [...chosen, 'audit-log-path'])
 })
 
 t.test('object serve takes the names of server, and its own earlier ones', async (t) => {

@@ -76,8 +76,18 @@ export function boundsOf({ address, length }: Network): readonly [first: bigint,
   return [first, first + size - 1n]
 }
 
+/** The family of a valid address or CIDR. */
+export function familyOf(text: string): Family {
+  return text.includes(':') ? 'IPv6' : 'IPv4'
+}
+
+/** The number of an address of this family. Undefined for any other text. */
+export function numberOf(text: string | undefined, family: Family): bigint | undefined {
+  const address = parseAddress(text ?? '')
+  return address?.family === family ? address.value : undefined
+}
+
 /** The number of an IPv4 address. Undefined for any other text. */
 export function parseIpv4(text: string | undefined): bigint | undefined {
-  const address = parseAddress(text ?? '')
-  return address?.family === 'IPv4' ? address.value : undefined
+  return numberOf(text, 'IPv4')
 }

@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { hostOfUrl } from '../../base/index.ts'
 import { addressText } from '../api/addresses.ts'
 import type { ServiceRanges } from '../apiserver/index.ts'
 import type { ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
@@ -25,14 +26,14 @@ export function clusterAddresses(
   return {
     serviceAddress: addressText({ family: first.family, value: first.first }),
     networks: networks.map(({ text }) => text),
-    address: advertised ?? advertisedAddress(hostOf(url)),
+    address: advertised ?? advertisedAddress(hostOfUrl(url)),
     port: port === '' ? defaultPort : Number(port),
   }
 }
 
 /** The names and addresses that the serving certificate for `url` always has. */
 export function servingHosts(url: string, ranges: ServiceRanges): readonly string[] {
-  const host = hostOf(url)
+  const host = hostOfUrl(url)
   const { serviceAddress, address = host } = clusterAddresses(url, ranges)
   return [host, '127.0.0.1', 'localhost', serviceAddress, address, ...SERVICE_NAMES]
 }
@@ -43,8 +44,4 @@ function advertisedAddress(host: string): string | undefined {
   if (!isLocal) return isIPv4(host) || host.includes(':') ? host : undefined
   const all = Object.values(networkInterfaces()).flatMap((found = []) => found)
   return all.find(({ internal, address }) => !internal && isIPv4(address))?.address
-}
-
-function hostOf(url: string): string {
-  return new URL(url).hostname.replace(/^\[|\]$/g, '')
 }

@@ -1,6 +1,12 @@
 import { errorText } from '../../base/index.ts'
 import { runProgram } from '../../os/index.ts'
 
+/** nft's words for each family: the name of its tables and its header, and its type of address. */
+export const NFT = {
+  IPv4: { ip: 'ip', addressType: 'ipv4_addr' },
+  IPv6: { ip: 'ip6', addressType: 'ipv6_addr' },
+} as const
+
 /** In a user namespace nft cannot enlarge its netlink buffer, which is 208 KiB by default. */
 const SMALL_TRANSACTION_CHARS = 32_000
 

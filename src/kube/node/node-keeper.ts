@@ -15,7 +15,7 @@ const RETRY_MAX_MS = 5000
 export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
   const { client, clock } = world
   const { name, labels, machine } = profile
-  const providedIp = machine?.hasProvider === true ? machine.ip : undefined
+  const providedIp = machine?.hasProvider === true ? machine.ips.join() : undefined
   try {
     const found = await client.get(Node, { name })
     if (found === undefined) {

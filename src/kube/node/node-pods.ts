@@ -1,6 +1,6 @@
 import { errorText, sleep } from '../../base/index.ts'
 import { Node, Pod } from '../api/generated/core.ts'
-import { isReady, isTerminal } from '../api/objects/pods.ts'
+import { isReady, isTerminal, podIpsOf } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { EventRecorder } from '../client/events.ts'
@@ -66,8 +66,8 @@ export class NodePods {
         for (const onChange of this.#subscribers) onChange(uid)
       },
       network: (pod) => ({
-        podCidr: this.#node.spec.podCIDR,
-        takenIps: new Set(this.#neighbours(pod).flatMap(({ status }) => status.podIP ?? [])),
+        podCidrs: this.#node.spec.podCIDRs ?? [],
+        takenIps: new Set(this.#neighbours(pod).flatMap(podIpsOf)),
       }),
     }
   }

@@ -10,7 +10,8 @@ type Quantities = Readonly<Record<string, string>>
 
 /** What a real node says about its machine. */
 export interface MachineFacts {
-  readonly ip: string
+  /** At most one of each family. API servers call the first. */
+  readonly ips: readonly string[]
   /** The port of the agent's API. */
   readonly port: number
   readonly nodeInfo: Draft<NodeStatus['nodeInfo']>
@@ -59,7 +60,7 @@ export function nodeStatus(
     ...(volumesInUse && { volumesInUse: volumesInUse.length > 0 ? volumesInUse : undefined }),
     ...(machine && {
       addresses: provided ?? [
-        { type: 'InternalIP', address: machine.ip },
+        ...machine.ips.map((address) => ({ type: 'InternalIP' as const, address })),
         { type: 'Hostname', address: name },
       ],
       daemonEndpoints: { kubeletEndpoint: { Port: machine.port } },

@@ -92,7 +92,7 @@ export class PodWorker {
     memory.rejection = this.admission?.rejection
     const now = clock.wallTime()
     const resizeProblem = asksForResize(pod) ? this.#host.resizeProblem(pod) : undefined
-    const node = { hostIp: runtime.info.hostIp, networkProblem: this.#host.networkProblem() }
+    const node = { hostIps: runtime.info.hostIps, networkProblem: this.#host.networkProblem() }
     const plan = planPod({ pod, state, memory, pending, now, resizeProblem, ...node })
     this.awaitsRoom = resizeProblem !== undefined
     if (plan.isEnding) memory.stoppingSince ??= now

@@ -13,7 +13,7 @@ export interface Stage {
   readonly pod: Pod
   /** Whether the pod or the agent has begun to stop since the action began. */
   readonly isEnding: () => boolean
-  readonly network: () => Pick<SandboxConfig, 'podCidr' | 'takenIps'>
+  readonly network: () => Pick<SandboxConfig, 'podCidrs' | 'takenIps'>
   readonly report: (notice: Notice) => void
 }
 

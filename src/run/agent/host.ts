@@ -1,7 +1,7 @@
 // What the agent needs from its machine, and what it reports about it.
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
-import { hostname, networkInterfaces, release } from 'node:os'
+import { hostname, release } from 'node:os'
 import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { errorText, sleep } from '../../base/index.ts'
@@ -14,6 +14,7 @@ import type { NodeAgentOptions } from '../../kube/node/agent.ts'
 import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/upkeep/machine.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import type { AgentSettings, NodeSettings } from '../settings/node.ts'
+import { routedAddress } from './addresses.ts'
 
 /** containerd may be starting together with the agent. */
 const SOCKET_WAIT_MS = 10_000
@@ -69,12 +70,11 @@ export function defaultName(): string {
   return hostname().toLowerCase()
 }
 
-/** The IPv4 address of the interface that has the default route. Throws if there is none. */
+/** The address of the interface that has the default route, IPv4 first. Throws if there is none. */
 export function defaultAddress(): string {
-  const device = /^(\S+)\t00000000\t(?:\S+\t){5}00000000\t/m.exec(textOf('/proc/net/route'))?.[1]
-  const found = networkInterfaces()[device ?? '']?.find(({ family }) => family === 'IPv4')
-  if (found !== undefined) return found.address
-  throw new Error('the machine has no default IPv4 route; pass --node-ip')
+  const found = routedAddress('IPv4') ?? routedAddress('IPv6')
+  if (found !== undefined) return found
+  throw new Error('the machine has no default route; pass --node-ip')
 }
 
 /** The certificate of the agent's API, and the CA of its clients, as PEM. */
@@ -108,7 +108,7 @@ export async function servingKeys(
 /** The node's capacity and the facts of its status. */
 export function describeMachine(
   flags: NodeSettings,
-  ip: string,
+  ips: readonly string[],
   port: number,
 ): Pick<NodeAgentOptions, 'capacity' | 'machine'> {
   const capacity = {
@@ -133,5 +133,5 @@ export function describeMachine(
     kernelVersion: release(),
   }
   const hasProvider = flags.cloudProvider === 'external'
-  return { capacity, machine: { ip, port, reserved, nodeInfo, hasProvider } }
+  return { capacity, machine: { ips, port, reserved, nodeInfo, hasProvider } }
 }

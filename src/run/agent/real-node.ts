@@ -19,7 +19,8 @@ import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
-import { NODE_DNS_IP, type NodeSettings } from '../settings/node.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import { nodeDnsAddress, podFamilies } from './addresses.ts'
 import { awaitSocket, describeMachine } from './host.ts'
 import { serveShutdown } from './shutdown.ts'
 
@@ -32,13 +33,17 @@ type NetworkSysctls = ConfigurerOptions['networkSysctls']
 export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'> {
   readonly flags: NodeSettings
   readonly name: string
+  /** The node's primary address, at which the agent listens. */
   readonly ip: string
 }
+
+/** With all addresses of the node, the primary one first. */
+type AddressedSetup = NodeSetup & { readonly ips: readonly string[] }
 
 /** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
 export class RealNode {
   readonly #world: NetworkWorld
-  readonly #setup: NodeSetup
+  readonly #setup: AddressedSetup
   readonly #networkSysctls: NetworkSysctls
   readonly #cri: CriClient
   readonly #sources: PodSources
@@ -49,7 +54,7 @@ export class RealNode {
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
 
-  constructor(world: NetworkWorld, setup: NodeSetup, networkSysctls: NetworkSysctls) {
+  constructor(world: NetworkWorld, setup: AddressedSetup, networkSysctls: NetworkSysctls) {
     const { runtimeEndpoint, rootDir } = setup.flags
     this.#world = world
     this.#setup = setup
@@ -68,7 +73,7 @@ export class RealNode {
 
   /** Resolves when the world's signal aborts. */
   async run(): Promise<void> {
-    const { flags, name, ip } = this.#setup
+    const { flags, name, ips } = this.#setup
     const runtime = await this.#openRuntime()
     const port = await this.#serve(runtime)
     this.#check = new RuntimeCheck(this.#world, () => runtime.problem(), this.#health)
@@ -78,7 +83,7 @@ export class RealNode {
       name,
       runtime,
       labels: flags.label,
-      ...describeMachine(flags, ip, port),
+      ...describeMachine(flags, ips, port),
       health: this.#health,
       statusDelayMs: STATUS_DELAY_MS,
       onRegistered: (pods) => {
@@ -109,18 +114,18 @@ export class RealNode {
   }
 
   async #openRuntime(): Promise<CriRuntime> {
-    const { flags, ip: hostIp } = this.#setup
+    const { flags, ips: hostIps } = this.#setup
     const { rootDir, cgroups, clusterDomain, resolvConf, podLogsDir: logsDir } = flags
     const node = (): Node => this.#node()
     const shared = {
       volumes: this.#volumes,
       sources: this.#sources,
       node,
-      hostIp,
+      hostIps,
       logsDir,
       cgroups,
     }
-    const clusterDns = flags.clusterDns ?? (flags.dns ? NODE_DNS_IP : undefined)
+    const clusterDns = flags.dns ? nodeDnsAddress(flags) : flags.clusterDns
     const config = new PodConfigurer(this.#world, {
       ...shared,
       rootDir,
@@ -147,8 +152,9 @@ export class RealNode {
     const enforcer = new PolicyEnforcer(this.#world, {
       nodeName,
       stateDir: flags.rootDir,
-      dnsAddress: flags.dns ? (flags.clusterDns ?? NODE_DNS_IP) : undefined,
+      dnsAddress: flags.dns ? nodeDnsAddress(flags) : undefined,
       hasTunnel: flags.podNetwork === 'vxlan',
+      families: podFamilies(flags),
       listAttachments: attachmentLister(this.#cri),
     })
     return (sandboxId) => enforcer.admit(sandboxId)

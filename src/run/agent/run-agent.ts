@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { aborted, UsageError } from '../../base/index.ts'
 import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
+import { familyOf } from '../../kube/api/addresses.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
@@ -18,7 +19,8 @@ import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
 import { tuneEngineForAgent } from '../supervisor/tune-engine.ts'
 import { failoverWorld } from './api-servers.ts'
-import { NODE_DNS_IP, type AgentSettings, type NodeSettings } from '../settings/node.ts'
+import type { AgentSettings, NodeSettings } from '../settings/node.ts'
+import { nodeAddresses, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } from './host.ts'
 import { RealNode, type NodeSetup } from './real-node.ts'
 
@@ -31,7 +33,7 @@ export async function runAgent(given: AgentSettings): Promise<void> {
   const setup: NodeSetup = {
     flags,
     name: flags.name ?? defaultName(),
-    ip: flags.nodeIp ?? defaultAddress(),
+    ip: flags.nodeIp?.[0] ?? defaultAddress(),
     tls: await servingKeys(flags, access),
   }
   await prepareMachine(flags)
@@ -61,24 +63,32 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
 }
 
 async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
-  const { flags, name: nodeName, ip: nodeIp } = setup
+  const { flags, name: nodeName } = setup
+  const nodeIps = nodeAddresses(setup.ip, flags)
+  const ipv4 = nodeIps.find((ip) => familyOf(ip) === 'IPv4')
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
   await thawLeftPods(world.clock, flags.rootDir)
   const hasLoopbackBalancers =
     flags.loopbackLoadBalancers &&
     backend !== 'none' &&
-    (await prepareLoopbackBalancers(nodeIp, world.log))
-  if (hasLoopbackBalancers) keepLoopbackBalancers(world, nodeIp)
-  const dnsAddress = flags.dns ? (flags.clusterDns ?? NODE_DNS_IP) : undefined
+    ipv4 !== undefined &&
+    podFamilies(flags).includes('IPv4') &&
+    (await prepareLoopbackBalancers(ipv4, world.log))
+  if (hasLoopbackBalancers) keepLoopbackBalancers(world, ipv4)
+  const dnsAddress = flags.dns ? nodeDnsAddress(flags) : undefined
   if (dnsAddress !== undefined) keepDnsAddress(world, dnsAddress)
-  const node = new RealNode(world, setup, hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined)
-  const network = { nodeName, nodeIp, clusterCidr, cniConfDir, onReady: () => node.onNetwork() }
+  const node = new RealNode(
+    world,
+    { ...setup, ips: nodeIps },
+    hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined,
+  )
+  const network = { nodeName, nodeIps, clusterCidr, cniConfDir, onReady: () => node.onNetwork() }
   await Promise.all([
     node.run(),
     backend !== 'none' &&
       runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
     flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr }),
-    flags.serviceProxy && keepLanBalancers(world, { nodeName, nodeIp }),
+    flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(world, { nodeName, nodeIp: ipv4 }),
     dnsAddress !== undefined &&
       runClusterDns(world, {
         address: dnsAddress,

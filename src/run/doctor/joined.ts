@@ -5,8 +5,10 @@ import { existsSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
+import { endpointUrl, hostAndPort, hostOfUrl } from '../../base/index.ts'
+import { familyOf } from '../../kube/api/addresses.ts'
 import { Node } from '../../kube/api/generated/core.ts'
-import { peerOf } from '../../kube/network/pod-network/peers.ts'
+import { addressOf } from '../../kube/network/pod-network/peers.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { knownApiServers } from '../agent/api-servers.ts'
 import { commandClient } from '../machine/discovery.ts'
@@ -86,15 +88,18 @@ export async function gatherReach(dir: string, rootDir: string): Promise<ReachFa
     ...knownApiServers(rootDir),
   ])
   const servers = [...origins].map((origin): Target => {
-    const { hostname, port } = new URL(origin)
-    return { what: 'API server', host: hostname, port: Number(port || 443) }
+    return {
+      what: 'API server',
+      host: hostOfUrl(origin),
+      port: Number(new URL(origin).port || 443),
+    }
   })
   const reached = await Promise.all(servers.map(reach))
   if (member === undefined) return reached
   const peers = servers.map(({ host }): Target => ({ what: 'store peer', host, port: PORTS.peer }))
   const open = reached.find(({ outcome }) => outcome === 'open')
   const agents = open
-    ? await agentsOf(dir, `https://${open.host}:${open.port}`).catch(() => [])
+    ? await agentsOf(dir, endpointUrl(open.host, open.port, true)).catch(() => [])
     : []
   return [...reached, ...(await Promise.all([...peers, ...agents].map(reach)))]
 }
@@ -114,7 +119,7 @@ export function judgeReach(facts: readonly ReachFact[]): Finding[] {
   const findings = facts.flatMap(({ what, host, port, outcome }) => {
     if (outcome === 'open') return []
     const verdict = what === 'API server' && !hasApi ? failure : warning
-    const target = `the ${what} at ${host}:${port}`
+    const target = `the ${what} at ${hostAndPort(host, port)}`
     return outcome === 'refused'
       ? verdict(`${target} refuses connections`, `start Keelson on ${host}`)
       : verdict(
@@ -135,7 +140,8 @@ async function agentsOf(dir: string, url: string): Promise<Target[]> {
     Node,
   )
   return items.flatMap((node) => {
-    const host = peerOf(node)?.address
+    // An agent listens at its node's first address.
+    const host = addressOf(node, familyOf(node.status.addresses?.[0]?.address ?? ''))
     const port = node.status.daemonEndpoints?.kubeletEndpoint?.Port
     return host !== undefined && port ? { what: 'agent' as const, host, port } : []
   })

@@ -40,7 +40,9 @@ export interface NewMachinePlan extends MachinePlan {
 
 /** The checks of the host, which hold before a machine joins and while it runs. */
 export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
-  const { flags, hostRuntime, podCidr } = plan
+  const { flags, hostRuntime } = plan
+  // Only the rules for IPv4 are read.
+  const podCidr = plan.podCidr.split(',').find((cidr) => !cidr.includes(':'))
   const signal = AbortSignal.timeout(PATIENCE_MS)
   const [firewall, isSynchronized, disk, runtime] = await Promise.all([
     gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
@@ -55,7 +57,7 @@ export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
     ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
     ...judgePrograms(gatherPrograms(programsOf(plan))),
     ...runtime,
-    ...judgeFirewall(firewall, { podCidr, ports }),
+    ...(podCidr === undefined ? [] : judgeFirewall(firewall, { podCidr, ports })),
     system.judgeResolver(flags.resolvConf, textOrEmpty(flags.resolvConf)),
     system.judgeClock(isSynchronized),
     ...judgeDisk(disk, LEAST_FREE),

@@ -13,7 +13,7 @@ export interface PortFact {
 const { ok, failure } = verdictsOf('ports')
 
 /** The finding where there is no address to listen on. */
-export const NO_ADDRESS: Finding = failure('this host has no default IPv4 route', 'pass --node-ip')
+export const NO_ADDRESS: Finding = failure('this host has no default route', 'pass --node-ip')
 
 /** Listens on each port for a moment. */
 export function gatherPorts(ip: string, ports: readonly number[]): Promise<PortFact[]> {

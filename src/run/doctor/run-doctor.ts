@@ -67,7 +67,7 @@ async function checkForMachine(
   const { finding, ranges } = judgeNewRanges(wanted, await hostNetworks().catch(() => []))
   const host = await checkNewHost({
     dir,
-    ip: flags.nodeIp ?? unlessThrown(defaultAddress),
+    ip: flags.nodeIp?.[0] ?? unlessThrown(defaultAddress),
     isMember: isFirst,
     podCidr: ranges?.pods ?? flags.clusterCidr,
     hostRuntime: given['runtime-endpoint'] && flags.runtimeEndpoint,

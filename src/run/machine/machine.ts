@@ -1,3 +1,4 @@
+import { endpointUrl } from '../../base/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { RuntimeSettings } from '../settings/runtime.ts'
 
@@ -35,5 +36,5 @@ export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
 
 /** The URL of one of a member's ports. */
 export function urlOf(ip: string, port: keyof typeof PORTS): string {
-  return `https://${ip}:${PORTS[port]}`
+  return endpointUrl(ip, PORTS[port], true)
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { errorText, sleep, ThrottledLog, type Log } from '../../base/index.ts'
+import { errorText, hostOfUrl, sleep, ThrottledLog, type Log } from '../../base/index.ts'
 import { connect, UNHEALTHY, type Client, type MemberInfo } from '../../client/index.ts'
 import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
@@ -106,7 +106,7 @@ async function addOnce(store: Client, { name, ip }: Place): Promise<MemberRecord
   }
   return members
     .filter((one) => one.name !== '' && !one.isLearner)
-    .map((one) => ({ name: one.name, ip: new URL(one.peerUrls[0] ?? '').hostname }))
+    .map((one) => ({ name: one.name, ip: hostOfUrl(one.peerUrls[0] ?? '') }))
 }
 
 /** Gives a learner its vote, once its API server answers and the leader finds it up to date. */

@@ -43,7 +43,7 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
-    const ip = checked.nodeIp ?? presentAddress(record?.ip) ?? defaultAddress()
+    const ip = checked.nodeIp?.[0] ?? presentAddress(record?.ip) ?? defaultAddress()
     const clusterCidr = (await readNodeRecord(dir))?.clusterCidr ?? checked.clusterCidr
     const flags = { ...checked, clusterCidr }
     return { machine: { dir, name, ip, ...runtimeOf(dir, flags, known) }, record, unlock }

@@ -1,11 +1,17 @@
 // The address ranges of pods and Services. They must not hide anything that the host routes.
 import { UsageError } from '../../base/index.ts'
-import { parseSubnet, type Subnet } from '../../kube/network/ipv4.ts'
+import { ADDRESS_BITS, familyOf, type Family } from '../../kube/api/addresses.ts'
+import {
+  contains,
+  parseClusterCidrs,
+  parseSubnet,
+  type Subnet,
+} from '../../kube/network/subnets.ts'
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL, TUNNEL } from '../../kube/network/pod-network/routes.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 
-/** The values of `--cluster-cidr` and `--service-cluster-ip-range`. */
+/** The values of `--cluster-cidr` and `--service-cluster-ip-range`: one CIDR, or two. */
 export interface Ranges {
   readonly pods: string
   readonly services: string
@@ -23,17 +29,24 @@ type Route = Readonly<Partial<Record<'dst' | 'gateway' | 'dev' | 'protocol' | 't
 /** The flag of each range. */
 export const RANGE_FLAGS = { pods: 'cluster-cidr', services: 'service-cluster-ip-range' } as const
 
-/** In the order of preference. A /14 has room for 1,024 nodes. */
+/** In the order of preference. A /14 and a /54 have room for 1,024 nodes. */
 const CANDIDATES = {
-  pods: ['10.244.0.0/14', '10.200.0.0/14', '172.28.0.0/14', '100.124.0.0/14'],
-  services: ['10.96.0.0/16', '10.196.0.0/16', '172.27.0.0/16', '100.123.0.0/16'],
+  IPv4: {
+    pods: ['10.244.0.0/14', '10.200.0.0/14', '172.28.0.0/14', '100.124.0.0/14'],
+    services: ['10.96.0.0/16', '10.196.0.0/16', '172.27.0.0/16', '100.123.0.0/16'],
+  },
+  IPv6: {
+    pods: ['fd00:10:244::/54', 'fd6b:6565:6c73:400::/54'],
+    services: ['fd00:10:96::/112', 'fd6b:6565:6c73:96::/112'],
+  },
 }
 /** VPNs replace the default route with a few such halves or quarters of all addresses. */
-const DEFAULT_ROUTE_SIZE = 1n << 25n
+const DEFAULT_ROUTE_PREFIX_MAX = 7
 
 /** What this host routes, and its gateways and resolvers. A node's own routes are left out. */
 export async function hostNetworks(): Promise<readonly HostNetwork[]> {
-  const json = await runProgram(['ip', '-4', '-json', 'route', 'show', 'table', 'all'])
+  // With `table all` and no family, `ip` lists those that the kernel has.
+  const json = await runProgram(['ip', '-json', 'route', 'show', 'table', 'all'])
   const resolvers = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'].map(textOrEmpty)
   return networksIn(JSON.parse(json || '[]') as Route[], resolvers.join('\n'))
 }
@@ -51,14 +64,43 @@ export function networksIn(routes: readonly Route[], resolvConf: string): readon
   ]
 }
 
+/** The families of a new cluster, the primary one first. Throws if its two ranges disagree. */
+export function familiesOf({ pods, services }: Partial<Ranges>): readonly Family[] {
+  const [first = ['IPv4' as const], second = first] = [pods, services].flatMap((cidrs) =>
+    cidrs === undefined ? [] : [cidrs.split(',').map(familyOf)],
+  )
+  if (first.join() === second.join()) return first
+  const flags = `--${RANGE_FLAGS.pods} ${pods} and --${RANGE_FLAGS.services} ${services}`
+  throw new UsageError(`${flags} must have the same IP families, in the same order`)
+}
+
+/** The family of the Service `kubernetes`, and so of the API servers' addresses. */
+export function primaryFamily({ services }: Ranges): Family {
+  return familyOf(services.split(',')[0] ?? '')
+}
+
+/** Whether the pod range `now` holds all of `before`. A node cannot gain or lose a family. */
+export function widens(now: string, before: string): boolean {
+  const inner = parseClusterCidrs(before)
+  const outer = parseClusterCidrs(now)
+  return (
+    inner.length === outer.length &&
+    outer.every((range, at) => inner[at] !== undefined && contains(range, inner[at]))
+  )
+}
+
 /** The ranges of a new cluster: those given, and free ones for the rest. Throws for a clash. */
 export function chooseRanges(given: Partial<Ranges>, host: readonly HostNetwork[]): Ranges {
+  const families = familiesOf(given)
   const choose = (kind: keyof Ranges, other: string | undefined): string => {
     const taken = [...host, ...network(other, 'the other range')]
-    const range = given[kind] ?? CANDIDATES[kind].find((one) => !clashOf(one, taken))
-    if (range !== undefined) return range
-    const tried = CANDIDATES[kind].join(', ')
-    throw new UsageError(`this host routes parts of ${tried}; pass a free --${RANGE_FLAGS[kind]}`)
+    const free = (family: Family): string => {
+      const range = CANDIDATES[family][kind].find((one) => !clashOf(one, taken))
+      if (range !== undefined) return range
+      const tried = CANDIDATES[family][kind].join(', ')
+      throw new UsageError(`this host routes parts of ${tried}; pass a free --${RANGE_FLAGS[kind]}`)
+    }
+    return given[kind] ?? families.map(free).join()
   }
   const pods = choose('pods', given.services)
   const ranges = { pods, services: choose('services', pods) }
@@ -78,13 +120,17 @@ export function clashesOf(ranges: Ranges, host: readonly HostNetwork[]): readonl
 
 function clashOf(cidrs: string, taken: readonly HostNetwork[]): HostNetwork | undefined {
   const own = cidrs.split(',').flatMap((cidr) => parseSubnet(cidr.trim()) ?? [])
-  return taken.find(({ subnet }) => {
-    return own.some(({ first, last }) => first <= subnet.last && subnet.first <= last)
-  })
+  // Of two CIDRs that overlap, one holds the other.
+  return taken.find(({ subnet }) =>
+    own.some((one) => contains(one, subnet) || contains(subnet, one)),
+  )
 }
 
-function network(text: string | undefined, use: string, device?: string): readonly HostNetwork[] {
-  const subnet = parseSubnet(text?.includes('/') ? text : `${text}/32`)
-  if (subnet === undefined || subnet.last - subnet.first + 1n >= DEFAULT_ROUTE_SIZE) return []
-  return [{ subnet, use: device === undefined ? use : `${use} on ${device}` }]
+function network(texts: string | undefined, use: string, device?: string): readonly HostNetwork[] {
+  return (texts?.split(',') ?? []).flatMap((text) => {
+    const [address = '', length = ADDRESS_BITS[familyOf(text)]] = text.trim().split('/')
+    const subnet = parseSubnet(`${address}/${length}`)
+    if (subnet === undefined || Number(length) <= DEFAULT_ROUTE_PREFIX_MAX) return []
+    return { subnet, use: device === undefined ? use : `${use} on ${device}` }
+  })
 }

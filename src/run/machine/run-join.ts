@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { contains, parseClusterCidr } from '../../kube/network/ipv4.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
+import { assertAddresses } from '../agent/addresses.ts'
 import { prepareMachine } from '../agent/host.ts'
 import { configureContainerd } from '../containerd/own-containerd.ts'
 import type { InitSettings, JoinSettings, MachineSettings } from '../settings/machine.ts'
@@ -30,7 +30,7 @@ import {
 } from './member-flags.ts'
 import { openMachine, type OpenMachine } from './open-machine.ts'
 import { readRanges } from './published.ts'
-import { chooseRanges, clashesOf, hostNetworks, type Ranges } from './ranges.ts'
+import { chooseRanges, clashesOf, hostNetworks, widens, type Ranges } from './ranges.ts'
 import { expiryOf } from './renewal.ts'
 
 // The member and the X.509 library are imported late: a node that resumes needs neither.
@@ -207,7 +207,7 @@ async function changedFlags(
   const merged = await mergeServerFlags(earlier, serverFlagsOf(flags))
   const before = rangesOf(earlier)
   const after = rangesOf(merged)
-  const isWider = contains(parseClusterCidr(after.pods), parseClusterCidr(before.pods))
+  const isWider = widens(after.pods, before.pods)
   if (!isWider) console.error(`the cluster keeps its --cluster-cidr ${before.pods}`)
   const ranges = isWider ? after : { ...after, pods: before.pods }
   if (rangeFlags(ranges).join() !== rangeFlags(before).join()) await assertFree(ranges)
@@ -236,6 +236,7 @@ async function claimNewMachine(machine: Machine, isMember: boolean): Promise<voi
   const { assertFitHost } = await import('../doctor/machine-checks.ts')
   const plan = { dir, ip, isMember, podCidr: flags.clusterCidr, hostRuntime, flags }
   await assertFitHost(plan, (text) => console.error(`warning: ${text}`))
+  assertAddresses(ip, flags, isMember)
   await prepareMachine(flags)
   await makeFolder(containerdDir ?? dir)
   // The folder marks a machine with its own containerd. An earlier attempt may have left it.

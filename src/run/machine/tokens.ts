@@ -60,7 +60,9 @@ export async function createToken(flags: CreateFlags) {
   await storeToken(client, { id, secret, expiration, description, sealedKeys: keys?.sealed })
   const token = `${id}.${secret}`
   const forMember = keys === undefined ? '' : ` --control-plane --certificate-key ${keys.key}`
-  const command = `keelson join ${server} --token ${token} --ca-hash ${caHash}${forMember}`
+  // zsh takes the brackets of an IPv6 address for a pattern.
+  const url = server.includes('[') ? `'${server}'` : server
+  const command = `keelson join ${url} --token ${token} --ca-hash ${caHash}${forMember}`
   const expires = expiration ?? null
   return { command, id, token, server, caHash, expires, certificateKey: keys?.key }
 }

@@ -61,7 +61,10 @@ export const CONTROL_PLANE_SETTINGS = {
       '',
       "IP address under which pods reach this Kubernetes API (default: the listener's)",
     ),
-    'cluster-cidr': podRange('10.244.0.0/16', 'CIDR range of all pods; each node gets a /24'),
+    'cluster-cidr': podRange(
+      '10.244.0.0/16',
+      'CIDR range of all pods, or one of each IP family; each node gets a /24 or /64',
+    ),
     controllers: list(
       '*',
       'Kubernetes controllers to run: * for all, NAME to add one, -NAME to leave one out, ' +

@@ -1,6 +1,13 @@
 import { isIP, isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { parseDuration } from '../../base/index.ts'
+import {
+  addressText,
+  familyOf,
+  isMapped,
+  parseAddress,
+  parseNetwork,
+} from '../../kube/api/addresses.ts'
 import { declare, type Declare } from './setting.ts'
 
 const NODE_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
@@ -46,14 +53,42 @@ export const ipv4 = declare({
   parse: (given) => (isIPv4(given) ? given : want('an IPv4 address')),
 })
 
-/** The range of all pods. Each node gets a /24 of it. */
-export const podRange = declare({
-  form: '<cidr>',
-  parse: (given) => {
-    const [, address = ''] = /^(.*)\/([89]|1\d|2[0-4])$/.exec(given) ?? []
-    return isIPv4(address) ? given : want('an IPv4 range from /8 to /24, such as 10.244.0.0/16')
-  },
+/** An IP address, in its canonical spelling. */
+export const address = declare({ form: '<ip>', parse: readIp })
+
+/** One address, or one of each family. */
+export const addresses = declare({
+  form: '<ips>',
+  parse: (given): readonly string[] => onePerFamily(given).map(readIp),
 })
+
+/** The range of all pods, or one of each family. Each node gets a /24 and a /64 of them. */
+export const podRange = declare({
+  form: '<cidrs>',
+  parse: (given) => onePerFamily(given).map(readPodRange).join(),
+})
+
+function onePerFamily(given: string): readonly string[] {
+  const all = given.split(',').map((one) => one.trim())
+  const isValid = new Set(all.map(familyOf)).size === all.length
+  return isValid ? all : want('at most one value of each IP family')
+}
+
+function readIp(given: string): string {
+  const parsed = parseAddress(given)
+  return parsed === undefined || isMapped(parsed) ? want('an IP address') : addressText(parsed)
+}
+
+/** As in Kubernetes, a range has room for at most 65,536 nodes. */
+function readPodRange(given: string): string {
+  const { length = 0 } = parseNetwork(given) ?? {}
+  if (familyOf(given) === 'IPv6') {
+    if (length >= 48 && length <= 64) return given
+    return want('an IPv6 range from /48 to /64, such as fd00:10:244::/56')
+  }
+  if (length >= 8 && length <= 24) return given
+  return want('an IPv4 range from /8 to /24, such as 10.244.0.0/16')
+}
 
 /** One of some words. */
 export function oneOf<const Word extends string>(...choices: readonly Word[]): Declare<Word> {

@@ -2,9 +2,10 @@ import { parseQuantity } from '../../kube/api/quantity.ts'
 import { DEFAULT_THRESHOLDS, parseThresholds } from '../../kube/node/upkeep/thresholds.ts'
 import {
   absolutePath,
+  address,
+  addresses,
   between,
   file,
-  ipv4,
   named,
   oneOf,
   readDuration,
@@ -15,6 +16,9 @@ import { declare, grouped, type Settings } from './setting.ts'
 
 /** Where an agent serves the cluster's DNS: a link-local address, the same on every node. */
 export const NODE_DNS_IP = '169.254.20.10'
+
+/** The same for pods without IPv4. IPv6 cannot route a link-local address, so this one is a ULA. */
+export const NODE_DNS_IPV6 = 'fd6b:6565:6c73::a'
 
 type Pairs = Readonly<Record<string, string>>
 
@@ -40,7 +44,10 @@ export const NODE_SETTINGS = {
   'root-dir': dir('/var/lib/keelson', "directory of the pods' volumes"),
   'pod-logs-dir': dir('/var/log/pods', "directory of the containers' logs"),
   ...grouped('Network:', {
-    'node-ip': ipv4(undefined, "the node's address (default: that of the default route)"),
+    'node-ip': addresses(
+      undefined,
+      "the node's address, or one of each IP family (default: of the default route)",
+    ),
     'pod-network': oneOf(
       'routes',
       'vxlan',
@@ -54,10 +61,13 @@ export const NODE_SETTINGS = {
     'loopback-load-balancers': toggle('false', ''),
     'local-registry': named('<url>')(undefined, ''),
     'cni-conf-dir': dir('/etc/cni/net.d', 'where containerd reads CNI configuration'),
-    'cluster-cidr': named('<cidr>')('10.244.0.0/16', "the range of all pods' addresses"),
+    'cluster-cidr': named('<cidrs>')(
+      '10.244.0.0/16',
+      'the range of all pods, or one of each IP family',
+    ),
     'service-proxy': toggle('true', { help: '', off: 'leave Services to another proxy' }),
     dns: toggle('true', { help: '', off: "do not serve the cluster's DNS" }),
-    'cluster-dns': ipv4(undefined, `the pods' DNS server (default: ${NODE_DNS_IP})`),
+    'cluster-dns': address(undefined, `the pods' DNS server (default: ${NODE_DNS_IP})`),
     'cluster-domain': named('<domain>')('cluster.local', 'DNS domain of the cluster'),
     'resolv-conf': file('/etc/resolv.conf', 'resolver for names outside the cluster'),
   }),

@@ -11,7 +11,7 @@ const flags = declare<readonly string[]>({
   parse: (given, earlier = []) => [...earlier, given],
 })
 
-/** The flags of `keelson up`. It chooses the addresses, files and ranges that it leaves out. */
+/** The flags of `keelson up`. It chooses the addresses and files that it leaves out. */
 export const UP_SETTINGS = {
   'data-dir': directory('data', 'directory for data, logs and cluster.json'),
   members: between(1, 9)('3', 'number of members, from 1 to 9'),
@@ -37,11 +37,9 @@ export const UP_SETTINGS = {
     CONTROL_PLANE_SETTINGS,
     'advertise-object-address',
     'audit-log-path',
-    'cluster-cidr',
     'listen-object-urls',
     'object-egress-socket',
     'object-keys-dir',
-    'service-cluster-ip-range',
   ),
   addons: { ...CONTROL_PLANE_SETTINGS.addons, default: '*' },
   ...BACKUP_SETTINGS,

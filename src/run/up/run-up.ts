@@ -17,6 +17,7 @@ import { findMembers } from './control/member-pid.ts'
 import { listNodes } from './control/node-control.ts'
 import type { UpDisplay } from './display.ts'
 import { controlPlaneFlags } from './member-flags.ts'
+import { keepRanges, upRanges, withRanges } from './up-ranges.ts'
 import { planNodes } from './nodes/node-runtime.ts'
 import { prepareUp } from './restore/prepare-up.ts'
 import { writeScrapeTargets } from './scrape-targets.ts'
@@ -105,11 +106,15 @@ async function planKube(settings: UpSettings, warn: (text: string) => void): Pro
   const nodes = await planNodes(settings.runtime, settings.nodes, settings.dataDir)
   if (nodes.obstacle !== undefined) warn(`pods are simulated: ${nodes.obstacle}`)
   const { UpKube } = await import('./up-kube.ts')
+  const ranges = upRanges(settings)
+  const flags = await controlPlaneFlags(withRanges(settings, ranges))
+  await keepRanges(settings.dataDir, ranges)
   return UpKube.plan({
     dir: resolve(settings.dataDir),
     anyPort: settings.json,
-    flags: await controlPlaneFlags(settings),
+    flags,
     nodes,
+    ranges,
     agentFlags: [`--pod-network=${settings.podNetwork}`, ...(settings.agentFlag ?? [])],
     isOffline: settings.offline,
     warn,

@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SILENT_LOG } from '../../base/index.ts'
-import { EGRESS_SOCKET, GATEWAY_IP } from './lan/addresses.ts'
+import { primaryFamily, type Ranges } from '../machine/ranges.ts'
+import { EGRESS_SOCKET, GATEWAYS } from './lan/addresses.ts'
 import { freePort, freePorts, realClock, stderrLog } from '../../os/index.ts'
 import { TcpGateway, type GatewayRules, type Place } from '../tcp-gateway.ts'
 import { LazyNodes } from './nodes/lazy-nodes.ts'
@@ -22,6 +23,7 @@ export interface UpKubeOptions {
   /** A new cluster takes any free port instead of 6443. */
   readonly anyPort: boolean
   readonly nodes: NodePlan
+  readonly ranges: Ranges
   /** The control plane's flags for each member. */
   readonly flags: readonly (readonly string[])[]
   /** More flags for every agent. */
@@ -49,7 +51,7 @@ export class UpKube {
   #views: readonly MemberView[] = []
 
   private constructor(
-    { dir, anyPort, flags, nodes, agentFlags, isOffline, warn }: UpKubeOptions,
+    { dir, anyPort, flags, nodes, ranges, agentFlags, isOffline, warn }: UpKubeOptions,
     wantedPort: number,
     port: number,
     servers: readonly Place[],
@@ -61,7 +63,7 @@ export class UpKube {
     this.#keysDir = join(dir, 'object-keys')
     const isSimulated = nodes.runtime === 'simulated'
     const lanFlags = [
-      `--advertise-object-address=${GATEWAY_IP}`,
+      `--advertise-object-address=${GATEWAYS[primaryFamily(ranges)]}`,
       `--object-egress-socket=${join(dir, MACHINES_DIR, EGRESS_SOCKET)}`,
       // A client that writes to the store can run a pod that mounts this host's files.
       '--local-origins-only',
@@ -77,6 +79,7 @@ export class UpKube {
       dir,
       keysDir: this.#keysDir,
       names: nodes.names,
+      ranges,
       isSimulated,
       isOffline,
       agentFlags,

@@ -51,10 +51,10 @@ export interface Host {
  */
 export async function startHosts(
   t: Test,
-  sandboxImage?: string,
+  { sandboxImage, privateCidrs = [] }: { sandboxImage?: string; privateCidrs?: string[] } = {},
 ): Promise<(name: string) => Promise<Host>> {
   const dir = join(temporaryDir(t), 'lan')
-  const lan = await Lan.start({ dir, isOffline: true })
+  const lan = await Lan.start({ dir, isOffline: true, privateCidrs })
   t.teardown(() => lan.stop().then(() => removeLanDir(dir)))
   let count = 0
   return async (name) => {

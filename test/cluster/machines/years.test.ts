@@ -106,7 +106,7 @@ async function holderOf(address: string, hosts: readonly Host[]): Promise<Host[]
 const skip = needsRelease('0b232e7e').skip || (await needsNodes()).skip
 
 void t.test('three machines', { skip }, async (t) => {
-  const addHost = await startHosts(t, IMAGE)
+  const addHost = await startHosts(t, { sandboxImage: IMAGE })
   const [a, b, c] = [await addHost('a'), await addHost('b'), await addHost('c')]
   const desk = await addHost('desk')
   const onLan = (last: number): string => a.machine.ip.replace(/\d+$/, `${last}`)

@@ -42,7 +42,7 @@ function nodeEvent(box: PodBox, reason: string): Promise<unknown> {
 
 const matrix: Check = async (t, grid) => {
   t.same(await grid.mismatches(NOTHING), [], 'all is open at first')
-  for (const each of casesFor((name) => grid.member(name).ip)) {
+  for (const each of casesFor((name) => grid.member(name).ips)) {
     await enforce(t, grid, each)
     await enforce(t, grid, { title: 'and all is open again', policies: {}, denies: NOTHING })
     if (!t.passing()) return

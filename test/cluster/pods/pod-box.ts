@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
+import { hostAndPort } from '../../../src/base/index.ts'
 import {
   Node,
   Pod,
@@ -13,6 +14,7 @@ import {
 import type { ObjectMeta } from '../../../src/kube/api/generated/meta.ts'
 import { isReady, isTerminal } from '../../../src/kube/api/objects/pods.ts'
 import { compareText, type Draft } from '../../../src/kube/api/objects/resource.ts'
+import { canonicalIp } from '../../../src/kube/network/dns/indexes.ts'
 import type { Connection } from '../../../src/verify/bench/index.ts'
 import { startProgram, type Program, type ProgramOptions } from '../processes.ts'
 import { TestNamespace } from '../workloads/test-namespace.ts'
@@ -22,9 +24,9 @@ import { TOOLS } from './images.ts'
 export const IDLE = 'trap "exit 0" TERM; sleep 3600 & wait'
 /** Answers the pod's name on TCP and UDP port 8080, and the client's address on TCP port 8081. */
 export const SERVE = [
-  'socat TCP-LISTEN:8080,fork,reuseaddr SYSTEM:hostname &',
-  'socat UDP-RECVFROM:8080,fork SYSTEM:"read _; hostname" &',
-  `socat TCP-LISTEN:8081,fork,reuseaddr SYSTEM:'echo $SOCAT_PEERADDR' &`,
+  listening('TCP-LISTEN:8080,fork,reuseaddr', 'SYSTEM:hostname'),
+  listening('UDP-RECVFROM:8080,fork', 'SYSTEM:"read _; hostname"'),
+  listening('TCP-LISTEN:8081,fork,reuseaddr', "SYSTEM:'echo $SOCAT_PEERADDR'"),
   IDLE,
 ].join('\n')
 /** Answers an HTTP request with its method and path, and records the path in /tmp/calls. */
@@ -51,12 +53,23 @@ export function shell(script: string, more: Draft<Container> = {}): Draft<Contai
   return { name: 'main', image: TOOLS, command: ['sh', '-c', script], ...more }
 }
 
+/** Shell text that starts socat in the background, for IPv6 too if the pod has such an address. */
+export function listening(address: string, handler: string): string {
+  const ipv6 = `socat ${address},pf=ip6,ipv6only=1 ${handler}`
+  return `socat ${address} ${handler} &\ngrep -qs ^fd /proc/net/if_inet6 && ${ipv6} &`
+}
+
+/** The client's address in an answer from port 8081. socat prints every digit of IPv6. */
+export function clientIn(answer: string): string | undefined {
+  return canonicalIp(answer.replace(/^\[|\]$/g, ''))
+}
+
 /** A shell command that prints the answer of an address, or `none`. */
 export function ask(host: string, port: number, protocol: 'TCP' | 'UDP' = 'TCP'): string {
   const client =
     protocol === 'TCP'
-      ? `socat -u -T2 TCP:${host}:${port},connect-timeout=1 -`
-      : `echo | socat -t1 - UDP:${host}:${port}`
+      ? `socat -u -T2 TCP:${hostAndPort(host, port)},connect-timeout=1 -`
+      : `echo | socat -t1 - UDP:${hostAndPort(host, port)}`
   return `{ ${client} 2>/dev/null | grep . || echo none; }`
 }
 
@@ -105,8 +118,8 @@ export class PodBox extends TestNamespace {
 
   /** Starts the pod `echo`, which serves HTTP on port 8080. */
   echoServer(): Promise<Pod> {
-    const listen = "socat TCP-LISTEN:8080,fork,reuseaddr EXEC:'sh /tmp/echo'"
-    const container = shell(`echo "$ECHO" >/tmp/echo; ${listen} & ${IDLE}`, {
+    const listen = listening('TCP-LISTEN:8080,fork,reuseaddr', "EXEC:'sh /tmp/echo'")
+    const container = shell(`echo "$ECHO" >/tmp/echo; ${listen} ${IDLE}`, {
       env: [{ name: 'ECHO', value: ECHO }],
       readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 10 },
     })

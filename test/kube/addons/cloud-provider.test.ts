@@ -144,7 +144,7 @@ void t.test('an agent leaves its node to the provider that knows it', async (t) 
   const world = await startWorld(t)
   const { client } = world
   const register = (name: string, hasProvider: boolean): Promise<Node> => {
-    const machine = { ip: A, port: 10_250, nodeInfo: {}, reserved: {}, hasProvider }
+    const machine = { ips: [A], port: 10_250, nodeInfo: {}, reserved: {}, hasProvider }
     return registerNode(world, { name, labels: {}, capacity: {}, machine })
   }
   const isWaiting = ({ spec }: Node) =>

@@ -2,7 +2,7 @@
 // and does what its parent asks for.
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, isIPv6 } from 'node:net'
 import { errorText, seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
 import { runProgram } from '../../../src/os/index.ts'
 import type { PodNetworkOptions } from '../../../src/kube/network/pod-network/pod-network.ts'
@@ -36,8 +36,9 @@ const commands = {
   warnings: async () => warnings.splice(0),
 
   /** Answers each line and each datagram on port 8080 with `NAME CLIENT_ADDRESS`. */
-  async serve(name: string): Promise<void> {
-    const udp = createSocket('udp4', (_, from) => {
+  async serve(name: string, host = '0.0.0.0'): Promise<void> {
+    const ipv6Only = isIPv6(host)
+    const udp = createSocket({ type: ipv6Only ? 'udp6' : 'udp4', ipv6Only }, (_, from) => {
       udp.send(`${name} ${from.address}`, from.port, from.address)
     })
     const tcp = createServer((socket) => {
@@ -49,7 +50,7 @@ const commands = {
     })
     await Promise.all([
       once(udp.bind(8080), 'listening'),
-      once(tcp.listen(8080, '0.0.0.0'), 'listening'),
+      once(tcp.listen({ port: 8080, host, ipv6Only }), 'listening'),
     ])
   },
 
@@ -76,7 +77,7 @@ const commands = {
 
   /** Always sends from the same port, so that all datagrams to one address are one flow. */
   async udp(host: string, port: number): Promise<string> {
-    const socket = createSocket('udp4').bind(5000)
+    const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4').bind(5000)
     socket.connect(port, host, () => socket.send('?', () => undefined))
     return once(socket, 'message', { signal: AbortSignal.timeout(PATIENCE_MS) })
       .then(([message]) => String(message), failure)

@@ -2,6 +2,7 @@ import t from 'tap'
 import { chance, pick, seededRandom, type Random } from '../../../src/base/index.ts'
 import { runProgram } from '../../../src/os/index.ts'
 import { applySteps } from '../../../src/kube/network/nft.ts'
+import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
 import { replaceTable } from '../../../src/kube/network/proxy/nftables.ts'
 import type { ServiceRules } from '../../../src/kube/network/proxy/service-rules.ts'
 import { CLUSTER_CIDR, DRAINING, endpoint, rulesOf, service, slice, TCP, UDP } from './objects.ts'
@@ -53,7 +54,7 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft'])) {
   void t.test(`differences lead to the rules of a full replacement (seed ${seed})`, async (t) => {
     const random = seededRandom(seed)
     const all = new Map<string, ServiceRules>()
-    let table = await replaceTable(all, CLUSTER_CIDR)
+    let table = await replaceTable(all, parseClusterCidr(CLUSTER_CIDR))
     for (let round = 1; round <= 10; round++) {
       for (let change = 0; change < 5; change++) {
         const names = ['a', 'b', 'c', 'd', 'e'].filter(() => chance(random, 0.4))
@@ -65,13 +66,13 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft'])) {
         await applySteps(steps.slice(cut))
       }
       const byDifference = await listing()
-      table = await replaceTable(all, CLUSTER_CIDR)
+      table = await replaceTable(all, parseClusterCidr(CLUSTER_CIDR))
       t.strictSame(byDifference, await listing(), `round ${round}`)
     }
   })
 
   void t.test('rules that exceed the netlink buffer of a user namespace are applied', async (t) => {
-    const empty = await replaceTable(new Map(), CLUSTER_CIDR)
+    const empty = await replaceTable(new Map(), parseClusterCidr(CLUSTER_CIDR))
     const nothing = await listing()
     const address = (at: number): string => `10.244.${at >> 8}.${at & 255}`
     const many = Array.from({ length: 1200 }, (_, at) => endpoint(address(at)))
@@ -79,9 +80,9 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft'])) {
     await applySteps(empty.update(all))
     const byDifference = await listing()
     t.equal(byDifference.join().match(/dnat to/g)?.length, many.length)
-    await replaceTable(all, CLUSTER_CIDR)
+    await replaceTable(all, parseClusterCidr(CLUSTER_CIDR))
     t.strictSame(await listing(), byDifference, 'the staged table has replaced the old one')
-    await replaceTable(new Map(), CLUSTER_CIDR)
+    await replaceTable(new Map(), parseClusterCidr(CLUSTER_CIDR))
     t.strictSame(await listing(), nothing)
   })
 }

@@ -29,7 +29,7 @@ async function startCluster(t: Test, backend: Backend, firstHost: number) {
     const cniConfDir = join(dir, nodeName)
     const options = {
       nodeName,
-      nodeIp: host.address,
+      nodeIps: [host.address],
       clusterCidr: CLUSTER_CIDR,
       backend,
       cniConfDir,

@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { NetworkWorld } from '../../../src/kube/network/host/host-watch.ts'
-import { parseClusterCidr } from '../../../src/kube/network/ipv4.ts'
+import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
 import { peersOf, subnetWarnings } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
 import { pathCommands, pathsTo } from '../../../src/kube/network/pod-network/routes.ts'
@@ -38,7 +38,8 @@ void t.test(
 )
 
 void t.test('a subnet that cannot be routed is reported', async (t) => {
-  const reasons = (cidr?: string) => subnetWarnings(node(cidr), CLUSTER).map(({ reason }) => reason)
+  const reasons = (cidr?: string) =>
+    subnetWarnings(node(cidr), [CLUSTER]).map(({ reason }) => reason)
   t.strictSame([undefined, '10.244.1.0/24', '10.9.0.0/24', 'fd00::/64'].map(reasons), [
     [],
     [],
@@ -65,10 +66,14 @@ void t.test('paths change by difference', async (t) => {
   ])
 })
 
-void t.test('a cluster range that is not IPv4 is refused', async (t) => {
-  const options = { nodeName: 'n', nodeIp: SELF.address, cniConfDir: t.testdir() }
+void t.test('two cluster ranges of one family are refused', async (t) => {
+  const options = { nodeName: 'n', nodeIps: [SELF.address], cniConfDir: t.testdir() }
   await t.rejects(
-    runPodNetwork({} as NetworkWorld, { ...options, backend: 'routes', clusterCidr: 'fd00::/48' }),
-    { message: 'the cluster CIDR fd00::/48 is not an IPv4 range' },
+    runPodNetwork({} as NetworkWorld, {
+      ...options,
+      backend: 'routes',
+      clusterCidr: 'fd00::/48,fd01::/48',
+    }),
+    { message: 'the cluster CIDR fd00::/48,fd01::/48 has two ranges of one IP family' },
   )
 })

@@ -25,7 +25,7 @@ function destinations({ chains, elements }: ServiceRules): string[] | string {
 }
 
 void t.test('the life of a Service, as commands', async (t) => {
-  const table = new RuleTable('T')
+  const table = new RuleTable('T', 'IPv4')
   const web = service('web')
   t.strictSame(update(table, { web: rulesOf(web) }), [
     'add element T cluster-ports { 10.0.0.10 . tcp . 80 : goto refuse }',
@@ -87,6 +87,19 @@ void t.test('some Services get no rules', async (t) => {
   }
 })
 
+void t.test('each family takes only its own addresses, in one spelling', async (t) => {
+  const externalIPs = ['192.0.2.1', '2001:DB8:0::1', 'fe80::1', 'ff02::1', '::1', '::ffff:1.2.3.4']
+  const web = service('web', { clusterIPs: ['10.0.0.10', 'fd00::a'], externalIPs })
+  const ipv6 = ['fd00:1::2', 'fd00:1:0::2', B, 'fd00::3 }'].map((address) => endpoint(address))
+  const slices = [slice('web', [endpoint(A)]), { ...slice('web', ipv6), addressType: 'IPv6' }]
+  const addresses = (family: 'IPv4' | 'IPv6') =>
+    proxiedPorts(web, slices, '', family).flatMap(({ clusterIp, externalIps, targets }) => {
+      return [clusterIp, ...externalIps, ...targets.map(({ address }) => address)]
+    })
+  t.strictSame(addresses('IPv4'), ['10.0.0.10', '192.0.2.1', A])
+  t.strictSame(addresses('IPv6'), ['fd00::a', '2001:db8::1', 'fd00:1::2'])
+})
+
 void t.test('what is invalid in a slice or an address list is left out', async (t) => {
   const bad = ['fd00::2', 'example.test', `${B}\n`, '010.244.1.4', '127.0.0.1', '169.254.1.1', '']
   const good = slice('web', [endpoint(A)])
@@ -107,7 +120,7 @@ void t.test('what is invalid in a slice or an address list is left out', async (
 void t.test(
   'an external address of two Services goes to the second when the first ends',
   async (t) => {
-    const table = new RuleTable('T')
+    const table = new RuleTable('T', 'IPv4')
     const claim = (name: string, clusterIP: string) =>
       rulesOf(service(name, { clusterIP, externalIPs: ['192.0.2.1'] }))
     const added = (changes: Record<string, ServiceRules>) =>

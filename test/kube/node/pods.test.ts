@@ -132,7 +132,7 @@ class Bench {
       log: SILENT_LOG,
       networkProblem: () => this.networkProblem,
       resizeProblem: (resized) => resizeProblemOf(resized, SMALL_NODE, []),
-      network: () => ({ podCidr: '10.244.1.0/24', takenIps: new Set() }),
+      network: () => ({ podCidrs: ['10.244.1.0/24'], takenIps: new Set() }),
       report: (_, { reason, message }) => void this.events.push(`${reason}: ${message}`),
     })
   }
@@ -518,7 +518,7 @@ void t.test('a pod waits for the network, unless it uses the host network', asyn
   const bench = new Bench(podWith({}))
   const onHost = new Bench(podWith({}, { hostNetwork: true }))
   bench.networkProblem = onHost.networkProblem = 'no range'
-  t.same((await onHost.pass(3)).pod.status.podIPs, [{ ip: onHost.runtime.info.hostIp }])
+  t.same((await onHost.pass(3)).pod.status.podIPs, [{ ip: onHost.runtime.info.hostIps[0] }])
   t.same((await bench.pass(3)).events, ['NetworkNotReady: network is not ready: no range'])
   bench.networkProblem = undefined
   t.equal((await bench.change({}).pass(1)).lines.at(-1), '3 Running+ app=up')

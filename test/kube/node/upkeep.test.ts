@@ -273,7 +273,7 @@ void t.test('a node is not ready without a network, or after 30 s without a runt
     async () => problem,
     health,
   )
-  const machine = { ip: '10.0.0.9', port: 1, nodeInfo: {}, reserved: { memory: 100 * MIB } }
+  const machine = { ips: ['10.0.0.9'], port: 1, nodeInfo: {}, reserved: { memory: 100 * MIB } }
   const profile = { name: 'n', labels: {}, capacity: { memory: '1Gi' }, machine, health }
   const readyAfter = async (seconds: number) => {
     await clock.advanceAtRest(seconds * 1000)

@@ -36,3 +36,8 @@ export function dottedSysctl(name: string): string {
   if (!/^[^.]*\//.test(name)) return name
   return name.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'))
 }
+
+/** The addresses that a pod reports, the primary one first. */
+export function podIpsOf({ status: { podIP, podIPs } }: Pod): readonly string[] {
+  return podIPs?.map(({ ip }) => ip) ?? (podIP === undefined ? [] : [podIP])
+}

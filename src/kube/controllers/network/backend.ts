@@ -1,4 +1,4 @@
-import type { Family } from '../../api/addresses.ts'
+import { familyOf, type Family } from '../../api/addresses.ts'
 import type {
   EndpointAddress,
   EndpointPort,
@@ -20,11 +20,6 @@ const HEADLESS = 'service.kubernetes.io/headless'
 export function familiesOf({ spec }: Service): readonly Family[] {
   const families = (spec.ipFamilies ?? []).filter((family) => family !== '')
   return families.length > 0 ? families : [familyOf(spec.clusterIP ?? '')]
-}
-
-/** The family of a valid IP address. */
-export function familyOf(ip: string): Family {
-  return ip.includes(':') ? 'IPv6' : 'IPv4'
 }
 
 /** The labels that a Service's Endpoints and slices inherit. Proxies ignore headless ones. */

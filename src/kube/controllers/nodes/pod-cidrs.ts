@@ -1,5 +1,11 @@
 import { assert } from '../../../base/index.ts'
-import { addressText, boundsOf, parseNetwork } from '../../api/addresses.ts'
+import {
+  ADDRESS_BITS,
+  addressText,
+  boundsOf,
+  parseNetwork,
+  type Family,
+} from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { warning, type Notice } from '../../client/events.ts'
@@ -11,21 +17,27 @@ import {
 } from '../../client/runner/controller.ts'
 import { patch } from '../../client/runner/writes.ts'
 
-const RANGE_SIZE = 256
+/** The prefix length of a node's range, as kube-controller-manager has it by default. */
+const NODE_PREFIX = { IPv4: 24, IPv6: 64 }
 
-/** The range of all pods, as a number of /24s. */
+/** The range of all pods in one family, as a number of nodes' ranges. */
 interface Pool {
   readonly cidr: string
-  readonly firstAddress: number
+  readonly family: Family
+  readonly firstAddress: bigint
+  readonly rangeSize: bigint
   readonly ranges: number
 }
 
 /** The controller with the default of `--cluster-cidr`. */
 export const podCidrs = podCidrsOf('10.244.0.0/16')
 
-/** Gives each node a /24 that no other has. Its memory is the uids of the nodes that got none. */
+/**
+ * Gives each node a range that no other has, in each family of `--cluster-cidr`. Its memory is the
+ * uids of the nodes that got none.
+ */
 export function podCidrsOf(clusterCidr: string): Controller {
-  const pool = poolOf(clusterCidr)
+  const pools = clusterCidr.split(',').map(poolOf)
   return defineSingleton<ReadonlySet<string>>({
     name: 'node-ipam-controller',
     component: 'cidrAllocator',
@@ -43,18 +55,20 @@ export function podCidrsOf(clusterCidr: string): Controller {
       const waiting = nodes
         .filter(({ spec }) => spec.podCIDR === undefined)
         .toSorted((a, b) => rank(a) - rank(b) || oldestFirst(a, b))
-      const free = waiting.length === 0 ? [] : freeRanges(pool, nodes)
-      const left = waiting.slice(free.length)
+      const free = pools.map((pool) => (waiting.length === 0 ? [] : freeRanges(pool, nodes)))
+      // A node's ranges cannot be added to, so it gets all or none.
+      const count = Math.min(...free.map(({ length }) => length))
+      const exhausted = pools.filter((_, at) => free[at]?.length === count)
+      const left = waiting.slice(count)
       return {
         // One at a time: a range is not offered again while its first write may yet land.
-        writes: waiting.slice(0, free.length).map((node, at) => {
-          const value = BigInt(pool.firstAddress + (free[at] ?? 0) * RANGE_SIZE)
-          const podCIDR = `${addressText({ family: 'IPv4', value })}/24`
-          return patch(Node, node, { spec: { podCIDR, podCIDRs: [podCIDR] } })
+        writes: waiting.slice(0, count).map((node, at) => {
+          const podCIDRs = pools.map((pool, index) => cidrOf(pool, free[index]?.[at] ?? 0))
+          return patch(Node, node, { spec: { podCIDR: podCIDRs[0], podCIDRs } })
         }),
         events: left
           .filter(({ metadata }) => memory?.has(metadata.uid) !== true)
-          .map((node) => noneLeft(pool, node)),
+          .flatMap((node) => exhausted.map((pool) => noneLeft(pool, node))),
         memory: new Set(left.map(({ metadata }) => metadata.uid)),
       }
     },
@@ -62,10 +76,18 @@ export function podCidrsOf(clusterCidr: string): Controller {
 }
 
 function poolOf(cidr: string): Pool {
-  const network = parseNetwork(cidr)
-  assert(network?.address.family === 'IPv4', 'the range of all pods is an IPv4 CIDR')
-  const [first = 0, last = 0] = boundsOf(network).map(Number)
-  return { cidr, firstAddress: first, ranges: (last - first + 1) / RANGE_SIZE }
+  const network = parseNetwork(cidr.trim())
+  assert(network !== undefined, 'the range of all pods is a CIDR')
+  const { family } = network.address
+  const [first, last] = boundsOf(network)
+  const rangeSize = 1n << BigInt(ADDRESS_BITS[family] - NODE_PREFIX[family])
+  const ranges = Number((last - first + 1n) / rangeSize)
+  return { cidr, family, firstAddress: first, rangeSize, ranges }
+}
+
+function cidrOf({ family, firstAddress, rangeSize }: Pool, range: number): string {
+  const value = firstAddress + BigInt(range) * rangeSize
+  return `${addressText({ family, value })}/${NODE_PREFIX[family]}`
 }
 
 /** Those after the highest used one come first, since a deleted node's pods may still be there. */
@@ -83,9 +105,9 @@ function freeRanges(pool: Pool, nodes: readonly Node[]): readonly number[] {
 /** The ranges that a CIDR of any size overlaps. */
 function rangesIn(pool: Pool, cidr: string): readonly number[] {
   const network = parseNetwork(cidr)
-  if (network?.address.family !== 'IPv4') return []
+  if (network?.address.family !== pool.family) return []
   const [first = 0, last = 0] = boundsOf(network).map((address) => {
-    return Math.floor((Number(address) - pool.firstAddress) / RANGE_SIZE)
+    return Number(address / pool.rangeSize - pool.firstAddress / pool.rangeSize)
   })
   const from = Math.max(first, 0)
   return Array.from({ length: Math.min(last, pool.ranges - 1) - from + 1 }, (_, at) => from + at)

@@ -1,8 +1,8 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { createServer, type Server, type Socket } from 'node:net'
+import { createServer, isIPv6, type Server, type Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
+import { aborted, errorText, hostAndPort, ThrottledLog, type Clock } from '../../../base/index.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
@@ -12,7 +12,7 @@ import { framed, framesOf, type Transport } from './wire.ts'
 
 /** Options of {@link runClusterDns}. */
 export interface ClusterDnsOptions {
-  /** An IPv4 address. It is added to the node's loopback device if the node lacks it. */
+  /** It is added to the node's loopback device if the node lacks it. */
   readonly address: string
   /** 53 by default. */
   readonly port?: number | undefined
@@ -32,7 +32,7 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
   const { address, port = 53 } = options
   const domain = options.domain.toLowerCase().replace(/\.$/, '')
   // A node that uses this server itself would make each outside name loop.
-  const own = [address, `${address}:53`, `${address}:${port}`]
+  const own = [address, hostAndPort(address, 53), hostAndPort(address, port)]
   const upstreams = options.upstreams.filter((server) => !own.includes(server))
   const responder = new Responder(world, { address, domain }, upstreams)
   const log = new ThrottledLog(world.clock, world.log)
@@ -43,7 +43,7 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
     responder.respond(message, transport).catch(onError)
   await addAddress(address)
   const connections = new Set<Socket>()
-  const udp = udpServer(respond, onError)
+  const udp = udpServer(address, respond, onError)
   const tcp = tcpServer(respond, connections, world.clock)
   try {
     await once(udp.bind(port, address), 'listening')
@@ -70,13 +70,15 @@ export function keepDnsAddress(world: NetworkWorld, address: string): void {
 async function addAddress(address: string): Promise<boolean> {
   const present = Object.values(networkInterfaces()).flat()
   if (present.some((one) => one?.address === address)) return false
-  // With the scope `host`, the kernel never picks it as the source of an outgoing packet.
-  await runProgram(['ip', 'address', 'replace', `${address}/32`, 'dev', 'lo', 'scope', 'host'])
+  // The kernel must not pick it as the source of an outgoing packet. An IPv6 address has no scope
+  // to choose, but is passed over once it is deprecated.
+  const unpicked = isIPv6(address) ? ['nodad', 'preferred_lft', '0'] : ['scope', 'host']
+  await runProgram(['ip', 'address', 'replace', address, 'dev', 'lo', ...unpicked])
   return true
 }
 
-function udpServer(respond: Respond, onError: (error: unknown) => void): UdpSocket {
-  const socket = createSocket('udp4')
+function udpServer(own: string, respond: Respond, onError: (error: unknown) => void): UdpSocket {
+  const socket = createSocket(isIPv6(own) ? 'udp6' : 'udp4')
   return socket.on('message', (message, { port, address }) => {
     respond(message, 'udp')
       .then((response) => response && socket.send(response, port, address))

@@ -1,16 +1,16 @@
 // Addresses that move between machines. The holder adds one to its link, and says so by ARP.
 import { networkInterfaces } from 'node:os'
 import { runProgram } from '../../../os/index.ts'
-import { parseSubnet } from '../ipv4.ts'
+import { parseSubnet } from '../subnets.ts'
 
 /** The metric by which Keelson knows its own addresses again. A /32 has no route to use it on. */
 const MARK = 6443
 
 /** The link of a machine's own address, if `address` is another one of the same subnet. */
 export function linkFor(address: string, ownIp: string): string | undefined {
-  const wanted = parseSubnet(`${address}/32`)?.first
+  const wanted = parseSubnet(`${address}/32`, 'IPv4')?.first
   const hasBoth = ({ address: own, cidr }: { address: string; cidr: string | null }): boolean => {
-    const subnet = own === ownIp ? parseSubnet(cidr ?? '') : undefined
+    const subnet = own === ownIp ? parseSubnet(cidr ?? '', 'IPv4') : undefined
     return !!subnet && wanted !== undefined && subnet.first < wanted && wanted < subnet.last
   }
   if (address === ownIp) return undefined

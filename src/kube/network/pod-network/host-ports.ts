@@ -1,17 +1,19 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgram } from '../../../os/index.ts'
+import type { Family } from '../../api/addresses.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
+import { NFT } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { namespaceOf, wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
 import { CNI_VERSION, NETWORK } from './node-config.ts'
 import { findCniPlugins } from './plugins.ts'
 
 /** Where portmap writes through iptables, and where it does on a host without iptables. */
-const TABLES = ['ip nat', 'ip cni_hostport']
+const TABLES = ['nat', 'cni_hostport']
 
 /** Runs the portmap plugin again for each pod with a hostPort when its table is deleted. */
-export function keepHostPorts(world: NetworkWorld): void {
+export function keepHostPorts(world: NetworkWorld, families: readonly Family[]): void {
   let isLost = false
   const requestSync = syncOnDemand(world, 'the rules for hostPorts', async () => {
     if (!isLost) return
@@ -28,10 +30,13 @@ export function keepHostPorts(world: NetworkWorld): void {
     }
   })
   // Others share `ip nat`, and may make it again at once. So its presence proves nothing.
-  world.host.watchDeletions(TABLES, () => {
-    isLost = true
-    requestSync()
-  })
+  for (const family of families) {
+    const tables = TABLES.map((name) => `${NFT[family].ip} ${name}`)
+    world.host.watchDeletions(tables, () => {
+      isLost = true
+      requestSync()
+    })
+  }
 }
 
 /** Those rules are not in nftables, so no table's absence says anything about them. */

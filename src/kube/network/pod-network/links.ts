@@ -1,5 +1,6 @@
 import { runProgram } from '../../../os/index.ts'
-import { addressText } from '../../api/addresses.ts'
+import { ADDRESS_BITS, addressText, familyOf, type Family } from '../../api/addresses.ts'
+import type { Subnet } from '../subnets.ts'
 import { wiredSandboxes } from './cni-cache.ts'
 import { BRIDGE } from './node-config.ts'
 import type { Peer } from './peers.ts'
@@ -13,6 +14,12 @@ import {
   tunnelMac,
 } from './routes.ts'
 import type { Backend, Paths } from './routes.ts'
+
+/** This node: its address of the primary family, which the tunnel uses, and its pods' subnets. */
+export interface Self {
+  readonly address: string
+  readonly subnets: readonly Subnet[]
+}
 
 /** A device, as `ip -json address` prints it. */
 interface Link {
@@ -28,19 +35,24 @@ interface Link {
 type Row = Readonly<Partial<Record<'dst' | 'gateway' | 'dev' | 'lladdr' | 'mac', string>>>
 
 /** The outer IP, UDP and VXLAN headers, and the inner Ethernet header. */
-const TUNNEL_OVERHEAD = 50
+const TUNNEL_OVERHEAD = { IPv4: 50, IPv6: 70 }
 const ETHERNET_MTU = 1500
 
 const OWN_LINK = new RegExp(`^\\[LINK\\](Deleted )?\\d+: (${BRIDGE}|${TUNNEL}):`)
-const IPV4_CHANGE = /^\[(ROUTE|ADDR)\].*\d+\.\d+\.\d+\.\d+/
+const CHANGE = {
+  IPv4: /^\[(ROUTE|ADDR)\].*\d+\.\d+\.\d+\.\d+/,
+  // Each pod's veth brings link-local and multicast routes, which lead to no node.
+  IPv6: /^\[(ROUTE|ADDR)\](?!.* (dev )?veth).*[\da-f]:[\da-f]*:/,
+}
+const FAMILY_FLAG = { IPv4: '-4', IPv6: '-6' }
 
 /**
- * Whether a line of `ip monitor label` can concern the links or the paths. Any IPv4 route can: the
+ * Whether a line of `ip monitor label` can concern the links or the paths. Any route can: the
  * kernel silently drops ours when their link goes down, and they can return only after the link's.
  */
-export function concernsPodNetwork(event: string): boolean {
+export function concernsPodNetwork(event: string, families: readonly Family[]): boolean {
   if (event.startsWith('[NEIGH]')) return event.includes(TUNNEL)
-  return OWN_LINK.test(event) || IPV4_CHANGE.test(event)
+  return OWN_LINK.test(event) || families.some((family) => CHANGE[family].test(event))
 }
 
 /**
@@ -48,13 +60,14 @@ export function concernsPodNetwork(event: string): boolean {
  * MTU for pods, and the links that it has changed. A link that is right causes no event.
  */
 export async function prepareLinks(
-  self: Peer,
+  self: Self,
   backend: Backend,
 ): Promise<{ readonly mtu: number; readonly changed: readonly string[] }> {
   const links = await query<Link>('ip', 'address', 'show')
   // The address may be on loopback or behind NAT. Then the MTU of the path is not known.
   const uplink = links.find((link) => link.ifname !== 'lo' && hasAddress(link, self.address))
-  const mtu = (uplink?.mtu ?? ETHERNET_MTU) - (backend === 'vxlan' ? TUNNEL_OVERHEAD : 0)
+  const overhead = backend === 'vxlan' ? TUNNEL_OVERHEAD[familyOf(self.address)] : 0
+  const mtu = (uplink?.mtu ?? ETHERNET_MTU) - overhead
   const tunnel = links.find(({ ifname }) => ifname === TUNNEL)
   const removal = tunnel === undefined ? [] : [`link del ${TUNNEL}`]
   const commands = {
@@ -69,36 +82,44 @@ export async function prepareLinks(
 }
 
 function tunnelCommands(
-  self: Peer,
+  self: Self,
   tunnel: Link | undefined,
   uplink: Link | undefined,
   mtu: number,
 ): string[] {
   const mac = tunnelMac(self.address)
-  const { firstAddress } = self.subnet
   const setUp = `link set ${TUNNEL} mtu ${mtu} up`
-  if (tunnel?.address === mac && hasAddress(tunnel, firstAddress)) {
+  if (
+    tunnel?.address === mac &&
+    self.subnets.every((one) => hasAddress(tunnel, one.firstAddress))
+  ) {
     return tunnel.mtu === mtu && tunnel.flags.includes('UP') ? [] : [setUp]
   }
-  const local = uplink === undefined ? '' : `local ${self.address}`
+  // The kernel takes the tunnel's family from this address, and IPv4 without one.
+  const unbound = familyOf(self.address) === 'IPv6' ? 'local ::' : ''
+  const local = uplink === undefined ? unbound : `local ${self.address}`
   return [
     ...(tunnel === undefined ? [] : [`link del ${TUNNEL}`]),
     `link add ${TUNNEL} address ${mac} type vxlan id 1 ${local} dstport ${TUNNEL_PORT} nolearning`,
-    `address replace ${firstAddress}/32 dev ${TUNNEL}`,
+    ...self.subnets.map(({ family, firstAddress }) => {
+      const flags = family === 'IPv6' ? ' nodad' : ''
+      return `address replace ${firstAddress}/${ADDRESS_BITS[family]} dev ${TUNNEL}${flags}`
+    }),
     setUp,
   ]
 }
 
 /** The bridge plugin makes the bridge for the next pod, but does not mend it for those that run. */
 async function bridgeCommands(
-  { subnet }: Peer,
+  { subnets }: Self,
   links: readonly Link[],
   mtu: number,
 ): Promise<string[]> {
   const unplugged = links.filter(({ ifname, master }) => ifname.startsWith('veth') && !master)
   const bridge = links.find(({ ifname }) => ifname === BRIDGE)
-  const gateway = addressText({ family: 'IPv4', value: subnet.first + 1n })
-  const isSound = bridge?.flags.includes('UP') === true && hasAddress(bridge, gateway)
+  const isSound =
+    bridge?.flags.includes('UP') === true &&
+    subnets.every((one) => hasAddress(bridge, gatewayOf(one)))
   if (isSound && unplugged.length === 0) return []
   const interfaces = (await wiredSandboxes()).flatMap(({ result }) => result.interfaces)
   const isWired = ({ ifname }: Link): boolean =>
@@ -106,10 +127,13 @@ async function bridgeCommands(
   if (!links.some(isWired)) return []
   // Pods remember the hardware address of their gateway.
   const mac = interfaces.find(({ name }) => name === BRIDGE)?.mac
-  const address = `address replace ${gateway}/${subnet.cidr.split('/')[1]} brd + dev ${BRIDGE}`
+  const addresses = subnets.map((subnet) => {
+    const flags = subnet.family === 'IPv6' ? 'nodad' : 'brd +'
+    return `address replace ${gatewayOf(subnet)}/${subnet.cidr.split('/')[1]} ${flags} dev ${BRIDGE}`
+  })
   return [
     ...(bridge ? [] : [`link add ${BRIDGE} ${mac ? `address ${mac}` : ''} mtu ${mtu} type bridge`]),
-    ...(isSound ? [] : [address, `link set ${BRIDGE} up`]),
+    ...(isSound ? [] : [...addresses, `link set ${BRIDGE} up`]),
     ...unplugged
       .filter(isWired)
       .flatMap(({ ifname }) => [
@@ -117,6 +141,10 @@ async function bridgeCommands(
         `link set ${ifname} type bridge_slave hairpin on`,
       ]),
   ]
+}
+
+function gatewayOf({ family, first }: Subnet): string {
+  return addressText({ family, value: first + 1n })
 }
 
 function hasAddress(link: Link, address: string): boolean {
@@ -127,8 +155,12 @@ function hasAddress(link: Link, address: string): boolean {
  * Makes the kernel's paths lead to exactly these peers. Entries that are right stay untouched.
  * Resolves with the peers whose path was not complete.
  */
-export async function routeTo(peers: readonly Peer[], backend: Backend): Promise<Peer[]> {
-  const present = await readPaths(backend)
+export async function routeTo(
+  peers: readonly Peer[],
+  backend: Backend,
+  families: readonly Family[],
+): Promise<Peer[]> {
+  const present = await readPaths(backend, families)
   const { ip, bridge } = pathCommands(present, pathsTo(peers, backend))
   try {
     await runBatch('bridge', bridge)
@@ -138,11 +170,16 @@ export async function routeTo(peers: readonly Peer[], backend: Backend): Promise
   return peers.filter((peer) => !hasPaths(present, pathsTo([peer], backend)))
 }
 
-async function readPaths(backend: Backend): Promise<Paths> {
+/** Asks only for the cluster's families, since the kernel may lack IPv6. */
+async function readPaths(backend: Backend, families: readonly Family[]): Promise<Paths> {
+  const rows = async (...args: string[]): Promise<Row[]> => {
+    const lists = families.map((family) => query<Row>('ip', FAMILY_FLAG[family], ...args))
+    return (await Promise.all(lists)).flat()
+  }
   const hasTunnel = backend === 'vxlan'
   const [routes, neighbours, forwarding] = await Promise.all([
-    query<Row>('ip', '-4', 'route', 'show', 'proto', ROUTE_PROTOCOL),
-    hasTunnel ? query<Row>('ip', '-4', 'neigh', 'show', 'dev', TUNNEL, 'nud', 'permanent') : [],
+    rows('route', 'show', 'proto', ROUTE_PROTOCOL),
+    hasTunnel ? rows('neigh', 'show', 'dev', TUNNEL, 'nud', 'permanent') : [],
     hasTunnel ? query<Row>('bridge', 'fdb', 'show', 'dev', TUNNEL) : [],
   ])
   const nextHop = ({ gateway, dev }: Row): string =>

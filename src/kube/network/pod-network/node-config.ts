@@ -1,11 +1,11 @@
+import { hostAndPort } from '../../../base/index.ts'
+import { familyOf, type Family } from '../../api/addresses.ts'
 import { LOOPBACK_BALANCER_CIDR } from '../../api/objects/cloud.ts'
-import type { Subnet } from '../ipv4.ts'
-import { chain } from '../nft.ts'
+import type { Subnet } from '../subnets.ts'
+import { chain, NFT } from '../nft.ts'
 
 /** The bridge that joins the pods of a node. */
 export const BRIDGE = 'cni0'
-/** The table of {@link podRules}. */
-export const POD_TABLE = 'ip keelson-pods'
 /** The name of the network in the CNI configuration. */
 export const NETWORK = 'keelson'
 /** The version of the CNI configuration and of its results. */
@@ -13,9 +13,22 @@ export const CNI_VERSION = '0.4.0'
 /** Where the node's DNS listens. Port 53 stays free for pods and for the host's own servers. */
 export const DNS_LISTEN_PORT = 10_253
 
+const EVERYWHERE = { IPv4: '0.0.0.0/0', IPv6: '::/0' }
+const MULTICAST = { IPv4: '224.0.0.0/4', IPv6: 'ff00::/8' }
+
+/** The table of {@link podRules}. */
+export function podTable(family: Family): string {
+  return `${NFT[family].ip} keelson-pods`
+}
+
 /** The node's CNI configuration. portmap calls iptables only for a pod with a hostPort. */
-export function cniConfig(subnet: Subnet, mtu: number, hasLoopbackBalancers: boolean): string {
-  const routed = ['0.0.0.0/0', ...(hasLoopbackBalancers ? [LOOPBACK_BALANCER_CIDR] : [])]
+export function cniConfig(
+  subnets: readonly Subnet[],
+  mtu: number,
+  hasLoopbackBalancers: boolean,
+): string {
+  const routed = subnets.map(({ family }) => EVERYWHERE[family])
+  if (hasLoopbackBalancers) routed.push(LOOPBACK_BALANCER_CIDR)
   const bridge = {
     type: 'bridge',
     bridge: BRIDGE,
@@ -26,7 +39,7 @@ export function cniConfig(subnet: Subnet, mtu: number, hasLoopbackBalancers: boo
     ipMasq: false,
     ipam: {
       type: 'host-local',
-      ranges: [[{ subnet: subnet.cidr }]],
+      ranges: subnets.map(({ cidr }) => [{ subnet: cidr }]),
       routes: routed.map((dst) => ({ dst })),
     },
   }
@@ -38,7 +51,7 @@ export function cniConfig(subnet: Subnet, mtu: number, hasLoopbackBalancers: boo
 /**
  * The nftables transaction that masquerades traffic from pods to the outside. `isBridgeFiltered`
  * says whether bridged packets pass netfilter, which needs the kernel's br_netfilter. Queries
- * to `dnsAddress` are led to {@link DNS_LISTEN_PORT}.
+ * to `dnsAddress`, if it is of the subnet's family, are led to {@link DNS_LISTEN_PORT}.
  */
 export function podRules(
   subnet: Subnet,
@@ -46,34 +59,43 @@ export function podRules(
   isBridgeFiltered: boolean,
   dnsAddress?: string,
 ): string {
-  const fromPod = `ip saddr ${subnet.cidr}`
-  const nat = [
-    `${fromPod} ip daddr != ${cluster.cidr} ip daddr != ${subnet.cidr} ip daddr != 224.0.0.0/4 masquerade`,
-  ]
+  const { family, cidr } = subnet
+  const { ip } = NFT[family]
+  const table = podTable(family)
+  const fromPod = `${ip} saddr ${cidr}`
+  const toOutside = [cluster.cidr, cidr, MULTICAST[family]].map((one) => `${ip} daddr != ${one}`)
+  const nat = [`${fromPod} ${toOutside.join(' ')} masquerade`]
   // Otherwise a reply would cross the bridge directly, without its address being translated back.
-  if (!isBridgeFiltered) nat.push(`${fromPod} ip daddr ${subnet.cidr} ct status dnat masquerade`)
-  // portmap turns route_localnet on, which would open the node's loopback to pods (CVE-2020-8558).
-  const guard = `iifname "${BRIDGE}" ip daddr 127.0.0.0/8 ip daddr != ${LOOPBACK_BALANCER_CIDR} drop`
+  if (!isBridgeFiltered) nat.push(`${fromPod} ${ip} daddr ${cidr} ct status dnat masquerade`)
+  const hasDns = dnsAddress !== undefined && familyOf(dnsAddress) === family
   return [
-    `add table ${POD_TABLE}`,
-    `delete table ${POD_TABLE}`,
-    `add table ${POD_TABLE}`,
-    `add chain ${POD_TABLE} postrouting { type nat hook postrouting priority 100; }`,
-    ...nat.map((rule) => `add rule ${POD_TABLE} postrouting ${rule}`),
-    // Before any translation, so that replies to a hostPort's clients on loopback still pass.
-    `add chain ${POD_TABLE} prerouting { type filter hook prerouting priority -300; }`,
-    `add rule ${POD_TABLE} prerouting ${guard}`,
-    ...(dnsAddress === undefined ? [] : dnsChains(dnsAddress)),
+    `add table ${table}`,
+    `delete table ${table}`,
+    `add table ${table}`,
+    ...chain(table, 'postrouting', nat, ' { type nat hook postrouting priority 100; }'),
+    ...(family === 'IPv4' ? loopbackGuard(table) : []),
+    ...(hasDns ? dnsChains(table, dnsAddress) : []),
     '',
   ].join('\n')
 }
 
+/**
+ * portmap turns route_localnet on, which would open the node's loopback to pods (CVE-2020-8558).
+ * The chain runs before any translation, so that replies to a hostPort's local clients still pass.
+ */
+function loopbackGuard(table: string): string[] {
+  const rule = `iifname "${BRIDGE}" ip daddr 127.0.0.0/8 ip daddr != ${LOOPBACK_BALANCER_CIDR} drop`
+  return chain(table, 'prerouting', [rule], ' { type filter hook prerouting priority -300; }')
+}
+
 /** The first translation wins, so these come before portmap's, which take every local address. */
-function dnsChains(address: string): string[] {
+function dnsChains(table: string, address: string): string[] {
+  const { ip } = NFT[familyOf(address)]
+  const server = hostAndPort(address, DNS_LISTEN_PORT)
   const rules = ['udp', 'tcp'].map(
-    (protocol) => `ip daddr ${address} ${protocol} dport 53 dnat to ${address}:${DNS_LISTEN_PORT}`,
+    (protocol) => `${ip} daddr ${address} ${protocol} dport 53 dnat to ${server}`,
   )
   return ['prerouting', 'output'].flatMap((hook) =>
-    chain(POD_TABLE, `dns-${hook}`, rules, ` { type nat hook ${hook} priority -110; }`),
+    chain(table, `dns-${hook}`, rules, ` { type nat hook ${hook} priority -110; }`),
   )
 }

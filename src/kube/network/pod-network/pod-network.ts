@@ -1,17 +1,19 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { aborted } from '../../../base/index.ts'
+import { aborted, assert } from '../../../base/index.ts'
+import { familyOf, type Family } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { EventRecorder } from '../../client/events.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
-import { parseClusterCidr, type Subnet } from '../ipv4.ts'
+import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { transact } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
+import { filtersBridge, turnOnForwarding } from './forwarding.ts'
 import { keepHostPorts } from './host-ports.ts'
-import { concernsPodNetwork, prepareLinks, routeTo } from './links.ts'
-import { cniConfig, POD_TABLE, podRules } from './node-config.ts'
-import { peerOf, peersOf, subnetOf, subnetWarnings, type Peer } from './peers.ts'
+import { concernsPodNetwork, prepareLinks, routeTo, type Self } from './links.ts'
+import { cniConfig, podRules, podTable } from './node-config.ts'
+import { addressOf, peersOf, subnetOf, subnetWarnings, type Peer } from './peers.ts'
 import type { Backend } from './routes.ts'
 
 /** The name of the CNI configuration that the agent writes. */
@@ -20,7 +22,9 @@ export const CNI_CONFIG_FILE = '10-keelson.conflist'
 /** Options of {@link runPodNetwork}. */
 export interface PodNetworkOptions {
   readonly nodeName: string
-  readonly nodeIp: string
+  /** The node's addresses, with one of each family of `clusterCidr`. */
+  readonly nodeIps: readonly string[]
+  /** One range, or one of each family with a comma between them. */
   readonly clusterCidr: string
   readonly backend: Backend
   readonly cniConfDir: string
@@ -32,6 +36,12 @@ export interface PodNetworkOptions {
   readonly onReady?: (() => void) | undefined
 }
 
+/** The node's part of the cluster in one family. */
+interface Stack {
+  readonly cluster: Subnet
+  readonly subnet: Subnet
+}
+
 /**
  * Configures CNI for the node's subnet, and keeps routes to the other nodes' subnets. Resolves
  * when the world's signal aborts, and leaves all in place: pods keep their network without it.
@@ -40,97 +50,111 @@ export async function runPodNetwork(
   world: NetworkWorld,
   options: PodNetworkOptions,
 ): Promise<void> {
-  const cluster = parseClusterCidr(options.clusterCidr)
+  const { backend, nodeName } = options
+  const clusters = parseClusterCidrs(options.clusterCidr)
+  const families = clusters.map(({ family }) => family)
+  const primary = clusters[0].family
+  const address = ownAddress(options, primary)
   const nodes = world.informers.of(Node)
-  const events = new EventRecorder(world, { component: 'kubelet', host: options.nodeName })
-  let configuredCidr: string | undefined
+  const events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  let configuredCidrs: string | undefined
   let routed = new Set<string>()
-  const mend = async (self: Peer): Promise<void> => {
-    if ((await findLost([POD_TABLE])).length > 0) {
+  const mend = async (self: Self, stacks: readonly Stack[]): Promise<void> => {
+    const lost = await findLost(stacks.map(({ subnet }) => podTable(subnet.family)))
+    if (lost.length > 0) {
       // If this fails, the retry configures everything.
-      configuredCidr = undefined
-      await writeRules(self, cluster, options)
-      configuredCidr = self.subnet.cidr
-      world.host.reportRestored([`table ${POD_TABLE}`])
+      configuredCidrs = undefined
+      await writeRules(stacks, options)
+      configuredCidrs = cidrsOf(self)
+      world.host.reportRestored(lost.map((table) => `table ${table}`))
     }
-    const { changed } = await prepareLinks(self, options.backend)
+    const { changed } = await prepareLinks(self, backend)
     world.host.reportRestored(changed.map((name) => `link ${name}`))
   }
+  const peersIn = ({ cluster, subnet }: Stack): Peer[] => {
+    // One tunnel carries both families.
+    const via = backend === 'vxlan' ? primary : cluster.family
+    return peersOf(nodes.cache.list(), { address: ownAddress(options, via), subnet }, cluster, via)
+  }
   const requestSync = syncOnDemand(world, 'the pod network', async () => {
-    const node = nodes.cache.get(options.nodeName)
-    const subnet = node && subnetOf(node)
-    if (subnet === undefined) return
-    const self = { address: options.nodeIp, subnet }
-    if (configuredCidr === subnet.cidr) await mend(self)
+    const node = nodes.cache.get(nodeName)
+    const stacks = clusters.flatMap((cluster) => {
+      const subnet = node && subnetOf(node, cluster.family)
+      return subnet === undefined ? [] : { cluster, subnet }
+    })
+    if (stacks.length === 0) return
+    const self = { address, subnets: stacks.map(({ subnet }) => subnet) }
+    if (configuredCidrs === cidrsOf(self)) await mend(self, stacks)
     else {
-      await configureNode(self, cluster, options)
-      configuredCidr = subnet.cidr
+      await configureNode(self, stacks, options)
+      configuredCidrs = cidrsOf(self)
       options.onReady?.()
     }
-    const peers = peersOf(nodes.cache.list(), self, cluster)
-    const added = await routeTo(peers, options.backend)
+    const peers = stacks.flatMap(peersIn)
+    const added = await routeTo(peers, backend, families)
     if (added.some((peer) => routed.has(idOf(peer)))) {
       world.host.reportRestored(['the routes to other nodes'])
     }
     routed = new Set(peers.map(idOf))
   })
   const findLost = world.host.watchTables(requestSync)
-  world.host.watchLinks(concernsPodNetwork, requestSync)
-  keepHostPorts(world)
+  world.host.watchLinks((event) => concernsPodNetwork(event, families), requestSync)
+  keepHostPorts(world, families)
   await nodes.synced
   nodes.subscribe((now, before) => {
-    if (routingFacts(now) === routingFacts(before)) return
+    if (routingFacts(now, families) === routingFacts(before, families)) return
     requestSync()
-    if (now?.metadata.name !== options.nodeName) return
-    for (const notice of subnetWarnings(now, cluster)) events.record(now, notice)
+    if (now?.metadata.name !== nodeName) return
+    for (const notice of subnetWarnings(now, clusters)) events.record(now, notice)
   })
   await aborted(world.signal).catch(() => undefined)
+}
+
+function ownAddress({ nodeIps }: PodNetworkOptions, family: Family): string {
+  const address = nodeIps.find((ip) => familyOf(ip) === family)
+  assert(address !== undefined, 'the node has an address of each family of the cluster')
+  return address
+}
+
+function cidrsOf({ subnets }: Self): string {
+  return subnets.map(({ cidr }) => cidr).join()
 }
 
 function idOf({ address, subnet }: Peer): string {
   return `${address} ${subnet.cidr}`
 }
 
-function routingFacts(node: Node | undefined): string {
-  return node === undefined ? '' : `${node.spec.podCIDR} ${peerOf(node)?.address}`
+/** The subnets of a Node are set together, and once. */
+function routingFacts(node: Node | undefined, families: readonly Family[]): string {
+  if (node === undefined) return ''
+  return `${node.spec.podCIDR} ${families.map((family) => addressOf(node, family)).join()}`
 }
 
 async function configureNode(
-  self: Peer,
-  cluster: Subnet,
+  self: Self,
+  stacks: readonly Stack[],
   options: PodNetworkOptions,
 ): Promise<void> {
   const { backend, cniConfDir, hasLoopbackBalancers = false } = options
-  const [{ mtu }] = await Promise.all([
-    prepareLinks(self, backend),
-    writeRules(self, cluster, options),
-  ])
+  const [{ mtu }] = await Promise.all([prepareLinks(self, backend), writeRules(stacks, options)])
   // containerd loads the file at once, so it must never see a part of it.
   const path = join(cniConfDir, CNI_CONFIG_FILE)
   await mkdir(cniConfDir, { recursive: true })
-  await writeFile(`${path}.new`, cniConfig(self.subnet, mtu, hasLoopbackBalancers))
+  await writeFile(`${path}.new`, cniConfig(self.subnets, mtu, hasLoopbackBalancers))
   await rename(`${path}.new`, path)
 }
 
 async function writeRules(
-  self: Peer,
-  cluster: Subnet,
+  stacks: readonly Stack[],
   { dnsAddress }: PodNetworkOptions,
 ): Promise<void> {
-  await turnOn('ipv4/ip_forward')
-  const isBridgeFiltered = await turnOn('bridge/bridge-nf-call-iptables').then(
-    () => true,
-    () => false,
-  )
-  await transact([podRules(self.subnet, cluster, isBridgeFiltered, dnsAddress)])
+  const tables = stacks.map(async ({ cluster, subnet }) => {
+    await turnOnForwarding(subnet.family)
+    return podRules(subnet, cluster, await filtersBridge(subnet.family), dnsAddress)
+  })
+  await transact(await Promise.all(tables))
   if (dnsAddress === undefined) return
   // A client that keeps its socket would go on asking port 53. conntrack fails if there is none.
   const untranslated = ['-p', 'udp', '--orig-dst', dnsAddress, '--reply-port-src', '53']
   void runProgram(['conntrack', '-D', ...untranslated]).catch(() => undefined)
-}
-
-/** Turns on a setting of this network namespace. One that is on already may be read-only. */
-async function turnOn(setting: string): Promise<void> {
-  const path = `/proc/sys/net/${setting}`
-  if ((await readFile(path, 'utf8')).trim() !== '1') await writeFile(path, '1')
 }

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto'
+import { familyOf } from '../../api/addresses.ts'
 import type { Peer } from './peers.ts'
 
 /** How packets reach other nodes: `routes` needs all nodes on one link, `vxlan` only UDP. */
@@ -24,6 +26,11 @@ export interface Paths {
 
 /** The hardware address of a node's tunnel. Peers compute it, so it need not be published. */
 export function tunnelMac(nodeAddress: string): string {
+  if (familyOf(nodeAddress) === 'IPv6') {
+    // No five bytes of an IPv6 address are sure to differ between nodes.
+    const digest = createHash('sha256').update(nodeAddress).digest('hex')
+    return `06${digest.slice(0, 10).replace(/../g, ':$&')}`
+  }
   const bytes = nodeAddress.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))
   return `02:6b:${bytes.join(':')}`
 }

@@ -1,10 +1,11 @@
-import { readFile } from 'node:fs/promises'
 import { deferred, errorText } from '../../../base/index.ts'
+import type { Family } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
 import type { Informer } from '../../client/cache/informer.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import type { FindLost, NetworkWorld } from '../host/host-watch.ts'
+import { filtersBridge } from '../pod-network/forwarding.ts'
 import { subnetOf } from '../pod-network/peers.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { catchUpWithPolicies } from './catch-up.ts'
@@ -22,6 +23,8 @@ export interface EnforcerOptions {
   /** Where the node serves the cluster's DNS, if it does. */
   readonly dnsAddress: string | undefined
   readonly hasTunnel: boolean
+  /** Those of the pod network. */
+  readonly families: readonly Family[]
   readonly listAttachments: () => Promise<readonly Attachment[]>
 }
 
@@ -32,12 +35,11 @@ interface Waiter {
 }
 
 const ADMISSION_TIMEOUT_MS = 20_000
-const BRIDGE_FILTER = '/proc/sys/net/bridge/bridge-nf-call-iptables'
 const UNFILTERED =
   'The kernel lacks br_netfilter, so isolated pods have no direct traffic with the pods of their ' +
   'node, even if a policy allows it; run modprobe br_netfilter'
 const UNGUARDED =
-  'The runtime does not name the bridge port of a pod, so it can use IPv6 and forged addresses'
+  'The runtime does not name the bridge port of a pod, so it can forge its addresses'
 
 /** Keeps a node's rules for network policies until the world's signal aborts, and leaves them. */
 export class PolicyEnforcer {
@@ -117,26 +119,34 @@ export class PolicyEnforcer {
       await this.#tables.remove()
       return () => true
     }
-    const rules = await this.#plan((this.#peers ??= new PeerWatch(this.#world, this.#requestSync)))
-    if (rules === undefined) return () => false
-    await this.#tables.replace(rules)
-    if (!rules.isBridgeFiltered) this.#warnOnce(UNFILTERED)
-    if (!rules.attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
-    return (id) => rules.pods.some(({ attachment }) => attachment.sandboxId === id)
+    const stacks = await this.#plan((this.#peers ??= new PeerWatch(this.#world, this.#requestSync)))
+    if (stacks.length === 0) return () => false
+    await this.#tables.replace(stacks)
+    for (const { isBridgeFiltered, attachments } of stacks) {
+      if (!isBridgeFiltered) this.#warnOnce(UNFILTERED)
+      if (!attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
+    }
+    // An address without rules is cut off, so one family's rules are enough to start.
+    const pods = stacks.flatMap((rules) => rules.pods)
+    return (id) => pods.some(({ attachment }) => attachment.sandboxId === id)
   }
 
-  /** Undefined while the node has no subnet, and when a stop may have left the caches empty. */
-  async #plan(peers: PeerWatch): Promise<NodeRules | undefined> {
-    const { nodeName, dnsAddress, hasTunnel } = this.#options
+  /** The rules for each of the node's subnets. None when a stop may have left the caches empty. */
+  async #plan(peers: PeerWatch): Promise<NodeRules[]> {
+    const { nodeName, dnsAddress, hasTunnel, families } = this.#options
     await peers.synced
     const attachments = await this.#listAttachments()
-    const isBridgeFiltered = (await readFile(BRIDGE_FILTER, 'utf8').catch(() => '')).trim() === '1'
+    const areFiltered = await Promise.all(families.map(filtersBridge))
     const node = this.#nodes.cache.get(nodeName)
-    const subnet = node && subnetOf(node)
-    if (subnet === undefined || this.#world.signal.aborted) return undefined
+    if (node === undefined || this.#world.signal.aborted) return []
     const policies = this.#policies.cache.list()
-    const pods = podRulesOf({ ...peers.list(), policies, attachments, subnet, dnsAddress })
-    return { pods, attachments, subnet, isBridgeFiltered, hasTunnel, dnsAddress }
+    return families.flatMap((family, at) => {
+      const subnet = subnetOf(node, family)
+      if (subnet === undefined) return []
+      const pods = podRulesOf({ ...peers.list(), policies, attachments, subnet, dnsAddress })
+      const isBridgeFiltered = areFiltered[at] === true
+      return { pods, attachments, subnet, isBridgeFiltered, hasTunnel, dnsAddress }
+    })
   }
 
   /** While the runtime is down its pods keep their addresses, and policies must still change. */

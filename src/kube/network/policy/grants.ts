@@ -1,14 +1,16 @@
 // From one rule of a policy to the connections that it allows. Pure.
 import { groupBy } from '../../../base/index.ts'
+import type { Family } from '../../api/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort } from '../../api/generated/networking.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import { selectorMatches, type Labels } from '../../api/objects/selectors.ts'
 import type { Endpoint, Grant, Ports } from './model.ts'
-import { ANYWHERE, blockRanges, covers, merged, only, type Range } from './ranges.ts'
+import { anywhere, blockRanges, covers, merged, only, type Range } from './ranges.ts'
 
-/** The cluster as a policy sees it. */
+/** The cluster as a policy sees it, in one family. */
 export interface Scope {
+  readonly family: Family
   /** The policy's namespace. */
   readonly namespace: string
   readonly namespaceLabels: ReadonlyMap<string, Labels>
@@ -59,14 +61,16 @@ export function egressGrants(rule: Rule, scope: Scope): Grant[] {
 }
 
 function peerRanges({ peers }: Rule, scope: Scope): Range[] {
-  if (peers.length === 0) return [ANYWHERE]
+  if (peers.length === 0) return [anywhere(scope.family)]
   const rangesOf = (peer: NetworkPolicyPeer): Range[] =>
     [...scope.endpoints]
       .flatMap(([namespace, all]) => (selectsNamespace(peer, namespace, scope) ? all : []))
       .filter(({ pod }) => selectorMatches(peer.podSelector ?? {}, pod.metadata.labels))
       .map(({ address }) => only(address))
   return merged(
-    peers.flatMap((peer) => (peer.ipBlock ? blockRanges(peer.ipBlock) : rangesOf(peer))),
+    peers.flatMap((peer) =>
+      peer.ipBlock ? blockRanges(peer.ipBlock, scope.family) : rangesOf(peer),
+    ),
   )
 }
 
@@ -116,7 +120,7 @@ function dnsGrants({ peers, ports }: Rule, scope: Scope): Grant[] {
   if (dnsAddress === undefined) return []
   const isDns = (peer: NetworkPolicyPeer): boolean =>
     peer.ipBlock
-      ? covers(blockRanges(peer.ipBlock), dnsAddress)
+      ? covers(blockRanges(peer.ipBlock, scope.family), dnsAddress)
       : selectsNamespace(peer, namespace, scope) && selectorMatches(peer.podSelector ?? {}, labels)
   if (peers.length > 0 && !peers.some(isDns)) return []
   const allows = (protocol: keyof typeof portNames, entry: NetworkPolicyPort): boolean =>

@@ -1,6 +1,6 @@
 import type { Namespace, Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicy } from '../../api/generated/networking.ts'
-import type { Subnet } from '../ipv4.ts'
+import type { Subnet } from '../subnets.ts'
 import type { Range } from './ranges.ts'
 
 /** A pod's port on the node's bridge, and the hardware address behind it. */
@@ -9,7 +9,7 @@ export interface Link {
   readonly mac: string
 }
 
-/** How a running sandbox of this node is joined to the pod network, as its runtime reports. */
+/** How a running sandbox of this node is joined to the pod network, by one of its addresses. */
 export interface Attachment {
   readonly sandboxId: string
   readonly podUid: string
@@ -17,7 +17,7 @@ export interface Attachment {
   readonly link: Link | undefined
 }
 
-/** All that the rules of one node depend on. */
+/** All that the rules of one node depend on, in the family of its subnet. */
 export interface PolicyInputs {
   readonly policies: readonly NetworkPolicy[]
   readonly pods: readonly Pod[]
@@ -61,7 +61,7 @@ export interface PodRules extends Readonly<Record<Direction, readonly Grants[]>>
   readonly address: bigint
 }
 
-/** What the tables of a node are made from. */
+/** What the tables of a node are made from, in the family of its subnet. */
 export interface NodeRules {
   readonly pods: readonly PodRules[]
   /** Also those whose pod is unknown. */

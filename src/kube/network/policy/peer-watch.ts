@@ -1,5 +1,6 @@
 import { Namespace, Pod } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
+import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels } from '../../api/objects/selectors.ts'
 import { Informer } from '../../client/cache/informer.ts'
 import type { ClientWorld } from '../../client/world.ts'
@@ -41,6 +42,7 @@ function isSamePeer(now: Pod, before: Pod): boolean {
   return (
     now.metadata.uid === before.metadata.uid &&
     now.status.podIP === before.status.podIP &&
+    isSame(now.status.podIPs, before.status.podIPs) &&
     isTerminal(now) === isTerminal(before) &&
     hasSameLabels(now, before)
   )

@@ -1,9 +1,9 @@
 // From the cluster's objects to what each pod of one node may do. Pure.
-import { parseIpv4 } from '../../api/addresses.ts'
+import { numberOf } from '../../api/addresses.ts'
 import { groupBy } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicy } from '../../api/generated/networking.ts'
-import { isTerminal } from '../../api/objects/pods.ts'
+import { isTerminal, podIpsOf } from '../../api/objects/pods.ts'
 import { selectorMatches } from '../../api/objects/selectors.ts'
 import { egressGrants, ingressGrants, type Scope } from './grants.ts'
 import type { Attachment, Direction, Endpoint, Grants, PodRules, PolicyInputs } from './model.ts'
@@ -18,12 +18,14 @@ export function podRulesOf(inputs: PolicyInputs): PodRules[] {
   const pods = inputs.pods.filter((pod) => pod.spec.hostNetwork !== true && !isTerminal(pod))
   const local = localEndpoints(pods, inputs)
   const all = [...local, ...remoteEndpoints(pods, inputs)]
+  const { family } = inputs.subnet
   const cluster = {
+    family,
     endpoints: groupBy(all, ({ pod }) => pod.metadata.namespace),
     namespaceLabels: new Map(
       inputs.namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]),
     ),
-    dnsAddress: parseIpv4(inputs.dnsAddress),
+    dnsAddress: numberOf(inputs.dnsAddress, family),
   }
   for (const policy of inputs.policies) {
     const { namespace } = policy.metadata
@@ -56,7 +58,7 @@ function localEndpoints(pods: readonly Pod[], inputs: PolicyInputs): LocalEndpoi
   const byUid = new Map(pods.map((pod) => [pod.metadata.uid, pod]))
   const endpoints = inputs.attachments.flatMap((attachment) => {
     const pod = byUid.get(attachment.podUid)
-    const address = parseIpv4(attachment.ip)
+    const address = numberOf(attachment.ip, inputs.subnet.family)
     if (pod === undefined || address === undefined) return []
     return { pod, address, attachment, ingress: [], egress: [] }
   })
@@ -65,7 +67,7 @@ function localEndpoints(pods: readonly Pod[], inputs: PolicyInputs): LocalEndpoi
 
 function remoteEndpoints(pods: readonly Pod[], { subnet }: PolicyInputs): Endpoint[] {
   const endpoints = pods.flatMap((pod) => {
-    const address = parseIpv4(pod.status.podIP)
+    const [address] = podIpsOf(pod).flatMap((ip) => numberOf(ip, subnet.family) ?? [])
     return address === undefined || covers([subnet], address) ? [] : { pod, address }
   })
   return undisputed(endpoints)

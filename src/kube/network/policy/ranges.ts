@@ -1,15 +1,17 @@
-import { addressText } from '../../api/addresses.ts'
+import { ADDRESS_BITS, addressText, type Family } from '../../api/addresses.ts'
 import type { IPBlock } from '../../api/generated/networking.ts'
-import { parseSubnet } from '../ipv4.ts'
+import { parseSubnet } from '../subnets.ts'
 
-/** IPv4 addresses from `first` to `last`, inclusive. Numbers keep users' text out of the rules. */
+/** Addresses of one family from `first` to `last`. Numbers keep users' text out of the rules. */
 export interface Range {
   readonly first: bigint
   readonly last: bigint
 }
 
-/** Every IPv4 address. */
-export const ANYWHERE: Range = { first: 0n, last: 0xffff_ffffn }
+/** Every address of a family. */
+export function anywhere(family: Family): Range {
+  return { first: 0n, last: (1n << BigInt(ADDRESS_BITS[family])) - 1n }
+}
 
 /** The range of one address. */
 export function only(address: bigint): Range {
@@ -32,10 +34,10 @@ export function merged(ranges: readonly Range[]): Range[] {
   return result
 }
 
-/** The addresses of an ipBlock. It has none if it is IPv6, or if any part of it is unreadable. */
-export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
-  const block = parseSubnet(cidr)
-  const holes = except.flatMap((text) => parseSubnet(text) ?? [])
+/** The addresses of an ipBlock in a family. It has none if any part of it is unreadable. */
+export function blockRanges({ cidr, except = [] }: IPBlock, family: Family): Range[] {
+  const block = parseSubnet(cidr, family)
+  const holes = except.flatMap((text) => parseSubnet(text, family) ?? [])
   if (block === undefined || holes.length < except.length) return []
   const ranges: Range[] = []
   let first = block.first
@@ -47,12 +49,8 @@ export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
   return [...ranges, { first, last: block.last }].filter((range) => range.first <= range.last)
 }
 
-/** An address as nft reads it. */
-export function ipv4Text(value: bigint): string {
-  return addressText({ family: 'IPv4', value })
-}
-
 /** A range as nft reads it. */
-export function rangeText({ first, last }: Range): string {
-  return first === last ? ipv4Text(first) : `${ipv4Text(first)}-${ipv4Text(last)}`
+export function rangeText({ first, last }: Range, family: Family): string {
+  const ends = first === last ? [first] : [first, last]
+  return ends.map((value) => addressText({ family, value })).join('-')
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { applySteps, listTables, transact } from '../nft.ts'
+import { applySteps, listTables, NFT, transact } from '../nft.ts'
 import { filterHooks, filterSteps } from './filter-table.ts'
 import { guardHooks, guardSteps } from './guard-table.ts'
 import type { NodeRules } from './model.ts'
@@ -42,16 +42,16 @@ export class PolicyTables {
    * Fills new tables, hooks them in one transaction, and only then deletes the old ones. Meanwhile
    * a packet must pass both, so none slips through. After a failure the old ones stay in force.
    */
-  async replace(rules: NodeRules): Promise<void> {
-    const text = stepsOf(NAME, rules).join('\n')
+  async replace(stacks: readonly NodeRules[]): Promise<void> {
+    const text = stepsOf(NAME, stacks).join('\n')
     if (text === this.#applied) return
     await writeFile(this.#mark, '')
     const old = await this.#takePresent()
     let number = 1
     while (old.some((table) => table.endsWith(`-${number}`))) number++
     const name = `${NAME}-${number}`
-    const tables = [`ip ${name}`, `bridge ${name}`]
-    await applySteps(stepsOf(name, rules)).catch(async (error: unknown) => {
+    const tables = [...stacks.map((rules) => filterTable(name, rules)), `bridge ${name}`]
+    await applySteps(stepsOf(name, stacks)).catch(async (error: unknown) => {
       await deleteTables(tables).catch(() => undefined)
       throw error
     })
@@ -76,11 +76,22 @@ export class PolicyTables {
   }
 }
 
-function stepsOf(name: string, rules: NodeRules): string[] {
-  const filter = `ip ${name}`
+/** Each family has a filter table, and all share the guard table. */
+function stepsOf(name: string, stacks: readonly NodeRules[]): string[] {
   const guard = `bridge ${name}`
-  const hooks = [...filterHooks(filter, rules), ...guardHooks(guard, rules)]
-  return [...filterSteps(filter, rules), ...guardSteps(guard, rules), hooks.join('\n')]
+  const hooks = [
+    ...stacks.flatMap((rules) => filterHooks(filterTable(name, rules), rules)),
+    ...guardHooks(guard, stacks),
+  ]
+  return [
+    ...stacks.flatMap((rules) => filterSteps(filterTable(name, rules), rules)),
+    ...guardSteps(guard, stacks),
+    hooks.join('\n'),
+  ]
+}
+
+function filterTable(name: string, { subnet }: NodeRules): string {
+  return `${NFT[subnet.family].ip} ${name}`
 }
 
 /** Each is added first, so that one that is already gone is no error. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { compareText } from '../../api/objects/resource.ts'
-import { contains, parseSubnet } from '../ipv4.ts'
+import { contains, parseSubnet } from '../subnets.ts'
 import type { ProxiedPort, Target } from './service-ports.ts'
 
 const TRIES_MAX = 8
@@ -13,7 +13,7 @@ export function targetsFor(
   { sourceRanges, affinitySeconds, targets }: ProxiedPort,
   client: { readonly address: string; readonly port: number },
 ): readonly Target[] {
-  const source = parseSubnet(`${client.address}/32`)
+  const source = parseSubnet(`${client.address}/32`, 'IPv4')
   const isAllowed = sourceRanges?.some((text) => {
     const range = parseSubnet(text)
     return range !== undefined && source !== undefined && contains(range, source)

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
+import type { Family } from '../../api/addresses.ts'
 import type { Service } from '../../api/generated/core.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
@@ -28,8 +29,10 @@ export class HealthChecks {
   readonly #checks = new Map<string, HealthCheck>()
   readonly #servers = new Map<number, Server>()
   readonly #requestSync: () => void
+  readonly #host: string
 
-  constructor(world: ClientWorld) {
+  constructor(world: ClientWorld, family: Family) {
+    this.#host = family === 'IPv6' ? '::' : '0.0.0.0'
     this.#requestSync = syncOnDemand(world, 'the health check ports', () => this.#sync())
     world.signal.addEventListener('abort', () => this.#closeAllBut(new Set()), { once: true })
   }
@@ -52,7 +55,10 @@ export class HealthChecks {
     const server = createServer((_, response) => this.#answer(port, response))
     this.#servers.set(port, server)
     server.on('error', () => server.listening || this.#servers.delete(port))
-    await once(server.listen(port, '0.0.0.0'), 'listening')
+    await once(
+      server.listen({ port, host: this.#host, ipv6Only: this.#host === '::' }),
+      'listening',
+    )
   }
 
   #closeAllBut(ports: ReadonlySet<number>): void {

@@ -1,32 +1,34 @@
 import { runProgram } from '../../../os/index.ts'
-import { applyInParts, transact, tryTransaction } from '../nft.ts'
+import { applyInParts, NFT, transact, tryTransaction } from '../nft.ts'
+import type { Subnet } from '../subnets.ts'
 import { hookCommands, tableCommands } from './layout.ts'
 import { RuleTable } from './rule-table.ts'
 import type { ServiceRules } from './service-rules.ts'
 
-const TABLE = 'ip keelson-services'
-
 /** Replaces the proxy's table in one moment. Established connections go on, through conntrack. */
 export async function replaceTable(
   services: ReadonlyMap<string, ServiceRules>,
-  clusterCidr: string,
+  cluster: Subnet,
 ): Promise<RuleTable> {
-  const listing = await runProgram(['nft', 'list', 'tables', 'ip'])
-  const old: string[] = listing.match(new RegExp(`${TABLE}(-\\d+)?$`, 'gm')) ?? []
+  const { family } = cluster
+  const usual = `${NFT[family].ip} keelson-services`
+  const listing = await runProgram(['nft', 'list', 'tables', NFT[family].ip])
+  const old: string[] = listing.match(new RegExp(`${usual}(-\\d+)?$`, 'gm')) ?? []
   const deletions = old.map((name) => `delete table ${name}`)
   const contents = (table: RuleTable): string[] => [
-    tableCommands(table.name, clusterCidr),
+    tableCommands(table.name, cluster),
     ...table.update(services),
   ]
-  const table = new RuleTable(TABLE)
-  if (await tryTransaction([...deletions, ...contents(table), hookCommands(TABLE)])) return table
+  const table = new RuleTable(usual, family)
+  if (await tryTransaction([...deletions, ...contents(table), hookCommands(usual, family)]))
+    return table
 
   // Too long for one transaction: a table with a free name is filled, and then takes over.
-  let name = TABLE
-  for (let number = 2; old.includes(name); number++) name = `${TABLE}-${number}`
-  const staged = new RuleTable(name)
+  let name = usual
+  for (let number = 2; old.includes(name); number++) name = `${usual}-${number}`
+  const staged = new RuleTable(name, family)
   try {
-    await applyInParts([...contents(staged), [hookCommands(name), ...deletions].join('\n')])
+    await applyInParts([...contents(staged), [hookCommands(name, family), ...deletions].join('\n')])
   } catch (error) {
     await transact([`delete table ${name}`]).catch(() => undefined)
     throw error

@@ -1,4 +1,6 @@
+import type { Family } from '../../api/addresses.ts'
 import { isSame } from '../../api/objects/same.ts'
+import { NFT } from '../nft.ts'
 import type { Element, ServiceRules } from './service-rules.ts'
 
 const NO_RULES: ServiceRules = { chains: new Map(), clientSets: new Set(), elements: [] }
@@ -13,12 +15,14 @@ const RULES_PER_STEP = 50
 export class RuleTable {
   /** The family and the name. */
   readonly name: string
+  readonly #family: Family
   readonly #services = new Map<string, ServiceRules>()
   /** For each element, the Services that want it. Several may name the same external address. */
   readonly #claims = new Map<string, Map<string, Element>>()
 
-  constructor(name: string) {
+  constructor(name: string, family: Family) {
     this.name = name
+    this.#family = family
   }
 
   /** Takes the new rules of some Services, by key. Returns the steps from the old ones to them. */
@@ -30,7 +34,7 @@ export class RuleTable {
       const before = this.#services.get(service) ?? NO_RULES
       if (now.elements.length === 0) this.#services.delete(service)
       else this.#services.set(service, now)
-      additions.push(additionSteps(this.name, before, now))
+      additions.push(additionSteps(this.name, this.#family, before, now))
       removals.push(removalSteps(this.name, before, now))
       for (const id of [...before.elements, ...now.elements].map(idOf)) {
         if (!touched.has(id)) touched.set(id, this.#winner(id))
@@ -71,10 +75,16 @@ function isClusterIp(id: string): boolean {
   return id.startsWith('cluster-ips ')
 }
 
-function additionSteps(table: string, before: ServiceRules, now: ServiceRules): string[] {
+function additionSteps(
+  table: string,
+  family: Family,
+  before: ServiceRules,
+  now: ServiceRules,
+): string[] {
+  const { addressType } = NFT[family]
   const steps = [...now.clientSets]
     .filter((name) => !before.clientSets.has(name))
-    .map((name) => `add set ${table} ${name} { type ipv4_addr; flags dynamic, timeout; }`)
+    .map((name) => `add set ${table} ${name} { type ${addressType}; flags dynamic, timeout; }`)
   for (const [name, rules] of now.chains) {
     if (isSame(before.chains.get(name), rules)) continue
     // Written from its end, since any tail of a chain that picks an endpoint picks one too.

@@ -1,9 +1,10 @@
 import { isIPv4 } from 'node:net'
+import { addressText, parseAddress, type Family } from '../../api/addresses.ts'
 import type { Service, ServicePort } from '../../api/generated/core.ts'
 import type { EndpointSlice } from '../../api/generated/discovery.ts'
 import { LOOPBACK_BALANCER_PREFIX } from '../../api/objects/cloud.ts'
 import { keyOf } from '../../api/objects/resource.ts'
-import { parseSubnet } from '../ipv4.ts'
+import { parseSubnet } from '../subnets.ts'
 
 // Users' objects reach the rules only through this file, which checks every text and number.
 
@@ -21,6 +22,8 @@ export interface Target {
 export interface ProxiedPort {
   /** `NAMESPACE/NAME/PROTOCOL/PORT` */
   readonly id: string
+  /** Of all its addresses. A dual-stack Service has each port once in each family. */
+  readonly family: Family
   readonly protocol: string
   readonly port: number
   readonly nodePort: number | undefined
@@ -40,7 +43,10 @@ const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-sourc
 const PROTOCOLS = new Set(['TCP', 'UDP', 'SCTP'])
 const KEY = /^[a-z0-9-]{1,63}\/[a-z0-9-]{1,63}$/
 /** Unspecified, loopback, link-local, multicast and reserved addresses. */
-const SPECIAL_ADDRESS = /^(0|127|169\.254|22[4-9]|2[3-5]\d)\./
+const SPECIAL_ADDRESS = {
+  IPv4: /^(0|127|169\.254|22[4-9]|2[3-5]\d)\./,
+  IPv6: /^(:|fe[89ab].:|ff..:)/,
+}
 const AFFINITY_SECONDS = { usual: 10_800, max: 86_400 }
 
 /** The cluster addresses of a Service. None if it is headless, or meant for another proxy. */
@@ -49,27 +55,28 @@ export function clusterIpsOf({ metadata, spec }: Service): string[] {
   return [spec.clusterIP ?? '', ...(spec.clusterIPs ?? [])].filter((ip) => ip && ip !== 'None')
 }
 
-/** The ports of a Service that need rules on a node. What is invalid or not IPv4 is left out. */
+/** A Service's ports that need rules on a node, in one family. What is invalid is left out. */
 export function proxiedPorts(
   service: Service,
   slices: readonly EndpointSlice[],
   nodeName: string,
+  family: Family = 'IPv4',
 ): ProxiedPort[] {
+  const usable = (text: string): string[] => usableAddress(text, family)
   const { metadata, spec, status } = service
   const key = `${metadata.namespace}/${metadata.name}`
-  const clusterIp = clusterIpsOf(service).find(isUsableAddress)
+  const [clusterIp] = clusterIpsOf(service).flatMap(usable)
   if (clusterIp === undefined || !KEY.test(key)) return []
   const ingress = spec.type === 'LoadBalancer' ? (status.loadBalancer.ingress ?? []) : []
   const ranges = sourceRangesOf(service)
-  const cidrs = ranges.flatMap((range) => parseSubnet(range.trim())?.cidr ?? [])
+  const cidrs = ranges.flatMap((range) => parseSubnet(range.trim(), family)?.cidr ?? [])
   const shared = {
+    family,
     clusterIp,
-    externalIps: (spec.externalIPs ?? []).filter(isUsableAddress),
+    externalIps: (spec.externalIPs ?? []).flatMap(usable),
     balancerIps: ingress
       .flatMap(({ ip = '', ipMode }) => (ipMode === 'Proxy' ? [] : ip))
-      .filter(
-        (ip) => isUsableAddress(ip) || (isIPv4(ip) && ip.startsWith(LOOPBACK_BALANCER_PREFIX)),
-      ),
+      .flatMap((ip) => (family === 'IPv4' && isLoopbackBalancer(ip) ? ip : usable(ip))),
     sourceRanges: ranges.length === 0 ? undefined : cidrs,
     isInternalLocal: spec.internalTrafficPolicy === 'Local',
     isExternalLocal: spec.externalTrafficPolicy === 'Local',
@@ -83,7 +90,7 @@ export function proxiedPorts(
       protocol: port.protocol.toLowerCase(),
       port: port.port,
       nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
-      targets: targetsOf(port, slices, nodeName),
+      targets: targetsOf(port, slices, nodeName, family),
     }))
 }
 
@@ -117,17 +124,18 @@ function targetsOf(
   { name = '', protocol }: ServicePort,
   slices: readonly EndpointSlice[],
   nodeName: string,
+  family: Family,
 ): Target[] {
   const targets = new Map<string, Target>()
   for (const { addressType, ports, endpoints } of slices) {
     const port = ports?.find((each) => each.name === name && each.protocol === protocol)?.port
-    if (addressType !== 'IPv4' || !isPort(port)) continue
+    if (addressType !== family || !isPort(port)) continue
     for (const { addresses, conditions, nodeName: node } of endpoints ?? []) {
-      const address = addresses[0] ?? ''
+      const [address] = usableAddress(addresses[0] ?? '', family)
       const isReady = conditions.ready !== false
       const isDraining = conditions.terminating === true && conditions.serving !== false
       const key = `${address}:${port}`
-      if (!isUsableAddress(address) || !(isReady || isDraining)) continue
+      if (address === undefined || !(isReady || isDraining)) continue
       // An endpoint that moves between slices is in both for a while.
       if (targets.get(key)?.isReady === true) continue
       targets.set(key, { address, port, isReady, isLocal: node ? node === nodeName : undefined })
@@ -136,8 +144,16 @@ function targetsOf(
   return [...targets].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, target]) => target)
 }
 
-function isUsableAddress(text: string): boolean {
-  return isIPv4(text) && !SPECIAL_ADDRESS.test(text)
+/** The address as nft and conntrack print it, so that two spellings are one element. Or none. */
+function usableAddress(text: string, family: Family): string[] {
+  if (family === 'IPv4') return isIPv4(text) && !SPECIAL_ADDRESS.IPv4.test(text) ? [text] : []
+  const address = parseAddress(text)
+  const canonical = address?.family === family ? [addressText(address)] : []
+  return canonical.filter((one) => !SPECIAL_ADDRESS.IPv6.test(one))
+}
+
+function isLoopbackBalancer(ip: string): boolean {
+  return isIPv4(ip) && ip.startsWith(LOOPBACK_BALANCER_PREFIX)
 }
 
 function isBetweenOneAnd(max: number, value = 0): boolean {

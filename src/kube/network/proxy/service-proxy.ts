@@ -1,11 +1,12 @@
 import { aborted } from '../../../base/index.ts'
+import { familyOf } from '../../api/addresses.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
-import { parseClusterCidr } from '../ipv4.ts'
+import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { applySteps } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
@@ -18,7 +19,7 @@ import { udpFlowCleaner } from './udp-flows.ts'
 /** Options of {@link runServiceProxy}. */
 export interface ServiceProxyOptions {
   readonly nodeName: string
-  /** The range of all pod addresses. Other clients of a cluster address are masqueraded. */
+  /** The pods' range in each family to serve. Other clients of a cluster IP are masqueraded. */
   readonly clusterCidr: string
 }
 
@@ -30,12 +31,28 @@ export async function runServiceProxy(
   world: NetworkWorld,
   { nodeName, clusterCidr }: ServiceProxyOptions,
 ): Promise<void> {
-  const proxy = new ServiceProxy(world, nodeName, parseClusterCidr(clusterCidr).cidr)
+  const clusters = parseClusterCidrs(clusterCidr)
   const events = new EventRecorder(world, { component: 'kube-proxy', host: nodeName })
   const services = world.informers.of(Service)
   const slices = world.informers.of(EndpointSlice)
   // The rules of an earlier run stay until both caches are complete.
   await Promise.all([services.synced, slices.synced])
+  const unserved = (service: Service | undefined): string | undefined =>
+    (service ? clusterIpsOf(service) : [])
+      .map(familyOf)
+      .find((family) => !clusters.some((cluster) => cluster.family === family))
+  services.subscribe((now, before) => {
+    const family = unserved(now)
+    if (now === undefined || family === undefined || unserved(before) !== undefined) return
+    const message = `The ${family} cluster address is not served: pods have no ${family} range`
+    events.record(now, warning('UnsupportedIPFamily', message))
+  })
+  for (const cluster of clusters) keepRules(world, new ServiceProxy(world, nodeName, cluster))
+  await aborted(world.signal).catch(() => undefined)
+}
+
+/** Each family has its own table and loop, so a failure in one does not hold up the other. */
+function keepRules(world: NetworkWorld, proxy: ServiceProxy): void {
   const requestSync = syncOnDemand(world, 'the rules for Services', async () => {
     const lost = await findLost(proxy.tables)
     if (lost.length > 0) proxy.forgetTable()
@@ -47,17 +64,13 @@ export async function runServiceProxy(
     for (const key of keys) proxy.changed.add(key)
     requestSync()
   }
-  services.subscribe((now, before) => {
+  world.informers.of(Service).subscribe((now, before) => {
     markChanged([now, before].flatMap((service) => (service ? keyOf(service.metadata) : [])))
-    if (now !== undefined && hasIpv6(now) && !(before && hasIpv6(before))) {
-      events.record(now, warning('UnsupportedIPFamily', 'Only IPv4 cluster addresses are served'))
-    }
   })
-  slices.subscribe((now, before) => {
+  world.informers.of(EndpointSlice).subscribe((now, before) => {
     markChanged([now, before].flatMap((slice) => (slice ? serviceKeysOf(slice) : [])))
   })
   requestSync()
-  await aborted(world.signal).catch(() => undefined)
 }
 
 class ServiceProxy {
@@ -65,19 +78,19 @@ class ServiceProxy {
   readonly changed = new Set<string>()
   readonly #world: KubeWorld
   readonly #nodeName: string
-  readonly #clusterCidr: string
+  readonly #cluster: Subnet
   readonly #healthChecks: HealthChecks
   readonly #cleanUdpFlows: ReturnType<typeof udpFlowCleaner>
   readonly #applied = new Map<string, readonly ProxiedPort[]>()
   /** Undefined while the kernel's rules are unknown: at the start, and after a failure. */
   #table: RuleTable | undefined
 
-  constructor(world: KubeWorld, nodeName: string, clusterCidr: string) {
+  constructor(world: KubeWorld, nodeName: string, cluster: Subnet) {
     this.#world = world
     this.#nodeName = nodeName
-    this.#clusterCidr = clusterCidr
-    this.#healthChecks = new HealthChecks(world)
-    this.#cleanUdpFlows = udpFlowCleaner(world)
+    this.#cluster = cluster
+    this.#healthChecks = new HealthChecks(world, cluster.family)
+    this.#cleanUdpFlows = udpFlowCleaner(world, cluster.family)
   }
 
   get tables(): string[] {
@@ -117,13 +130,14 @@ class ServiceProxy {
     const { informers } = this.#world
     const service = informers.of(Service).cache.get(key)
     const slices = informers.of(EndpointSlice).cache.find(serviceKeysOf, key)
-    return { key, service, ports: service ? proxiedPorts(service, slices, this.#nodeName) : [] }
+    const ports = service ? proxiedPorts(service, slices, this.#nodeName, this.#cluster.family) : []
+    return { key, service, ports }
   }
 
   async #write(plans: readonly Plan[]): Promise<void> {
-    const cidr = this.#clusterCidr
+    const { cidr } = this.#cluster
     const rules = new Map(plans.map(({ key, ports }) => [key, serviceRules(ports, cidr)]))
-    if (this.#table === undefined) this.#table = await replaceTable(rules, cidr)
+    if (this.#table === undefined) this.#table = await replaceTable(rules, this.#cluster)
     else await applySteps(this.#table.update(rules))
   }
 }
@@ -132,8 +146,4 @@ interface Plan {
   readonly key: string
   readonly service: Service | undefined
   readonly ports: readonly ProxiedPort[]
-}
-
-function hasIpv6(service: Service): boolean {
-  return clusterIpsOf(service).some((address) => address.includes(':'))
 }

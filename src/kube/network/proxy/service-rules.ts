@@ -1,3 +1,5 @@
+import { hostAndPort } from '../../../base/index.ts'
+import { NFT } from '../nft.ts'
 import { MASQUERADE, REFUSE, type SharedSet } from './layout.ts'
 import type { ProxiedPort, Target } from './service-ports.ts'
 
@@ -38,11 +40,12 @@ export function serviceRules(ports: readonly ProxiedPort[], clusterCidr: string)
 function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string): void {
   const { id, protocol, nodePort, externalIps, balancerIps, sourceRanges } = port
   if (nodePort === undefined && externalIps.length + balancerIps.length === 0) return
+  const { ip } = NFT[port.family]
   const toAll = balance(rules, port, 'all')
   // The policy Local is for clients outside the cluster. Pods and the node reach every endpoint.
   const policy = port.isExternalLocal
     ? [
-        `ip saddr ${clusterCidr} ${toAll}`,
+        `${ip} saddr ${clusterCidr} ${toAll}`,
         `fib saddr type local ${MASQUERADE} ${toAll}`,
         balance(rules, port, 'local'),
       ]
@@ -51,7 +54,7 @@ function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string
   if (nodePort !== undefined) {
     rules.elements.push({ set: 'node-ports', key: `${protocol} . ${nodePort}`, verdict })
   }
-  const allowed = sourceRanges?.map((range) => `ip saddr ${range} ${verdict}`)
+  const allowed = sourceRanges?.map((range) => `${ip} saddr ${range} ${verdict}`)
   for (const address of balancerIps) {
     const guarded = allowed ? addChain(rules, `sources/${id}`, [...allowed, 'drop']) : verdict
     rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict: guarded })
@@ -71,16 +74,18 @@ function balance(rules: ServiceRules, port: ProxiedPort, scope: 'all' | 'local')
   const ready = inScope.filter(({ isReady }) => isReady)
   const targets = ready.length > 0 ? ready : inScope
   if (targets.length === 0) return 'drop'
+  const { ip } = NFT[port.family]
   const returning: string[] = []
   const picks = targets.map((target, index) => {
     let action = translation(port, target)
     if (port.affinitySeconds !== undefined) {
-      const name = `${port.id}/${target.address}/${target.port}`
-      const remember = `update @clients/${name} { ip saddr timeout ${port.affinitySeconds}s }`
+      // nft allows no colon in a name.
+      const name = `${port.id}/${target.address.replaceAll(':', '-')}/${target.port}`
+      const remember = `update @clients/${name} { ${ip} saddr timeout ${port.affinitySeconds}s }`
       rules.clientSets.add(`clients/${name}`)
       // Two rules, so that a full set costs the affinity and not the connection.
       action = addChain(rules, `endpoint/${name}`, [remember, action])
-      returning.push(`ip saddr @clients/${name} ${action}`)
+      returning.push(`${ip} saddr @clients/${name} ${action}`)
     }
     const left = targets.length - index
     return left === 1 ? action : `numgen random mod ${left} 0 ${action}`
@@ -89,7 +94,7 @@ function balance(rules: ServiceRules, port: ProxiedPort, scope: 'all' | 'local')
 }
 
 function translation({ protocol }: ProxiedPort, { address, port }: Target): string {
-  return `meta l4proto ${protocol} dnat to ${address}:${port}`
+  return `meta l4proto ${protocol} dnat to ${hostAndPort(address, port)}`
 }
 
 function addChain({ chains }: ServiceRules, name: string, rules: readonly string[]): string {

@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import { errorText } from '../../../base/index.ts'
+import type { Family } from '../../api/addresses.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
@@ -47,13 +48,14 @@ export function staleFlows(
  */
 export function udpFlowCleaner(
   world: ClientWorld,
+  family: Family,
 ): (now: readonly ProxiedPort[], before: readonly ProxiedPort[]) => void {
   let waiting: Frontends = new Map()
   let hasWarned = false
   const requestSync = syncOnDemand(world, 'the tracked UDP flows', async () => {
     const frontends = waiting
     waiting = new Map()
-    await deleteStaleFlows(frontends).catch((error: unknown) => {
+    await deleteStaleFlows(frontends, family).catch((error: unknown) => {
       waiting = new Map([...frontends, ...waiting])
       throw error
     })
@@ -70,8 +72,8 @@ export function udpFlowCleaner(
   }
 }
 
-async function deleteStaleFlows(frontends: Frontends): Promise<void> {
-  const listing = await runProgram(['conntrack', '-L', '-f', 'ipv4', '-p', 'udp'])
+async function deleteStaleFlows(frontends: Frontends, family: Family): Promise<void> {
+  const listing = await runProgram(['conntrack', '-L', '-f', family.toLowerCase(), '-p', 'udp'])
   const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   const addresses = own.map(({ address }) => address)
   for (const filter of staleFlows(listing, frontends, addresses)) {

@@ -10,6 +10,7 @@ import type { KubeWorld } from '../../client/cache/informers.ts'
 import type { Notice } from '../../client/events.ts'
 import { textOrEmpty } from '../../../os/index.ts'
 import type * as cri from '../cri/generated/messages.ts'
+import { addressFields } from '../pods/addresses.ts'
 import { StartError } from '../runtime/start-error.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { PodVolumes } from '../volumes/pod-volumes.ts'
@@ -38,7 +39,7 @@ export interface ConfigurerOptions {
   readonly volumes: Pick<PodVolumes, 'mounts' | 'devices' | 'podDir'>
   readonly sources: Pick<PodSources, 'get'>
   readonly node: () => Node
-  readonly hostIp: string
+  readonly hostIps: readonly string[]
   /** The address of the cluster's DNS server, if there is one. */
   readonly clusterDns: string | undefined
   readonly clusterDomain: string
@@ -164,10 +165,9 @@ export class PodConfigurer {
 
   /** The API's copy of a pod has no addresses yet, or those of an earlier sandbox. */
   #addressed(pod: Pod, podIps: readonly string[]): Pod {
-    const { hostIp: hostIP } = this.#options
-    const ips = pod.spec.hostNetwork === true ? [hostIP] : podIps
-    const own = { podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) }
-    return { ...pod, status: { ...pod.status, ...own, hostIP, hostIPs: [{ ip: hostIP }] } }
+    const { hostIps } = this.#options
+    const ips = pod.spec.hostNetwork === true ? hostIps : podIps
+    return { ...pod, status: { ...pod.status, ...addressFields(ips, hostIps) } }
   }
 
   async #environment(pod: Pod, container: Container): Promise<Variables> {

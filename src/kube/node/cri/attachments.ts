@@ -1,9 +1,9 @@
 import { callsOf, ignoreNotFound, type Call } from './calls.ts'
 import type { CriClient } from './client.ts'
 import { OWNED, POD_UID } from './labels.ts'
-import { isOnHostNetwork } from './statuses.ts'
+import { ipsOf, isOnHostNetwork } from './statuses.ts'
 
-/** How a running sandbox is joined to the pod network. */
+/** How a running sandbox is joined to the pod network, by one of its addresses. */
 export interface SandboxAttachment {
   readonly sandboxId: string
   readonly podUid: string
@@ -36,11 +36,11 @@ export function attachmentLister(cri: CriClient): () => Promise<SandboxAttachmen
 async function read(call: Call, sandboxId: string): Promise<SandboxAttachment[]> {
   const request = { podSandboxId: sandboxId, verbose: true }
   const { status, info } = (await call('PodSandboxStatus', request).catch(ignoreNotFound)) ?? {}
-  const ip = status?.network?.ip
-  if (!ip || isOnHostNetwork(status)) return []
+  if (status === undefined || isOnHostNetwork(status)) return []
   const interfaces = (JSON.parse(info?.['info'] ?? '{}') as SandboxInfo).cniResult?.Interfaces ?? {}
   const port = Object.keys(interfaces).find((name) => name.startsWith('veth'))
   const mac = interfaces['eth0']?.Mac
   const link = port === undefined || mac === undefined ? undefined : { port, mac }
-  return [{ sandboxId, podUid: status.labels?.[POD_UID] ?? '', ip, link }]
+  const podUid = status.labels?.[POD_UID] ?? ''
+  return ipsOf(status).map((ip) => ({ sandboxId, podUid, ip, link }))
 }

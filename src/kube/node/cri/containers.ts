@@ -1,7 +1,9 @@
 import { errorText } from '../../../base/index.ts'
+import { familyOf } from '../../api/addresses.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import { hasMeshSidecar, MESH_SIDECAR } from '../../api/objects/mesh.ts'
 import { containerResources, podResources } from '../config/resources.ts'
+import { inNodeOrder } from '../pods/addresses.ts'
 import { runHandler, type HandlerTarget } from '../probes/handlers.ts'
 import type { RunConfig } from '../runtime/runtime.ts'
 import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
@@ -11,7 +13,7 @@ import type { PodSandboxStatus } from './generated/messages.ts'
 import { annotationsOf, bareId, labelsOf, readAnnotations, runId } from './labels.ts'
 import { removeRunLogs } from './logs.ts'
 import type { Parts } from './parts.ts'
-import { isInterruptedStart, isOnHostNetwork } from './statuses.ts'
+import { ipsOf, isInterruptedStart, isOnHostNetwork } from './statuses.ts'
 
 /** Resolves with the id of the new run. */
 export async function createContainer(parts: Parts, run: RunConfig): Promise<string> {
@@ -27,7 +29,7 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
       throw new StartError('NetworkPolicyNotApplied', errorText(error))
     })
   }
-  const podIps = addressesOf(sandbox, parts.hostIp)
+  const podIps = addressesOf(sandbox, parts.hostIps)
   if (container.name === MESH_SIDECAR && hasMeshSidecar(pod)) {
     await joinMesh(parts, podSandboxId, podIps)
   }
@@ -52,13 +54,15 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
 
 /** The sidecar is the first container of its pod, so no other has run in this sandbox. */
 async function joinMesh(
-  { call, hostIp }: Parts,
+  { call, hostIps }: Parts,
   sandboxId: string,
   podIps: readonly string[],
 ): Promise<void> {
   try {
-    const podIp = podIps.find((ip) => !ip.includes(':'))
-    if (podIp === undefined) throw new Error('the mesh needs an IPv4 address')
+    const podIp = podIps.find(isIpv4)
+    const hostIp = hostIps.find(isIpv4)
+    if (podIp === undefined || hostIp === undefined)
+      throw new Error('the mesh needs an IPv4 address')
     const { redirectToSidecar } = await import('./mesh-redirect.ts')
     await redirectToSidecar(call, sandboxId, { podIp, hostIp })
   } catch (error) {
@@ -115,7 +119,7 @@ export async function resizeContainer(
 
 /** Runs a probe or a hook against a container. Resolves with the reason if it fails. */
 export async function runAgainst(
-  { call, cache, hostIp }: Parts,
+  { call, cache, hostIps }: Parts,
   containerId: string,
   handler: Probe | LifecycleHandler,
   timeoutMs: number,
@@ -126,9 +130,11 @@ export async function runAgainst(
   const sandbox = record?.sandboxes.get(container?.run.sandboxId ?? '')
   if (container === undefined || sandbox === undefined) return 'the container no longer exists'
   const isInMesh = record?.state.runs.some(({ name }) => name === MESH_SIDECAR) === true
+  const ips = addressesOf(sandbox, hostIps)
   const target: HandlerTarget = {
-    ip: addressesOf(sandbox, hostIp)[0],
-    localAddress: isInMesh ? hostIp : undefined,
+    // The mesh refuses connections over IPv6.
+    ip: isInMesh ? ips.find(isIpv4) : ips[0],
+    localAddress: isInMesh ? hostIps.find(isIpv4) : undefined,
     container: readAnnotations(container.status.annotations),
     async exec(cmd, limitMs) {
       const request = { containerId, cmd, timeout: Math.ceil(limitMs / 1000) }
@@ -140,8 +146,10 @@ export async function runAgainst(
   return runHandler(target, handler, timeoutMs)
 }
 
-function addressesOf(sandbox: PodSandboxStatus, hostIp: string): readonly string[] {
-  if (isOnHostNetwork(sandbox)) return [hostIp]
-  const { network = {} } = sandbox
-  return [network, ...(network.additionalIps ?? [])].flatMap(({ ip }) => ip ?? [])
+function addressesOf(sandbox: PodSandboxStatus, hostIps: readonly string[]): readonly string[] {
+  return isOnHostNetwork(sandbox) ? hostIps : inNodeOrder(ipsOf(sandbox), hostIps)
+}
+
+function isIpv4(ip: string): boolean {
+  return familyOf(ip) === 'IPv4'
 }

@@ -46,7 +46,7 @@ export class CriRuntime implements Runtime {
     for (let attempt = 1; ; attempt++) {
       try {
         const call = callsOf(options.cri)
-        const info = await readInfo(call, options.hostIp)
+        const info = await readInfo(call, options.hostIps)
         return new CriRuntime(await assemble(world, options, call), info)
       } catch (error) {
         if (!(error instanceof RuntimeDownError)) throw error

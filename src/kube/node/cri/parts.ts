@@ -31,7 +31,7 @@ export interface CriRuntimeOptions {
   >
   readonly sources: Pick<PodSources, 'get' | 'subscribe'>
   readonly node: () => Node
-  readonly hostIp: string
+  readonly hostIps: readonly string[]
   /** Holds a directory `NAMESPACE_NAME_UID` for each pod. */
   readonly logsDir: string
   /** False where the agent may not make cgroups, as without root. */

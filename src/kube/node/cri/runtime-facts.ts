@@ -17,7 +17,7 @@ interface ShownConfig {
 }
 
 /** What the Node shows of the runtime and the machine. */
-export async function readInfo(call: Call, hostIp: string): Promise<RuntimeInfo> {
+export async function readInfo(call: Call, hostIps: readonly string[]): Promise<RuntimeInfo> {
   const { runtimeName, runtimeVersion = '' } = await call('Version', {})
   if (runtimeName !== 'containerd') {
     throw new Error(`the container runtime is ${runtimeName}, but the agent needs containerd`)
@@ -28,7 +28,7 @@ export async function readInfo(call: Call, hostIp: string): Promise<RuntimeInfo>
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? 'Linux',
     architecture: ARCHITECTURES[process.arch] ?? process.arch,
     labels: {},
-    hostIp,
+    hostIps,
   }
 }
 

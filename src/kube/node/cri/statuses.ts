@@ -16,13 +16,18 @@ export function isOnHostNetwork(status: PodSandboxStatus): boolean {
   return status.linux?.namespaces?.options?.network === 'NODE'
 }
 
+/** The addresses that the CNI plugins gave to a sandbox. containerd puts IPv4 first. */
+export function ipsOf({ network = {} }: PodSandboxStatus): string[] {
+  return [network, ...(network.additionalIps ?? [])].flatMap(({ ip }) => ip || [])
+}
+
 /** The agent's view of a sandbox. */
 export function sandboxOf(status: PodSandboxStatus): Sandbox {
   return {
     id: status.id ?? '',
     attempt: status.metadata?.attempt ?? 0,
     isReady: status.state === 'SANDBOX_READY',
-    ip: status.network?.ip,
+    ips: ipsOf(status),
   }
 }
 

@@ -16,7 +16,7 @@ export interface Observation {
   readonly memory: Memory
   /** The keys of the actions that are under way. */
   readonly pending: ReadonlySet<string>
-  readonly hostIp: string
+  readonly hostIps: readonly string[]
   /** Why the node cannot give pods an address yet. */
   readonly networkProblem?: string | undefined
   /** Why the node has no room for the resources that the pod was resized to. */

@@ -1,6 +1,7 @@
 import type { Pod, PodCondition, PodStatus } from '../../api/generated/core.ts'
 import { conditionOf, withCondition, withoutCondition } from '../../api/objects/conditions.ts'
-import { isTerminal } from '../../api/objects/pods.ts'
+import { isTerminal, podIpsOf } from '../../api/objects/pods.ts'
+import { addressFields, inNodeOrder } from './addresses.ts'
 import { containerStatus } from './container-status.ts'
 import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
 import { startTimeOf, type Ending } from './ending.ts'
@@ -14,7 +15,7 @@ const TRUE: Verdict = { status: 'True' }
 
 /** The pod's whole status. Fields and conditions that others own are kept. */
 export function podStatus(views: Views, ending: Ending | undefined, seen: Observation): PodStatus {
-  const { pod, memory, hostIp } = seen
+  const { pod, memory, hostIps } = seen
   if (isTerminal(pod)) return pod.status
   const started = { observedGeneration: pod.metadata.generation, startTime: startTimeOf(seen) }
   if (memory.rejection !== undefined) {
@@ -32,16 +33,12 @@ export function podStatus(views: Views, ending: Ending | undefined, seen: Observ
   const statuses = views.map((view) => containerStatus(view, progress, seen))
   const inits = pod.spec.initContainers?.length ?? 0
   const regulars = inits + pod.spec.containers.length
-  const podIP = podIpOf(seen)
+  const addresses = addressFields(addressesOf(seen), hostIps)
   const failure = ending?.isOver === true ? ending.failure : undefined
   // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-  return Object.assign({}, pod.status, started, failure, {
+  return Object.assign({}, pod.status, started, failure, addresses, {
     phase,
     conditions: conditionsOf(views, phase, seen),
-    hostIP: hostIp,
-    hostIPs: [{ ip: hostIp }],
-    podIP,
-    podIPs: podIP === undefined ? undefined : [{ ip: podIP }],
     initContainerStatuses: statuses.slice(0, inits),
     containerStatuses: statuses.slice(inits, regulars),
     ephemeralContainerStatuses: statuses.length > regulars ? statuses.slice(regulars) : undefined,
@@ -60,10 +57,11 @@ function hasBegun({ runs, postStart }: ContainerView): boolean {
   return runs.slice(postStart === undefined ? 0 : 1).some(({ state }) => state !== 'created')
 }
 
-function podIpOf(seen: Observation): string | undefined {
-  const { pod, state, hostIp } = seen
-  if (pod.spec.hostNetwork === true) return hostIp
-  return readySandbox(seen)?.ip ?? pod.status.podIP ?? state.sandboxes.at(-1)?.ip
+function addressesOf(seen: Observation): readonly string[] {
+  const { pod, state, hostIps } = seen
+  if (pod.spec.hostNetwork === true) return hostIps
+  const sources = [readySandbox(seen)?.ips, podIpsOf(pod), state.sandboxes.at(-1)?.ips]
+  return inNodeOrder(sources.find((ips) => ips?.length) ?? [], hostIps)
 }
 
 /** The init containers that the pod still waits for. None once a main container exists. */

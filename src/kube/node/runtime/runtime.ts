@@ -1,13 +1,13 @@
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
 
-/** The namespaces and the address that the containers of a pod share. */
+/** The namespaces and the addresses that the containers of a pod share. */
 export interface Sandbox {
   readonly id: string
   readonly attempt: number
   readonly isReady: boolean
-  /** Absent for a pod on the host's network. */
-  readonly ip: string | undefined
+  /** One of each family, in any order. None for a pod on the host's network. */
+  readonly ips: readonly string[]
 }
 
 /** One run of a container. A restart is a new run. Times are Unix milliseconds. */
@@ -48,8 +48,8 @@ export interface PodState {
 export interface SandboxConfig {
   readonly pod: Pod
   readonly attempt: number
-  /** The node's range, if it has one. */
-  readonly podCidr: string | undefined
+  /** The node's ranges, once it has them. */
+  readonly podCidrs: readonly string[]
   /** The addresses that the node's other pods report, which a new runtime cannot know. */
   readonly takenIps: ReadonlySet<string>
 }
@@ -76,7 +76,8 @@ export interface RuntimeInfo {
   readonly osImage: string
   readonly architecture: string
   readonly labels: Readonly<Record<string, string>>
-  readonly hostIp: string
+  /** The node's addresses, the primary one first. */
+  readonly hostIps: readonly string[]
   /** What the `Started` Event of each container adds, in parentheses. */
   readonly startNote?: string
 }

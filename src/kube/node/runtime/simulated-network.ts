@@ -1,4 +1,5 @@
-import { addressText, boundsOf, parseNetwork } from '../../api/addresses.ts'
+import { addressText, boundsOf, familyOf, parseNetwork } from '../../api/addresses.ts'
+import { podIpsOf } from '../../api/objects/pods.ts'
 import type { SandboxConfig } from './runtime.ts'
 
 /** 240.0.0.0/4 is reserved and never routed, so an address in it reaches no host. */
@@ -12,7 +13,7 @@ export class SimulatedNetwork {
   /** The range of a node that has no `podCIDR`. */
   readonly #ownCidr: string
   readonly #used = new Set<string>()
-  #turn = 0n
+  readonly #turns = { IPv4: 0n, IPv6: 0n }
 
   constructor(nodeName: string) {
     const first = BigInt(RESERVED_FIRST + rangeOf(nodeName) * 256)
@@ -20,19 +21,24 @@ export class SimulatedNetwork {
     this.#ownCidr = `${addressText({ family: 'IPv4', value: first })}/24`
   }
 
-  /** The address that the pod already reports, or else the next free one. Throws if none is. */
-  allocate({ pod, podCidr, takenIps }: SandboxConfig): string {
-    const cidr = podCidr ?? this.#ownCidr
-    for (const ip of this.#candidates(pod.status.podIP, cidr)) {
-      if (this.#used.has(ip) || takenIps.has(ip)) continue
-      this.#used.add(ip)
-      return ip
-    }
-    throw new Error(`no IP addresses available in range ${cidr}`)
+  /** In each range, the address that the pod reports, or else the next free one. Throws if none. */
+  allocate(config: SandboxConfig): string[] {
+    const cidrs = config.podCidrs.length > 0 ? config.podCidrs : [this.#ownCidr]
+    const ips = cidrs.map((cidr) => this.#freeAddress(cidr, config))
+    for (const ip of ips) this.#used.add(ip)
+    return ips
   }
 
-  release(ip: string): void {
-    this.#used.delete(ip)
+  release(ips: readonly string[]): void {
+    for (const ip of ips) this.#used.delete(ip)
+  }
+
+  #freeAddress(cidr: string, { pod, takenIps }: SandboxConfig): string {
+    const reported = podIpsOf(pod).find((ip) => familyOf(ip) === familyOf(cidr))
+    for (const ip of this.#candidates(reported, cidr)) {
+      if (!this.#used.has(ip) && !takenIps.has(ip)) return ip
+    }
+    throw new Error(`no IP addresses available in range ${cidr}`)
   }
 
   /** Addresses are taken in turn, so that a freed one rests. The first is the gateway's. */
@@ -43,7 +49,7 @@ export class SimulatedNetwork {
     const [first, last] = boundsOf(network)
     const size = last - first - 2n
     for (let tried = 0n; tried < size; tried++) {
-      const value = first + 2n + (this.#turn++ % size)
+      const value = first + 2n + (this.#turns[network.address.family]++ % size)
       yield addressText({ family: network.address.family, value })
     }
   }

@@ -40,7 +40,7 @@ export class SimulatedRuntime implements Runtime {
       osImage: 'Simulated (nothing executes)',
       architecture: 'amd64',
       labels: { [SIMULATED_LABEL]: 'true' },
-      hostIp: this.#network.hostIp,
+      hostIps: [this.#network.hostIp],
       startNote: 'simulated: nothing executes',
     }
   }
@@ -81,11 +81,11 @@ export class SimulatedRuntime implements Runtime {
     const { uid } = config.pod.metadata
     const id = `${uid}-${attempt}`
     if (this.#owners.has(id)) throw new Error(`the sandbox ${id} exists already`)
-    const ip = config.pod.spec.hostNetwork === true ? undefined : this.#network.allocate(config)
+    const ips = config.pod.spec.hostNetwork === true ? [] : this.#network.allocate(config)
     const pod = this.#pods.get(uid) ?? { uid, sandboxes: new Map(), containers: new Map() }
     this.#pods.set(uid, pod)
     this.#owners.set(id, pod)
-    pod.sandboxes.set(id, { id, attempt, ip, isReady: true })
+    pod.sandboxes.set(id, { id, attempt, ips, isReady: true })
     this.#changed(uid)
   }
 
@@ -94,7 +94,7 @@ export class SimulatedRuntime implements Runtime {
     const sandbox = pod?.sandboxes.get(id)
     if (pod === undefined || sandbox?.isReady !== true) return
     for (const one of pod.containers.values()) if (one.run.sandboxId === id) one.kill()
-    if (sandbox.ip !== undefined) this.#network.release(sandbox.ip)
+    this.#network.release(sandbox.ips)
     pod.sandboxes.set(id, { ...sandbox, isReady: false })
     this.#changed(pod.uid)
   }

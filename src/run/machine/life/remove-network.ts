@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ADDRESS_BITS, familyOf } from '../../../kube/api/addresses.ts'
 import { heldAddresses, releaseAddress } from '../../../kube/network/host/lan-address.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL, TUNNEL } from '../../../kube/network/pod-network/routes.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
-import { NODE_DNS_IP } from '../../settings/node.ts'
+import { nodeDnsAddress, podFamilies } from '../../agent/addresses.ts'
 import type { NodeRecord } from '../machine-dir.ts'
 
 /** The IPAM plugin's record of the network `keelson`, and its parents. */
@@ -19,14 +20,15 @@ const CNI_STATE = [
 ] as const
 
 /** IP forwarding stays on, since another program may rely on it by now. */
-export async function removeNetwork({
-  cniConfDir,
-  clusterDns = NODE_DNS_IP,
-}: NodeRecord): Promise<void> {
+export async function removeNetwork(node: NodeRecord): Promise<void> {
+  const { cniConfDir } = node
+  const clusterDns = nodeDnsAddress(node)
+  const hasIpv6 = podFamilies(node).includes('IPv6')
   const tables =
     (await runProgram(['nft', 'list', 'tables'])).match(/^table \w+ keelson-\S+/gm) ?? []
   await runProgram(['nft', '-f', '-'], { input: tables.map((one) => `delete ${one}\n`).join('') })
-  await removeHostPortChains()
+  await removeHostPortChains('iptables')
+  if (hasIpv6) await removeHostPortChains('ip6tables')
   for (const { address, link } of await heldAddresses()) await releaseAddress(address, link)
   const links = await runProgram(['ip', '-oneline', 'link', 'show'])
   // With a network add-on, a bridge of that name is the add-on's.
@@ -34,17 +36,18 @@ export async function removeNetwork({
   for (const name of own.filter((one) => links.includes(` ${one}:`)))
     await ip('link', 'delete', name)
   await ip('-4', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
-  const loopback = await ip('-4', '-oneline', 'address', 'show', 'dev', 'lo')
-  if (loopback.includes(` ${clusterDns}/32 `))
-    await ip('address', 'delete', `${clusterDns}/32`, 'dev', 'lo')
+  if (hasIpv6) await ip('-6', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
+  const loopback = await ip('-oneline', 'address', 'show', 'dev', 'lo')
+  const dns = `${clusterDns}/${ADDRESS_BITS[familyOf(clusterDns)]}`
+  if (loopback.includes(` ${dns} `)) await ip('address', 'delete', dns, 'dev', 'lo')
   await rm(CNI_STATE[0], { recursive: true, force: true })
   for (const dir of CNI_STATE) await rmdir(dir).catch(() => undefined)
 }
 
 /** The portmap plugin leaves its shared chains behind. Another runtime may still use them. */
-async function removeHostPortChains(): Promise<void> {
-  if (findProgram('iptables') === undefined) return
-  const rules = (await runProgram(['iptables', '-t', 'nat', '-S']).catch(() => '')).split('\n')
+async function removeHostPortChains(iptables: 'iptables' | 'ip6tables'): Promise<void> {
+  if (findProgram(iptables) === undefined) return
+  const rules = (await runProgram([iptables, '-t', 'nat', '-S']).catch(() => '')).split('\n')
   if (rules.some((rule) => rule.startsWith('-A CNI-HOSTPORT-DNAT '))) return
   const chains = rules.flatMap((rule) => /^-N (CNI-HOSTPORT-\S+)$/.exec(rule)?.[1] ?? [])
   if (chains.length === 0) return
@@ -55,7 +58,7 @@ async function removeHostPortChains(): Promise<void> {
     ...chains.flatMap((chain) => [`-F ${chain}`, `-X ${chain}`]),
     'COMMIT\n',
   ]
-  await runProgram(['iptables-restore', '--noflush'], { input: lines.join('\n') })
+  await runProgram([`${iptables}-restore`, '--noflush'], { input: lines.join('\n') })
 }
 
 function ip(...args: readonly string[]): Promise<string> {

@@ -10,7 +10,7 @@ import { isDataLocked } from './data-lock.ts'
 import { ask, JsonSocketError, tell } from '../../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
 import { removeNodeFiles } from '../nodes/node-files.ts'
-import { MACHINES_DIR, NODES_LOG, REGISTRY_LOG } from '../nodes/node-names.ts'
+import { MACHINES_DIR, NODES_LOG, RANGES_FILE, REGISTRY_LOG } from '../nodes/node-names.ts'
 import { settleKilledRestore } from '../restore/restore-folder.ts'
 import { TARGETS_DIR } from '../scrape-targets.ts'
 
@@ -113,7 +113,7 @@ export class LocalMembers {
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
     await removeNodeFiles(this.dir)
     // The record goes last, so that a failed wipe can be repeated.
-    const objects = ['kubeconfig', 'object-keys', NODES_LOG, REGISTRY_LOG]
+    const objects = ['kubeconfig', 'object-keys', RANGES_FILE, NODES_LOG, REGISTRY_LOG]
     for (const name of [...names, ...objects, TARGETS_DIR, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }

@@ -1,5 +1,13 @@
+import type { Family } from '../../../kube/api/addresses.ts'
+
 /** The LAN's own address, which is every machine's default gateway. */
 export const GATEWAY_IP = '10.243.0.1'
+
+/** The gateway in each family. A LAN always has IPv4, and IPv6 if its cluster does. */
+export const GATEWAYS = { IPv4: GATEWAY_IP, IPv6: 'fd00:10:243::1' } as const
+
+/** The LAN's network in each family. */
+export const LAN_CIDRS = { IPv4: '10.243.0.0/24', IPv6: 'fd00:10:243::/64' } as const
 
 /** The network between the LAN and slirp4netns. */
 export const OUTSIDE_CIDR = '10.243.1.0/24'
@@ -14,8 +22,8 @@ export const EGRESS_SOCKET = 'egress.sock'
 export const BRIDGE = 'lan'
 
 /** The address of the machine with an index, which counts from 1. */
-export function machineIp(index: number): string {
-  return `10.243.0.${10 + index}`
+export function machineIp(index: number, family: Family = 'IPv4'): string {
+  return `${family === 'IPv6' ? 'fd00:10:243::' : '10.243.0.'}${10 + index}`
 }
 
 /** A fixed MAC address keeps the neighbours' ARP caches valid when a machine restarts. */

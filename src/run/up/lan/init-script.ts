@@ -1,5 +1,5 @@
 import { CHOOSE_SNAPSHOTTER } from '../../containerd/config.ts'
-import { GATEWAY_IP } from './addresses.ts'
+import { GATEWAY_IP, GATEWAYS } from './addresses.ts'
 import { mountScript, type Hierarchy } from './cgroups.ts'
 import { CNI_CONF_DIR } from './containerd-config.ts'
 import { quote } from './script.ts'
@@ -11,6 +11,8 @@ const PRIVATE_DIRS = { '/run': 'run', '/var/lib': 'lib', '/var/log': 'log' }
 export interface InitSettings {
   readonly name: string
   readonly ip: string
+  /** Undefined on a LAN without IPv6. */
+  readonly ipv6: string | undefined
   readonly dir: string
   readonly hierarchies: readonly Hierarchy[]
   /** Host folders that must stay visible even if they lie below a private folder. */
@@ -22,6 +24,11 @@ export interface InitSettings {
 /** The file inside a machine that holds the pid of a service. */
 export function pidFile(service: string): string {
   return `/run/keelson/${service}.pid`
+}
+
+/** Shell text after which a link's IPv6 addresses work at once, and not two seconds later. */
+export function skipDuplicateCheck(link: string): string {
+  return `echo 0 >/proc/sys/net/ipv6/conf/${link}/accept_dad`
 }
 
 /** The delay before a restart grows while a service keeps failing within ten seconds. */
@@ -49,7 +56,7 @@ case $target in /run/* | /var/lib/*) mkdir -p "\${target%/*}"; touch "$target" ;
  * STATUS` whenever a service ends. The shell reaps orphans while it waits.
  */
 export function initScript(settings: InitSettings): string {
-  const { name, ip, dir, hierarchies, services, prepare } = settings
+  const { name, ip, ipv6, dir, hierarchies, services, prepare } = settings
   const supervised = Object.entries(services).map(
     ([service, argv]) => `supervise ${quote(service, pidFile(service), ...argv)} &`,
   )
@@ -76,12 +83,14 @@ ${CHOOSE_SNAPSHOTTER}
 cd /
 echo "$snapshotter"
 read -r _
+${ipv6 === undefined ? '' : skipDuplicateCheck('eth0')}
 ip -batch - <<END
 link set lo up
 address add ${ip}/24 dev eth0
 link set eth0 up
 route add default via ${GATEWAY_IP}
 END
+${ipv6 === undefined ? '' : ipv6Script(ipv6)}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 { :
 ${prepare}
@@ -92,6 +101,11 @@ echo started
 ${supervised.join('\n')}
 wait
 `
+}
+
+function ipv6Script(address: string): string {
+  return `ip address add ${address}/64 dev eth0 nodad
+ip route add default via ${GATEWAYS.IPv6}`
 }
 
 function privateMounts({ dir, keptDirs }: InitSettings): readonly string[] {

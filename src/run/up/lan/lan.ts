@@ -6,9 +6,11 @@ import { BlockList, connect, type Server, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
-import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, macOf } from './addresses.ts'
+import { familyOf, type Family } from '../../../kube/api/addresses.ts'
+import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, GATEWAYS, LAN_CIDRS, macOf } from './addresses.ts'
 import { delegateControllers, makeCgroup, planCgroups, removalScript } from './cgroups.ts'
 import { Hub } from './hub/hub.ts'
+import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { Machine, type MachineHost, type MachineSpec } from './machine.ts'
 import { openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
@@ -19,11 +21,15 @@ import { programDirs, type Script } from './script.ts'
 
 const KEEP_ALIVE_MS = 60_000
 /** These mean the LAN's own loopback and links, never the host's. */
-const LOCAL_CIDRS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16']
+const LOCAL_CIDRS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/127', 'fe80::/10']
 /** These tunables belong to the LAN's namespace. Bridged packets need no connection tracking. */
 const TUNE = `cd /proc/sys/net
 echo 1 >ipv4/ip_forward
 [ ! -e bridge/bridge-nf-call-iptables ] || echo 0 >bridge/bridge-nf-call-iptables`
+const TUNE_IPV6 = `cd /proc/sys/net
+${skipDuplicateCheck('default')}
+echo 1 >ipv6/conf/all/forwarding
+[ ! -e bridge/bridge-nf-call-ip6tables ] || echo 0 >bridge/bridge-nf-call-ip6tables`
 
 /** Options of {@link Lan.start}. */
 export interface LanOptions {
@@ -31,7 +37,7 @@ export interface LanOptions {
   readonly dir: string
   /** The machines get no way out. */
   readonly isOffline: boolean
-  /** Ranges that never lead outside, such as those of pods and Services. */
+  /** Ranges that never lead outside, such as those of pods. With one of IPv6, the LAN has it. */
   readonly privateCidrs?: readonly string[]
   /** Folders that services need, in case they lie below /run, /var/lib or /var/log. */
   readonly keptDirs?: readonly string[]
@@ -71,6 +77,7 @@ export class Lan {
 
   static async start(options: LanOptions): Promise<Lan> {
     const { privateCidrs = [], onWarning } = options
+    const hasIpv6 = privateCidrs.some((cidr) => familyOf(cidr) === 'IPv6')
     const cniBinDir = findCniPlugins()
     if (cniBinDir === undefined) throw new Error('the CNI plugins are not installed')
     const dir = await prepareDir(options.dir)
@@ -84,14 +91,14 @@ export class Lan {
       await Promise.all(
         cgroups.folders.map((each) => makeCgroup(each).then(() => delegateControllers(each))),
       )
-      await buildNetwork(namespaces, privateCidrs)
+      await buildNetwork(namespaces, privateCidrs, hasIpv6)
       outside = await openWayOut(namespaces, options)
       const isOffline = outside === undefined
       const keptDirs = keptDirsOf([cniBinDir, ...(options.keptDirs ?? [])])
       const resolvConf = isOffline ? '' : await resolvConfText()
       const lan = new Lan(
         dir,
-        { namespaces, cgroups, cniBinDir, isOffline, keptDirs, resolvConf },
+        { namespaces, cgroups, cniBinDir, isOffline, hasIpv6, keptDirs, resolvConf },
         outside,
       )
       await lan.#serveEgress(privateCidrs)
@@ -117,8 +124,12 @@ export class Lan {
   }
 
   /** Passes this process the connections that reach the gateway's address at a port. */
-  async listen(port: number, onConnection: (socket: Socket) => void): Promise<void> {
-    const server: Server = await this.#hub.listen(GATEWAY_IP, port)
+  async listen(
+    port: number,
+    onConnection: (socket: Socket) => void,
+    family: Family = 'IPv4',
+  ): Promise<void> {
+    const server: Server = await this.#hub.listen(GATEWAYS[family], port)
     const sockets = new Set<Socket>()
     server.on('error', () => undefined)
     server.on('connection', (socket) => {
@@ -144,8 +155,8 @@ export class Lan {
   }
 
   /** A UDP socket in the LAN, bound to a free port. */
-  udpSocket(): Promise<UdpSocket> {
-    return this.#hub.udpSocket()
+  udpSocket(family: Family = 'IPv4'): Promise<UdpSocket> {
+    return this.#hub.udpSocket(family === 'IPv6' ? 'udp6' : 'udp4')
   }
 
   /** Routes a subnet, such as that of a node's pods, through a machine's address. */
@@ -162,12 +173,13 @@ export class Lan {
   /** An address outside the LAN is dialled from the host, as it would be without the socket. */
   async #serveEgress(privateCidrs: readonly string[]): Promise<void> {
     const inside = new BlockList()
-    for (const cidr of [...LOCAL_CIDRS, `${GATEWAY_IP}/24`, ...privateCidrs]) {
+    const typeOf = (ip: string): 'ipv4' | 'ipv6' => (familyOf(ip) === 'IPv6' ? 'ipv6' : 'ipv4')
+    for (const cidr of [...LOCAL_CIDRS, ...Object.values(LAN_CIDRS), ...privateCidrs]) {
       const [network = '', bits] = cidr.split('/')
-      inside.addSubnet(network, Number(bits))
+      inside.addSubnet(network, Number(bits), typeOf(network))
     }
     const dial = async (ip: string, port: number): Promise<Socket> => {
-      if (inside.check(ip)) return this.connect(ip, port)
+      if (inside.check(ip, typeOf(ip))) return this.connect(ip, port)
       const socket = connect(port, ip)
       await once(socket, 'connect')
       return socket
@@ -186,11 +198,14 @@ export class Lan {
 async function buildNetwork(
   namespaces: Namespaces,
   privateCidrs: readonly string[],
+  hasIpv6: boolean,
 ): Promise<void> {
+  if (hasIpv6) await runProgram([...namespaces.enter, 'sh', '-ec', TUNE_IPV6])
   await runIp(namespaces, [
     'link set lo up',
     `link add ${BRIDGE} address ${macOf(GATEWAY_IP)} type bridge`,
     `address add ${GATEWAY_IP}/24 dev ${BRIDGE}`,
+    ...(hasIpv6 ? [`address add ${GATEWAYS.IPv6}/64 dev ${BRIDGE} nodad`] : []),
     `link set ${BRIDGE} up`,
     ...privateCidrs.map((cidr) => `route add unreachable ${cidr}`),
   ])

@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
+import type { Family } from '../../../kube/api/addresses.ts'
 import { BRIDGE, machineIp, macOf } from './addresses.ts'
 import {
   cgroupOf,
@@ -42,6 +43,7 @@ export interface MachineHost {
   readonly cgroups: CgroupPlan
   readonly cniBinDir: string
   readonly isOffline: boolean
+  readonly hasIpv6: boolean
   readonly keptDirs: readonly string[]
   /** The text of the machine's /etc/resolv.conf. */
   readonly resolvConf: string
@@ -85,6 +87,11 @@ export class Machine {
     if (this.#boot === undefined) return 'stopped'
     if (this.#isPaused) return 'paused'
     return this.#isIsolated ? 'isolated' : 'running'
+  }
+
+  /** Its address in a family of the LAN. */
+  address(family: Family): string {
+    return machineIp(this.#spec.index, family)
   }
 
   /** The start of a command line that runs a program inside. Throws if the machine is stopped. */
@@ -177,13 +184,14 @@ export class Machine {
 
   /** The kernel kills the machine when this process dies: each parent's death kills its child. */
   async #spawn(): Promise<Script> {
-    const { namespaces, cgroups, keptDirs, resolvConf } = this.#host
+    const { namespaces, cgroups, keptDirs, resolvConf, hasIpv6 } = this.#host
     const { name, ip, dir } = this
     const { hierarchies } = cgroups
     const prepare = this.#spec.prepare ?? ''
     const text = initScript({
       name,
       ip,
+      ipv6: hasIpv6 ? this.address('IPv6') : undefined,
       dir,
       hierarchies,
       keptDirs,

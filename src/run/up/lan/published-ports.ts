@@ -1,5 +1,6 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
+import { familyOf } from '../../../kube/api/addresses.ts'
 import type { Lan } from './lan.ts'
 import { splice } from './relay.ts'
 
@@ -8,7 +9,7 @@ const NEXT_TRY_MS = 300
 const FLOW_IDLE_MS = 30_000
 const FLOWS_MAX = 512
 
-/** An IPv4 address and a port. */
+/** An IP address and a port. */
 export interface Address {
   readonly address: string
   readonly port: number
@@ -66,7 +67,7 @@ export function publishUdp(
       const reply = (answer: Buffer): void => {
         if (flows.has(client)) near.send(answer, from.port, from.address, () => undefined)
       }
-      const far = lan.udpSocket().then(
+      const far = lan.udpSocket(familyOf(target.address)).then(
         (socket) => socket.on('error', () => undefined).on('message', reply),
         () => undefined,
       )

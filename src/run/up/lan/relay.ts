@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { isIPv4, type Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { errorText } from '../../../base/index.ts'
 import { openSocketPath, pipeBothWays } from '../../../rpc/index.ts'
 
@@ -21,8 +21,8 @@ export async function serveEgress(
 ): Promise<() => void> {
   const tunnel = async (target: string, near: Socket, head: Buffer): Promise<void> => {
     near.on('error', () => undefined)
-    const [, ip = '', port] = /^(.*):(\d+)$/.exec(target) ?? []
-    if (!isIPv4(ip)) return refuse(near, 400, 'the target must be IPv4:PORT')
+    const [, ipv6, ip = ipv6 ?? '', port] = /^(?:\[(.*)\]|([^:]*)):(\d+)$/.exec(target) ?? []
+    if (isIP(ip) === 0) return refuse(near, 400, 'the target must be IP:PORT')
     try {
       const far = await connect(ip, Number(port))
       near.write('HTTP/1.1 200 OK\r\n\r\n')

@@ -16,6 +16,9 @@ export const MACHINES_DIR = 'machines'
 /** The file in that folder with the number of real nodes that ran last. */
 export const NODE_COUNT_FILE = 'count'
 
+/** The file in the cluster's directory with its address ranges, unless they are the defaults. */
+export const RANGES_FILE = 'ranges.json'
+
 /** The folder of the registry's images, in the cluster's directory. */
 export const REGISTRY_DIR = 'registry'
 

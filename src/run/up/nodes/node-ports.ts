@@ -1,4 +1,5 @@
 import { errorText } from '../../../base/index.ts'
+import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Service } from '../../../kube/api/generated/core.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import type { Lan } from '../lan/lan.ts'
@@ -13,7 +14,7 @@ const LOOPBACK = '127.0.0.1'
 export function publishNodePorts(
   { informers, signal }: KubeWorld,
   lan: Lan,
-  machines: () => readonly string[],
+  machines: (family: Family) => readonly string[],
   warn: (text: string) => void,
 ): void {
   const open = new Map<string, { readonly owner: string; close(): void }>()
@@ -26,11 +27,14 @@ export function publishNodePorts(
       listener.close()
       open.delete(key)
     }
+    // A Service's primary family never changes.
+    const family = familyOf(now?.spec.clusterIP ?? '')
     for (const [key, { port, publish }] of wanted) {
       if (open.has(key) || signal.aborted) continue
       const onError = (error: unknown): void =>
         warn(`node port ${key} of Service ${owner} is not open on this host: ${errorText(error)}`)
-      const targets = (): readonly Address[] => machines().map((address) => ({ address, port }))
+      const targets = (): readonly Address[] =>
+        machines(family).map((address) => ({ address, port }))
       open.set(key, {
         owner,
         close: publish({ address: LOOPBACK, port }, { lan, targets }, onError),

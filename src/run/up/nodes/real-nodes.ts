@@ -1,12 +1,15 @@
 import { mkdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
-import { errorText } from '../../../base/index.ts'
+import { errorText, hostAndPort } from '../../../base/index.ts'
+import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
 import { keepRenewed } from '../../../kube/pki/renewal.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import { nodeKubeconfig } from '../../../kube/control-plane/node-kubeconfig.ts'
-import { GATEWAY_IP, machineIp } from '../lan/addresses.ts'
+import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
+import { familiesOf, primaryFamily, type Ranges } from '../../machine/ranges.ts'
+import { GATEWAY_IP, GATEWAYS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
 import { Lan } from '../lan/lan.ts'
 import type { Machine } from '../lan/machine.ts'
@@ -20,8 +23,6 @@ import { MAIN } from '../../program-path.ts'
 const CODE_DIR = join(MAIN, '../../../..').replace(/(\/node_modules)\/.*/, '$1')
 const API_PORT = 6443
 const MIRROR_PORT = 5000
-const POD_CIDR = '10.244.0.0/16'
-const SERVICE_CIDR = '10.0.0.0/24'
 /** The nodes share the user's disk, which may be fuller than the agent's defaults allow. */
 const DISK_FLAGS = [
   '--eviction-hard=memory.available<100Mi,nodefs.available<500Mi',
@@ -41,6 +42,7 @@ export interface RealNodesOptions {
   readonly dir: string
   readonly keysDir: string
   readonly names: readonly string[]
+  readonly ranges: Ranges
   readonly isOffline: boolean
   /** More flags for every agent. */
   readonly agentFlags: readonly string[]
@@ -56,23 +58,29 @@ export interface RealNodesOptions {
 export class RealNodes {
   readonly #options: RealNodesOptions
   readonly #lan: Lan
+  readonly #families: readonly Family[]
+  readonly #primary: Family
   readonly #ready = new Set<string>()
   readonly #reportedAt = new Map<string, number>()
 
   private constructor(options: RealNodesOptions, lan: Lan) {
     this.#options = options
     this.#lan = lan
+    this.#families = familiesOf(options.ranges)
+    this.#primary = primaryFamily(options.ranges)
   }
 
   /** Resolves when the agents have been started. A node that cannot start is reported. */
   static async start(options: RealNodesOptions): Promise<RealNodes> {
-    const { dir, names, isOffline, registry, apiPorts, serveApi, warn } = options
+    const { dir, names, ranges, isOffline, registry, apiPorts, serveApi, warn } = options
     const pauseImage = buildPauseImage(options)
     if (process.getuid?.() === 0) warn(ROOT_WARNING)
     const lan = await Lan.start({
       dir: join(dir, MACHINES_DIR),
       isOffline,
-      privateCidrs: [POD_CIDR, SERVICE_CIDR],
+      privateCidrs: [ranges.pods, ranges.services]
+        .flatMap(parseClusterCidrs)
+        .map(({ cidr }) => cidr),
       keptDirs: [CODE_DIR],
       onWarning: warn,
     })
@@ -83,7 +91,7 @@ export class RealNodes {
     const nodes = new RealNodes(options, lan)
     const steps = [
       replaceFile(join(dir, MACHINES_DIR, NODE_COUNT_FILE), Buffer.from(`${names.length}\n`)),
-      ...[API_PORT, ...apiPorts].map((port) => lan.listen(port, serveApi)),
+      ...[API_PORT, ...apiPorts].map((port) => lan.listen(port, serveApi, nodes.#primary)),
       lan.listen(MIRROR_PORT, (socket) => registry.serveNode(socket)),
       ...names.map(async (name, at) => nodes.#add(name, at + 1, await pauseImage)),
     ]
@@ -94,11 +102,11 @@ export class RealNodes {
   /** Keeps routes, listeners and certificates current until the world's signal aborts. */
   follow(world: KubeWorld): void {
     world.informers.of(Node).subscribe((now, before) => this.#onNode(now, before))
-    const addresses = (): readonly string[] =>
+    const addresses = (family: Family): readonly string[] =>
       this.#lan.machines
         .filter(({ state }) => state === 'running')
         .toSorted((a, b) => Number(this.#ready.has(b.name)) - Number(this.#ready.has(a.name)))
-        .map(({ ip }) => ip)
+        .map((machine) => machine.address(family))
     publishNodePorts(world, this.#lan, addresses, this.#options.warn)
     this.#publishBalancersOnceUsed(world)
     void keepRenewed('nodes', () => this.#renew(), world)
@@ -113,7 +121,9 @@ export class RealNodes {
 
   views(): readonly NodeView[] {
     const machines = this.#lan.machines.toSorted((a, b) => a.ip.localeCompare(b.ip))
-    return machines.map(({ name, ip, state }) => {
+    return machines.map((machine) => {
+      const { name, state } = machine
+      const ip = machine.address(this.#primary)
       const readiness = this.#ready.has(name) ? 'ready' : 'not ready'
       return { name, ip, state: state === 'running' ? readiness : state }
     })
@@ -135,18 +145,18 @@ export class RealNodes {
   }
 
   async #add(name: string, index: number, sandboxImage: string | undefined): Promise<void> {
-    const ip = machineIp(index)
+    const ips = this.#families.map((family) => machineIp(index, family))
     const agent = [
       process.execPath,
       MAIN,
       'agent',
-      `--kubeconfig=${await this.#writeKubeconfig(name, ip)}`,
+      `--kubeconfig=${await this.#writeKubeconfig(name, machineIp(index, this.#primary))}`,
       `--name=${name}`,
-      `--node-ip=${ip}`,
+      `--node-ip=${ips.join()}`,
       `--label=${OWN_LABEL}=true`,
       `--runtime-endpoint=${CONTAINERD_SOCKET}`,
       `--cni-conf-dir=${CNI_CONF_DIR}`,
-      `--cluster-cidr=${POD_CIDR}`,
+      `--cluster-cidr=${this.#options.ranges.pods}`,
       `--resolv-conf=${join(this.#lan.dirOf(name), 'resolv.conf')}`,
       '--loopback-load-balancers',
       `--local-registry=http://${GATEWAY_IP}:${MIRROR_PORT}`,
@@ -166,7 +176,7 @@ export class RealNodes {
   }
 
   async #writeKubeconfig(name: string, address: string): Promise<string> {
-    const server = `https://${GATEWAY_IP}:${API_PORT}`
+    const server = `https://${hostAndPort(GATEWAYS[this.#primary], API_PORT)}`
     const text = await nodeKubeconfig({ keysDir: this.#options.keysDir, server, name, address })
     const file = join(this.#lan.dirOf(name), 'kubeconfig')
     await mkdir(this.#lan.dirOf(name), { recursive: true })
@@ -177,7 +187,7 @@ export class RealNodes {
   /** An agent reads its certificate when it starts. Its pods keep running. */
   async #renew(): Promise<void> {
     for (const machine of this.#lan.machines) {
-      await this.#writeKubeconfig(machine.name, machine.ip)
+      await this.#writeKubeconfig(machine.name, machine.address(this.#primary))
       if (machine.state !== 'stopped') await machine.kill('agent')
     }
   }
@@ -189,11 +199,12 @@ export class RealNodes {
     const ready = now?.status?.conditions?.find(({ type }) => type === 'Ready')
     if (ready?.status === 'True') this.#ready.add(name)
     else this.#ready.delete(name)
-    const cidr = now?.spec?.podCIDR
-    if (!cidr || cidr === before?.spec?.podCIDR) return
-    this.#lan.route(cidr, machineIp(index)).catch((error: unknown) => {
-      this.#report(`${name}: cannot route to its pods: ${errorText(error)}`)
-    })
+    if (now?.spec?.podCIDR === before?.spec?.podCIDR) return
+    for (const cidr of now?.spec?.podCIDRs ?? []) {
+      this.#lan.route(cidr, machineIp(index, familyOf(cidr))).catch((error: unknown) => {
+        this.#report(`${name}: cannot route to its pods: ${errorText(error)}`)
+      })
+    }
   }
 
   #report(text: string): void {

@@ -1,5 +1,6 @@
 // Policies, each with what Kubernetes' documentation says that it does. The pods are a and b in
 // each of the namespaces x, y and z. The port `web` is TCP 80 in each a, and TCP 81 in each b.
+import { ADDRESS_BITS, familyOf } from '../../../../src/kube/api/addresses.ts'
 import type { NetworkPolicySpec } from '../../../../src/kube/api/generated/networking.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 
@@ -49,11 +50,14 @@ function egress(title: string, rules: Egress, allows: (flow: Flow) => boolean): 
   return { title: `egress ${title}`, policies: { x: [outOfA(...rules)] }, denies }
 }
 
-/** All cases. `ipOf` gives the address of a pod. */
-export function casesFor(ipOf: (pod: string) => string): Case[] {
-  const allBut = (...pods: string[]) => ({
-    ipBlock: { cidr: '0.0.0.0/0', except: pods.map((name) => `${ipOf(name)}/32`) },
-  })
+/** All cases. `ipsOf` gives the addresses of a pod. */
+export function casesFor(ipsOf: (pod: string) => readonly string[]): Case[] {
+  const allBut = (...pods: string[]) =>
+    (['IPv4', 'IPv6'] as const).map((family) => {
+      const ips = pods.flatMap(ipsOf).filter((ip) => familyOf(ip) === family)
+      const except = ips.map((ip) => `${ip}/${ADDRESS_BITS[family]}`)
+      return { ipBlock: { cidr: family === 'IPv6' ? '::/0' : '0.0.0.0/0', except } }
+    })
   const notY = {
     matchExpressions: [
       { key: 'kubernetes.io/metadata.name', operator: 'NotIn' as const, values: ['y'] },
@@ -71,7 +75,7 @@ export function casesFor(ipOf: (pod: string) => string): Case[] {
     ingress('from pod or namespace', [{ from: [space('y'), pod('b')] }], ({ from }) => {
       return from === 'x/b' || isIn('y', from)
     }),
-    ingress('from a block', [{ from: [allBut('y/a', 'z/a')] }], ({ from }) => from.endsWith('b')),
+    ingress('from a block', [{ from: allBut('y/a', 'z/a') }], ({ from }) => from.endsWith('b')),
     ingress('on a port', [{ ports: [{ port: 81 }] }], ({ port }) => port === 'TCP/81'),
     ingress('on all of UDP', [{ ports: [{ protocol: 'UDP' }] }], (f) => f.port.startsWith('UDP')),
     ingress('on SCTP', [{ ports: [{ protocol: 'SCTP', port: 80 }] }], () => false),
@@ -83,7 +87,7 @@ export function casesFor(ipOf: (pod: string) => string): Case[] {
     egress('to a port of a namespace', [{ to: [space('z')], ports: [{ port: 80 }] }], (flow) => {
       return isIn('z', flow.to) && flow.port === 'TCP/80'
     }),
-    egress('to a block', [{ to: [allBut('y/a', 'z/a')] }], ({ to }) => to.endsWith('b')),
+    egress('to a block', [{ to: allBut('y/a', 'z/a') }], ({ to }) => to.endsWith('b')),
     egress('to a named port', [{ ports: [{ port: 'web' }] }], isWeb),
     egress('to a name of another protocol', [{ ports: [{ port: 'web', protocol: 'UDP' }] }], () => {
       return false

@@ -6,6 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Test } from 'tap'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
+import { podIpsOf } from '../../../../src/kube/api/objects/pods.ts'
 import type { PodCluster } from '../../../../src/verify/bench/index.ts'
 import { TOOLS } from '../images.ts'
 import type { PodBox } from '../pod-box.ts'
@@ -26,7 +27,9 @@ const PORTS = (['TCP', 'UDP'] as const).flatMap((protocol) =>
 interface Member {
   readonly name: string
   readonly ip: string
-  readonly clusterIp: string
+  /** The pod's and the Service's, in all families. */
+  readonly addresses: readonly string[]
+  readonly ips: readonly string[]
   /** Leads to TCP port 80. */
   readonly nodePort: number
   readonly socket: string
@@ -91,8 +94,8 @@ export class Grid {
 
   /** A Service must behave as its pod does, and a pod always reaches itself. */
   async #row(from: string, denies: Case['denies']): Promise<string[]> {
-    const cells = this.#members.flatMap(({ name: to, ip, clusterIp }) =>
-      [ip, clusterIp].flatMap((host) => PORTS.map((port) => ({ ...port, host, to }))),
+    const cells = this.#members.flatMap(({ name: to, addresses }) =>
+      addresses.flatMap((host) => PORTS.map((port) => ({ ...port, host, to }))),
     )
     const { outcomes } = await this.probe(from, cells)
     return cells.flatMap(({ to, host, protocol, port }, at) => {
@@ -122,14 +125,19 @@ async function startMember(box: PodBox, name: string, nodeName: string, dir: str
     { name: 'sockets', hostPath: { path: dir } },
   ]
   const ports = PORTS.map((port, at) => ({ ...port, name: `port-${at}` }))
-  const { spec } = await box.service(name, { type: 'NodePort', ports })
+  const { spec } = await box.service(name, {
+    type: 'NodePort',
+    ipFamilyPolicy: 'PreferDualStack',
+    ports,
+  })
   const labels = { app: name, pod: name }
   const pod = await box.start(name, { nodeName, containers: [container], volumes }, { labels })
   await box.until(`${name} listens`, () => existsSync(socket))
   return {
     name: `${box.namespace}/${name}`,
     ip: pod.status.podIP ?? '',
-    clusterIp: spec.clusterIP ?? '',
+    ips: podIpsOf(pod),
+    addresses: [...podIpsOf(pod), ...(spec.clusterIPs ?? [])],
     nodePort: spec.ports?.[0]?.nodePort ?? 0,
     socket,
   }

@@ -2,7 +2,8 @@
 // which no policy can block.
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { existsSync } from 'node:fs'
+import { connect, createServer, isIPv6 } from 'node:net'
 
 /** Where one connection goes. */
 export interface Target {
@@ -33,7 +34,8 @@ function open({ host, port, protocol, text = '?' }: Target, settle: (outcome: Ou
     socket.on('error', () => settle('refused'))
     return () => void socket.destroy()
   }
-  const socket = createSocket('udp4', () => settle('open')).on('error', () => settle('refused'))
+  const type = isIPv6(host) ? 'udp6' : 'udp4'
+  const socket = createSocket(type, () => settle('open')).on('error', () => settle('refused'))
   socket.connect(port, host, () => socket.send(text))
   return () => void socket.close()
 }
@@ -60,7 +62,8 @@ async function probe(targets: readonly Target[]): Promise<Report> {
 
 for (const port of [80, 81]) {
   const tcp = createServer((socket) => socket.on('error', () => undefined).end('!'))
-  const udp = createSocket('udp4', (text, from) => {
+  // An IPv6 socket serves IPv4 too.
+  const udp = createSocket(existsSync('/proc/net/if_inet6') ? 'udp6' : 'udp4', (text, from) => {
     received.add(String(text))
     udp.send('!', from.port, from.address, () => undefined)
   })

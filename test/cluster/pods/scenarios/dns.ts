@@ -1,13 +1,17 @@
+import { familyOf, type Family } from '../../../../src/kube/api/addresses.ts'
 import { ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** A script that prints the sorted addresses of a name. */
-function addressesOf(name: string): string {
-  return `nslookup -type=A ${name}. | awk '/^Name:/ { getline; print $2 }' | sort | xargs`
+export function addressesOf(name: string, family: Family = 'IPv4'): string {
+  return `nslookup -type=${family === 'IPv6' ? 'AAAA' : 'A'} ${name}. | awk '/^Name:/ { getline; print $2 }' | sort | xargs`
 }
 
 /** A script that prints the address that the C library finds, with the search list. */
 function resolved(name: string): string {
-  return `socat -d -d - UDP:${name}:9 </dev/null 2>&1 | grep -o 'to AF=2 [0-9.]*' | cut -d' ' -f3`
+  const found = `socat -d -d - UDP:${name}:9 </dev/null 2>&1 | grep -Eo 'to AF=[0-9]+ [^ ]*:9'`
+  // socat prints every digit of an IPv6 address. The ranges of the tests have one run of zeros.
+  const shortened = 's/:9$//; s/[][]//g; s/(:0000)+/:/; s/:0+/:/g'
+  return `${found} | cut -d' ' -f3 | sed -E '${shortened}'`
 }
 
 export const DNS: readonly PodScenario[] = [
@@ -41,8 +45,13 @@ export const DNS: readonly PodScenario[] = [
         `export RES_OPTIONS=use-vc; ${resolved('web')}`,
         clusterIP,
       )
-      const dashed = `${status.podIP?.replaceAll('.', '-')}.${namespace}.pod.cluster.local`
-      await box.prints("a pod's address", 'client', addressesOf(dashed), `${status.podIP}`)
+      const dashed = `${status.podIP?.replace(/[.:]/g, '-')}.${namespace}.pod.cluster.local`
+      await box.prints(
+        "a pod's address",
+        'client',
+        addressesOf(dashed, familyOf(clusterIP)),
+        `${status.podIP}`,
+      )
       await box.prints(
         'an unknown name',
         'client',

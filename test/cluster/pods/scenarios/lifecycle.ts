@@ -3,7 +3,7 @@ import { isTrue } from '../../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import { ENTRY_POINT, TOOLS } from '../images.ts'
-import { ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
+import { ask, IDLE, listening, shell, type PodScenario } from '../pod-box.ts'
 
 const SHARED = [{ name: 'shared', emptyDir: {} }]
 const sharing = { volumeMounts: [{ name: 'shared', mountPath: '/shared' }] }
@@ -31,7 +31,7 @@ export const LIFECYCLE: readonly PodScenario[] = [
         containerID: /^containerd:\/\/[0-9a-f]{64}$/,
         imageID: /sha256:/,
       })
-      t.match(await box.sh('one', 'ip -4 addr show eth0'), `inet ${status.podIP}/`)
+      t.match(await box.sh('one', 'ip addr show eth0'), new RegExp(`inet6? ${status.podIP}/`))
       await box.patch(Pod, 'one', { metadata: { labels: { doomed: 'yes' } } })
       const conditions = [{ type: 'example.com/checked', status: 'True' }]
       const options = { type: 'strategic-merge', subresource: 'status' } as const
@@ -151,11 +151,14 @@ export const LIFECYCLE: readonly PodScenario[] = [
     async run(box, t) {
       const step = (name: string): Draft<Container> =>
         shell(`sleep 0.2; echo ${name} >>/shared/order`, { name, ...sharing })
-      const sidecar = shell(`socat TCP-LISTEN:9000,fork SYSTEM:'echo sidecar' & ${IDLE}`, {
-        name: 'sidecar',
-        restartPolicy: 'Always',
-        startupProbe: { tcpSocket: { port: 9000 }, periodSeconds: 1, failureThreshold: 60 },
-      })
+      const sidecar = shell(
+        `${listening('TCP-LISTEN:9000,fork', "SYSTEM:'echo sidecar'")} ${IDLE}`,
+        {
+          name: 'sidecar',
+          restartPolicy: 'Always',
+          startupProbe: { tcpSocket: { port: 9000 }, periodSeconds: 1, failureThreshold: 60 },
+        },
+      )
       const { status } = await box.finish('ordered', {
         initContainers: [step('first'), sidecar, step('second')],
         containers: [shell(`cat /shared/order; ${ask('127.0.0.1', 9000)}`, sharing)],

@@ -1,13 +1,13 @@
 import { Endpoints, Pod, Service } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
-import { ask, IDLE, SERVE, shell, type PodBox, type PodScenario } from '../pod-box.ts'
+import { ask, clientIn, IDLE, SERVE, shell, type PodBox, type PodScenario } from '../pod-box.ts'
 
 const TCP = { name: 'tcp', port: 80, targetPort: 8080 }
 const UDP = { name: 'udp', port: 80, targetPort: 8080, protocol: 'UDP' } as const
 
 /** A script that prints the distinct answers to 12 connections. */
-function answers(host: string | undefined, port: number | undefined): string {
+export function answers(host: string | undefined, port: number | undefined): string {
   return `for i in $(seq 12); do ${ask(host ?? '', port ?? 0)}; done | sort -u | xargs`
 }
 
@@ -45,7 +45,7 @@ async function hasTargets(
 }
 
 /** Starts a server on each of the first two nodes, named `a` and `b`. */
-function twoServers(box: PodBox, app: string) {
+export function twoServers(box: PodBox, app: string) {
   return Promise.all([
     box.server('a', { nodeName: box.nodes[0]?.name }, app),
     box.server('b', { nodeName: box.nodes[1]?.name }, app),
@@ -67,7 +67,11 @@ export const SERVICES: readonly PodScenario[] = [
       ])
       for (const from of ['a', 'b', 'node'])
         await box.prints(`from ${from}`, from, both.join(';'), 'a\na\nb\nb')
-      t.equal(await box.sh('a', ask(`${b.status.podIP}`, 8081)), a.status.podIP, 'without NAT')
+      t.equal(
+        clientIn(await box.sh('a', ask(`${b.status.podIP}`, 8081))),
+        a.status.podIP,
+        'without NAT',
+      )
     },
   },
   {

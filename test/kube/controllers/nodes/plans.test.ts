@@ -157,6 +157,12 @@ void t.test('each node gets a free /24, or an Event once', async (t) => {
   t.same(ranges([node('a'), having('10.244.128.0/17'), having('10.244.0.0/25')]), ['10.244.1.0/24'])
   const wide = planOf(podCidrsOf('10.200.0.0/14'), [node('a'), having('10.200.255.0/24')])
   t.match(writesOf(wide), [{ patch: { spec: { podCIDR: '10.201.0.0/24' } } }], 'the 257th node')
+  const dual = podCidrsOf('fd00:0:0:10::/63,10.244.0.0/16')
+  const three = planOf(dual, [node('a'), node('b'), having('fd00:0:0:10::/64')])
+  const podCIDRs = ['fd00:0:0:11::/64', '10.244.0.0/24']
+  t.same(writesOf(three).length, 1, 'a node gets a range of each family, or none')
+  t.match(writesOf(three), [{ patch: { spec: { podCIDR: podCIDRs[0], podCIDRs } } }])
+  t.match(three.events, [{ message: /all 2 ranges of fd00:0:0:10::\/63 are taken/ }])
   const full = [node('a'), having('10.0.0.0/8')]
   const plan = planOf(podCidrs, full)
   t.same(actionsOf(plan), [])

@@ -58,6 +58,7 @@ async function startNode(t: Test, unwatchable?: string) {
       stateDir: dir,
       dnsAddress: undefined,
       hasTunnel: false,
+      families: ['IPv4'],
       listAttachments: async () => [attachment],
     })
   return { dir, world, client, watches, start }
@@ -118,12 +119,12 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     for (let round = 0; round < 30; round++) {
       const node = randomCluster(random)(1)
       const kind = { isBridgeFiltered: round % 2 === 0, hasTunnel: round % 3 === 0 }
-      await tables.replace({ ...node, ...kind, pods: podRulesOf(node) })
+      await tables.replace([{ ...node, ...kind, pods: podRulesOf(node) }])
     }
     const sources = Array.from({ length: 10_000 }, (_, at) => only(0x0b00_0000n + BigInt(2 * at)))
     const ingress = [[{ sources }]]
     const pods = podRulesOf(cluster).map((pod) => ({ ...pod, ingress, egress: [] }))
-    await tables.replace({ ...cluster, pods, isBridgeFiltered: true, hasTunnel: true })
+    await tables.replace([{ ...cluster, pods, isBridgeFiltered: true, hasTunnel: true }])
     const rules = await ruleset()
     t.equal(rules.match(/\b11\.0\.\d+\.\d+/g)?.length, sources.length)
     t.equal(rules.match(/^table /gm)?.length, 2, 'no old table is left')

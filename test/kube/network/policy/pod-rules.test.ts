@@ -178,5 +178,5 @@ void t.test('text that is no address, port or protocol allows nothing', async (t
   const attachments = node.attachments.map((one) => ({ ...one, link: { port: text, mac: text } }))
   const pods = podRulesOf({ ...node, attachments })
   const all = { ...node, attachments, pods, isBridgeFiltered: true, hasTunnel: false }
-  t.notMatch([...filterSteps('ip t', all), ...guardSteps('bridge t', all)].join(), 'flush')
+  t.notMatch([...filterSteps('ip t', all), ...guardSteps('bridge t', [all])].join(), 'flush')
 })

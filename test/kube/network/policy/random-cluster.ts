@@ -6,7 +6,7 @@ import type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
 } from '../../../../src/kube/api/generated/networking.ts'
-import { parseClusterCidr } from '../../../../src/kube/network/ipv4.ts'
+import { parseClusterCidr } from '../../../../src/kube/network/subnets.ts'
 import type { PolicyInputs } from '../../../../src/kube/network/policy/model.ts'
 
 export const DNS_IP = '169.254.20.10'

@@ -28,7 +28,7 @@ async function start(t: Test) {
     },
     sources: new PodSources(world),
     node: () => NODE,
-    hostIp: '10.243.0.11',
+    hostIps: ['10.243.0.11'],
     clusterDns: '169.254.20.10',
     clusterDomain: 'cluster.local',
     resolvConf: join(dir, 'resolv.conf'),

@@ -30,7 +30,7 @@ async function open(t: Test, cri: FakeContainerd, dir: string) {
   const podDir = (uid: string): string => join(dir, 'pods', uid)
   const runtime = await CriRuntime.open(world, {
     cri,
-    hostIp: '10.243.0.11',
+    hostIps: ['10.243.0.11'],
     logsDir: join(dir, 'logs'),
     cgroups: false,
     node: () => ({}) as Node,
@@ -63,7 +63,7 @@ async function open(t: Test, cri: FakeContainerd, dir: string) {
 }
 
 const runSandbox = (runtime: CriRuntime, attempt: number) =>
-  runtime.runSandbox({ pod, attempt, podCidr: undefined, takenIps: new Set() })
+  runtime.runSandbox({ pod, attempt, podCidrs: [], takenIps: new Set() })
 
 async function startPod(t: Test) {
   const cri = new FakeContainerd()
@@ -85,7 +85,7 @@ void t.test('a new agent reads back what runs, and leaves foreign sandboxes alon
   t.strictSame(await next.listPods(), ['u1'])
   t.strictSame(await next.podState('u1'), await runtime.podState('u1'))
   t.match(await next.podState('u1'), {
-    sandboxes: [{ id: 's1', isReady: true, ip: '10.244.1.2' }],
+    sandboxes: [{ id: 's1', isReady: true, ips: ['10.244.1.2'] }],
     runs: [{ id, name: 'app', image: 'app', attempt: 3, streak: 2, state: 'running' }],
   })
   t.equal(next.info.version, 'containerd://2.1.0')

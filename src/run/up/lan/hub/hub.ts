@@ -34,8 +34,8 @@ export class Hub {
     return (await this.#order({ kind: 'connect', host, port })) as Socket
   }
 
-  async udpSocket(): Promise<UdpSocket> {
-    return (await this.#order({ kind: 'udp' })) as UdpSocket
+  async udpSocket(type: 'udp4' | 'udp6'): Promise<UdpSocket> {
+    return (await this.#order({ kind: 'udp', type })) as UdpSocket
   }
 
   close(): void {

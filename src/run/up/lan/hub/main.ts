@@ -9,7 +9,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 
 async function create(order: SocketOrder): Promise<Server | Socket | UdpSocket> {
   if (order.kind === 'udp') {
-    const socket = createSocket('udp4').bind()
+    const socket = createSocket(order.type).bind()
     await once(socket, 'listening')
     return socket
   }

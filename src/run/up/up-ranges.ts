@@ -1,0 +1,71 @@
+// The address ranges of a cluster of `keelson up`. Nodes and Services keep their addresses, so the
+// ranges are chosen once, by the first run.
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { UsageError } from '../../base/index.ts'
+import { makeFolder, replaceFile, textOrEmpty } from '../../os/index.ts'
+import { clashesOf, familiesOf, networksIn, RANGE_FLAGS, type Ranges } from '../machine/ranges.ts'
+import type { UpSettings } from '../settings/up.ts'
+import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
+import { RANGES_FILE } from './nodes/node-names.ts'
+
+const DEFAULTS = {
+  IPv4: { pods: '10.244.0.0/16', services: '10.0.0.0/24' },
+  IPv6: { pods: 'fd00:10:244::/56', services: 'fd00:10:96::/112' },
+}
+const KINDS = ['pods', 'services'] as const
+
+/** The ranges for this run. Throws if the flags clash, or would change those of the cluster. */
+export function upRanges({
+  dataDir,
+  given,
+  clusterCidr,
+  serviceClusterIpRange,
+}: UpSettings): Ranges {
+  const asked = {
+    ...(RANGE_FLAGS.pods in given && { pods: clusterCidr }),
+    ...(RANGE_FLAGS.services in given && { services: serviceClusterIpRange }),
+  }
+  const kept = keptRanges(dataDir)
+  if (kept !== undefined) {
+    const changed = KINDS.find((kind) => (asked[kind] ?? kept[kind]) !== kept[kind])
+    if (changed === undefined) return kept
+    const advice = 'leave the flag out, or run keelson cluster wipe first'
+    throw new UsageError(
+      `the cluster keeps its --${RANGE_FLAGS[changed]} ${kept[changed]}; ${advice}`,
+    )
+  }
+  const defaults = familiesOf(asked).map((family) => DEFAULTS[family])
+  const usual = (kind: keyof Ranges): string => defaults.map((one) => one[kind]).join()
+  const ranges = { pods: usual('pods'), services: usual('services'), ...asked }
+  const lan = [...Object.values(LAN_CIDRS), OUTSIDE_CIDR].map((dst) => ({ dst, dev: BRIDGE }))
+  const [clash] = clashesOf(ranges, networksIn(lan, ''))
+  if (clash !== undefined) throw new UsageError(`${clash}; pass another`)
+  return ranges
+}
+
+/** The settings as if their flags had named these ranges, so that the members get them. */
+export function withRanges(settings: UpSettings, { pods, services }: Ranges): UpSettings {
+  const flags = { [RANGE_FLAGS.pods]: [pods], [RANGE_FLAGS.services]: [services] }
+  return { ...settings, given: { ...settings.given, ...flags } }
+}
+
+/** Stores the ranges for later runs. */
+export async function keepRanges(dir: string, ranges: Ranges): Promise<void> {
+  const file = join(dir, RANGES_FILE)
+  if (KINDS.every((kind) => ranges[kind] === DEFAULTS.IPv4[kind])) {
+    // A first run that failed early may have left others.
+    if (existsSync(file)) await rm(file)
+    return
+  }
+  await makeFolder(dir)
+  await replaceFile(file, Buffer.from(`${JSON.stringify(ranges)}\n`))
+}
+
+/** A run that has served the API has left a kubeconfig. */
+function keptRanges(dir: string): Ranges | undefined {
+  if (!existsSync(join(dir, 'kubeconfig'))) return undefined
+  const text = textOrEmpty(join(dir, RANGES_FILE))
+  return text === '' ? DEFAULTS.IPv4 : (JSON.parse(text) as Ranges)
+}
