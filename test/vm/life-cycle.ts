@@ -138,6 +138,7 @@ await step('pods keep running while the package is installed again', async (t) =
   const invocation = await vm.run(started)
   await vm.run('dpkg --force-unsafe-io -i /mnt/keelson_*.deb')
   t.not(await vm.run(started), invocation, 'the service has restarted')
+  t.match(await vm.run('ls /var/lib/keelson/machine/upgrades'), /\.db$/m, 'after a backup')
   await checkTraffic(t)
   t.equal(await containers(), before)
 })

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { LINK_MINUTES, type ConsoleLink } from '../../run/console/links.ts'
@@ -8,6 +9,8 @@ import { processIo, readLogin, readTls, toUrl } from '../ctl/index.ts'
 import { CONSOLE_SOCKET } from '../../run/console/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../run/json-socket.ts'
+import { installedDir } from '../../run/machine/installed-dir.ts'
+import { MEMBER_FILES } from '../../run/machine/machine.ts'
 import { CONTROL_SOCKET } from '../../run/up/control/control-socket.ts'
 import { show, type OutputForm } from '../printer.ts'
 
@@ -26,15 +29,15 @@ interface ConsoleFlags {
   readonly kubeconfig?: string
   readonly context?: string
   readonly port?: number
-  readonly dataDir: string
+  readonly dataDir?: string
   readonly output: OutputForm
 }
 
 /** `keelson console`: a link to a running console, or a console of its own. */
 export function consoleCommand(): Command {
-  const dataDir = new Option('--data-dir <dir>', 'directory of a running keelson up or member')
+  const help = "directory of a running keelson up or member (default: data, or this machine's)"
+  const dataDir = new Option('--data-dir <dir>', help)
     .argParser(directory)
-    .default('data')
     .conflicts(['endpoints', 'kubeconfig', 'port'])
   return new Command('console')
     .description('print a sign-in link for the web console, or serve one for any cluster')
@@ -83,9 +86,15 @@ async function run(flags: ConsoleFlags): Promise<void> {
   })
 }
 
-async function askForLink(dir: string): Promise<ConsoleLink> {
-  for (const name of [CONTROL_SOCKET, CONSOLE_SOCKET]) {
-    const reply = await ask(join(dir, name), { command: 'console' }, AbortSignal.timeout(ANSWER_MS))
+async function askForLink(given: string | undefined): Promise<ConsoleLink> {
+  const dir = given ?? 'data'
+  const machineDir = given ?? (await installedDir())
+  const sockets = [join(dir, CONTROL_SOCKET), join(dir, CONSOLE_SOCKET)]
+  if (existsSync(join(machineDir, MEMBER_FILES.member))) {
+    sockets.push(join(machineDir, MEMBER_FILES.store, CONSOLE_SOCKET))
+  }
+  for (const socket of sockets) {
+    const reply = await ask(socket, { command: 'console' }, AbortSignal.timeout(ANSWER_MS))
     if (reply !== undefined) return reply.result as ConsoleLink
   }
   const advice = 'pass --data-dir, or --endpoints or --kubeconfig to serve one'

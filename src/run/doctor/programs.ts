@@ -23,6 +23,7 @@ const PACKAGES = {
   'the CNI plugins': { apt: 'containernetworking-plugins', pacman: 'cni-plugins' },
   iptables: { apt: 'iptables', dnf: 'iptables-nft', pacman: 'iptables-nft' },
   conntrack: { apt: 'conntrack', dnf: 'conntrack-tools', pacman: 'conntrack-tools' },
+  arping: { apt: 'iputils-arping', dnf: 'iputils', pacman: 'iputils' },
   slirp4netns: { apt: 'slirp4netns' },
   newuidmap: { apt: 'uidmap', dnf: 'shadow-utils', pacman: 'shadow' },
 } satisfies Record<string, Partial<Record<Manager, string>>>
@@ -34,6 +35,7 @@ export type Program = keyof typeof PACKAGES
 const LOSSES: Partial<Record<Program, string>> = {
   iptables: 'a pod with a hostPort may not start',
   conntrack: 'UDP clients may keep sending to a pod that is gone',
+  arping: "the LAN finds a load balancer's address only a minute after it has moved",
   slirp4netns: 'pods have no way out',
   newuidmap: 'only root exists in containers',
   setpriv: "the agent's helpers may outlive it",

@@ -16,7 +16,6 @@ export const FILES = {
   serving: 'node-serving.pem',
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
-  store: 'store',
   node: 'node.json',
   containerd: 'node-runtime',
   backups: 'backups',

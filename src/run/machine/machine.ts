@@ -24,11 +24,12 @@ export const MACHINE_DIR = '/var/lib/keelson/machine'
 /** The default of `--config`. */
 export const CONFIG_FILE = '/etc/keelson/config.yaml'
 
-/** Where a member's data directory has its record, its kubeconfig and the API's keys. */
+/** Where a member's data directory has its record, its kubeconfig, the API's keys and its store. */
 export const MEMBER_FILES = {
   member: 'member.json',
   kubeconfig: 'admin.kubeconfig',
   keys: 'keys',
+  store: 'store',
 } as const
 
 /** The ports of a member. They are the same on every machine. */

@@ -64,8 +64,12 @@ export async function checkServerFlags(dir: string, record: MemberRecord): Promi
   }
 }
 
-/** The settings of the member in `dir`. */
-export function memberSetup(dir: string, record: MemberRecord): Promise<ServerSetup> {
+/** The settings of the member in `dir`. An operator's flags replace the `defaults`. */
+export function memberSetup(
+  dir: string,
+  record: MemberRecord,
+  defaults: readonly string[] = [],
+): Promise<ServerSetup> {
   const own = Object.entries(ownFlags(dir, record)).map(([name, value]) => `--${name}=${value}`)
   const chosen = givenBy(record.serverFlags)
   const isChosen = 'backup-to' in chosen || chosen['backup-schedule']?.at(-1) === ''
@@ -74,10 +78,8 @@ export function memberSetup(dir: string, record: MemberRecord): Promise<ServerSe
   // The API server of such a member listens on all addresses, so it must be told its own.
   const advertised = apiAddress === undefined ? [] : [`--advertise-object-address=${ip}`]
   const names = apiAddress === undefined ? [] : [`--tls-san=${apiAddress},${ip}`]
-  return readServerSetup(
-    givenBy([...DEFAULTS, ...backups, ...advertised, ...record.serverFlags, ...names, ...own]),
-    process.env,
-  )
+  const usual = [...DEFAULTS, ...defaults, ...backups, ...advertised]
+  return readServerSetup(givenBy([...usual, ...record.serverFlags, ...names, ...own]), process.env)
 }
 
 /** The ranges that these flags of a member name. */

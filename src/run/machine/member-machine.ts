@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { errorText, UsageError } from '../../base/index.ts'
+import { errorText, UsageError, type Log } from '../../base/index.ts'
 import { Secret } from '../../kube/api/generated/core.ts'
 import { ApiAuthority } from '../../kube/pki/authority.ts'
 import { keepRenewed } from '../../kube/pki/renewal.ts'
@@ -11,6 +11,7 @@ import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconf
 import { realClock, replaceFile } from '../../os/index.ts'
 import { runMember } from '../member/run-member.ts'
 import { keepRunning } from '../supervisor/index.ts'
+import { listenOnDefaultPort } from '../console/loopback.ts'
 import { kubeLog } from '../control-plane/remote-world.ts'
 import { apiAddressHolder } from './api-address.ts'
 import { commandClient } from './discovery.ts'
@@ -76,13 +77,21 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   void voting.then(() => publishAddress(dir, record, world.log))
   const companion = apiAddress === undefined ? undefined : apiAddressHolder(apiAddress, ip)
   // The agent and the renewals would keep the process alive.
-  const status = await memberSetup(dir, record)
+  const status = await consoleFlag(world.log)
+    .then((flag) => memberSetup(dir, record, [flag]))
     .then((setup) => runMember(setup, companion))
     .catch((error: unknown) => {
       console.error(`keelson: ${errorText(error)}`)
       return error instanceof UsageError ? 2 : 1
     })
   return process.exit(status)
+}
+
+/** A port that another program has taken must not keep the member from starting. */
+async function consoleFlag(log: Log): Promise<string> {
+  const listener = await listenOnDefaultPort((text) => log.warn(text))
+  listener.close()
+  return `--listen-console-urls=${listener.url}`
 }
 
 /** Resolves with the cause when the node's process has ended. */

@@ -80,6 +80,19 @@ void t.test('the life of a cluster', await needsNodes(), async (t) => {
     await until('a backup exists', async () => (await backups()).includes('.db'), PATIENCE_MS)
   })
 
+  await t.test('keelson console prints a link that signs in as the administrator', async (t) => {
+    const link = JSON.parse(await first.keelson('console', '--output=json'))
+    t.equal(link.console, 'http://127.0.0.1:8379')
+    const script = `const [, base, code] = process.argv
+      const body = JSON.stringify({ type: 'link', code })
+      const { token } = await (await fetch(base + '/session', { method: 'POST', body })).json()
+      const headers = { authorization: 'Bearer ' + token }
+      console.log(await (await fetch(base + '/kube/api/v1/nodes', { headers })).text())`
+    const node = [process.execPath, '--input-type=module', '--eval', script]
+    const nodes = await first.machine.run([...node, link.console, link.consoleLink.split('=')[1]])
+    t.equal(JSON.parse(nodes).items[0].metadata.name, 'first')
+  })
+
   await t.test('a second install changes a setting, and the pods keep running', async (t) => {
     await t.rejects(first.keelson('init', '--install', '--backup-schedule=never'), /schedule/)
     await first.keelson('init', '--install', '--capacity=pods=77', '--cluster-cidr=10.99.0.0/16')

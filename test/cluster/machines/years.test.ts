@@ -1,5 +1,5 @@
 // What three machines go through in their years, by the commands of docs/machines.md: an upgrade
-// from 0b232e7e, a power cut, a removal, the loss of all, and a new address.
+// from 0b232e7e and back, a power cut, a removal, the loss of all, and a new address.
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -28,6 +28,8 @@ const OLD_FLAGS = [
   '--image-gc-high-threshold=100',
   '--no-cgroups',
 ]
+const STOP_SERVICE = `kill "$(cat /run/unit.pid)"
+while kill -0 "$(cat /run/unit.pid)" 2>/dev/null; do sleep 0.1; done`
 const WEB = `
 apiVersion: apps/v1
 kind: DaemonSet
@@ -53,6 +55,7 @@ apiVersion: v1
 kind: Pod
 metadata: {name: load}
 spec:
+  nodeName: a
   terminationGracePeriodSeconds: 0
   containers:
     - name: main
@@ -81,10 +84,8 @@ function soon(what: string, check: () => Promise<unknown>): Promise<void> {
 }
 
 /** Runs the release in the foreground, with the host's containerd, which then gets the image. */
-async function startOld(
-  { machine, shell }: Host,
-  args: readonly string[],
-): Promise<() => Promise<void>> {
+async function startOld(host: Host, args: readonly string[]): Promise<() => Promise<void>> {
+  const { machine } = host
   const line = [...machine.enter(), process.execPath, mainOf('0b232e7e'), ...args, ...OLD_FLAGS]
   const program = new Program(line[0] ?? '', line.slice(1), { cwd: '/' })
   await program.says('objects are ready', PATIENCE_MS)
@@ -93,7 +94,7 @@ async function startOld(
   const image = await writeImage(machine.dir)
   await machine.run(['ctr', '-n=k8s.io', 'images', 'import', `--snapshotter=${snapshotter}`, image])
   return async () => {
-    await shell("pkill -of '^[^ ]*node .* init |^keelson join'")
+    await host.shell("pkill -of '^[^ ]*node .* init |^keelson join'")
     await until('the release has ended', () => program.ending !== undefined, PATIENCE_MS)
   }
 }
@@ -124,29 +125,38 @@ void t.test('three machines', { skip }, async (t) => {
   const kubectl = kubectlWith(t, flags.slice(0, 1), desk.machine.enter())
   const joinAgain = joinLine.slice(0, 2).concat(joinLine.slice(4, 7))
 
-  await t.test('an upgrade from 0b232e7e fails no request to a Service', async (t) => {
-    await a.kubectl('create -f -', LOAD)
-    await soon('the load runs', async () => (await a.kubectl('logs load')).includes('served'))
-    const containers = 'get pods -o=jsonpath={..containerID}'
-    const before = await a.kubectl(containers)
-    for (const [at, host] of [a, b, c].entries()) {
-      await stops[at]?.()
-      const line = host === a ? ['init'] : joinAgain
-      await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
-    }
-    const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
-    t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
-    cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
-    t.equal(await kubectl(containers), before, 'the same containers run')
-    const lines = (await kubectl('logs load')).split('\n')
-    t.same(
-      lines.filter((line) => line !== 'served'),
-      [],
-      `of ${lines.length} requests`,
-    )
-    t.ok(lines.length > 20)
-    await kubectl('delete pod load')
-  })
+  await t.test(
+    'an upgrade from 0b232e7e and a rollback fail no request to a Service',
+    async (t) => {
+      await a.kubectl('create -f -', LOAD)
+      await soon('the load runs', async () => (await a.kubectl('logs load')).includes('served'))
+      const containers = 'get pods -o=jsonpath={..containerID}'
+      const before = await a.kubectl(containers)
+      await stops[0]?.()
+      await a.keelson('init', ...OLD_FLAGS, '--install', `--api-address=${API}`)
+      await a.shell(STOP_SERVICE)
+      stops[0] = await startOld(a, ['init'])
+      const byName = () => a.kubectl('exec load -- timeout 3 wget -qO- web')
+      await soon('a Service answers by name after the rollback', byName)
+      for (const [at, host] of [a, b, c].entries()) {
+        await stops[at]?.()
+        const line = host === a ? ['init'] : joinAgain
+        await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
+      }
+      const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
+      t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
+      cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
+      t.equal(await kubectl(containers), before, 'the same containers run')
+      const lines = (await kubectl('logs load')).split('\n')
+      t.same(
+        lines.filter((line) => line !== 'served'),
+        [],
+        `of ${lines.length} requests`,
+      )
+      t.ok(lines.length > 20)
+      await kubectl('delete pod load')
+    },
+  )
 
   await t.test('status, member and machine need no flags on a member', async (t) => {
     t.equal((await c.keelson('member', 'list')).split('\n').length, 3)
@@ -168,17 +178,9 @@ void t.test('three machines', { skip }, async (t) => {
     await soon('the load balancer answers', answers)
     const [first, ...others] = await holderOf(BALANCER, [a, b, c])
     t.same(others, [], 'one machine holds it')
-    const pod = await kubectl(
-      `get pods --field-selector=spec.nodeName=${first?.machine.name} -o=name`,
-    )
-    await kubectl(`patch ${pod} -p={"metadata":{"labels":{"app":"gone"}}}`)
-    await kubectl('patch svc/web -p={"spec":{"selector":{"app":"gone"}}}')
     const other = [a, b, c].find((host) => host !== first)
-    const next = await kubectl(
-      `get pods --field-selector=spec.nodeName=${other?.machine.name} -o=name`,
-    )
-    await kubectl(`patch ${next} -p={"metadata":{"labels":{"app":"gone"}}}`)
-    await kubectl(`delete ${pod}`)
+    await kubectl(`label pods --field-selector=spec.nodeName=${other?.machine.name} only=this`)
+    await kubectl('patch svc/web -p={"spec":{"selector":{"only":"this"}}}')
     await soon('it moves', async () => {
       const holders = await holderOf(BALANCER, [a, b, c])
       return holders.length === 1 && holders[0] === other
@@ -272,8 +274,7 @@ void t.test('three machines', { skip }, async (t) => {
 
   await t.test('a single machine goes on at a new address', async (t) => {
     const moved = onLan(77)
-    await fresh.shell(`kill "$(cat /run/unit.pid)"
-      while kill -0 "$(cat /run/unit.pid)" 2>/dev/null; do sleep 0.1; done
+    await fresh.shell(`${STOP_SERVICE}
       ip address flush dev eth0; ip address add ${moved}/24 dev eth0
       ip route replace default via ${onLan(1)}`)
     await fresh.keelson('init', '--install')

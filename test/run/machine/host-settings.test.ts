@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { hostsFiles } from '../../../src/run/containerd/hosts.ts'
-import { unitText } from '../../../src/run/machine/life/unit.ts'
+import { pathOf, unitText } from '../../../src/run/machine/life/unit.ts'
 import { chooseRanges, networksIn } from '../../../src/run/machine/ranges.ts'
 import { readMachineConfig, updateMachineConfig } from '../../../src/run/settings/machine-config.ts'
 import { CONFIG_KEYS } from '../../../src/run/settings/machine.ts'
@@ -94,4 +94,5 @@ await t.test("mirrors and CAs become containerd's files", async (t) => {
 await t.test('a path stays one word in the unit', async (t) => {
   const text = unitText(['/opt/a b/node', '--config=/50%/$HOME/"x"\n'], '/bin')
   t.match(text, String.raw`ExecStart="/opt/a b/node" "--config=/50%%/$$HOME/\"x\"\n"`)
+  t.equal(pathOf(unitText(['/node'], '/50% "x":/bin')), '/50% "x":/bin')
 })

@@ -15,7 +15,7 @@ import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
 import { CONFIG_FILE } from '../machine.ts'
 import type { Prepared } from '../run-join.ts'
-import { isOwnUnit, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
+import { isOwnUnit, pathOf, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const READY_MS = 600_000
@@ -70,6 +70,13 @@ export async function install(order: InstallOrder): Promise<Installed> {
 /** Runs systemd's client. */
 export function systemctl(...args: readonly string[]): Promise<string> {
   return runProgram(['systemctl', ...args])
+}
+
+/** Makes this process find the containerd of the service, which may be off the caller's PATH. */
+export function adoptServicePath(): void {
+  const dirs = pathOf(textOrEmpty(UNIT_FILE)).split(delimiter)
+  const own = dirs.filter((dir) => dir !== '' && !SYSTEM_PATH.includes(dir))
+  process.env['PATH'] = [...own, process.env['PATH'] ?? SYSTEM_PATH].flat().join(delimiter)
 }
 
 function assertInstallable(): void {

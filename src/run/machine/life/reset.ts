@@ -12,7 +12,7 @@ import { readMachineConfig } from '../../settings/machine-config.ts'
 import { readSettings, type Given } from '../../settings/setting.ts'
 import { FILES, lockMachine, readNodeRecord, type NodeRecord } from '../machine-dir.ts'
 import { CONFIG_FILE } from '../machine.ts'
-import { systemctl } from './install.ts'
+import { adoptServicePath, systemctl } from './install.ts'
 import { removeNetwork } from './remove-network.ts'
 import { removeCgroups, removePods, unmountBelow } from './remove-pods.ts'
 import { configOf, SCOPES_FILE, UNIT, UNIT_FILE } from './unit.ts'
@@ -64,6 +64,7 @@ export async function planReset(given: Given): Promise<ResetPlan | undefined> {
 export async function reset(plan: ResetPlan, tell: (progress: string) => void): Promise<void> {
   const { dir, node } = plan
   if (plan.hasUnit) {
+    adoptServicePath()
     tell(`stopping ${UNIT}`)
     await systemctl('disable', '--now', UNIT)
   }

@@ -22,8 +22,8 @@ export interface OpenBackup {
 }
 
 /**
- * Undefined without `--restore`. The folder `restoring` stays until the member's record is written. It shows that a store beside
- * it has never run, and so may be replaced by the next attempt.
+ * Undefined without `--restore`. The folder `restoring` stays until the member's record is written.
+ * It shows that a store beside it has never run, and so may be replaced by the next attempt.
  */
 export async function openBackup(
   { dir, name, ip }: Machine,

@@ -57,6 +57,13 @@ export function isOwnUnit(text: string): boolean {
   return text.startsWith(MARK)
 }
 
+/** The PATH of a unit of `unitText`. Empty for any other text. */
+export function pathOf(text: string): string {
+  const [, word] = /^Environment=("PATH=.*")$/m.exec(text) ?? []
+  if (word === undefined || !isOwnUnit(text)) return ''
+  return (JSON.parse(word) as string).slice('PATH='.length).replaceAll('%%', '%')
+}
+
 function commandLine(words: readonly string[]): string {
   return words.map((word) => quoted(word).replaceAll('$', '$$$$')).join(' ')
 }

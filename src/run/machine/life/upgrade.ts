@@ -1,18 +1,23 @@
 // `keelson upgrade`: restarts this machine's service with the program that runs the command.
 import { join } from 'node:path'
-import { saveBackup } from '../../../backup/index.ts'
+import { openPlace, takeBackup } from '../../../backup/archive/index.ts'
+import { errorText } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
-import { makeFolder, textOrEmpty } from '../../../os/index.ts'
+import { makeFolder, realClock, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { readMachineConfig } from '../../settings/machine-config.ts'
 import { CONFIG_KEYS, JOIN_SETTINGS } from '../../settings/machine.ts'
 import { readSettings } from '../../settings/setting.ts'
 import { KEELSON_VERSION } from '../../version.ts'
 import { FILES, readMemberRecord } from '../machine-dir.ts'
+import { urlOf } from '../machine.ts'
 import { withOwnStore } from '../membership.ts'
 import { prepareInit, prepareJoin } from '../run-join.ts'
-import { install, type Installed } from './install.ts'
+import { adoptServicePath, install, type Installed } from './install.ts'
 import { configOf, UNIT_FILE } from './unit.ts'
+
+/** A rollback takes a backup too, which must not replace the one from before the upgrade. */
+const KEPT_BACKUPS = 3
 
 /** The JSON of `keelson upgrade`. Only a member has a backup. */
 export interface Upgraded extends Installed {
@@ -28,6 +33,7 @@ export async function upgrade(isForced: boolean, tell: (text: string) => void): 
     const advice = 'stop the old program, and run its init or join line with --install'
     throw new Error(`--install has not set this machine up; ${advice}`)
   }
+  adoptServicePath()
   const given = (await readMachineConfig(config, CONFIG_KEYS)) ?? {}
   const flags = readSettings(JOIN_SETTINGS, given)
   const backup = isForced ? null : await saveStore(flags.dataDir, tell)
@@ -45,14 +51,28 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
   const record = await readMemberRecord(dir)
   if (record === undefined) return null
   return withOwnStore(dir, record, async (store) => {
+    const status = await store.status(urlOf(record.ip, 'client')).catch((cause: unknown) => {
+      const advice = 'pass --force to go on without a backup'
+      throw new Error(`this member does not answer: ${errorText(cause)}; ${advice}`, { cause })
+    })
     await assertOthersRun(store, record.name)
-    const folder = join(dir, FILES.upgrades)
-    await makeFolder(folder)
-    const file = join(folder, 'before-upgrade.db')
-    tell(`saving the store in ${file}`)
-    await saveBackup(store.snapshot(), file, () => {})
-    return file
+    const url = join(dir, FILES.upgrades)
+    await makeFolder(url)
+    tell(`saving the store and its keys in ${url}`)
+    const origin = {
+      clusterId: status.clusterId.toString(16).padStart(16, '0'),
+      time: Math.floor(realClock.wallTime() / 1000) * 1000,
+      revision: status.revision,
+    }
+    const order = { origin, keep: KEPT_BACKUPS, keysDir: join(dir, FILES.keys), damaged: [] }
+    const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
+    const { newest } = await takeBackup(place, order, bytesOf(store), new AbortController().signal)
+    return newest ? place.locate(newest.name) : null
   })
+}
+
+async function* bytesOf(store: Client): AsyncGenerator<Uint8Array> {
+  for await (const { blob } of store.snapshot()) yield blob
 }
 
 async function assertOthersRun(store: Client, own: string): Promise<void> {
