@@ -35,6 +35,8 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
   readonly name: string
   /** The node's primary address, at which the agent listens. */
   readonly ip: string
+  /** True if Keelson has configured the containerd, with its mirrors and their credentials. */
+  readonly hasOwnRuntime?: boolean
 }
 
 /** With all addresses of the node, the primary one first. */
@@ -142,6 +144,7 @@ export class RealNode {
       config,
       admit,
       localRegistry: flags.localRegistry,
+      runtimeLogsIn: this.#setup.hasOwnRuntime,
     })
   }
 

@@ -1,4 +1,5 @@
 // The text of containerd's configuration files. Pure.
+import type { Logins } from './logins.ts'
 
 /** These write to the host's /opt, poll, or probe for file systems that are not used. */
 const DISABLED_PLUGINS = [
@@ -23,6 +24,8 @@ export interface ContainerdConfig {
   readonly cniConfDir: string
   /** Has a folder with a `hosts.toml` for each registry. */
   readonly hostsDir: string
+  /** With these the text is a secret. */
+  readonly logins?: Logins
   readonly snapshotter: string
   /** Undefined for containerd's default. */
   readonly sandboxImage: string | undefined
@@ -34,7 +37,7 @@ export interface ContainerdConfig {
 
 /** The configuration in version 2, which containerd 1.6 to 2.x all read. */
 export function configText(config: ContainerdConfig): string {
-  const { paths, snapshotter } = config
+  const { paths, snapshotter, logins = [] } = config
   const folders = { root: paths?.root, state: paths?.state }
   return [
     table('', { version: 2, ...folders, disabled_plugins: DISABLED_PLUGINS }),
@@ -42,6 +45,8 @@ export function configText(config: ContainerdConfig): string {
     table(CRI, { sandbox_image: config.sandboxImage, ...config.cri }),
     table(`${CRI}.cni`, { bin_dir: config.cniBinDir, conf_dir: config.cniConfDir }),
     table(`${CRI}.registry`, { config_path: config.hostsDir }),
+    // Deprecated, but `hosts.toml` has no credentials.
+    ...[...logins].map(([host, login]) => table(`${CRI}.registry.configs."${host}".auth`, login)),
     table(`${CRI}.containerd`, { snapshotter }),
     table(`${CRI}.containerd.runtimes.runc`, { runtime_type: 'io.containerd.runc.v2' }),
     table(`${CRI}.containerd.runtimes.runc.options`, config.runc),

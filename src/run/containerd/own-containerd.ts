@@ -13,6 +13,7 @@ import { keepRunning } from '../supervisor/index.ts'
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { CHOOSE_SNAPSHOTTER, configText } from './config.ts'
 import { hostsFiles } from './hosts.ts'
+import { readLogins } from './logins.ts'
 
 /** Holds what a reboot must forget. */
 export const STATE_DIR = '/run/keelson/containerd'
@@ -39,6 +40,7 @@ export async function configureContainerd(dir: string, flags: Flags): Promise<vo
     cniBinDir: (flags.podNetwork === 'none' ? undefined : findCniPlugins()) ?? ADDON_BIN_DIR,
     cniConfDir: flags.cniConfDir,
     hostsDir,
+    logins: readLogins(flags.registryAuth),
     snapshotter: snapshotterIn(dir) ?? (await probeSnapshotter(dir)),
     sandboxImage: flags.sandboxImage,
     cri: {
@@ -49,6 +51,7 @@ export async function configureContainerd(dir: string, flags: Flags): Promise<vo
     },
     runc: { Root: `${STATE_DIR}/runc`, SystemdCgroup: flags.cgroups && systemdOwnsCgroups() },
   })
+  // Only root may read the file, which has the logins.
   await replaceFile(configFile(dir), Buffer.from(text))
 }
 

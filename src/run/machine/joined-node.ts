@@ -44,7 +44,9 @@ export async function runJoinedNode({ machine, url }: NodeOrder): Promise<void> 
       if (!world.signal.aborted) throw error
     })
   }
-  await runNode(world, { flags, name, ip, tls: { ca }, ...(await keepServing(world, machine)) })
+  const hasOwnRuntime = machine.containerdDir !== undefined
+  const serving = await keepServing(world, machine)
+  await runNode(world, { flags, name, ip, hasOwnRuntime, tls: { ca }, ...serving })
 }
 
 /** Issues the client certificate of a member's node, unless it has a valid one. */

@@ -8,6 +8,7 @@ import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
+import { readLogins } from '../containerd/logins.ts'
 import { OWN_SOCKET } from '../containerd/own-containerd.ts'
 import { readNodeName } from '../settings/kinds.ts'
 import type { MachineSettings } from '../settings/machine.ts'
@@ -73,6 +74,8 @@ function runtimeOf(
   }
   const unfit = flags.registryCa?.find(([, file]) => !textOrEmpty(file).includes('CERTIFICATE'))
   if (unfit !== undefined) throw new UsageError(`--registry-ca: ${unfit[1]} holds no certificate`)
+  // An unfit file is refused here, before anything changes.
+  readLogins(flags.registryAuth)
   // A network add-on writes to the usual folder. Otherwise no file of the host may come first.
   const isShared = isGiven('cni-conf-dir') || flags.podNetwork === 'none'
   const cniConfDir = isShared ? resolve(flags.cniConfDir) : join(containerdDir, 'cni')

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { growingList, named, want } from './kinds.ts'
+import { file, growingList, named, want } from './kinds.ts'
 import { declare, grouped, type Declare, type Settings } from './setting.ts'
 
 /** A registry's name becomes that of a folder. */
@@ -23,6 +23,7 @@ export const RUNTIME_SETTINGS = grouped('Images:', {
     const isValid = HOST.test(registry) && path !== ''
     return isValid ? resolve(path) : want('REGISTRY=FILE, such as registry.example:5000=ca.crt')
   })(undefined, 'the CA of a registry or a mirror; repeatable'),
+  'registry-auth': file(undefined, "logins for registries and mirrors, as in Docker's config.json"),
   'https-proxy': proxy(undefined, 'pull images through this proxy (default: $HTTPS_PROXY)'),
   'proxy-bypass': growingList('', 'hosts, domains and CIDRs that are reached without that proxy'),
 })

@@ -37,6 +37,7 @@ mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work 
 mkdir -p /etc/systemd/system`
 
 export interface Host {
+  readonly lan: Lan
   readonly machine: Machine
   readonly kubectl: Kubectl
   /** Resolves with the output, or rejects with the error text. */
@@ -71,6 +72,7 @@ export async function startHosts(
     const withBin = ['sh', '-c', 'PATH=$0:$PATH exec "$@"', bin, process.execPath, MAIN]
     const kubeconfig = '--kubeconfig=/var/lib/keelson/machine/admin.kubeconfig'
     return {
+      lan,
       machine,
       kubectl: kubectlWith(t, [kubeconfig], machine.enter()),
       keelson: async (...args) => (await machine.run([...withBin, ...args])).trim(),

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { hostsFiles } from '../../../src/run/containerd/hosts.ts'
+import { readLogins } from '../../../src/run/containerd/logins.ts'
 import { pathOf, unitText } from '../../../src/run/machine/life/unit.ts'
 import { chooseRanges, networksIn } from '../../../src/run/machine/ranges.ts'
 import { readMachineConfig, updateMachineConfig } from '../../../src/run/settings/machine-config.ts'
@@ -89,6 +90,42 @@ await t.test("mirrors and CAs become containerd's files", async (t) => {
   t.equal(files.get('own.example'), `ca = "/own.crt"\n${any}`)
   t.match(files.get('docker.io'), /^\[host."http:\/\/hub.example"]\n[^\n]+\n$/)
   t.throws(() => readSettings(CONFIG_KEYS, { 'registry-ca': ['../x=a'] }), /want REGISTRY=FILE/)
+})
+
+await t.test("Docker's logins are read by host, and no refusal quotes a secret", async (t) => {
+  const path = join(temporaryDir(t), 'config.json')
+  const loginsOf = (text: string): unknown => {
+    writeFileSync(path, text)
+    return Object.fromEntries(readLogins(path))
+  }
+  t.throws(() => readLogins(path), /--registry-auth: cannot use \S+config.json: .*no such file/)
+  const auth = btoa('user:sword:fish')
+  const auths = {
+    'https://index.docker.io/v1/': { auth },
+    'https://index.docker.io/v1/access-token': { auth: btoa('user:session') },
+    'a.example:5000': { username: 'user', password: 'sword:fish' },
+    'b.example': { auth: btoa('0000:'), identitytoken: 'token' },
+  }
+  t.strictSame(loginsOf(JSON.stringify({ auths })), {
+    'registry-1.docker.io': { auth },
+    'a.example:5000': { auth },
+    'b.example': { identitytoken: 'token' },
+  })
+  const noHost = 'key 1 of "auths" is not HOST or HOST:PORT, without a path or a *'
+  const noLogin = 'a.example has no user and password; credential helpers are not supported'
+  const refused = {
+    '{"auths": swordfish}': 'it is not JSON',
+    null: 'it has no registry under "auths"',
+    '{"auths": ["swordfish"]}': 'it has no registry under "auths"',
+    '{"auths": {"a.example": {}}, "credsStore": "pass"}': noLogin,
+    '{"auths": {"a.example": {"auth": "swordfish"}}}': noLogin,
+    '{"auths": {"https://user:swordfish@a.example": {}}}': noHost,
+    [`{"auths": {"a.example/team": {"auth": "${auth}"}}}`]: noHost,
+    [`{"auths": {"*.example": {"auth": "${auth}"}}}`]: noHost,
+  }
+  for (const [text, cause] of Object.entries(refused)) {
+    t.throws(() => loginsOf(text), { message: `--registry-auth: cannot use ${path}: ${cause}` })
+  }
 })
 
 await t.test('a path stays one word in the unit', async (t) => {

@@ -9,11 +9,14 @@ import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
 import type { Call } from './calls.ts'
 import type { AuthConfig, Image } from './generated/messages.ts'
 import { loadedDigest } from './loaded-images.ts'
-import { credentialsFor } from './pull-secrets.ts'
+import { credentialsFor, serverOf } from './pull-secrets.ts'
 
 const PARALLEL_PULLS = 4
 /** containerd 1.6 never gives up on a registry that has stalled. */
 const PULL_TIMEOUT_MS = 60 * 60_000
+
+/** The credentials to try in turn. Undefined leaves them to the runtime. */
+type Attempts = readonly (AuthConfig | undefined)[]
 
 interface Pull {
   readonly podUids: Set<string>
@@ -21,11 +24,23 @@ interface Pull {
   readonly imageId: Promise<string>
 }
 
+/** What the node knows about the registries of its runtime. */
+export interface ImageOptions {
+  /** The URL of the runtime's mirror, if images that are loaded into it count as present. */
+  readonly localRegistry?: string | undefined
+  /**
+   * True if the runtime has its own credentials for the hosts that need them. Its mirrors then get
+   * none of a pod's, and a pull that fails with a pod's is tried with the runtime's.
+   */
+  readonly runtimeLogsIn?: boolean | undefined
+}
+
 /** Finds and pulls images: a few at a time, and one pull of each name at a time. */
 export class Images {
   readonly #call: Call
   readonly #secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>
   readonly #localRegistry: string | undefined
+  readonly #runtimeLogsIn: boolean
   /** By name and credentials: a pod shares a pull only if it could have made it itself. */
   readonly #pulls = new Map<string, Pull>()
   /** The pulls that the runtime works on, by name. They never reject. */
@@ -34,8 +49,9 @@ export class Images {
   constructor(
     call: Call,
     secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>,
-    localRegistry?: string,
+    { localRegistry, runtimeLogsIn = false }: ImageOptions = {},
   ) {
+    this.#runtimeLogsIn = runtimeLogsIn
     this.#localRegistry = localRegistry
     this.#call = call
     this.#secretOf = secretOf
@@ -67,7 +83,7 @@ export class Images {
     const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || [])
     const secrets = await Promise.all(names.map((name) => this.#secretOf(pod, name)))
     const found = secrets.filter((secret) => secret !== undefined)
-    const pull = this.#join(formatImageReference(reference), credentialsFor(reference, found))
+    const pull = this.#join(formatImageReference(reference), this.#attempts(reference, found))
     pull.podUids.add(pod.metadata.uid)
     return pull.imageId.catch((error: unknown) => {
       const missing = names.filter((_, at) => secrets[at] === undefined)
@@ -85,7 +101,15 @@ export class Images {
     }
   }
 
-  #join(name: string, credentials: readonly AuthConfig[]): Pull {
+  #attempts(image: ImageReference, secrets: readonly Secret[]): Attempts {
+    const credentials = credentialsFor(image, secrets)
+    if (!this.#runtimeLogsIn) return credentials
+    // Without an address, containerd gives the credentials to every mirror that asks for a login.
+    const serverAddress = `https://${serverOf(image.host)}`
+    return [...credentials.map((auth) => ({ ...auth, serverAddress })), undefined]
+  }
+
+  #join(name: string, credentials: Attempts): Pull {
     const key = JSON.stringify([name, credentials])
     const known = this.#pulls.get(key)
     if (known !== undefined) return known
@@ -110,7 +134,7 @@ export class Images {
 
   async #pullWith(
     image: string,
-    [auth, ...others]: readonly AuthConfig[],
+    [auth, ...others]: Attempts,
     signal: AbortSignal,
   ): Promise<string> {
     try {

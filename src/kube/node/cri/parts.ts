@@ -8,7 +8,7 @@ import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
 import { CgroupfsDriver } from './cgroupfs-driver.ts'
 import type { CriClient } from './client.ts'
-import { Images } from './images.ts'
+import { Images, type ImageOptions } from './images.ts'
 import { ShimSweeper } from './orphaned-shims.ts'
 import { PodCache } from './pod-cache.ts'
 import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
@@ -19,7 +19,7 @@ import { SystemdDriver } from './systemd-driver.ts'
 export type RuntimeWorld = Pick<ClientWorld, 'clock' | 'log' | 'signal'>
 
 /** Options of `CriRuntime.open`. */
-export interface CriRuntimeOptions {
+export interface CriRuntimeOptions extends ImageOptions {
   readonly cri: CriClient
   readonly config: Pick<
     PodConfigurer,
@@ -36,8 +36,6 @@ export interface CriRuntimeOptions {
   readonly logsDir: string
   /** False where the agent may not make cgroups, as without root. */
   readonly cgroups: boolean
-  /** The URL of the runtime's mirror, if images that are loaded into it count as present. */
-  readonly localRegistry?: string | undefined
   /** Resolves when containers may use the network of a sandbox. Absent if they always may. */
   readonly admit?: ((sandboxId: string) => Promise<void>) | undefined
 }
@@ -77,7 +75,7 @@ export async function assemble(
       terminationMessage: (one) => config.terminationMessage(one),
       oomKills: (uid) => cgroups?.oomKills(uid) ?? 0,
     }),
-    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), options.localRegistry),
+    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), options),
     shims: new ShimSweeper({ clock, log, signal }, options.cri),
     cgroups,
   }

@@ -17,6 +17,11 @@ export function credentialsFor(
     .map(([, auth]) => auth)
 }
 
+/** The host to which containerd connects for a registry. */
+export function serverOf(registry: string): string {
+  return registry === DEFAULT_REGISTRY ? 'registry-1.docker.io' : registry
+}
+
 /** A secret that does not parse gives nothing. The parser's error would quote the secret. */
 function entriesOf({ type, data }: Pick<Secret, 'type' | 'data'>): readonly Entry[] {
   const parse = (key: string): unknown => JSON.parse(fromBase64(data?.[key] ?? ''))
@@ -29,7 +34,8 @@ function entriesOf({ type, data }: Pick<Secret, 'type' | 'data'>): readonly Entr
   }
 }
 
-function entriesIn(registries: unknown): readonly Entry[] {
+/** The locations and credentials in the `auths` of Docker's `config.json`. */
+export function entriesIn(registries: unknown): readonly Entry[] {
   const entries = Object.entries(registries as Record<string, Record<string, unknown> | null>)
   return entries.map(([key, fields]) => {
     const text = (name: string): string => (typeof fields?.[name] === 'string' ? fields[name] : '')
