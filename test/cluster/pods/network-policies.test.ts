@@ -197,8 +197,9 @@ const removals: Check = async (t, grid, cluster) => {
   await box.service('mapped')
   await closeXa(t, grid)
   const { items } = await box.client.list(Event, { namespace: 'default' })
-  t.notOk(
-    items.some(({ reason }) => reason === 'NetworkRestored'),
+  t.same(
+    items.filter(({ reason }) => reason === 'NetworkRestored').map(({ message }) => message),
+    [],
     'its own changes are no loss',
   )
   const works = async (title: string): Promise<void> => {

@@ -1,7 +1,7 @@
 import { runProgram } from '../../../os/index.ts'
 import { ADDRESS_BITS, addressText, familyOf, type Family } from '../../api/addresses.ts'
 import type { Subnet } from '../subnets.ts'
-import { wiredSandboxes } from './cni-cache.ts'
+import { wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
 import { BRIDGE } from './node-config.ts'
 import type { Peer } from './peers.ts'
 import {
@@ -63,6 +63,8 @@ export async function prepareLinks(
   self: Self,
   backend: Backend,
 ): Promise<{ readonly mtu: number; readonly changed: readonly string[] }> {
+  // In the other order, a pod that is wired between the two reads would look unplugged.
+  const sandboxes = await wiredSandboxes()
   const links = await query<Link>('ip', 'address', 'show')
   // The address may be on loopback or behind NAT. Then the MTU of the path is not known.
   const uplink = links.find((link) => link.ifname !== 'lo' && hasAddress(link, self.address))
@@ -72,7 +74,7 @@ export async function prepareLinks(
   const removal = tunnel === undefined ? [] : [`link del ${TUNNEL}`]
   const commands = {
     [TUNNEL]: backend === 'vxlan' ? tunnelCommands(self, tunnel, uplink, mtu) : removal,
-    [BRIDGE]: await bridgeCommands(self, links, mtu),
+    [BRIDGE]: bridgeCommands(self, links, sandboxes, mtu),
   }
   await runBatch('ip', Object.values(commands).flat())
   const changed = Object.entries(commands).flatMap(([name, lines]) =>
@@ -110,18 +112,19 @@ function tunnelCommands(
 }
 
 /** The bridge plugin makes the bridge for the next pod, but does not mend it for those that run. */
-async function bridgeCommands(
+function bridgeCommands(
   { subnets }: Self,
   links: readonly Link[],
+  sandboxes: readonly WiredSandbox[],
   mtu: number,
-): Promise<string[]> {
+): string[] {
   const unplugged = links.filter(({ ifname, master }) => ifname.startsWith('veth') && !master)
   const bridge = links.find(({ ifname }) => ifname === BRIDGE)
   const isSound =
     bridge?.flags.includes('UP') === true &&
     subnets.every((one) => hasAddress(bridge, gatewayOf(one)))
   if (isSound && unplugged.length === 0) return []
-  const interfaces = (await wiredSandboxes()).flatMap(({ result }) => result.interfaces)
+  const interfaces = sandboxes.flatMap(({ result }) => result.interfaces)
   const isWired = ({ ifname }: Link): boolean =>
     ifname.startsWith('veth') && interfaces.some(({ name }) => name === ifname)
   if (!links.some(isWired)) return []
