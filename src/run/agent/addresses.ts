@@ -63,7 +63,9 @@ export function routedAddress(family: Family): string | undefined {
   }
   const routes = textOrEmpty('/proc/net/route')
   const device = /^(\S+)\t00000000\t(?:\S+\t){5}00000000\t/m.exec(routes)?.[1]
-  return networkInterfaces()[device ?? '']?.find((one) => one.family === 'IPv4')?.address
+  const all = networkInterfaces()[device ?? '']?.filter((one) => one.family === 'IPv4') ?? []
+  // A /32 beside another address is a virtual IP, such as a load balancer's.
+  return (all.find(({ cidr }) => !cidr?.endsWith('/32')) ?? all[0])?.address
 }
 
 /** From the texts of /proc/net/ipv6_route and if_inet6. A temporary address would change daily. */

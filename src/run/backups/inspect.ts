@@ -48,6 +48,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     realNodes: highest(REAL_NODE_PREFIX),
     simulatedNodes: highest(SIMULATED_NODE_PREFIX),
     ranges,
+    hasEncryptedRanges: encrypted.has(RANGES_KEY),
   }
 }
 

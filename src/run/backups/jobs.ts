@@ -21,6 +21,7 @@ export interface BackupContents {
   readonly simulatedNodes: number
   /** The address ranges, if a cluster of `init` has published them without encryption. */
   readonly ranges?: Ranges | undefined
+  readonly hasEncryptedRanges: boolean
 }
 
 /** The input and the result of each job. `take` also reads a snapshot from its standard input. */

@@ -35,7 +35,7 @@ export type Program = keyof typeof PACKAGES
 const LOSSES: Partial<Record<Program, string>> = {
   iptables: 'a pod with a hostPort may not start',
   conntrack: 'UDP clients may keep sending to a pod that is gone',
-  arping: "the LAN finds a load balancer's address only a minute after it has moved",
+  arping: 'load balancers cannot have addresses of the LAN',
   slirp4netns: 'pods have no way out',
   newuidmap: 'only root exists in containers',
   setpriv: "the agent's helpers may outlive it",

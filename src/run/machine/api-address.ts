@@ -1,32 +1,53 @@
 // `--api-address`: a virtual IP, which the leader of the store holds.
 import { errorText, sleep, ThrottledLog, UsageError, type Log } from '../../base/index.ts'
+import { ConfigMap } from '../../kube/api/generated/core.ts'
+import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
+import { ApiRefusal } from '../../kube/client/api-client.ts'
 import {
   announceAddress,
+  assertArping,
   holdAddress,
   isAnswered,
   linkFor,
   releaseAddress,
 } from '../../kube/network/host/lan-address.ts'
 import type { Member } from '../../member/index.ts'
-import { findProgram, realClock } from '../../os/index.ts'
+import { realClock } from '../../os/index.ts'
 import type { MemberCompanion } from '../member/components.ts'
+import { commandClient } from './discovery.ts'
+import { readCa } from './machine-dir.ts'
+import { urlOf, type Machine } from './machine.ts'
 
 const RENEW_MS = 1000
 /** A member that is killed or frozen loses the address after this long. */
 const LIFE_SECONDS = 3
 
-/** Rejects unless this machine could hold the address. That of a new cluster must be unused. */
-export async function checkApiAddress(address: string, ip: string, isNew: boolean): Promise<void> {
+/** Rejects unless this machine could hold the address. A new one must be no stranger's. */
+export async function checkApiAddress(
+  address: string,
+  { dir, ip }: Machine,
+  isNew: boolean,
+): Promise<void> {
   const link = linkFor(address, ip)
   if (link === undefined) {
     throw new UsageError(`--api-address ${address} must be another address in the subnet of ${ip}`)
   }
-  if (findProgram('arping') === undefined) {
-    throw new Error('--api-address needs the program arping; install iputils-arping or iputils')
-  }
-  if (isNew && (await isAnswered(address, link))) {
+  assertArping(address)
+  if (isNew && (await isAnswered(address, link)) && !(await isOwnApi(address, dir))) {
     throw new UsageError(`--api-address ${address} is in use by another host`)
   }
+}
+
+/** Another member may have got the flag earlier. An answer over TLS proves that. */
+async function isOwnApi(address: string, dir: string): Promise<boolean> {
+  const ca = await readCa(dir)
+  if (ca === undefined) return false
+  return commandClient({ url: urlOf(address, 'api'), ca })
+    .get(ConfigMap, CLUSTER_INFO)
+    .then(
+      () => true,
+      (error: unknown) => error instanceof ApiRefusal,
+    )
 }
 
 /**

@@ -47,11 +47,17 @@ export interface NodeRecord extends Pick<
 }
 
 /**
- * Rejects if another process runs the machine of this directory. The lock is a socket without a
- * file, so the kernel releases it when this process ends. Resolves with a function that does so
+ * Rejects if another process runs a machine in one of these directories. A lock is a socket without
+ * a file, so the kernel releases it when this process ends. Resolves with a function that does so
  * sooner.
  */
-export async function lockMachine(dir: string): Promise<() => Promise<unknown>> {
+export async function lockMachine(...dirs: readonly string[]): Promise<() => Promise<unknown>> {
+  const unlocks: (() => Promise<unknown>)[] = []
+  for (const dir of new Set(dirs)) unlocks.push(await lockDir(dir))
+  return () => Promise.all(unlocks.map((unlock) => unlock()))
+}
+
+async function lockDir(dir: string): Promise<() => Promise<unknown>> {
   const address = `\0keelson-${createHash('sha256').update(dir).digest('hex')}`
   const lock = createServer((socket) => socket.destroy()).unref()
   await once(lock.listen(address), 'listening').catch((cause: unknown) => {

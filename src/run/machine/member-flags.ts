@@ -72,7 +72,8 @@ export function memberSetup(
 ): Promise<ServerSetup> {
   const own = Object.entries(ownFlags(dir, record)).map(([name, value]) => `--${name}=${value}`)
   const chosen = givenBy(record.serverFlags)
-  const isChosen = 'backup-to' in chosen || chosen['backup-schedule']?.at(-1) === ''
+  const hasPlace = 'backup-to' in chosen || Boolean(process.env['ETCD_BACKUP_TO'])
+  const isChosen = hasPlace || chosen['backup-schedule']?.at(-1) === ''
   const backups = isChosen ? [] : DAILY_BACKUPS
   const { ip, apiAddress } = record
   // The API server of such a member listens on all addresses, so it must be told its own.

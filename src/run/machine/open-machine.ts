@@ -4,8 +4,10 @@ import { existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
+import { familyOf } from '../../kube/api/addresses.ts'
 import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
 import { textOrEmpty } from '../../os/index.ts'
+import { routedAddress } from '../agent/addresses.ts'
 import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
 import { readLogins } from '../containerd/logins.ts'
@@ -36,7 +38,7 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
   const checked = checkedFlags(given)
   assertRoot()
   const dir = resolve(checked.dataDir)
-  const unlock = await lockMachine(dir)
+  const unlock = await lockMachine(dir, resolve(checked.rootDir))
   try {
     const record = await readMemberRecord(dir)
     const known = record?.name ?? (await certifiedName(dir))
@@ -44,7 +46,7 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
-    const ip = checked.nodeIp?.[0] ?? presentAddress(record?.ip) ?? defaultAddress()
+    const ip = checked.nodeIp?.[0] ?? (record ? memberAddress(record) : defaultAddress())
     const clusterCidr = (await readNodeRecord(dir))?.clusterCidr ?? checked.clusterCidr
     const flags = { ...checked, clusterCidr }
     return { machine: { dir, name, ip, ...runtimeOf(dir, flags, known) }, record, unlock }
@@ -82,10 +84,17 @@ function runtimeOf(
   return { flags: { ...flags, runtimeEndpoint: OWN_SOCKET, cniConfDir }, containerdDir }
 }
 
-/** A member moves only if the host no longer has its address. */
-function presentAddress(ip: string | undefined): string | undefined {
+/**
+ * A member moves only if the host no longer has its address. After a boot that may only be late, so
+ * a member keeps its family, and one that has joined others waits.
+ */
+function memberAddress({ ip, peers }: MemberRecord): string {
   const all = Object.values(networkInterfaces()).flatMap((found = []) => found)
-  return all.some(({ address }) => address === ip) ? ip : undefined
+  if (all.some(({ address }) => address === ip)) return ip
+  const next = peers.length === 0 ? routedAddress(familyOf(ip)) : undefined
+  if (next !== undefined) return next
+  const advice = 'to move it, pass --node-ip with the new one'
+  throw new Error(`this machine does not have the member's address ${ip}; ${advice}`)
 }
 
 async function certifiedName(dir: string): Promise<string | undefined> {

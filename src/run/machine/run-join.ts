@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { makeFolder, realClock } from '../../os/index.ts'
+import { isWithin, makeFolder, realClock } from '../../os/index.ts'
 import { assertAddresses } from '../agent/addresses.ts'
 import { prepareMachine } from '../agent/host.ts'
 import { configureContainerd } from '../containerd/own-containerd.ts'
@@ -55,7 +55,9 @@ export async function runMachine({ machine, record, url }: Prepared): Promise<vo
 /** `keelson init`: makes a new cluster, unless this machine is a member already. */
 export function prepareInit(flags: InitSettings): Promise<Prepared> {
   if (flags.restore !== undefined && existsSync(join(flags.dataDir, FILES.member))) {
-    const advice = 'start it without --restore, or run keelson reset first'
+    const advice = isWithin(resolve(flags.restore), resolve(flags.dataDir))
+      ? 'keelson reset deletes that backup, so copy it elsewhere, then reset and restore the copy'
+      : 'start it without --restore, or run keelson reset first'
     throw new Error(
       `${flags.dataDir} holds a member, and a restore never overwrites data; ${advice}`,
     )
@@ -114,7 +116,7 @@ async function createCluster(machine: Machine, flags: InitSettings): Promise<Enr
     throw new Error(`${dir} belongs to a node of a cluster; run keelson reset first`)
   }
   const given = await mergeServerFlags(NEW_CLUSTER_FLAGS, serverFlagsOf(flags))
-  const apiAddress = await apiAddressOf(machine, flags.apiAddress, true)
+  const apiAddress = await apiAddressOf(machine, flags.apiAddress)
   const backup = await (await import('./life/restore.ts')).openBackup(machine, flags, console.error)
   const ranges = backup
     ? await restoredRanges(backup.contents.ranges, flags)
@@ -162,7 +164,7 @@ async function joinAsMember(
   const { fetchBundle } = await import('./member-machine.ts')
   const bundle = await fetchBundle(invitation, options.certificateKey)
   const serverFlags = await changedFlags(bundle.serverFlags, options)
-  const apiAddress = await apiAddressOf(machine, options.apiAddress ?? bundle.apiAddress, false)
+  const apiAddress = await apiAddressOf(machine, options.apiAddress, bundle.apiAddress)
   if (!options.isEnrolled) await assertFree(rangesOf(serverFlags))
   await claimNewMachine(withPodRange(machine, rangesOf(serverFlags).pods), true)
   if (!options.isEnrolled) await (await import('./enrol.ts')).enrol(machine, invitation)
@@ -179,9 +181,10 @@ async function resumeMember(
 ): Promise<Enrolled> {
   const { ip } = machine
   if (ip !== record.ip) console.error(`the member moves from ${record.ip} to ${ip}`)
-  const { apiAddress = record.apiAddress } = flags
-  const isSame = apiAddress === record.apiAddress && ip === record.ip
-  if (!isSame) await apiAddressOf(machine, apiAddress, false)
+  const isSame = (flags.apiAddress ?? record.apiAddress) === record.apiAddress && ip === record.ip
+  const apiAddress = isSame
+    ? record.apiAddress
+    : await apiAddressOf(machine, flags.apiAddress, record.apiAddress)
   const serverFlags = await changedFlags(record.serverFlags, flags)
   if (serverFlags.join() !== record.serverFlags.join()) {
     await checkServerFlags(machine.dir, { ...record, serverFlags })
@@ -189,13 +192,15 @@ async function resumeMember(
   return asMember(machine, { ...record, ip, serverFlags, apiAddress })
 }
 
+/** An empty flag gives up the address that the cluster has had. */
 async function apiAddressOf(
-  { ip }: Machine,
-  address: string | undefined,
-  isNew: boolean,
+  machine: Machine,
+  given: string | undefined,
+  earlier?: string,
 ): Promise<string | undefined> {
-  if (address === undefined) return undefined
-  await (await import('./api-address.ts')).checkApiAddress(address, ip, isNew)
+  const address = given ?? earlier
+  if (address === undefined || address === '') return undefined
+  await (await import('./api-address.ts')).checkApiAddress(address, machine, address !== earlier)
   return address
 }
 

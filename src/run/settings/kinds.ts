@@ -48,9 +48,10 @@ export const urls = declare({
   },
 })
 
+/** An IPv4 address, or the empty text for none. */
 export const ipv4 = declare({
   form: '<ip>',
-  parse: (given) => (isIPv4(given) ? given : want('an IPv4 address')),
+  parse: (given) => (given === '' || isIPv4(given) ? given : want('an IPv4 address')),
 })
 
 /** An IP address, in its canonical spelling. */

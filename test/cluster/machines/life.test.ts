@@ -113,6 +113,8 @@ void t.test('the life of a cluster', await needsNodes(), async (t) => {
 
   await t.test('reset asks about data, and then leaves the host as it was', async (t) => {
     await t.rejects(first.keelson('reset'), /deletes the local volume[^]*pass --yes/)
+    await first.shell('mkdir /run/stale; cp /var/lib/keelson/machine/node.json /run/stale')
+    await t.rejects(first.keelson('reset', '--yes', '--data-dir=/run/stale'), /already runs in/)
     t.equal(await kubectl('exec old -- cat /data/file'), 'old')
     await Promise.all([worker.keelson('reset'), first.keelson('reset', '--yes')])
     t.same(await Promise.all([first, worker].map(stateOf)), before)

@@ -186,6 +186,13 @@ void t.test('three machines', { skip }, async (t) => {
       return holders.length === 1 && holders[0] === other
     })
     await soon('it answers there', answers)
+    const taken = { data: { addresses: `${BALANCER},${desk.machine.ip}` } }
+    await kubectl(`-n=kube-system patch cm/keelson-cloud-provider -p=${JSON.stringify(taken)}`)
+    await kubectl(`patch svc/web -p={"spec":{"loadBalancerIP":"${desk.machine.ip}"}}`)
+    await soon("another host's address is refused", async () => {
+      return (await kubectl('get events')).includes(`${desk.machine.ip} is in use on the LAN`)
+    })
+    t.same(await holderOf(desk.machine.ip, [a, b, c]), [])
     await kubectl('delete svc/web daemonset/web')
     await soon('nobody holds it', async () => (await holderOf(BALANCER, [a, b, c])).length === 0)
   })
@@ -259,6 +266,7 @@ void t.test('three machines', { skip }, async (t) => {
     await t.rejects(fresh.keelson(...init, `--api-address=${desk.machine.ip}`), /in use by another/)
     await fresh.keelson(...init, `--restore=${backups}`)
     await t.rejects(fresh.keelson(...init, `--restore=${backups}`), /never overwrites/)
+    await t.rejects(fresh.keelson(...init, `--restore=${DIR}/backups`), /copy it elsewhere/)
     await checkObjects(t, kubectl, written)
     await checkToken(t, kubectl, written)
     await fresh.keelson('image', 'load', await writeImage(fresh.machine.dir))
@@ -283,5 +291,13 @@ void t.test('three machines', { skip }, async (t) => {
     })
     await soon('exec reaches the node', () => kubectl('exec db-0 -- echo yes'))
     t.match(await fresh.shell(`cat ${DIR}/member.json`), moved)
+  })
+
+  await t.test("the API's address can be given up, and not be changed to another's", async (t) => {
+    const init = ['init', '--install']
+    await t.rejects(fresh.keelson(...init, `--api-address=${desk.machine.ip}`), /in use by another/)
+    await fresh.keelson(...init, '--api-address=')
+    t.match(await fresh.shell(`cat ${DIR}/admin.kubeconfig`), `https://${onLan(77)}:6443`)
+    t.same(await holderOf(API, [fresh]), [])
   })
 })

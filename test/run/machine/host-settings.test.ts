@@ -129,7 +129,8 @@ await t.test("Docker's logins are read by host, and no refusal quotes a secret",
 })
 
 await t.test('a path stays one word in the unit', async (t) => {
-  const text = unitText(['/opt/a b/node', '--config=/50%/$HOME/"x"\n'], '/bin')
+  const text = unitText(['/opt/a b/node', '--config=/50%/$HOME/"x"\n'], '/bin', ['/a b', '/c'])
+  t.match(text, 'RequiresMountsFor="/a b" "/c"')
   t.match(text, String.raw`ExecStart="/opt/a b/node" "--config=/50%%/$$HOME/\"x\"\n"`)
-  t.equal(pathOf(unitText(['/node'], '/50% "x":/bin')), '/50% "x":/bin')
+  t.equal(pathOf(unitText(['/node'], '/50% "x":/bin', [])), '/50% "x":/bin')
 })

@@ -1,6 +1,6 @@
 // Addresses that move between machines. The holder adds one to its link, and says so by ARP.
 import { networkInterfaces } from 'node:os'
-import { runProgram } from '../../../os/index.ts'
+import { findProgram, runProgram } from '../../../os/index.ts'
 import { parseSubnet } from '../subnets.ts'
 
 /** The metric by which Keelson knows its own addresses again. A /32 has no route to use it on. */
@@ -28,8 +28,15 @@ export async function announceAddress(address: string, link: string): Promise<vo
   await runProgram(['arping', '-U', '-c', '2', '-I', link, address])
 }
 
+/** Throws if this host could neither probe nor announce an address. */
+export function assertArping(address: string): void {
+  if (findProgram('arping') !== undefined) return
+  throw new Error(`${address} needs the program arping; install iputils-arping or iputils`)
+}
+
 /** Whether another host of the link answers for an address. Takes a second if none does. */
-export function isAnswered(address: string, link: string): Promise<boolean> {
+export async function isAnswered(address: string, link: string): Promise<boolean> {
+  assertArping(address)
   const probe = runProgram(['arping', '-D', '-c', '1', '-I', link, address])
   return probe.then(
     () => false,

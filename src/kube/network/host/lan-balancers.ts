@@ -1,10 +1,12 @@
 // Makes the addresses of the built-in load balancers reachable on the nodes' LAN.
 import { createHash } from 'node:crypto'
+import { networkInterfaces } from 'node:os'
 import { errorText } from '../../../base/index.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
 import { keyOf } from '../../api/objects/resource.ts'
+import { EventRecorder, warning } from '../../client/events.ts'
 import { serviceKeysOf } from '../proxy/service-ports.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import type { NetworkWorld } from './host-watch.ts'
@@ -12,9 +14,16 @@ import {
   announceAddress,
   heldAddresses,
   holdAddress,
+  isAnswered,
   linkFor,
   releaseAddress,
 } from './lan-address.ts'
+
+/** An address falls to this node for a Service, and belongs on a link. */
+interface Claim {
+  readonly link: string
+  readonly service: Service
+}
 
 /** Holds the addresses that fall to this node. They stay when the agent ends, as its rules do. */
 export async function keepLanBalancers(
@@ -24,32 +33,47 @@ export async function keepLanBalancers(
   const services = world.informers.of(Service)
   const slices = world.informers.of(EndpointSlice)
   await Promise.all([services.synced, slices.synced])
-  const wanted = (): ReadonlyMap<string, string> => {
+  const events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  const wanted = (): ReadonlyMap<string, Claim> => {
     const pairs = services.cache.find(balancerIndex, BALANCERS).flatMap((service) => {
       const own = slices.cache.find(serviceKeysOf, keyOf(service.metadata))
       return addressesOf(service).flatMap((address) => {
         const link = holderOf(address, own) === nodeName ? linkFor(address, nodeIp) : undefined
-        return link === undefined ? [] : [[address, link] as const]
+        return link === undefined ? [] : [[address, { link, service }] as const]
       })
     })
     return new Map(pairs)
+  }
+  /** Rejects while the former holder still answers, or a stranger such as the router. */
+  const take = async (address: string, { link, service }: Claim): Promise<void> => {
+    if (hasAddress(address) || (await isAnswered(address, link))) {
+      throw new Error(`${address} is in use on the LAN, so the node does not announce it`)
+    }
+    await holdAddress(address, link)
+    announceAddress(address, link).catch((error: unknown) => {
+      events.record(service, warning('AddressNotAnnounced', errorText(error)))
+    })
   }
   /** Undefined while the kernel's addresses are unknown. */
   let applied: string | undefined
   const requestSync = syncOnDemand(world, 'the addresses of load balancers', async () => {
     const now = wanted()
-    if ([...now].join() === applied) return
+    const state = [...now].map(([address, { link }]) => `${address} ${link}`).join()
+    if (state === applied) return
     applied = undefined
     const held = (await heldAddresses()).filter(({ hasLifetime }) => !hasLifetime)
     for (const { address, link } of held) if (!now.has(address)) await releaseAddress(address, link)
-    for (const [address, link] of now) {
-      if (held.some((one) => one.address === address)) continue
-      await holdAddress(address, link)
-      announceAddress(address, link).catch((error: unknown) => {
-        world.log.warn('cannot announce a load balancer', { address, error: errorText(error) })
-      })
-    }
-    applied = [...now].join()
+    const missing = [...now].filter(([address]) => !held.some((one) => one.address === address))
+    const failures: unknown[] = []
+    const takings = missing.map(([address, claim]) =>
+      take(address, claim).catch((error: unknown) => {
+        events.record(claim.service, warning('AddressNotAnnounced', errorText(error)))
+        failures.push(error)
+      }),
+    )
+    await Promise.all(takings)
+    if (failures.length > 0) throw failures[0]
+    applied = state
   })
   services.subscribe(requestSync)
   slices.subscribe(requestSync)
@@ -76,6 +100,13 @@ export function holderOf(address: string, slices: readonly EndpointSlice[]): str
     return { node, rank: createHash('sha256').update(`${address} ${node}`).digest().readUint32BE() }
   })
   return ranked.toSorted((a, b) => a.rank - b.rank || (a.node < b.node ? -1 : 1))[0]?.node
+}
+
+/** A host does not answer its own probe, for example for the API's virtual IP. */
+function hasAddress(address: string): boolean {
+  return Object.values(networkInterfaces()).some((all) =>
+    all?.some((one) => one.address === address),
+  )
 }
 
 const BALANCERS = 'balancers'

@@ -94,7 +94,8 @@ async function writeService(order: InstallOrder, config: string): Promise<Prepar
   // A machine that has joined needs neither secret again.
   await updateMachineConfig(config, without(CONFIG_KEYS, 'token', 'certificate-key'), order.given)
   const command = [process.execPath, MAIN, order.command, `--config=${config}`]
-  await replaceFile(UNIT_FILE, Buffer.from(unitText(command, servicePath())))
+  const dirs = [prepared.machine.dir, resolve(prepared.machine.flags.rootDir)]
+  await replaceFile(UNIT_FILE, Buffer.from(unitText(command, servicePath(), dirs)))
   await chmod(UNIT_FILE, 0o644)
   await mkdir(dirname(SCOPES_FILE), { recursive: true })
   await writeFile(SCOPES_FILE, SCOPES_TEXT)

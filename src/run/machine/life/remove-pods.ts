@@ -1,13 +1,13 @@
-// Ends a node's pods without an API server, and removes their mounts and cgroups.
-import { existsSync, realpathSync } from 'node:fs'
+// Ends a node's pods without an API server, and removes their cgroups.
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { errorText, SILENT_LOG, sleep, unlessThrown } from '../../../base/index.ts'
+import { SILENT_LOG, sleep } from '../../../base/index.ts'
 import { thawLeftPods } from '../../../kube/addons/local-volumes/built-in.ts'
 import { CriClient } from '../../../kube/node/cri/client.ts'
 import { OWNED } from '../../../kube/node/cri/labels.ts'
 import { removePodLogs } from '../../../kube/node/cri/logs.ts'
-import { ifExists, isWithin, readMountTable, realClock, runProgram } from '../../../os/index.ts'
+import { ifExists, realClock, runProgram } from '../../../os/index.ts'
 import { isAnswering, snapshotterIn, startContainerd } from '../../containerd/own-containerd.ts'
 import { removalScript } from '../../up/lan/cgroups.ts'
 import type { NodeRecord } from '../machine-dir.ts'
@@ -48,21 +48,6 @@ export async function removePods(
     stopping.abort()
   }
   await untilSilent(node.runtimeEndpoint)
-}
-
-/** Unmounts these folders and all below them. Rejects if a mount stays: its files must be kept. */
-export async function unmountBelow(dirs: readonly string[]): Promise<void> {
-  const real = dirs.flatMap((dir) => unlessThrown(() => realpathSync(dir)) ?? [])
-  const mounts = (): readonly string[] =>
-    readMountTable()
-      .map(({ point }) => point)
-      .filter((point) => real.some((dir) => isWithin(point, dir)))
-  let problem = ''
-  for (const point of mounts().toReversed()) {
-    await runProgram(['umount', '--lazy', point]).catch((error) => (problem = errorText(error)))
-  }
-  const [left] = mounts()
-  if (left !== undefined) throw new Error(`cannot unmount ${left}, so its files stay: ${problem}`)
 }
 
 /** Removes the pods' cgroups. The kernel keeps any that still has a process. */

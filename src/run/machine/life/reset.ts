@@ -4,6 +4,7 @@ import { readdir, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { LOCAL_DRIVER } from '../../../kube/addons/local-volumes/names.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
+import { removeTree } from '../../../kube/node/volumes/mount-table.ts'
 import { ifExists, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { STATE_DIR } from '../../containerd/own-containerd.ts'
@@ -14,7 +15,7 @@ import { FILES, lockMachine, readNodeRecord, type NodeRecord } from '../machine-
 import { CONFIG_FILE } from '../machine.ts'
 import { adoptServicePath, systemctl } from './install.ts'
 import { removeNetwork } from './remove-network.ts'
-import { removeCgroups, removePods, unmountBelow } from './remove-pods.ts'
+import { removeCgroups, removePods } from './remove-pods.ts'
 import { configOf, SCOPES_FILE, UNIT, UNIT_FILE } from './unit.ts'
 
 /** What the agent makes in its `--root-dir`. Anything else there belongs to another program. */
@@ -68,7 +69,8 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
     tell(`stopping ${UNIT}`)
     await systemctl('disable', '--now', UNIT)
   }
-  const unlock = await lockMachine(dir)
+  // A stale data directory may name the root directory of the machine that runs now.
+  const unlock = await lockMachine(dir, resolve(node.rootDir))
   const containerdDir = join(dir, FILES.containerd)
   const hasOwnRuntime = existsSync(containerdDir)
   // Without the mark, the folder and the pod network may be a kubelet's.
@@ -76,7 +78,7 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
   if (hasRun) {
     tell('removing the pods')
     await removePods(node, hasOwnRuntime ? containerdDir : undefined, tell)
-    await unmountBelow(IN_ROOT_DIR.map((name) => join(node.rootDir, name)))
+    for (const name of IN_ROOT_DIR) await removeTree(join(node.rootDir, name))
     tell('removing links, routes, rules and cgroups')
     await removeNetwork(node)
     await removeCgroups()
@@ -84,10 +86,11 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
   }
   tell('removing the files')
   if (hasOwnRuntime) {
-    await unmountBelow([STATE_DIR, containerdDir])
-    await remove(dirname(STATE_DIR), ['containerd'])
+    await removeTree(STATE_DIR)
+    await removeIfEmpty(dirname(STATE_DIR))
   }
   if (hasRun) await remove(node.rootDir, [...IN_ROOT_DIR, ROOT_MARK])
+  await removeTree(containerdDir)
   // The records go last, so that a second run finds all the rest.
   const { client, node: nodeRecord, ...others } = FILES
   await remove(dir, [...Object.values(others), client, nodeRecord])

@@ -11,7 +11,7 @@ import { runJob } from '../../backups/run-job.ts'
 import type { InitSettings } from '../../settings/machine.ts'
 import { FILES } from '../machine-dir.ts'
 import { urlOf, type Machine } from '../machine.ts'
-import { serverFlagsOf } from '../member-flags.ts'
+import { givenRanges, serverFlagsOf } from '../member-flags.ts'
 
 /** A backup that is whole. Nothing of it is in place yet. */
 export interface OpenBackup {
@@ -60,6 +60,11 @@ export async function openBackup(
   )
   if (contents.hasEncryptedObjects && !hasKey) {
     throw new UsageError('the backup has encrypted objects; pass its --encryption-provider-config')
+  }
+  const { pods, services } = givenRanges(serverFlagsOf(flags))
+  if (contents.hasEncryptedRanges && (pods === undefined || services === undefined)) {
+    const advice = "pass the cluster's --cluster-cidr and --service-cluster-ip-range"
+    throw new UsageError(`the backup's address ranges are encrypted; ${advice}`)
   }
   return {
     contents,

@@ -15,15 +15,20 @@ export const SCOPES_TEXT = `${MARK}\n[Unit]\nBefore=${UNIT}\n`
 
 /**
  * The unit that runs a command line, which starts with Node and the program's script. `path` is the
- * PATH on which it finds containerd.
+ * PATH on which it finds containerd. Without the disks of `dirs`, `init` would make a new cluster.
  */
-export function unitText(command: readonly string[], path: string): string {
+export function unitText(
+  command: readonly string[],
+  path: string,
+  dirs: readonly string[],
+): string {
   return `${MARK} Use "systemctl edit keelson" for changes.
 
 [Unit]
 Description=Keelson, a Kubernetes machine
 Wants=network-online.target
 After=network-online.target dbus.service containerd.service
+RequiresMountsFor=${dirs.map(quoted).join(' ')}
 StartLimitIntervalSec=0
 
 [Service]
