@@ -44,7 +44,7 @@ async function start(
   }
   const linkSocket = await serveJson(join(dataDir, CONSOLE_SOCKET), async () => links.issue())
   if (setup.needsCertificate) {
-    log.warn('passwords cannot sign in to the console: the store requires client certificates')
+    log.info('passwords cannot sign in to the console: the store requires client certificates')
   }
   for (const url of urls) log.info('serving the console', { address: url })
   return linkSocket

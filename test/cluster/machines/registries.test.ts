@@ -22,7 +22,7 @@ const MIRROR = `${GATEWAY_IP}:5001`
 const PRIVATE = `${GATEWAY_IP}:5002`
 /** No resolver knows this name, so only the proxy reaches it. */
 const FAR = 'far.test'
-const PASSWORD = 'sword"fish'
+const PASSWORD = 'marlin"fish'
 const AUTH_FILE = '/etc/keelson/auth.json'
 
 const loginOf = (user: string): string => btoa(`${user}:${PASSWORD}`)
@@ -78,6 +78,11 @@ async function startProxy({ lan }: Host, far: Server): Promise<ReadonlySet<strin
   })
   await lan.listen(3128, (socket) => proxy.emit('connection', socket))
   return targets
+}
+
+async function makeNamespace({ kubectl }: Host): Promise<void> {
+  await kubectl('create namespace shop')
+  await kubectl(`wait serviceaccount/default --for=create --timeout=${PATIENCE_MS}ms`)
 }
 
 /** Starts a pod, with a pull secret for {@link PRIVATE} if there is a user. */
@@ -147,8 +152,7 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
   const auths = { [MIRROR]: { auth: loginOf('mirror') }, [PRIVATE]: { auth: loginOf('machine') } }
   await writeAuth(JSON.stringify({ auths }))
   await init()
-  await host.kubectl('create namespace shop')
-  await host.kubectl(`wait serviceaccount/default --for=create --timeout=${PATIENCE_MS}ms`)
+  await makeNamespace(host)
   await Promise.all([
     startPod(host, 'mirrored', 'mirrored/app:1'),
     startPod(host, 'plain', `${PRIVATE}/plain/app:1`),
@@ -184,7 +188,7 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
     t.same([...mirror.seen], ['mirror'])
     t.same([...own.seen].toSorted(), ['former', 'machine', 'pod'])
     t.same([...far.seen], [])
-    const secrets = ['sword', loginOf('mirror'), loginOf('machine')].map((text) => `-e ${text}`)
+    const secrets = ['marlin', loginOf('mirror'), loginOf('machine')].map((text) => `-e ${text}`)
     const holders = await host.shell(`
       find /etc/keelson /etc/systemd/system /var/lib/keelson /var/log -name root -prune -o \
         -type f -exec grep -IlF ${secrets.join(' ')} {} + | sort | xargs stat -c '%a %n'`)
@@ -193,5 +197,25 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
       '600 /var/lib/keelson/machine/node-runtime/config.toml',
     ])
     t.match(await host.shell('cat /etc/keelson/config.yaml'), `registry-auth: ${AUTH_FILE}`)
+  })
+
+  // Without logins, containerd 2.1 and later pull by their transfer service.
+  await t.test('a machine whose disk holds no overlay pulls too', async (t) => {
+    await host.keelson('reset', '--yes')
+    const config = '/var/lib/keelson/machine/node-runtime/config.toml'
+    await host.shell(`mkdir -p $(dirname ${config}); cat >${config}`, 'snapshotter = "native"')
+    await host.keelson(
+      'init',
+      '--install',
+      ...NODE_FLAGS,
+      '--addons=',
+      `--sandbox-image=${FAR}/far/app:1`,
+      `--registry-ca=${FAR}=${far.caFile}`,
+      `--https-proxy=http://${GATEWAY_IP}:3128`,
+    )
+    await makeNamespace(host)
+    await startPod(host, 'far', `${FAR}/far/app:1`)
+    t.equal(await outcomeOf(host, 'far'), 'far')
+    t.match(await host.shell(`cat ${config}`), 'snapshotter = "native"')
   })
 })
