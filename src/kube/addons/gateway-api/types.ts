@@ -34,6 +34,7 @@ export interface Gateway extends KubeObject {
   readonly spec: {
     readonly gatewayClassName: string
     readonly listeners: readonly GatewayListener[]
+    readonly infrastructure?: { readonly parametersRef?: object }
   }
   readonly status?: GatewayStatus
 }

@@ -299,6 +299,19 @@ void t.test('a bad listener is reported, and the others are served', async (t) =
   )
 })
 
+void t.test('an accepted Gateway names the listeners that it refuses', async (t) => {
+  const acceptedOf = (...listeners: object[]): Condition | undefined => {
+    const { status } = planOf(gateways, [gateway(listeners), ...CLASSES])
+    return (status as GatewayStatus).conditions?.find(({ type }) => type === 'Accepted')
+  }
+  t.has(acceptedOf(HTTP), { status: 'True', reason: 'Accepted' })
+  t.has(acceptedOf(HTTP, { name: 'odd', port: 81, protocol: 'example.com/odd' }), {
+    status: 'True',
+    reason: 'ListenersNotValid',
+    message: 'listeners that are not accepted: odd',
+  })
+})
+
 void t.test("a Gateway says that its proxy's image is missing", async (t) => {
   const objects = [gateway([HTTP]), ...CLASSES]
   const first = planOf(gateways, objects)
@@ -321,6 +334,9 @@ void t.test('the last good Gateway and rules stay in force until they are delete
   t.match(eventsOf(badRoute), ['r LastGoodRules'])
   const wrong = {
     'Accepted Invalid': gateway([HTTP], { gatewayClassName: 'kelson' }),
+    'Accepted InvalidParameters': gateway([HTTP], {
+      infrastructure: { parametersRef: { group: 'example.com', kind: 'Tuning', name: 'none' } },
+    }),
     'Accepted UnsupportedAddress': gateway([HTTP], { addresses: [] }),
     'Accepted ListenersNotValid': gateway([{ ...HTTP, protocol: 'UDP' }]),
   }

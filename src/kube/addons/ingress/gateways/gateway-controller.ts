@@ -66,6 +66,9 @@ function proxyNameFor(gateway: ObjectName): string {
 }
 
 function specProblemOf(gateway: Gateway): Problem | undefined {
+  if (gateway.spec.infrastructure?.parametersRef !== undefined) {
+    return { reason: 'InvalidParameters', message: 'infrastructure.parametersRef is not supported' }
+  }
   const message = describeUnknown(gateway.spec, ['gatewayClassName', 'listeners'])
   if (message !== undefined) {
     return { reason: 'addresses' in gateway.spec ? 'UnsupportedAddress' : 'Invalid', message }

@@ -1,4 +1,5 @@
 import { Deployment } from '../../../api/generated/apps.ts'
+import type { Condition } from '../../../api/generated/meta.ts'
 import type { Notice } from '../../../client/events.ts'
 import type { Context } from '../../../client/runner/controller.ts'
 import {
@@ -61,7 +62,27 @@ export function gatewayStatusOf(
   const addresses = addressesOf(context, proxy).map(({ ip, hostname = '' }) =>
     ip ? { type: 'IPAddress', value: ip } : { type: 'Hostname', value: hostname },
   )
-  return { status: { addresses, conditions, listeners }, events }
+  return {
+    status: { addresses, conditions: withRefused(conditions, listeners), listeners },
+    events,
+  }
+}
+
+/** A Gateway that serves only some of its listeners stays accepted, and names the others. */
+function withRefused(
+  conditions: readonly Condition[],
+  listeners: readonly ListenerStatus[],
+): readonly Condition[] {
+  const refused = listeners.filter((listener) => !listener.conditions.some(isAccepted))
+  if (refused.length === 0) return conditions
+  const message = `listeners that are not accepted: ${refused.map(({ name }) => name).join(', ')}`
+  return conditions.map((one) =>
+    isAccepted(one) ? { ...one, reason: 'ListenersNotValid', message } : one,
+  )
+}
+
+function isAccepted({ type, status }: Condition): boolean {
+  return type === 'Accepted' && status === 'True'
 }
 
 function verdictsOf(
