@@ -34,7 +34,9 @@ export function initCommand(): Command {
     const given = await withConfig(line, line.given)
     const stray = Object.keys(given).find((name) => !(name in INIT_SETTINGS))
     if (stray !== undefined) {
-      throw new UsageError(`${line.config ?? CONFIG_FILE}: ${stray} is a key of keelson join`)
+      const advice = 'on a machine that has joined, run keelson join'
+      const file = line.config ?? CONFIG_FILE
+      throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
     }
     const { prepareInit } = await import('../../run/machine/run-join.ts')
     await launch('init', line, () => prepareInit(readSettings(INIT_SETTINGS, given)))
@@ -110,7 +112,7 @@ function checkJoin(flags: JoinSettings): string {
     throw new InvalidArgumentError('--token must have the form abcdef.0123456789abcdef')
   }
   if (controlPlane && token !== undefined && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
-    const source = 'which keelson token create --control-plane prints'
+    const source = 'which keelson token create --control-plane prints: 64 hexadecimal digits'
     throw new InvalidArgumentError(`--control-plane needs the --certificate-key ${source}`)
   }
   const ofMember = [

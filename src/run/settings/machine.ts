@@ -50,6 +50,10 @@ const MACHINE_KEYS = {
     MEMBER_MACHINE_SETTINGS.addons,
     `${MEMBER_MACHINE_SETTINGS.addons.help} (default: *)`,
   ),
+  'backup-to': chosen(
+    BACKUP_SETTINGS['backup-to'],
+    `${BACKUP_SETTINGS['backup-to'].help} (default: daily, with the keys, in the data directory)`,
+  ),
   'cluster-cidr': chosen(
     MEMBER_MACHINE_SETTINGS['cluster-cidr'],
     'CIDR range of all pods (default: a /14 that the first machine does not route)',

@@ -30,7 +30,7 @@ export async function upgrade(isForced: boolean, tell: (text: string) => void): 
   assertRoot()
   const config = configOf(textOrEmpty(UNIT_FILE))
   if (config === undefined) {
-    const advice = 'stop the old program, and run its init or join line with --install'
+    const advice = 'if init or join runs here, stop it, and run the same line with --install'
     throw new Error(`--install has not set this machine up; ${advice}`)
   }
   adoptServicePath()
