@@ -1,9 +1,10 @@
 /**
- * os: Node's clock and randomness, files, mounts, ports, programs and signals, for every process.
+ * os: Node's clock and randomness, files, mounts, addresses, ports, programs and signals.
  *
  * It knows nothing of members or Kubernetes. Code that the simulator runs must not import it, and
  * gets time, randomness and disks through the interfaces of `base`.
  */
+export { hostAddresses } from './addresses.ts'
 export * from './durable-files.ts'
 export { hasCode, ifExists, textOrEmpty } from './files.ts'
 export { freePort, freePorts } from './free-port.ts'

@@ -63,7 +63,7 @@ export function joinCommand(): Command {
 export function upgradeCommand(): Command {
   return new Command('upgrade')
     .description("save the store, and restart this machine's service with this program")
-    .option('--force', 'go on without a backup, and although a member is down')
+    .option('--force', 'take no backup, and restart even if another member is down')
     .action((_: object, command: Command) => upgrade(command.optsWithGlobals()))
 }
 
@@ -112,7 +112,7 @@ function checkJoin(flags: JoinSettings): string {
     throw new InvalidArgumentError('--token must have the form abcdef.0123456789abcdef')
   }
   if (controlPlane && token !== undefined && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
-    const source = 'which keelson token create --control-plane prints: 64 hexadecimal digits'
+    const source = 'of 64 hexadecimal digits that keelson token create --control-plane prints'
     throw new InvalidArgumentError(`--control-plane needs the --certificate-key ${source}`)
   }
   const ofMember = [

@@ -15,7 +15,7 @@ export function machineCommand(): Command {
     .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
     .action((_: object, command: Command) => listMachines(command.optsWithGlobals()))
   const remove = subcommand('remove', 'drain a machine, take it out of the store, end its access')
-    .argument('<name>', 'another machine than this member')
+    .argument('<name>', 'the machine to remove; not the one on which this runs')
     .option('--force', 'delete its pods at once, whatever their disruption budgets say')
     .option('--timeout <duration>', 'how long the drain may take (default: 5m)', duration)
     .option('-y, --yes', 'give up its local volumes without asking')

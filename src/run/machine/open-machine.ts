@@ -1,12 +1,11 @@
 // What `init` and `join` make of their flags and of the data directory, before they change it.
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
-import { textOrEmpty } from '../../os/index.ts'
+import { hostAddresses, textOrEmpty } from '../../os/index.ts'
 import { routedAddress } from '../agent/addresses.ts'
 import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
@@ -89,8 +88,7 @@ function runtimeOf(
  * a member keeps its family, and one that has joined others waits.
  */
 function memberAddress({ ip, peers }: MemberRecord): string {
-  const all = Object.values(networkInterfaces()).flatMap((found = []) => found)
-  if (all.some(({ address }) => address === ip)) return ip
+  if (hostAddresses().includes(ip)) return ip
   const next = peers.length === 0 ? routedAddress(familyOf(ip)) : undefined
   if (next !== undefined) return next
   const advice = 'to move it, pass --node-ip with the new one'

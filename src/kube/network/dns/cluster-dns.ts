@@ -1,10 +1,9 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, isIPv6, type Server, type Socket } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { aborted, errorText, hostAndPort, ThrottledLog, type Clock } from '../../../base/index.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
-import { runProgram } from '../../../os/index.ts'
+import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { Responder } from './responder.ts'
@@ -68,8 +67,7 @@ export function keepDnsAddress(world: NetworkWorld, address: string): void {
 
 /** Resolves with whether the node lacked the address. */
 async function addAddress(address: string): Promise<boolean> {
-  const present = Object.values(networkInterfaces()).flat()
-  if (present.some((one) => one?.address === address)) return false
+  if (hostAddresses().includes(address)) return false
   // The kernel must not pick it as the source of an outgoing packet. An IPv6 address has no scope
   // to choose, but is passed over once it is deprecated.
   const unpicked = isIPv6(address) ? ['nodad', 'preferred_lft', '0'] : ['scope', 'host']

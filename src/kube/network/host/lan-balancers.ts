@@ -1,7 +1,7 @@
 // Makes the addresses of the built-in load balancers reachable on the nodes' LAN.
 import { createHash } from 'node:crypto'
-import { networkInterfaces } from 'node:os'
 import { errorText } from '../../../base/index.ts'
+import { hostAddresses } from '../../../os/index.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
@@ -46,7 +46,8 @@ export async function keepLanBalancers(
   }
   /** Rejects while the former holder still answers, or a stranger such as the router. */
   const take = async (address: string, { link, service }: Claim): Promise<void> => {
-    if (hasAddress(address) || (await isAnswered(address, link))) {
+    // A host does not answer its own probe, for example for the API's virtual IP.
+    if (hostAddresses().includes(address) || (await isAnswered(address, link))) {
       throw new Error(`${address} is in use on the LAN, so the node does not announce it`)
     }
     await holdAddress(address, link)
@@ -92,7 +93,7 @@ export async function keepLanBalancers(
  * The node that holds an address. It has a ready endpoint, which `externalTrafficPolicy: Local`
  * needs. By rendezvous hashing, all nodes agree, and few addresses move when endpoints do.
  */
-export function holderOf(address: string, slices: readonly EndpointSlice[]): string | undefined {
+function holderOf(address: string, slices: readonly EndpointSlice[]): string | undefined {
   const all = slices.flatMap(({ endpoints }) => endpoints ?? [])
   const ready = all.filter(({ conditions }) => conditions?.ready !== false)
   const nodes = new Set(ready.flatMap(({ nodeName }) => nodeName ?? []))
@@ -100,13 +101,6 @@ export function holderOf(address: string, slices: readonly EndpointSlice[]): str
     return { node, rank: createHash('sha256').update(`${address} ${node}`).digest().readUint32BE() }
   })
   return ranked.toSorted((a, b) => a.rank - b.rank || (a.node < b.node ? -1 : 1))[0]?.node
-}
-
-/** A host does not answer its own probe, for example for the API's virtual IP. */
-function hasAddress(address: string): boolean {
-  return Object.values(networkInterfaces()).some((all) =>
-    all?.some((one) => one.address === address),
-  )
 }
 
 const BALANCERS = 'balancers'

@@ -1,8 +1,7 @@
-import { networkInterfaces } from 'node:os'
 import { errorText } from '../../../base/index.ts'
 import type { Family } from '../../api/addresses.ts'
 import type { ClientWorld } from '../../client/world.ts'
-import { findProgram, runProgram } from '../../../os/index.ts'
+import { findProgram, hostAddresses, runProgram } from '../../../os/index.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import type { ProxiedPort } from './service-ports.ts'
 
@@ -74,9 +73,7 @@ export function udpFlowCleaner(
 
 async function deleteStaleFlows(frontends: Frontends, family: Family): Promise<void> {
   const listing = await runProgram(['conntrack', '-L', '-f', family.toLowerCase(), '-p', 'udp'])
-  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
-  const addresses = own.map(({ address }) => address)
-  for (const filter of staleFlows(listing, frontends, addresses)) {
+  for (const filter of staleFlows(listing, frontends, hostAddresses())) {
     await runProgram(['conntrack', '-D', '-p', 'udp', ...filter.split(' ')]).catch(
       (error: unknown) => {
         // The flow has expired since the listing.

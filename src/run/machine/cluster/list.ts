@@ -1,6 +1,7 @@
 // `keelson machine list`: the Nodes and the members of the store, matched by name.
 import type { MemberInfo } from '../../../client/index.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
+import { isReady } from '../../../kube/api/objects/pods.ts'
 import { commandClient } from '../discovery.ts'
 import { readMemberRecord } from '../machine-dir.ts'
 import { withOwnStore } from '../membership.ts'
@@ -22,11 +23,6 @@ export async function listMachines(flags: TokenFlags): Promise<readonly MachineV
   const record = flags.kubeconfig === undefined ? await readMemberRecord(flags.dataDir) : undefined
   const members = record && (await withOwnStore(flags.dataDir, record, (store) => store.members()))
   return machinesOf(items, members)
-}
-
-/** Whether a node's agent reports that it can run pods. */
-export function isReady(node: Node): boolean {
-  return node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
 }
 
 /** A member that has never started has no name, and goes by its address. */
@@ -52,10 +48,13 @@ function machinesOf(
   })
   const others = (members ?? [])
     .filter(({ name }) => !ofNodes.some((one) => one.name === name))
-    .map((member): MachineView => {
-      const [name, address] = [nameOf(member), addressOf(member)]
-      return { name, address, role: roleOf(member), state: 'no node', version: '' }
-    })
+    .map((member): MachineView => ({
+      name: nameOf(member),
+      address: addressOf(member),
+      role: roleOf(member),
+      state: 'no node',
+      version: '',
+    }))
   return [...ofNodes, ...others]
 }
 

@@ -8,6 +8,7 @@ import {
   PersistentVolumeClaim,
   Pod,
 } from '../../../kube/api/generated/core.ts'
+import { isReady } from '../../../kube/api/objects/pods.ts'
 import { REMOVED_NODES } from '../../../kube/api/objects/removed-nodes.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { timeText } from '../../../kube/api/times.ts'
@@ -19,7 +20,7 @@ import { urlOf } from '../machine.ts'
 import { removeMember, withOwnStore } from '../membership.ts'
 import { openAccess } from '../tokens.ts'
 import { drain, podsOn } from './drain.ts'
-import { isReady, nameOf } from './list.ts'
+import { nameOf } from './list.ts'
 
 const DRAIN_MS = 300_000
 
