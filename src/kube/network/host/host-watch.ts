@@ -56,10 +56,11 @@ export class HostWatch {
     })
     return async (tables) => {
       const taken = suspicions.length
-      const suspects = tables.filter((table) => suspicions.some((isSuspect) => isSuspect(table)))
-      const present = suspects.length > 0 ? await listTables() : []
+      const isAnySuspect = suspicions.some((isSuspect) => tables.some(isSuspect))
+      // All are checked, because the monitor may not yet have told of the others.
+      const present = isAnySuspect ? await listTables() : tables
       suspicions.splice(0, taken)
-      return suspects.filter((table) => !present.includes(table))
+      return tables.filter((table) => !present.includes(table))
     }
   }
 

@@ -101,7 +101,7 @@ export class PolicyEnforcer {
       const lost = await this.#findLost(this.#tables.names)
       if (lost.length > 0) this.#tables.forget()
       const isCovered = await this.#apply()
-      this.#world.host.reportRestored(lost.map((table) => `table ${table}`))
+      this.#reportRestored(lost)
       for (const { sandboxId, resolve } of waiters) if (isCovered(sandboxId)) resolve()
     } catch (error) {
       const message = `cannot apply the network policies: ${errorText(error)}`
@@ -121,7 +121,7 @@ export class PolicyEnforcer {
     }
     const stacks = await this.#plan((this.#peers ??= new PeerWatch(this.#world, this.#requestSync)))
     if (stacks.length === 0) return () => false
-    await this.#tables.replace(stacks)
+    this.#reportRestored(await this.#tables.replace(stacks))
     for (const { isBridgeFiltered, attachments } of stacks) {
       if (!isBridgeFiltered) this.#warnOnce(UNFILTERED)
       if (!attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
@@ -156,6 +156,10 @@ export class PolicyEnforcer {
       return this.#attachments
     })
     return this.#attachments
+  }
+
+  #reportRestored(tables: readonly string[]): void {
+    this.#world.host.reportRestored(tables.map((table) => `table ${table}`))
   }
 
   #warnOnce(message: string): void {

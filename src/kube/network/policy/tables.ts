@@ -41,10 +41,11 @@ export class PolicyTables {
   /**
    * Fills new tables, hooks them in one transaction, and only then deletes the old ones. Meanwhile
    * a packet must pass both, so none slips through. After a failure the old ones stay in force.
+   * Resolves with the old ones that another program had already deleted.
    */
-  async replace(stacks: readonly NodeRules[]): Promise<void> {
+  async replace(stacks: readonly NodeRules[]): Promise<readonly string[]> {
     const text = stepsOf(NAME, stacks).join('\n')
-    if (text === this.#applied) return
+    if (text === this.#applied) return []
     await writeFile(this.#mark, '')
     const old = await this.#takePresent()
     let number = 1
@@ -55,9 +56,10 @@ export class PolicyTables {
       await deleteTables(tables).catch(() => undefined)
       throw error
     })
-    await deleteTables(old)
+    const lost = await deleteTables(old)
     this.#present = tables
     this.#applied = text
+    return lost
   }
 
   async remove(): Promise<void> {
@@ -94,8 +96,15 @@ function filterTable(name: string, { subnet }: NodeRules): string {
   return `${NFT[subnet.family].ip} ${name}`
 }
 
-/** Each is added first, so that one that is already gone is no error. */
-async function deleteTables(tables: readonly string[]): Promise<void> {
-  if (tables.length === 0) return
-  await transact(tables.flatMap((table) => [`add table ${table}`, `delete table ${table}`]))
+/** Resolves with the tables that were gone already. */
+async function deleteTables(tables: readonly string[]): Promise<readonly string[]> {
+  if (tables.length === 0) return []
+  try {
+    await transact(tables.map((table) => `delete table ${table}`))
+    return []
+  } catch {
+    const present = await listTables()
+    await transact(tables.flatMap((table) => [`add table ${table}`, `delete table ${table}`]))
+    return tables.filter((table) => !present.includes(table))
+  }
 }

@@ -27,7 +27,10 @@ export function attachmentLister(cri: CriClient): () => Promise<SandboxAttachmen
     const { items = [] } = await call('ListPodSandbox', { filter: { labelSelector: OWNED } })
     const entries = items
       .filter(({ state }) => state === 'SANDBOX_READY')
-      .map(async ({ id = '' }) => [id, known.get(id) ?? (await read(call, id))] as const)
+      .map(({ id = '' }) => id)
+      // containerd's order is random, and would make equal rules look changed.
+      .toSorted()
+      .map(async (id) => [id, known.get(id) ?? (await read(call, id))] as const)
     known = new Map(await Promise.all(entries))
     return [...known.values()].flat()
   }

@@ -129,6 +129,12 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     t.equal(rules.match(/\b11\.0\.\d+\.\d+/g)?.length, sources.length)
     t.equal(rules.match(/^table /gm)?.length, 2, 'no old table is left')
     t.match(rules, /udp dport 4789 .*drop/, 'pods cannot write into the tunnel')
+    const flushed = tables.names
+    await runProgram(['nft', 'flush', 'ruleset'])
+    const lost = await tables.replace([
+      { ...cluster, pods: [], isBridgeFiltered: true, hasTunnel: true },
+    ])
+    t.same(lost, flushed, 'a change of the rules notices a flush before the monitor tells of it')
     await tables.remove()
   })
 
