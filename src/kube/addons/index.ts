@@ -1,6 +1,7 @@
 import type { Addon } from './addon.ts'
 import { cloudProviderAddon } from './cloud-provider/addon.ts'
 import { csi } from './csi-controllers/addon.ts'
+import { dns } from './dns/addon.ts'
 import { federation } from './federation/addon.ts'
 import { ingress } from './ingress/addon.ts'
 import { localVolumes } from './local-volumes/addon.ts'
@@ -16,6 +17,7 @@ export const ADDONS: readonly Addon[] = [
   snapshots,
   mesh,
   metrics,
+  dns,
   ingress,
   federation,
 ]

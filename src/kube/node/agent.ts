@@ -6,12 +6,15 @@
  * - pods/: the pure state machine of a pod, and admission.
  * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.
+ * - static/: the pods that a node runs from its own files, and their mirrors in the API.
  * - stats/: the figures of the node, its pods and their containers, read on request.
  * - upkeep/: what a real node measures: eviction, image collection and log rotation.
  */
 import { setMaxListeners } from 'node:events'
 import { backoffMs, errorText, sleep, type Backoff } from '../../base/index.ts'
 import { Node, Pod } from '../api/generated/core.ts'
+import { MIRROR } from '../api/objects/pods.ts'
+import { keyOf } from '../api/objects/resource.ts'
 import type { Labels } from '../api/objects/selectors.ts'
 import { formatQuantity, parseQuantity } from '../api/quantity.ts'
 import { KUBERNETES_VERSION } from '../api/version.ts'
@@ -19,9 +22,9 @@ import { Informer, type OnChange } from '../client/cache/informer.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { NodeKeeper, registerNode } from './node-keeper.ts'
 import type { NodeHealth } from './node-health.ts'
-import { NodePods } from './node-pods.ts'
-import type { MachineFacts, NodeProfile } from './node-status.ts'
-import type { Runtime } from './runtime/runtime.ts'
+import { NodePods, type NodePodsOptions } from './node-pods.ts'
+import { nodeStatus, type MachineFacts, type NodeProfile } from './node-status.ts'
+import { MirrorPods } from './static/mirror-pods.ts'
 
 const CAPACITY = { cpu: '32', memory: '256Gi', 'ephemeral-storage': '1Ti', pods: '110' }
 const RETRY: Backoff = { firstMs: 100, maxMs: 5000 }
@@ -34,9 +37,8 @@ export interface Feed<Type> {
 }
 
 /** Options of {@link runNodeAgent}. */
-export interface NodeAgentOptions {
+export interface NodeAgentOptions extends NodePodsOptions {
   readonly name: string
-  readonly runtime: Runtime
   /** Quantities that replace or add to the defaults: 32 CPUs, 256Gi of memory and 110 pods. */
   readonly capacity?: Readonly<Record<string, string>> | undefined
   readonly labels?: Labels | undefined
@@ -45,9 +47,9 @@ export interface NodeAgentOptions {
   /** Absent for a simulated node, which is always healthy and has no address. */
   readonly machine?: MachineFacts | undefined
   readonly health?: NodeHealth | undefined
-  /** How long the status of a pod that starts or ends waits for the runtime, to save writes. */
-  readonly statusDelayMs?: number | undefined
-  /** Called when the Node is registered, before any pod runs. */
+  /** Called before any pod runs. Until the Node is registered, `NodePods.node` is a draft. */
+  readonly onPods?: ((pods: NodePods) => void) | undefined
+  /** Called when the Node is registered, before any pod of the API runs. */
   readonly onRegistered?: ((pods: NodePods) => void) | undefined
   /** Called when `NodePods.node` has changed. */
   readonly onNode?: (() => void) | undefined
@@ -59,19 +61,20 @@ export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions
   const world = { ...outer, log: outer.log.with({ node: name }) }
   setMaxListeners(0, world.signal)
   const profile = profileOf(options)
+  const pods = new NodePods(world, draftOf(profile, world.clock.wallTime()), options)
+  pods.onNetwork(health?.current.networkProblem)
+  health?.subscribe(() => pods.onNetwork(health.current.networkProblem))
+  options.onPods?.(pods)
+  pods.runStaticPods()
   const registered = await register(world, profile)
   if (registered === undefined) return
+  pods.onNode(registered)
   const feeds = options.feeds ?? {
     pods: new Informer(Pod, world, { fieldSelector: `spec.nodeName=${name}` }),
     node: new Informer(Node, world, { fieldSelector: `metadata.name=${name}` }),
   }
   const keeper = new NodeKeeper(world, profile, registered)
-  const pods = new NodePods(world, registered, options)
-  pods.onNetwork(health?.current.networkProblem)
-  health?.subscribe(() => {
-    keeper.onHealth()
-    pods.onNetwork(health.current.networkProblem)
-  })
+  health?.subscribe(() => keeper.onHealth())
   options.onRegistered?.(pods)
   const keeping = keeper.run()
   feeds.node.subscribe((node) => {
@@ -81,10 +84,29 @@ export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions
   })
   await feeds.pods.synced
   if (!world.signal.aborted) {
-    feeds.pods.subscribe((now, before) => pods.onPod(now, before))
-    await pods.start()
+    const { staticPods } = options
+    const mirrors = staticPods && new MirrorPods(world, staticPods, () => pods.node)
+    await pods.start(() => feeds.pods.subscribe(distributing(pods, mirrors)))
+    mirrors?.run()
   }
   await keeping
+}
+
+/** A mirror pod is never run. One change may replace it by an ordinary pod of its name. */
+function distributing(pods: NodePods, mirrors: MirrorPods | undefined): OnChange<Pod> {
+  const asMirror = (pod: Pod | undefined): Pod | undefined =>
+    mirrors !== undefined && pod?.metadata.annotations?.[MIRROR] !== undefined ? pod : undefined
+  return (now, before) => {
+    const mirror = asMirror(now) ?? asMirror(before)
+    if (mirror !== undefined) mirrors?.onMirror(keyOf(mirror.metadata), asMirror(now))
+    pods.onPod(asMirror(now) ? undefined : now, asMirror(before) ? undefined : before)
+  }
+}
+
+function draftOf(profile: NodeProfile, now: number): Node {
+  const { name, labels } = profile
+  const status = nodeStatus(profile, undefined, now)
+  return { metadata: { name, labels }, spec: {}, status } as Node
 }
 
 /** Undefined if the signal aborts first. */
@@ -124,6 +146,7 @@ function profileOf(options: NodeAgentOptions): NodeProfile {
       ...labels,
     },
     capacity: Object.fromEntries(quantities),
+    ...info.declared,
     nodeInfo: {
       kubeletVersion: KUBERNETES_VERSION,
       containerRuntimeVersion: info.version,

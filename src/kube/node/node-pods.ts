@@ -10,9 +10,10 @@ import type { ClientWorld } from '../client/world.ts'
 import { cleanUp } from './perform.ts'
 import { PodWorker, type WorkerHost } from './pod-worker.ts'
 import { isCritical, rejectionOf, resizeProblemOf } from './pods/admission.ts'
-import type { Cause } from './pods/model.ts'
+import type { Eviction } from './pods/model.ts'
 import { removalActions } from './pods/stopping.ts'
 import { RuntimeDownError } from './runtime/start-error.ts'
+import type { StaticPods } from './static/static-pods.ts'
 
 const REPORTERS = 16
 /** The longest pause between two attempts, so that statuses follow soon after an outage. */
@@ -26,12 +27,20 @@ const SHUTDOWN_SLACK_MS = 10_000
 const SHUTDOWN_POLL_MS = 200
 const DONE: Turn = { hasFailed: false }
 
+/** Options of {@link NodePods}. */
+export interface NodePodsOptions extends Pick<WorkerHost, 'runtime' | 'statusDelayMs'> {
+  /** The names and patterns of the unsafe sysctls that pods may set. */
+  readonly allowedSysctls?: readonly string[] | undefined
+  readonly staticPods?: StaticPods | undefined
+}
+
 /**
  * Runs the pods of one node. Containers and statuses have a queue each, keyed by the pod's uid, so
  * that containers are still restarted and probed while the API server does not answer.
  */
 export class NodePods {
   readonly #world: ClientWorld
+  readonly #options: NodePodsOptions
   readonly #host: WorkerHost
   readonly #workers = new Map<string, PodWorker>()
   readonly #syncs: WorkQueue
@@ -40,15 +49,16 @@ export class NodePods {
   #node: Node
   #networkProblem: string | undefined
   #isShuttingDown = false
+  #isWatching = false
+  /** Whether all pods of the node are known, so that what else the runtime has may be removed. */
+  #isComplete = false
 
-  constructor(
-    world: ClientWorld,
-    node: Node,
-    { runtime, statusDelayMs }: Pick<WorkerHost, 'runtime' | 'statusDelayMs'>,
-  ) {
+  constructor(world: ClientWorld, node: Node, options: NodePodsOptions) {
+    const { runtime, statusDelayMs } = options
     const { clock, log, signal } = world
     const events = new EventRecorder(world, { component: 'kubelet', host: node.metadata.name })
     this.#world = world
+    this.#options = options
     this.#node = node
     this.#syncs = new WorkQueue((uid) => this.#turn(uid, this.#sync(uid)), world, Infinity)
     this.#reports = new WorkQueue((uid) => this.#turn(uid, this.#report(uid)), world, REPORTERS)
@@ -88,7 +98,7 @@ export class NodePods {
   }
 
   /** Kills a pod's containers and fails it. */
-  evict(podUid: string, cause: Cause): void {
+  evict(podUid: string, cause: Eviction): void {
     this.#workers.get(podUid)?.evict(cause)
     this.#syncs.add(podUid)
   }
@@ -103,20 +113,25 @@ export class NodePods {
     await this.#endAll(critical, SHUTDOWN_GRACE_SECONDS.critical)
   }
 
-  /** Call it once all pods of the node are known: whatever else the runtime has is removed. */
-  async start(): Promise<void> {
-    const { runtime, wake, signal } = this.#host
-    runtime.watch((uid, cause) => {
-      if (cause === 'inputs') this.#workers.get(uid)?.onInputs()
-      wake(uid)
-    }, signal)
-    for (const uid of await this.#listPods()) {
+  /** Runs the static pods, which must not wait for the API. */
+  runStaticPods(): void {
+    this.#options.staticPods?.subscribe((now, before) => {
+      this.#run()
+      this.onPod(now, before)
+    })
+  }
+
+  /** `announce` passes all of the node's pods to `onPod`. What else the runtime has is removed. */
+  async start(announce: () => void): Promise<void> {
+    this.#run()
+    const uids = await this.#listPods()
+    announce()
+    this.#isComplete = true
+    for (const uid of uids) {
       const worker = this.#workers.get(uid)
       if (worker !== undefined) worker.admission = { rejection: undefined }
-      wake(uid)
+      this.#host.wake(uid)
     }
-    this.#syncs.run(signal)
-    this.#reports.run(signal)
   }
 
   onNode(node: Node): void {
@@ -146,6 +161,18 @@ export class NodePods {
     if (this.#isShuttingDown) worker.shutDown(0)
     this.#workers.set(now.metadata.uid, worker)
     this.#syncs.add(now.metadata.uid)
+  }
+
+  #run(): void {
+    if (this.#isWatching) return
+    this.#isWatching = true
+    const { runtime, wake, signal } = this.#host
+    runtime.watch((uid, cause) => {
+      if (cause === 'inputs') this.#workers.get(uid)?.onInputs()
+      wake(uid)
+    }, signal)
+    this.#syncs.run(signal)
+    this.#reports.run(signal)
   }
 
   async #endAll(workers: readonly PodWorker[], graceSeconds: number): Promise<void> {
@@ -202,7 +229,7 @@ export class NodePods {
 
   async #sync(uid: string): Promise<number | void> {
     const worker = this.#workers.get(uid)
-    if (worker === undefined) return this.#remove(uid)
+    if (worker === undefined) return this.#isComplete ? this.#remove(uid) : undefined
     if (worker.admission === undefined) await this.#admit(worker)
     const delayMs = await worker.sync()
     if (worker.planned !== undefined) this.#reports.add(uid)
@@ -212,11 +239,12 @@ export class NodePods {
   /** A rejection is final, so it never rests on a cached Node, which may lag the scheduler's. */
   async #admit(worker: PodWorker): Promise<void> {
     const { pod } = worker
-    const mayRun = !isTerminal(pod) && !isDeleting(pod)
-    let rejection = mayRun ? rejectionOf(pod, this.#node, this.#neighbours(pod)) : undefined
+    const { allowedSysctls, staticPods } = this.#options
+    const on = (node: Node) => rejectionOf(pod, node, this.#neighbours(pod), allowedSysctls)
+    const isJudged = !isTerminal(pod) && !isDeleting(pod) && staticPods?.has(pod) !== true
+    let rejection = isJudged ? on(this.#node) : undefined
     if (rejection !== undefined) {
-      const node = await this.#world.client.get(Node, this.#node.metadata)
-      rejection = rejectionOf(pod, node ?? this.#node, this.#neighbours(pod))
+      rejection = on((await this.#world.client.get(Node, this.#node.metadata)) ?? this.#node)
     }
     worker.admission = { rejection }
   }
@@ -243,12 +271,15 @@ export class NodePods {
     const worker = this.#workers.get(uid)
     if (worker?.planned === undefined || worker.planned.pod !== worker.pod) return
     const { pod, status } = worker.planned
+    const own = this.#options.staticPods?.has(pod) === true ? this.#options.staticPods : undefined
     if (!isSame(status, pod.status)) {
+      if (own !== undefined) return own.setStatus(pod, status)
       return this.#update(worker, await client.update(Pod, { ...pod, status }, 'status'))
     }
     const { deletionGracePeriodSeconds, finalizers = [] } = pod.metadata
     const awaitsOthers = deletionGracePeriodSeconds === 0 && finalizers.length > 0
     if (!isDeleting(pod) || !worker.isReleased || awaitsOthers) return
+    if (own !== undefined) return own.remove(pod)
     await client.delete(Pod, pod.metadata, { gracePeriodSeconds: 0, preconditions: { uid } })
   }
 }

@@ -17,12 +17,12 @@ export interface MachineFacts {
   readonly nodeInfo: Draft<NodeStatus['nodeInfo']>
   /** Whether a cloud provider sets the node's addresses and `providerID`. */
   readonly hasProvider?: boolean | undefined
-  /** The bytes of each resource that pods cannot request, because eviction keeps them free. */
+  /** What pods cannot request of each resource, in bytes or millicores. */
   readonly reserved: Readonly<Record<string, number>>
 }
 
 /** What an agent says about its node. */
-export interface NodeProfile {
+export interface NodeProfile extends Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
   readonly name: string
   readonly labels: Labels
   /** Quantities by resource, in canonical form. */
@@ -37,7 +37,7 @@ export interface NodeProfile {
  * Without a machine it has no addresses, so that an API server has nothing to dial.
  */
 export function nodeStatus(
-  { name, capacity, nodeInfo, machine, health }: NodeProfile,
+  { name, capacity, nodeInfo, machine, health, features, runtimeHandlers }: NodeProfile,
   status: Node['status'] | undefined,
   now: number,
 ): Draft<NodeStatus> {
@@ -55,6 +55,8 @@ export function nodeStatus(
     capacity: all,
     allocatable: without(all, machine?.reserved ?? {}),
     conditions,
+    features,
+    runtimeHandlers,
     nodeInfo: { ...status?.nodeInfo, ...nodeInfo, ...machine?.nodeInfo },
     ...(images && { images: images.length > 0 ? images : undefined }),
     ...(volumesInUse && { volumesInUse: volumesInUse.length > 0 ? volumesInUse : undefined }),
@@ -104,9 +106,11 @@ function conditionsOf(health: Health): readonly NodeCondition[] {
 }
 
 function without(capacity: Quantities, reserved: MachineFacts['reserved']): Quantities {
-  const rest = Object.entries(reserved).map(([resource, bytes]) => {
-    const nano = nanoOf(capacity[resource] ?? '0') - BigInt(Math.ceil(bytes)) * NANO
-    return [resource, formatQuantity({ nano: nano > 0n ? nano : 0n, form: 'binary' })] as const
+  const rest = Object.entries(reserved).map(([resource, amount]) => {
+    const unit = resource === 'cpu' ? NANO / 1000n : NANO
+    const nano = nanoOf(capacity[resource] ?? '0') - BigInt(Math.ceil(amount)) * unit
+    const form = resource === 'cpu' ? 'decimal' : 'binary'
+    return [resource, formatQuantity({ nano: nano > 0n ? nano : 0n, form })] as const
   })
   return { ...capacity, ...Object.fromEntries(rest) }
 }

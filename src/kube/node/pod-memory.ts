@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import type { ResourceRequirements } from '../api/generated/core.ts'
 import type { Outcome } from './perform.ts'
-import type { Action, Cause, Failure, Memory, ProbeState } from './pods/model.ts'
+import type { Action, Cause, Eviction, Failure, Memory, ProbeState } from './pods/model.ts'
 import { afterProbe } from './pods/probes.ts'
 import type { PodState } from './runtime/runtime.ts'
 import { RuntimeDownError, StartError } from './runtime/start-error.ts'
@@ -10,7 +10,7 @@ import { RuntimeDownError, StartError } from './runtime/start-error.ts'
 export class PodMemory implements Memory {
   readonly firstSeenAt: number
   rejection: Cause | undefined
-  eviction: Cause | undefined
+  eviction: Eviction | undefined
   shutdownGraceSeconds: number | undefined
   stoppingSince: number | undefined
   holdsVolumes = false

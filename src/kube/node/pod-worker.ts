@@ -6,7 +6,13 @@ import { isSame } from '../api/objects/same.ts'
 import { normal, warning, type Notice } from '../client/events.ts'
 import { perform } from './perform.ts'
 import { PodMemory } from './pod-memory.ts'
-import { aboutContainer, type Action, type Cause, type StopAction } from './pods/model.ts'
+import {
+  aboutContainer,
+  type Action,
+  type Cause,
+  type Eviction,
+  type StopAction,
+} from './pods/model.ts'
 import { planPod } from './pods/plan.ts'
 import { asksForResize } from './pods/resizing.ts'
 import { RuntimeDownError, StartError } from './runtime/start-error.ts'
@@ -69,7 +75,7 @@ export class PodWorker {
     this.#memory.outdateFailures()
   }
 
-  evict(cause: Cause): void {
+  evict(cause: Eviction): void {
     this.#memory.eviction ??= cause
   }
 

@@ -61,11 +61,34 @@ async function create(action: StartAction, stage: Stage): Promise<string | undef
     )(`the target container ${target.name} is not running`)
   }
   const imageId = await ensureImage(container, stage)
+  const volumeImages = await ensureVolumeImages(container, stage)
   if (stage.isEnding()) return undefined
-  const config = { pod, container, sandboxId, attempt, streak, imageId, targetId: target?.id }
+  const config = {
+    pod,
+    container,
+    sandboxId,
+    attempt,
+    streak,
+    imageId,
+    volumeImages,
+    targetId: target?.id,
+  }
   const id = await runtime.createContainer(config).catch(failure(stage, 'CreateContainerError'))
   report(normal('Created', `Created container: ${container.name}`))
   return id
+}
+
+async function ensureVolumeImages(
+  container: Container,
+  stage: Stage,
+): Promise<ReadonlyMap<string, string>> {
+  const ids = new Map<string, string>()
+  for (const { name, image } of stage.pod.spec.volumes ?? []) {
+    if (image === undefined || !container.volumeMounts?.some((one) => one.name === name)) continue
+    const { reference, pullPolicy: imagePullPolicy } = image
+    ids.set(name, await ensureImage({ ...container, image: reference, imagePullPolicy }, stage))
+  }
+  return ids
 }
 
 async function ensureImage(container: Container, stage: Stage): Promise<string> {

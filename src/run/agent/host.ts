@@ -1,24 +1,31 @@
 // What the agent needs from its machine, and what it reports about it.
-import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { existsSync, lstatSync } from 'node:fs'
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { hostname, release } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { createSecureContext } from 'node:tls'
-import { errorText, sleep } from '../../base/index.ts'
-import { amountsOf } from '../../kube/api/objects/requests.ts'
+import { errorText, sleep, UsageError } from '../../base/index.ts'
+import { addAmounts, amountsOf } from '../../kube/api/objects/requests.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
 import { ifExists } from '../../os/index.ts'
 import { CNI_CONFIG_FILE } from '../../kube/network/pod-network/pod-network.ts'
 import type { NodeAgentOptions } from '../../kube/node/agent.ts'
+import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/upkeep/machine.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
-import type { AgentSettings, NodeSettings } from '../settings/node.ts'
+import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
+import { ROOT_DIR, type AgentSettings, type NodeSettings } from '../settings/node.ts'
 import { routedAddress } from './addresses.ts'
 
 /** containerd may be starting together with the agent. */
 const SOCKET_WAIT_MS = 10_000
 const SOCKET_POLL_MS = 20
+/** Pods cannot request what hard eviction keeps free. */
+const EVICTED_FOR = [
+  ['memory', 'memory.available'],
+  ['ephemeral-storage', 'nodefs.available'],
+] as const
 
 /** Throws if containerd's socket does not appear soon. */
 export async function awaitSocket(
@@ -53,6 +60,9 @@ export async function claimRootDir(dir: string): Promise<void> {
     throw new Error(`${dir} holds the pods of another program; pass another --root-dir`)
   }
   await mkdir(dir, { recursive: true, mode: 0o750 })
+  // Only a new node gets the link: the drivers of an older one may be set up for `dir` itself.
+  const isTaken = lstatSync(KUBELET_DIR, { throwIfNoEntry: false }) !== undefined
+  if (dir === ROOT_DIR && !isTaken) await symlink(basename(dir), KUBELET_DIR)
   await writeFile(mark, '')
 }
 
@@ -111,20 +121,12 @@ export function describeMachine(
   ips: readonly string[],
   port: number,
 ): Pick<NodeAgentOptions, 'capacity' | 'machine'> {
-  const capacity = {
-    cpu: `${cpuCapacity()}m`,
-    memory: `${Math.floor(memoryLevel().capacity / 1024)}Ki`,
-    'ephemeral-storage': `${Math.floor(diskLevels(flags.rootDir).bytes.capacity / 1024)}Ki`,
-    ...flags.capacity,
-  }
+  const capacity = capacityOf(flags)
   const amounts = amountsOf(capacity)
-  const { evictionHard: hard } = flags
-  const reserved = {
-    memory: leastOf(hard.get('memory.available'), amounts.get('memory') ?? 0),
-    'ephemeral-storage': leastOf(
-      hard.get('nodefs.available'),
-      amounts.get('ephemeral-storage') ?? 0,
-    ),
+  const reserved = reservedBy(flags)
+  for (const [resource, signal] of EVICTED_FOR) {
+    const least = leastOf(flags.evictionHard.get(signal), amounts.get(resource) ?? 0)
+    reserved.set(resource, (reserved.get(resource) ?? 0) + least)
   }
   const nodeInfo = {
     machineID: textOf('/etc/machine-id'),
@@ -133,5 +135,35 @@ export function describeMachine(
     kernelVersion: release(),
   }
   const hasProvider = flags.cloudProvider === 'external'
-  return { capacity, machine: { ips, port, reserved, nodeInfo, hasProvider } }
+  return {
+    capacity,
+    machine: { ips, port, reserved: Object.fromEntries(reserved), nodeInfo, hasProvider },
+  }
+}
+
+/** What all pods together get. Their memory has a limit only if some is reserved. */
+export function podsShare(flags: NodeSettings): NonNullable<CriRuntimeOptions['share']> {
+  const capacity = amountsOf(capacityOf(flags))
+  const reserved = reservedBy(flags)
+  for (const [resource, amount] of reserved) {
+    if (amount < (capacity.get(resource) ?? 0)) continue
+    throw new UsageError(`--system-reserved and --kube-reserved leave no ${resource} for pods`)
+  }
+  const left = (name: string): number => (capacity.get(name) ?? 0) - (reserved.get(name) ?? 0)
+  return { cpus: left('cpu') / 1000, memory: reserved.get('memory') ? left('memory') : undefined }
+}
+
+function capacityOf(flags: NodeSettings): Readonly<Record<string, string>> {
+  return {
+    cpu: `${cpuCapacity()}m`,
+    memory: `${Math.floor(memoryLevel().capacity / 1024)}Ki`,
+    'ephemeral-storage': `${Math.floor(diskLevels(flags.rootDir).bytes.capacity / 1024)}Ki`,
+    ...flags.capacity,
+  }
+}
+
+function reservedBy({ systemReserved, kubeReserved }: NodeSettings): Map<string, number> {
+  const sum = new Map(amountsOf(systemReserved))
+  addAmounts(sum, amountsOf(kubeReserved))
+  return sum
 }

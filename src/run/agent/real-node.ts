@@ -13,6 +13,7 @@ import { NodeCsi } from '../../kube/node/csi/node-csi.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
+import { StaticPods } from '../../kube/node/static/static-pods.ts'
 import type { StatsReader } from '../../kube/node/streams/agent-api.ts'
 import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
@@ -21,7 +22,7 @@ import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { nodeDnsAddress, podFamilies } from './addresses.ts'
-import { awaitSocket, describeMachine } from './host.ts'
+import { awaitSocket, describeMachine, podsShare } from './host.ts'
 import { serveShutdown } from './shutdown.ts'
 
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
@@ -88,9 +89,13 @@ export class RealNode {
       ...describeMachine(flags, ips, port),
       health: this.#health,
       statusDelayMs: STATUS_DELAY_MS,
-      onRegistered: (pods) => {
+      allowedSysctls: flags.allowedUnsafeSysctls,
+      staticPods: await this.#staticPods(),
+      onPods: (pods) => {
         this.#pods = pods
         for (const listener of this.#listeners) pods.subscribe(listener)
+      },
+      onRegistered: (pods) => {
         this.#csi.start()
         serveShutdown(this.#world.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
@@ -104,6 +109,19 @@ export class RealNode {
     void this.#check?.check()
   }
 
+  /** Without a directory there are none, and the mirrors of earlier ones are deleted. */
+  async #staticPods(): Promise<StaticPods> {
+    const {
+      flags: { podManifestPath: dir },
+      name: nodeName,
+    } = this.#setup
+    const pods = new StaticPods(this.#world.clock)
+    if (dir === undefined) return pods
+    const { followStaticPods } = await import('./static-manifests.ts')
+    await followStaticPods(this.#world, { dir, nodeName }, (found) => pods.declare(found))
+    return pods
+  }
+
   async #shutDown(pods: NodePods): Promise<void> {
     this.#world.log.info('the machine shuts down; ending the pods')
     this.#health.update({ isShuttingDown: true })
@@ -111,7 +129,7 @@ export class RealNode {
   }
 
   #node(): Node {
-    assert(this.#pods !== undefined, 'no pod runs before the Node is registered')
+    assert(this.#pods !== undefined, 'no pod runs before the agent does')
     return this.#pods.node
   }
 
@@ -135,6 +153,7 @@ export class RealNode {
       clusterDomain,
       resolvConf,
       networkSysctls: this.#networkSysctls,
+      allowedSysctls: flags.allowedUnsafeSysctls,
     })
     await awaitSocket(this.#world, this.#cri.socketPath)
     const admit = this.#enforcePolicies()
@@ -143,6 +162,7 @@ export class RealNode {
       cri: this.#cri,
       config,
       admit,
+      share: podsShare(flags),
       localRegistry: flags.localRegistry,
       runtimeLogsIn: this.#setup.hasOwnRuntime,
     })
@@ -221,7 +241,13 @@ export class RealNode {
       rootDir: flags.rootDir,
       podDir: (podUid) => this.#volumes.podDir(podUid),
       declaredMemory: flags.cgroups ? amountsOf(flags.capacity).get('memory') : undefined,
+      limitedCgroup: podsShare(flags).memory === undefined ? undefined : runtime.podsCgroup,
       thresholds: flags.evictionHard,
+      soft: flags.evictionSoft && {
+        thresholds: flags.evictionSoft,
+        gracePeriodsMs: flags.evictionSoftGracePeriod ?? new Map(),
+        podGraceSecondsMax: flags.evictionMaxPodGracePeriod,
+      },
       transitionMs: flags.evictionPressureTransitionPeriod,
       imagePolicy: { high: flags.imageGcHighThreshold, low: flags.imageGcLowThreshold },
     })

@@ -45,6 +45,10 @@ export function checkedFlags<Flags extends NodeSettings>(given: Flags): Flags {
   if (given.imageGcLowThreshold > given.imageGcHighThreshold) {
     throw new UsageError('--image-gc-low-threshold is above --image-gc-high-threshold')
   }
+  for (const signal of given.evictionSoft?.keys() ?? []) {
+    if (given.evictionSoftGracePeriod?.has(signal) === true) continue
+    throw new UsageError(`--eviction-soft needs an --eviction-soft-grace-period for ${signal}`)
+  }
   return { ...given, rootDir: resolve(given.rootDir), podLogsDir: resolve(given.podLogsDir) }
 }
 
@@ -77,6 +81,8 @@ async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
   if (hasLoopbackBalancers) keepLoopbackBalancers(world, ipv4)
   const dnsAddress = flags.dns ? nodeDnsAddress(flags) : undefined
   if (dnsAddress !== undefined) keepDnsAddress(world, dnsAddress)
+  const dnsPort = backend === 'none' ? 53 : DNS_LISTEN_PORT
+  const dns = dnsAddress === undefined ? undefined : { address: dnsAddress, port: dnsPort }
   const node = new RealNode(
     world,
     { ...setup, ips: nodeIps },
@@ -87,12 +93,11 @@ async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
     node.run(),
     backend !== 'none' &&
       runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
-    flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr }),
+    flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr, dns }),
     flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(world, { nodeName, nodeIp: ipv4 }),
-    dnsAddress !== undefined &&
+    dns &&
       runClusterDns(world, {
-        address: dnsAddress,
-        port: backend === 'none' ? 53 : DNS_LISTEN_PORT,
+        ...dns,
         domain: flags.clusterDomain,
         upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
       }),

@@ -1,14 +1,21 @@
 import { parseQuantity } from '../../kube/api/quantity.ts'
-import { DEFAULT_THRESHOLDS, parseThresholds } from '../../kube/node/upkeep/thresholds.ts'
+import { parseAllowedSysctl } from '../../kube/node/config/sysctls.ts'
+import {
+  DEFAULT_THRESHOLDS,
+  parseGracePeriods,
+  parseThresholds,
+} from '../../kube/node/upkeep/thresholds.ts'
 import {
   absolutePath,
   address,
   addresses,
   between,
+  count,
   file,
   named,
   oneOf,
   readDuration,
+  splitList,
   toggle,
   want,
 } from './kinds.ts'
@@ -20,6 +27,9 @@ export const NODE_DNS_IP = '169.254.20.10'
 /** The same for pods without IPv4. IPv6 cannot route a link-local address, so this one is a ULA. */
 export const NODE_DNS_IPV6 = 'fd6b:6565:6c73::a'
 
+/** The agent's directory, unless `--root-dir` names another. */
+export const ROOT_DIR = '/var/lib/keelson'
+
 type Pairs = Readonly<Record<string, string>>
 
 const dir = declare({ form: '<dir>', parse: (given) => given, absolute: absolutePath })
@@ -27,6 +37,12 @@ const percent = between(0, 100)
 const pairs = declare({ form: '<key=value>', parse: addPair })
 const quantities = declare({ form: '<resource=quantity>', parse: addQuantity })
 const thresholds = declare({ form: '<list>', parse: (given) => parseThresholds(given) })
+const gracePeriods = declare({ form: '<list>', parse: (given) => parseGracePeriods(given) })
+const reservation = declare({ form: '<list>', parse: (given) => readReservation(given) })
+const sysctls = declare({
+  form: '<list>',
+  parse: (given) => splitList(given).map(parseAllowedSysctl),
+})
 const period = declare({
   form: '<duration>',
   parse: (given) =>
@@ -41,8 +57,13 @@ export const NODE_SETTINGS = {
     help: "containerd's socket",
     formerly: 'container-runtime-endpoint',
   }),
-  'root-dir': dir('/var/lib/keelson', "directory of the pods' volumes"),
+  'root-dir': dir(ROOT_DIR, "directory of the pods' volumes"),
   'pod-logs-dir': dir('/var/log/pods', "directory of the containers' logs"),
+  'pod-manifest-path': dir(undefined, 'directory of static pods, which run without the API too'),
+  'allowed-unsafe-sysctls': sysctls(
+    undefined,
+    'more sysctls that pods may set, such as net.core.*',
+  ),
   ...grouped('Network:', {
     'node-ip': addresses(
       undefined,
@@ -77,7 +98,18 @@ export const NODE_SETTINGS = {
       help: '',
       off: 'run pods without requests and limits, where cgroups are not writable',
     }),
+    'system-reserved': reservation(
+      undefined,
+      'kept from pods for the host, as cpu=200m,memory=1Gi',
+    ),
+    'kube-reserved': reservation(undefined, 'the same for Keelson and containerd'),
     'eviction-hard': thresholds(DEFAULT_THRESHOLDS, 'evict pods when less than this is free'),
+    'eviction-soft': thresholds(undefined, 'evict pods when less than this is free for a while'),
+    'eviction-soft-grace-period': gracePeriods(undefined, 'that while, as memory.available=1m'),
+    'eviction-max-pod-grace-period': count(
+      '0',
+      'seconds that a pod gets to end after a soft eviction',
+    ),
     'eviction-pressure-transition-period': period(
       '5m',
       'how long a pressure condition outlasts its cause',
@@ -115,6 +147,14 @@ export type AgentSettings = Settings<typeof AGENT_SETTINGS>
 function addPair(given: string, earlier: Pairs = {}): Pairs {
   const [, key = want('KEY=VALUE'), value = ''] = /^([^=]+)=(.*)$/.exec(given) ?? []
   return { ...earlier, [key]: value }
+}
+
+function readReservation(given: string): Pairs {
+  const all = splitList(given).reduce<Pairs>((earlier, item) => addQuantity(item, earlier), {})
+  const isKnown = Object.keys(all).every((name) =>
+    ['cpu', 'memory', 'ephemeral-storage'].includes(name),
+  )
+  return isKnown ? all : want('quantities of cpu, memory and ephemeral-storage')
 }
 
 function addQuantity(given: string, earlier?: Pairs): Pairs {

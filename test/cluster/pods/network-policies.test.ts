@@ -98,6 +98,8 @@ const names: Check = async (_, grid) => {
   await grid.setPolicies({ x: [outOfA(), outOfA({ to: [kubeDns], ports })] })
   await grid.mismatches(({ from }) => from === 'x/a')
   await box.prints('the usual rule for kube-dns is enough', 'a', lookUp, '1')
+  const byService = lookUp.replace(' |', ' kube-dns.kube-system.svc.cluster.local |')
+  await box.prints('also for its Service', 'a', byService, '1')
 }
 
 const detours: Check = async (t, grid) => {

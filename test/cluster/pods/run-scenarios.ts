@@ -8,6 +8,7 @@ import { ACCOUNTS } from './scenarios/accounts.ts'
 import { DNS } from './scenarios/dns.ts'
 import { ENVIRONMENT } from './scenarios/environment.ts'
 import { LIFECYCLE } from './scenarios/lifecycle.ts'
+import { NODE_FILES } from './scenarios/node-files.ts'
 import { OBJECTS } from './scenarios/objects.ts'
 import { PROBES } from './scenarios/probes.ts'
 import { SERVICES } from './scenarios/services.ts'
@@ -18,6 +19,7 @@ import { VOLUMES } from './scenarios/volumes.ts'
 export const SCENARIOS = [
   PROBES,
   VOLUMES,
+  NODE_FILES,
   LIFECYCLE,
   SERVICES,
   DNS,

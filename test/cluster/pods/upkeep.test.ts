@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import {
   Event,
   Node,
@@ -12,9 +12,10 @@ import {
 import { isTrue } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady, isTerminal } from '../../../src/kube/api/objects/pods.ts'
 import { runProgram } from '../../../src/os/index.ts'
-import { writeLocalImage, type PodCluster } from '../../../src/verify/bench/index.ts'
+import { writeLocalImage } from '../../../src/verify/bench/index.ts'
 import { temporaryDir } from '../processes.ts'
 import { TOOLS, TOOLS_IMAGE } from './images.ts'
+import { onNode, SETTINGS_CHECKS, SETTINGS_FLAGS, type Check } from './node-settings.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, control, needsNodes } from './set-up.ts'
@@ -25,18 +26,13 @@ const AGENT_FLAGS = [
   '--eviction-hard=memory.available<100Mi,nodefs.available<40Mi',
   '--image-gc-high-threshold=0',
   '--image-gc-low-threshold=0',
+  ...SETTINGS_FLAGS,
 ]
 const UNUSED = 'keelson.test/unused:1'
 /** The other nodes are each for one test, which restarts the agent or causes pressure. */
 const nodeName = 'node-1'
 const volumeMounts = [{ name: 'data', mountPath: '/data' }]
 const SMALL = { requests: { memory: '32Mi', 'ephemeral-storage': '10Mi' } }
-
-type Check = (box: PodBox, t: Test, cluster: PodCluster) => Promise<void>
-
-async function onNode(cluster: PodCluster, node: string, script: string): Promise<string> {
-  return (await control(cluster, 'exec', node, '--', 'sh', '-c', script)).trim()
-}
 
 /** Waits until a pod is evicted, and returns the message. */
 async function eviction(box: PodBox, name: string): Promise<string | undefined> {
@@ -175,12 +171,12 @@ const CHECKS: Readonly<Record<string, Check>> = {
   },
 
   async 'an unsupported volume and an ignored field each have an Event'(box) {
-    await box.pod('nfs', {
+    await box.pod('fibre', {
       nodeName,
       containers: [shell(IDLE, { volumeMounts })],
-      volumes: [{ name: 'data', nfs: { server: 'nfs.invalid', path: '/' } }],
+      volumes: [{ name: 'data', fc: { wwids: ['1'] } }],
     })
-    await box.event('FailedMount', /"data" : volumes of type nfs are not supported/)
+    await box.event('FailedMount', /"data" : volumes of type fc are not supported/)
     const securityContext = { windowsOptions: { runAsUserName: 'someone' } }
     await box.start('windows', { nodeName, securityContext })
     await box.event('FieldIgnored', /^spec.securityContext.windowsOptions is ignored/)
@@ -233,11 +229,11 @@ const CHECKS: Readonly<Record<string, Check>> = {
 void t.test('nodes look after their resources', await needsNodes('skopeo'), async (t) => {
   const cluster = await clusterFor(t, {
     agents: 'keelson',
-    nodes: 4,
+    nodes: 5,
     images: [TOOLS_IMAGE, { name: UNUSED }],
     upFlags: AGENT_FLAGS.map((flag) => `--agent-flag=${flag}`),
   })
-  const checks = Object.entries(CHECKS)
+  const checks = Object.entries({ ...CHECKS, ...SETTINGS_CHECKS })
   t.jobs = checks.length
   await Promise.all(
     checks.map(([title, check], at) =>

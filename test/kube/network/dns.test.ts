@@ -6,10 +6,12 @@ import { join } from 'node:path'
 import * as packet from 'dns-packet'
 import t, { type Test } from 'tap'
 import { seededRandom, SILENT_LOG } from '../../../src/base/index.ts'
-import { Service } from '../../../src/kube/api/generated/core.ts'
+import { ConfigMap, Namespace, Service } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
+import { KUBE_DNS } from '../../../src/kube/api/objects/cluster-dns.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
+import { ResponseCache } from '../../../src/kube/network/dns/cache.ts'
 import { runClusterDns } from '../../../src/kube/network/dns/cluster-dns.ts'
 import { Responder } from '../../../src/kube/network/dns/responder.ts'
 import { framed, framesOf } from '../../../src/kube/network/dns/wire.ts'
@@ -208,6 +210,69 @@ void t.test('the cluster DNS', async (t) => {
     for (const [question, summary] of Object.entries(AS_COREDNS)) {
       t.equal(summaryOf(await askUdp(theirs, queryOf(question))), summary, question)
     }
+  })
+
+  await t.test('follows the stub domains and host entries of its ConfigMap', async (t) => {
+    const asked: string[] = []
+    const stub = createSocket('udp4').on('message', (query, from) => {
+      const { id, questions = [] } = packet.decode(query)
+      const name = questions[0]?.name ?? ''
+      asked.push(name)
+      const answers = [
+        { type: 'A', name, ttl: name.startsWith('brief') ? 0 : 900, data: '192.0.2.5' } as const,
+      ]
+      stub.send(packet.encode({ type: 'response', id, questions, answers }), from.port, HOST)
+    })
+    await once(stub.bind(0, HOST), 'listening')
+    t.teardown(() => void stub.close())
+    const stubDomains = JSON.stringify({
+      'Corp.': [`${HOST}:${stub.address().port}`],
+      'loop.corp': [`${HOST}:${port}`],
+      bad: ['a.name'],
+    })
+    const hosts = '# printers\r\n192.0.2.9\tprinter.lan absent.test\r\nfd00::9 Printer.lan. # both'
+    await world.client.create(Namespace, { metadata: { name: KUBE_DNS.namespace } })
+    await world.client.create(ConfigMap, { metadata: KUBE_DNS, data: { stubDomains, hosts } })
+    const ask = async (question: string) => summaryOf(await askUdp(port, queryOf(question)))
+    await eventually('it is read', async () => (await ask('A printer.lan')) === 'NOERROR 192.0.2.9')
+    const cases = {
+      'AAAA PRINTER.lan': 'NOERROR fd00::9',
+      'MX printer.lan': 'NOERROR',
+      'PTR 9.2.0.192.in-addr.arpa': 'NOERROR absent.test printer.lan',
+      'A dangling~': 'NOERROR 192.0.2.9 absent.test',
+      'A git.corp': 'NOERROR 192.0.2.5',
+      'A brief.corp': 'NOERROR 192.0.2.5',
+      'A a.loop.corp': 'NXDOMAIN',
+      'A example.test': 'NOERROR 192.0.2.7',
+    }
+    for (const [question, summary] of Object.entries(cases)) {
+      t.same([await ask(question), await ask(question)], [summary, summary], question)
+    }
+    t.same(asked, ['git.corp', 'brief.corp', 'brief.corp'], 'what has a TTL is asked for once')
+    await world.client.delete(ConfigMap, KUBE_DNS)
+    await eventually('it is gone', async () => (await ask('A printer.lan')) === 'NXDOMAIN')
+  })
+
+  await t.test('counts the TTL of a cached response down from 30 s', async (t) => {
+    let now = 0
+    const cache = new ResponseCache({ ...realClock, now: () => now })
+    const query = queryOf('A example.test', { udpPayloadSize: 1232 })
+    const { questions, additionals } = packet.decode(query)
+    const answers = [{ type: 'A', name: 'example.test', ttl: 900, data: '192.0.2.7' } as const]
+    const response = packet.encode({ type: 'response', id: 1, questions, answers, additionals })
+    cache.set(query, 'udp', response)
+    now = 12_000
+    t.match(packet.decode(cache.get(query, 'udp') ?? query), {
+      id: 7,
+      answers: [{ ttl: 18 }],
+      additionals,
+    })
+    t.equal(cache.get(queryOf('A example.test'), 'udp'), undefined, 'a client without EDNS differs')
+    now = 30_000
+    t.equal(cache.get(query, 'udp'), undefined)
+    for (let length = 12; length < response.length; length++)
+      cache.set(query, 'udp', response.subarray(0, length))
+    t.equal(cache.get(query, 'udp'), undefined, 'a cut response is not kept')
   })
 
   await t.test('cuts a large answer to the size that the client takes', async (t) => {

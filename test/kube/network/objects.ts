@@ -45,5 +45,5 @@ export function endpoint(address: string, nodeName = 'node-1', conditions = {}):
 
 /** The rules of a Service on node-1. */
 export function rulesOf(of: Service | undefined, ...slices: EndpointSlice[]): ServiceRules {
-  return serviceRules(of ? proxiedPorts(of, slices, 'node-1') : [], CLUSTER_CIDR)
+  return serviceRules(of ? proxiedPorts(of, slices, { name: 'node-1' }) : [], CLUSTER_CIDR)
 }

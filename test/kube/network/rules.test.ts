@@ -93,9 +93,11 @@ void t.test('each family takes only its own addresses, in one spelling', async (
   const ipv6 = ['fd00:1::2', 'fd00:1:0::2', B, 'fd00::3 }'].map((address) => endpoint(address))
   const slices = [slice('web', [endpoint(A)]), { ...slice('web', ipv6), addressType: 'IPv6' }]
   const addresses = (family: 'IPv4' | 'IPv6') =>
-    proxiedPorts(web, slices, '', family).flatMap(({ clusterIp, externalIps, targets }) => {
-      return [clusterIp, ...externalIps, ...targets.map(({ address }) => address)]
-    })
+    proxiedPorts(web, slices, { name: '' }, family).flatMap(
+      ({ clusterIp, externalIps, targets }) => {
+        return [clusterIp, ...externalIps, ...targets.map(({ address }) => address)]
+      },
+    )
   t.strictSame(addresses('IPv4'), ['10.0.0.10', '192.0.2.1', A])
   t.strictSame(addresses('IPv6'), ['fd00::a', '2001:db8::1', 'fd00:1::2'])
 })
@@ -135,7 +137,9 @@ void t.test(
   'a UDP flow is stale if it goes to a Service but to none of its endpoints',
   async (t) => {
     const dns = service('dns', { ports: [TCP, { ...UDP, nodePort: 30_053 }] })
-    const frontends = udpFrontends(proxiedPorts(dns, [slice('dns', [endpoint(A)])], 'node-1'))
+    const frontends = udpFrontends(
+      proxiedPorts(dns, [slice('dns', [endpoint(A)])], { name: 'node-1' }),
+    )
     const flow = (to: string, port: number, from: string, fromPort: number): string =>
       `udp      17 29 src=${C} dst=${to} sport=999 dport=${port} [UNREPLIED] src=${from} dst=${C} sport=${fromPort} dport=999 mark=0 use=1`
     const listing = [
@@ -155,7 +159,7 @@ void t.test(
 void t.test("a load balancer's clients are spread over the ready endpoints", async (t) => {
   const endpoints = [endpoint(A), endpoint(B), endpoint(C, 'node-2', DRAINING)]
   const firstTries = (of: Service, from = '127.0.0.1', among = endpoints): readonly unknown[] => {
-    const [port] = proxiedPorts(of, [slice('web', among)], '')
+    const [port] = proxiedPorts(of, [slice('web', among)], { name: '' })
     const clients = Array.from({ length: 30 }, (_, at) => ({ address: from, port: 40_000 + at }))
     const tries = clients.map((client) => port && targetsFor(port, client)[0]?.address)
     return [...new Set(tries)].toSorted()

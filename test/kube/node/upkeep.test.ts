@@ -14,6 +14,7 @@ import type { UpkeepParts } from '../../../src/kube/node/upkeep/parts.ts'
 import { RuntimeCheck } from '../../../src/kube/node/upkeep/runtime-check.ts'
 import {
   DEFAULT_THRESHOLDS,
+  parseGracePeriods,
   parseThresholds,
   type Signal,
   type Threshold,
@@ -34,7 +35,13 @@ function podOf(name: string, spec: Draft<Pod['spec']> = {}, resources = {}): Pod
 }
 
 /** Upkeep on a directory and a scripted runtime. Each pod has one run, named as the pod. */
-function rig(t: Test, pods: readonly Pod[], hard: string, memory: Record<string, number> = {}) {
+function rig(
+  t: Test,
+  pods: readonly Pod[],
+  hard: string,
+  memory: Record<string, number> = {},
+  soft?: UpkeepParts['soft'],
+) {
   const dir = t.testdir()
   const clock = new ManualClock()
   const calls: string[] = []
@@ -66,7 +73,7 @@ function rig(t: Test, pods: readonly Pod[], hard: string, memory: Record<string,
     }),
   }
   for (const { metadata } of pods) {
-    for (const folder of ['logs', 'volumes/data'])
+    for (const folder of ['logs', 'volumes/kubernetes.io~empty-dir/data'])
       mkdirSync(join(dir, metadata.uid, folder), { recursive: true })
     writeFileSync(logPathOf(metadata.uid), '')
   }
@@ -88,13 +95,15 @@ function rig(t: Test, pods: readonly Pod[], hard: string, memory: Record<string,
     },
     pods: {
       pods: () => pods,
-      evict: (uid, { message }) => void evicted.push(`${uid}: ${message}`),
+      evict: (uid, { message, graceSecondsMax: seconds }) =>
+        void evicted.push(`${uid}${seconds ? ` within ${seconds} s` : ''}: ${message}`),
     },
     health,
     rootDir: dir,
     podDir: (uid) => join(dir, uid),
     declaredMemory: undefined,
     thresholds,
+    soft,
     transitionMs: 60_000,
     imagePolicy: { high: 100, low: 80 },
   })
@@ -148,6 +157,28 @@ void t.test('a node that is a cgroup has the memory and the CPU of its cgroup', 
   t.same(memoryLevel(undefined, join(dir, 'open')), { capacity: 8192, available: 6144 })
   t.same(memoryLevel(2500, join(dir, 'whole')), { capacity: 8192, available: 6144 })
   t.ok(cpuCapacity(join(dir, 'open')) >= 1000)
+})
+
+void t.test('a soft threshold evicts after its grace period, one pod at a time', async (t) => {
+  const thresholds = new Map(parseThresholds('memory.available<1Ei'))
+  const gracePeriodsMs = parseGracePeriods('memory.available=30s')
+  const soft = { thresholds, gracePeriodsMs, podGraceSecondsMax: 20 }
+  const { evicted, health, round } = rig(t, [podOf('a'), podOf('b')], '', { a: 2, b: 1 }, soft)
+  await round()
+  await round(20)
+  t.same([health.current.pressures, evicted], [['MemoryPressure'], []])
+  thresholds.clear()
+  await round()
+  for (const [signal, threshold] of parseThresholds('memory.available<1Ei'))
+    thresholds.set(signal, threshold)
+  await round()
+  await round(29)
+  t.same(evicted, [], 'a break starts the period again')
+  await round(1)
+  await round()
+  t.match(evicted, [/^a within 20 s: The node was low on resource: memory/])
+  t.equal(evicted.length, 1, 'the next pod waits until that one has ended')
+  t.throws(() => parseGracePeriods('memory=1m'), /is not SIGNAL=DURATION/)
 })
 
 void t.test('memory pressure evicts one pod a round, in upstream order', async (t) => {
@@ -239,8 +270,11 @@ void t.test('a pod above its own storage limit is evicted', async (t) => {
     podOf('loud', {}, { limits }),
   ]
   const { dir, evicted, logPathOf, round } = rig(t, pods, '')
-  writeFileSync(join(dir, 'full/volumes/data/file'), Buffer.alloc(2 * MIB, 1))
-  symlinkSync(join(dir, 'full'), join(dir, 'linked/volumes/data/link'))
+  writeFileSync(
+    join(dir, 'full/volumes/kubernetes.io~empty-dir/data/file'),
+    Buffer.alloc(2 * MIB, 1),
+  )
+  symlinkSync(join(dir, 'full'), join(dir, 'linked/volumes/kubernetes.io~empty-dir/data/link'))
   writeFileSync(logPathOf('loud'), Buffer.alloc(2 * MIB, 1))
   await round()
   await round()

@@ -2,6 +2,13 @@ import type { Container, Node, Pod } from '../generated/core.ts'
 import { conditionOf, isTrue } from './conditions.ts'
 import { isDeleting } from './resource.ts'
 
+/** The annotation of a pod that only reflects a static pod of its node. */
+export const MIRROR = 'kubernetes.io/config.mirror'
+/** The annotation that is `file` on a static pod. */
+export const CONFIG_SOURCE = 'kubernetes.io/config.source'
+/** The priority of `system-cluster-critical`, the lower of the two system classes. */
+export const CRITICAL_PRIORITY = 2_000_000_000
+
 /** Whether the pod has succeeded or failed, so that none of its containers runs again. */
 export function isTerminal({ status }: Pod): boolean {
   return status.phase === 'Succeeded' || status.phase === 'Failed'

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { MIRROR } from '../../api/objects/pods.ts'
 import { isObject, objectsOf, partOf, textIn, withFields } from '../../api/json.ts'
 import { annotationsIn, uidOf } from '../../api/metadata.ts'
 import { isWriteOf, refusal, type AdmissionPlugin } from './plugin.ts'
@@ -26,7 +27,7 @@ export const serviceAccount: AdmissionPlugin = {
     const { object: pod, namespace } = attributes
     const spec = partOf(pod, 'spec')
     // A mirror pod only reflects a static pod of its node, which must not gain credentials by it.
-    if ('kubernetes.io/config.mirror' in annotationsIn(pod)) {
+    if (MIRROR in annotationsIn(pod)) {
       const credentials = credentialsOf(spec)
       if (credentials === undefined) return pod
       throw refusal(attributes, `a mirror pod may not ${credentials}`)

@@ -1,12 +1,16 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, isIPv6, type Server, type Socket } from 'node:net'
-import { aborted, errorText, hostAndPort, ThrottledLog, type Clock } from '../../../base/index.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
+import { ConfigMap } from '../../api/generated/core.ts'
+import { KUBE_DNS } from '../../api/objects/cluster-dns.ts'
+import { narrowed, type KubeWorld } from '../../client/cache/informers.ts'
+import { EventRecorder, warning } from '../../client/events.ts'
 import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { Responder } from './responder.ts'
+import { dnsSettingsOf } from './settings.ts'
 import { framed, framesOf, type Transport } from './wire.ts'
 
 /** Options of {@link runClusterDns}. */
@@ -25,15 +29,17 @@ type Respond = (message: Buffer, transport: Transport) => Promise<Buffer | undef
 
 const CONNECTIONS_MAX = 256
 const IDLE_MS = 10_000
+const SETTINGS = narrowed(ConfigMap, {
+  namespace: KUBE_DNS.namespace,
+  fieldSelector: `metadata.name=${KUBE_DNS.name}`,
+})
 
 /** Serves the cluster's DNS over UDP and TCP until the world's signal aborts. */
 export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions): Promise<void> {
   const { address, port = 53 } = options
   const domain = options.domain.toLowerCase().replace(/\.$/, '')
-  // A node that uses this server itself would make each outside name loop.
-  const own = [address, hostAndPort(address, 53), hostAndPort(address, port)]
-  const upstreams = options.upstreams.filter((server) => !own.includes(server))
-  const responder = new Responder(world, { address, domain }, upstreams)
+  const responder = new Responder(world, { address, port, domain }, options.upstreams)
+  followSettings(world, responder)
   const log = new ThrottledLog(world.clock, world.log)
   const onError = (error: unknown): undefined => {
     log.warn('cannot answer a DNS query', { error: errorText(error) })
@@ -55,6 +61,16 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
     tcp.close()
     for (const socket of connections) socket.destroy()
   }
+}
+
+function followSettings(world: KubeWorld, responder: Responder): void {
+  const events = new EventRecorder(world, { component: 'kube-dns' })
+  world.informers.of(SETTINGS).subscribe((now) => {
+    const settings = dnsSettingsOf(now?.data)
+    responder.configure(settings)
+    if (now === undefined || settings.problems.length === 0) return
+    events.record(now, warning('InvalidSettings', `Left out: ${settings.problems.join('; ')}`))
+  })
 }
 
 /** Puts the server's address back when it is removed, until the world's signal aborts. */

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import { deferred, ThrottledLog } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
+import { ResponseCache } from './cache.ts'
 import { RCODE } from './resolve.ts'
 import { framed, framesOf, isResponseTo, rcodeOf, type Transport } from './wire.ts'
 
@@ -18,11 +19,12 @@ const TRY_MS = 1500
 const TRIES = 3
 const IN_FLIGHT_MAX = 512
 
-/** Relays queries to the node's own DNS servers. Each try has a new port and a random id. */
+/** Relays queries to DNS servers, and caches. Each try has a new port and a random id. */
 export class Forwarder {
   readonly #world: ClientWorld
   readonly #servers: readonly Server[]
   readonly #log: ThrottledLog
+  readonly #cache: ResponseCache
   /** The server that answered last. It is asked first. */
   #preferred = 0
   #inFlight = 0
@@ -32,18 +34,23 @@ export class Forwarder {
     this.#world = world
     this.#servers = servers.map(parseServer)
     this.#log = new ThrottledLog(world.clock, world.log)
+    this.#cache = new ResponseCache(world.clock)
   }
 
   /** An upstream server's response, or else the response code that the client should get. */
   async forward(query: Buffer, transport: Transport): Promise<Buffer | number> {
     // Not SERVFAIL, on which musl waits out its timeout and then skips the other search domains.
     if (this.#servers.length === 0) return RCODE.NXDOMAIN
+    const known = this.#cache.get(query, transport)
+    if (known !== undefined) return known
     if (this.#inFlight >= IN_FLIGHT_MAX) return RCODE.REFUSED
     this.#inFlight++
     try {
       const response = await this.#firstResponse(query, transport)
-      response?.writeUInt16BE(query.readUInt16BE(0), 0)
-      return response ?? RCODE.SERVFAIL
+      if (response === undefined) return RCODE.SERVFAIL
+      response.writeUInt16BE(query.readUInt16BE(0), 0)
+      this.#cache.set(query, transport, response)
+      return response
     } finally {
       this.#inFlight--
     }

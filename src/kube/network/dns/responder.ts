@@ -1,11 +1,15 @@
 import type { Answer, Question } from 'dns-packet'
+import { hostAndPort } from '../../../base/index.ts'
 import { Namespace, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
+import { isNodeDns, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { viewOf } from '../../client/cache/view.ts'
 import { Forwarder } from './forwarder.ts'
+import { clusterIpsOf } from './indexes.ts'
 import { isInDomain, RCODE, resolve, type Reply } from './resolve.ts'
+import { dnsSettingsOf, hostReply, stubOf, type DnsSettings } from './settings.ts'
 import { decoded, encodeQuery, encodeResponse, parseQuery, rcodeOf } from './wire.ts'
 import type { Transport } from './wire.ts'
 import type { Zone } from './zone.ts'
@@ -16,17 +20,25 @@ const SOURCES: readonly Resource[] = [Namespace, Service, EndpointSlice]
 export class Responder {
   readonly #world: KubeWorld
   readonly #zone: Zone
-  readonly #forwarder: Forwarder
+  readonly #upstreams: readonly string[]
+  #settings = dnsSettingsOf()
+  /** By the list of servers, so that each has its own cache and its own limit. */
+  readonly #forwarders = new Map<readonly string[], Forwarder>()
   #isSynced = false
 
   constructor(world: KubeWorld, zone: Omit<Zone, 'view'>, upstreams: readonly string[]) {
     const { informers } = world
     this.#world = world
     this.#zone = { ...zone, view: viewOf((resource) => informers.of(resource).cache) }
-    this.#forwarder = new Forwarder(world, upstreams)
+    this.#upstreams = upstreams
     void Promise.all(SOURCES.map((resource) => informers.of(resource).synced)).then(() => {
       this.#isSynced = !world.signal.aborted
     })
+  }
+
+  configure(settings: DnsSettings): void {
+    this.#settings = settings
+    this.#forwarders.clear()
   }
 
   /** The response to a message, if it deserves one. */
@@ -36,12 +48,35 @@ export class Responder {
     const { question, rcode } = query
     const reply = question === undefined ? { rcode } : await this.#ownReply(question, transport)
     if (reply !== undefined) return encodeResponse(query, reply, transport)
-    const outcome = await this.#forwarder.forward(message, transport)
+    const outcome = await this.#forwarder(question?.name ?? '').forward(message, transport)
     if (typeof outcome !== 'number') return outcome
     return encodeResponse(query, { rcode: outcome }, transport)
   }
 
+  #forwarder(name: string): Forwarder {
+    const servers = stubOf(this.#settings, name) ?? this.#settings.upstreams ?? this.#upstreams
+    // A node that asked itself would make each such name loop.
+    const forwarder =
+      this.#forwarders.get(servers) ??
+      new Forwarder(
+        this.#world,
+        servers.filter((one) => !this.#isOwn(one)),
+      )
+    this.#forwarders.set(servers, forwarder)
+    return forwarder
+  }
+
+  #isOwn(server: string): boolean {
+    const { address, view } = this.#zone
+    const service = view.get(Service, KUBE_DNS)
+    const hosts = [address, ...(service && isNodeDns(service) ? clusterIpsOf(service) : [])]
+    const own = hosts.flatMap((host) => [host, hostAndPort(host, 53)])
+    return [...own, hostAndPort(address, this.#zone.port ?? 53)].includes(server)
+  }
+
   async #ownReply(question: Question, transport: Transport): Promise<Reply | undefined> {
+    const entry = hostReply(this.#settings, question)
+    if (entry !== undefined) return entry
     // An NXDOMAIN from empty caches would be wrong, and clients would remember it.
     if (!this.#isSynced && isInDomain(question.name, this.#zone.domain)) {
       return { rcode: RCODE.SERVFAIL }
@@ -50,7 +85,10 @@ export class Responder {
     if (reply?.answers === undefined) return reply
     const name = reply.outsideName
     if (name === undefined) return { ...reply, answers: this.#rotated(reply.answers) }
-    const outcome = await this.#forwarder.forward(encodeQuery({ ...question, name }), transport)
+    const target = { ...question, name }
+    const { answers: entries } = hostReply(this.#settings, target) ?? {}
+    if (entries !== undefined) return { ...reply, answers: [...reply.answers, ...entries] }
+    const outcome = await this.#forwarder(name).forward(encodeQuery(target), transport)
     // The alias is true whatever becomes of its target, so it is answered as by CoreDNS: NOERROR.
     if (typeof outcome === 'number' || rcodeOf(outcome) !== RCODE.NOERROR) return reply
     const { answers = [], flag_tc: isTruncated } = decoded(outcome) ?? {}

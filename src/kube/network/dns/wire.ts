@@ -17,6 +17,9 @@ export interface Query {
 }
 
 const HEADER_BYTES = 12
+/** A record's type, class, TTL and length. */
+const RECORD_HEAD_BYTES = 10
+const OPT_TYPE = 41
 const PLAIN_UDP_BYTES = 512
 /** The size that needs no fragments on any common path. */
 const EDNS_BYTES = 1232
@@ -62,6 +65,29 @@ export function rcodeOf(message: Buffer): number {
   return message.readUInt16BE(2) & RCODE_MASK
 }
 
+/** Whether a response lacks records, so that its client should ask again over TCP. */
+export function isTruncated(message: Buffer): boolean {
+  return (message.readUInt16BE(2) & packet.TRUNCATED_RESPONSE) !== 0
+}
+
+/** Where the TTL of each record is. None if the message is malformed. */
+export function ttlOffsets(message: Buffer): readonly number[] {
+  const count = [6, 8, 10].reduce((sum, at) => sum + message.readUInt16BE(at), 0)
+  const question = questionBytes(message)
+  if (question.length === 0) return []
+  const offsets: number[] = []
+  for (let at = HEADER_BYTES + question.length, left = count; left > 0; left--) {
+    for (let length = message[at]; length && length < 64; length = message[at]) at += 1 + length
+    // A name ends with an empty label, or with a pointer of two bytes.
+    at += message[at] ? 2 : 1
+    if (at + RECORD_HEAD_BYTES > message.length) return []
+    // In an OPT record those four bytes are flags.
+    if (message.readUInt16BE(at) !== OPT_TYPE) offsets.push(at + 4)
+    at += RECORD_HEAD_BYTES + message.readUInt16BE(at + 8)
+  }
+  return offsets
+}
+
 /** Parses a message. Undefined if it is malformed. */
 export function decoded(bytes: Buffer): packet.DecodedPacket | undefined {
   return unlessThrown(() => packet.decode(bytes))
@@ -88,14 +114,14 @@ export function encodeResponse(query: Query, reply: Reply, transport: Transport)
   }
   const needed = [fitting(answers), fitting(authorities)]
   // A client can do without additional records.
-  const isTruncated = room < 0 || reply.isTruncated === true
+  const isCut = room < 0 || reply.isTruncated === true
   const sections = [
     question.length > 0 ? [question] : [],
     ...needed,
     [...fitting(additionals), ...edns],
   ]
   header.writeUInt16BE(query.bytes.readUInt16BE(0), 0)
-  header.writeUInt16BE(flagsOf(query, reply, isTruncated), 2)
+  header.writeUInt16BE(flagsOf(query, reply, isCut), 2)
   for (const [at, { length }] of sections.entries()) header.writeUInt16BE(length, 4 + 2 * at)
   return Buffer.concat([header, ...sections.flat()])
 }

@@ -11,6 +11,8 @@ export interface Zone {
   readonly domain: string
   /** The address of this server. */
   readonly address: string
+  /** 53 by default. */
+  readonly port?: number | undefined
 }
 
 /** What one name holds. */
@@ -146,11 +148,13 @@ function recordsOf(name: string, targets: readonly Target[]): Holdings | undefin
   return { records, extras: [...extras.values()] }
 }
 
-function addressRecord(name: string, ip: string): Answer {
+/** An A or AAAA record. */
+export function addressRecord(name: string, ip: string): Answer {
   return { type: ip.includes(':') ? 'AAAA' : 'A', name, ttl: TTL, data: ip }
 }
 
-function reversedIp(name: string): string | undefined {
+/** The address that a name below `in-addr.arpa` or `ip6.arpa` stands for. */
+export function reversedIp(name: string): string | undefined {
   const [top, family, ...digits] = name.split('.').toReversed()
   if (top !== 'arpa') return undefined
   if (family === 'in-addr') return index.canonicalIp(digits.join('.'))

@@ -1,8 +1,9 @@
 import { isIPv4 } from 'node:net'
-import { addressText, parseAddress, type Family } from '../../api/addresses.ts'
+import { addressText, familyOf, parseAddress, type Family } from '../../api/addresses.ts'
 import type { Service, ServicePort } from '../../api/generated/core.ts'
-import type { EndpointSlice } from '../../api/generated/discovery.ts'
+import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
 import { LOOPBACK_BALANCER_PREFIX } from '../../api/objects/cloud.ts'
+import { isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { parseSubnet } from '../subnets.ts'
 
@@ -16,7 +17,19 @@ export interface Target {
   readonly isLocal: boolean | undefined
   /** False for an endpoint that is terminating, but still serving. */
   readonly isReady: boolean
+  /** True if the slices' hints keep this node's connections away from it. */
+  readonly isFar?: boolean
 }
+
+/** The node for which rules are made. */
+export interface ProxyNode {
+  readonly name: string
+  readonly zone?: string | undefined
+  /** Where it serves the cluster's DNS, if it does. */
+  readonly dns?: Pick<Target, 'address' | 'port'> | undefined
+}
+
+type Hinted = Target & Pick<Endpoint, 'hints'>
 
 /** One port of a Service, with all that decides its rules. */
 export interface ProxiedPort {
@@ -59,7 +72,7 @@ export function clusterIpsOf({ metadata, spec }: Service): string[] {
 export function proxiedPorts(
   service: Service,
   slices: readonly EndpointSlice[],
-  nodeName: string,
+  node: ProxyNode,
   family: Family = 'IPv4',
 ): ProxiedPort[] {
   const usable = (text: string): string[] => usableAddress(text, family)
@@ -70,6 +83,12 @@ export function proxiedPorts(
   const ingress = spec.type === 'LoadBalancer' ? (status.loadBalancer.ingress ?? []) : []
   const ranges = sourceRangesOf(service)
   const cidrs = ranges.flatMap((range) => parseSubnet(range.trim(), family)?.cidr ?? [])
+  const { dns } = node
+  const isOwnDns =
+    dns !== undefined &&
+    familyOf(dns.address) === family &&
+    isNodeDns(service) &&
+    slices.length === 0
   const shared = {
     family,
     clusterIp,
@@ -90,7 +109,9 @@ export function proxiedPorts(
       protocol: port.protocol.toLowerCase(),
       port: port.port,
       nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
-      targets: targetsOf(port, slices, nodeName, family),
+      targets: isOwnDns
+        ? [{ ...dns, isLocal: true, isReady: true }]
+        : byHints(targetsOf(port, slices, node.name, family), node),
     }))
 }
 
@@ -125,12 +146,12 @@ function targetsOf(
   slices: readonly EndpointSlice[],
   nodeName: string,
   family: Family,
-): Target[] {
-  const targets = new Map<string, Target>()
+): Hinted[] {
+  const targets = new Map<string, Hinted>()
   for (const { addressType, ports, endpoints } of slices) {
     const port = ports?.find((each) => each.name === name && each.protocol === protocol)?.port
     if (addressType !== family || !isPort(port)) continue
-    for (const { addresses, conditions, nodeName: node } of endpoints ?? []) {
+    for (const { addresses, conditions, hints, nodeName: node } of endpoints ?? []) {
       const [address] = usableAddress(addresses[0] ?? '', family)
       const isReady = conditions.ready !== false
       const isDraining = conditions.terminating === true && conditions.serving !== false
@@ -138,10 +159,35 @@ function targetsOf(
       if (address === undefined || !(isReady || isDraining)) continue
       // An endpoint that moves between slices is in both for a while.
       if (targets.get(key)?.isReady === true) continue
-      targets.set(key, { address, port, isReady, isLocal: node ? node === nodeName : undefined })
+      targets.set(key, {
+        address,
+        port,
+        isReady,
+        hints,
+        isLocal: node ? node === nodeName : undefined,
+      })
     }
   }
   return [...targets].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, target]) => target)
+}
+
+/** As in kube-proxy, hints count only if every ready endpoint has one, and one names this place. */
+function byHints(targets: readonly Hinted[], { name, zone }: ProxyNode): Target[] {
+  const ready = targets.filter(({ isReady }) => isReady)
+  const places = [
+    ['forNodes', name],
+    ['forZones', zone],
+  ] as const
+  const near = places
+    .filter(([field]) => ready.every(({ hints }) => hints?.[field]?.length))
+    .map(([field, own]) =>
+      ready.filter(({ hints }) => hints?.[field]?.some((one) => one.name === own)),
+    )
+    .find((some) => some.length > 0)
+  return targets.map((hinted) => {
+    const { hints: _, ...target } = hinted
+    return near === undefined || near.includes(hinted) ? target : { ...target, isFar: true }
+  })
 }
 
 /** The address as nft and conntrack print it, so that two spellings are one element. Or none. */

@@ -1,8 +1,8 @@
 import { aborted } from '../../../base/index.ts'
 import { familyOf } from '../../api/addresses.ts'
-import { Service } from '../../api/generated/core.ts'
+import { Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
-import { keyOf } from '../../api/objects/resource.ts'
+import { keyOf, keysOf } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
@@ -12,7 +12,13 @@ import { syncOnDemand } from '../sync-on-demand.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
 import { replaceTable } from './nftables.ts'
 import type { RuleTable } from './rule-table.ts'
-import { clusterIpsOf, proxiedPorts, serviceKeysOf, type ProxiedPort } from './service-ports.ts'
+import {
+  clusterIpsOf,
+  proxiedPorts,
+  serviceKeysOf,
+  type ProxiedPort,
+  type ProxyNode,
+} from './service-ports.ts'
 import { serviceRules } from './service-rules.ts'
 import { udpFlowCleaner } from './udp-flows.ts'
 
@@ -21,6 +27,8 @@ export interface ServiceProxyOptions {
   readonly nodeName: string
   /** The pods' range in each family to serve. Other clients of a cluster IP are masqueraded. */
   readonly clusterCidr: string
+  /** Where the Service `kube-dns` leads. */
+  readonly dns?: ProxyNode['dns']
 }
 
 /**
@@ -29,7 +37,7 @@ export interface ServiceProxyOptions {
  */
 export async function runServiceProxy(
   world: NetworkWorld,
-  { nodeName, clusterCidr }: ServiceProxyOptions,
+  { nodeName, clusterCidr, dns }: ServiceProxyOptions,
 ): Promise<void> {
   const clusters = parseClusterCidrs(clusterCidr)
   const events = new EventRecorder(world, { component: 'kube-proxy', host: nodeName })
@@ -47,12 +55,14 @@ export async function runServiceProxy(
     const message = `The ${family} cluster address is not served: pods have no ${family} range`
     events.record(now, warning('UnsupportedIPFamily', message))
   })
-  for (const cluster of clusters) keepRules(world, new ServiceProxy(world, nodeName, cluster))
+  const nodes = world.informers.of(Node)
+  const node = (): ProxyNode => ({ name: nodeName, zone: zoneOf(nodes.cache.get(nodeName)), dns })
+  for (const cluster of clusters) keepRules(world, nodeName, new ServiceProxy(world, node, cluster))
   await aborted(world.signal).catch(() => undefined)
 }
 
 /** Each family has its own table and loop, so a failure in one does not hold up the other. */
-function keepRules(world: NetworkWorld, proxy: ServiceProxy): void {
+function keepRules(world: NetworkWorld, nodeName: string, proxy: ServiceProxy): void {
   const requestSync = syncOnDemand(world, 'the rules for Services', async () => {
     const lost = await findLost(proxy.tables)
     if (lost.length > 0) proxy.forgetTable()
@@ -70,14 +80,22 @@ function keepRules(world: NetworkWorld, proxy: ServiceProxy): void {
   world.informers.of(EndpointSlice).subscribe((now, before) => {
     markChanged([now, before].flatMap((slice) => (slice ? serviceKeysOf(slice) : [])))
   })
+  world.informers.of(Node).subscribe((now, before) => {
+    if (now?.metadata.name !== nodeName || zoneOf(now) === zoneOf(before)) return
+    markChanged(keysOf(world.informers.of(Service).cache.list()))
+  })
   requestSync()
+}
+
+function zoneOf(node: Node | undefined): string | undefined {
+  return node?.metadata.labels?.['topology.kubernetes.io/zone']
 }
 
 class ServiceProxy {
   /** The keys of the Services whose rules may be out of date. */
   readonly changed = new Set<string>()
   readonly #world: KubeWorld
-  readonly #nodeName: string
+  readonly #node: () => ProxyNode
   readonly #cluster: Subnet
   readonly #healthChecks: HealthChecks
   readonly #cleanUdpFlows: ReturnType<typeof udpFlowCleaner>
@@ -85,9 +103,9 @@ class ServiceProxy {
   /** Undefined while the kernel's rules are unknown: at the start, and after a failure. */
   #table: RuleTable | undefined
 
-  constructor(world: KubeWorld, nodeName: string, cluster: Subnet) {
+  constructor(world: KubeWorld, node: () => ProxyNode, cluster: Subnet) {
     this.#world = world
-    this.#nodeName = nodeName
+    this.#node = node
     this.#cluster = cluster
     this.#healthChecks = new HealthChecks(world, cluster.family)
     this.#cleanUdpFlows = udpFlowCleaner(world, cluster.family)
@@ -130,7 +148,7 @@ class ServiceProxy {
     const { informers } = this.#world
     const service = informers.of(Service).cache.get(key)
     const slices = informers.of(EndpointSlice).cache.find(serviceKeysOf, key)
-    const ports = service ? proxiedPorts(service, slices, this.#nodeName, this.#cluster.family) : []
+    const ports = service ? proxiedPorts(service, slices, this.#node(), this.#cluster.family) : []
     return { key, service, ports }
   }
 

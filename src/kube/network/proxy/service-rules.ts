@@ -70,7 +70,7 @@ function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string
  */
 function balance(rules: ServiceRules, port: ProxiedPort, scope: 'all' | 'local'): string {
   if (port.targets.length === 0) return REFUSE
-  const inScope = port.targets.filter(({ isLocal }) => scope === 'all' || isLocal === true)
+  const inScope = port.targets.filter(({ isLocal, isFar }) => (scope === 'all' ? !isFar : isLocal))
   const ready = inScope.filter(({ isReady }) => isReady)
   const targets = ready.length > 0 ? ready : inScope
   if (targets.length === 0) return 'drop'

@@ -1,12 +1,17 @@
 import { join } from 'node:path'
 import type { Container, EphemeralContainer, Node, Pod } from '../../api/generated/core.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
-import type { ContainerConfig, PodSandboxConfig, PortMapping } from '../cri/generated/messages.ts'
+import type {
+  ContainerConfig,
+  IDMapping,
+  PodSandboxConfig,
+  PortMapping,
+} from '../cri/generated/messages.ts'
 import { expand, type Variables } from './expansion.ts'
 import { kernelHostname } from './host-names.ts'
 import { podResolver, type NodeDns } from './resolver.ts'
 import { containerResources, overheadResources, podResources } from './resources.ts'
-import { requireSupport } from './review.ts'
+import { requireSupport, type RuntimeFeatures } from './review.ts'
 import { containerSecurity, sandboxSecurity, type SecurityInputs } from './security.ts'
 import { sysctlRefusal, sysctlsOf } from './sysctls.ts'
 
@@ -15,6 +20,9 @@ export interface SandboxInputs extends NodeDns {
   readonly attempt: number
   readonly cgroupParent?: string | undefined
   readonly logsDir: string
+  readonly allowedSysctls?: readonly string[] | undefined
+  /** The ids of the pod's user namespace, if it has one. */
+  readonly idMapping?: IDMapping | undefined
   /** The sysctls that the pod network needs in each pod. */
   readonly networkSysctls?: Readonly<Record<string, string>> | undefined
 }
@@ -25,6 +33,7 @@ export interface ContainerInputs extends SecurityInputs {
   readonly variables: Variables
   readonly node: Node
   readonly hasCgroups: boolean
+  readonly runtime?: RuntimeFeatures | undefined
 }
 
 /** The directory of a pod's logs, named as log collectors expect. */
@@ -35,7 +44,7 @@ export function podLogDir(logsDir: string, { metadata }: Pod): string {
 /** CRI's config of a pod's sandbox. Throws if the pod cannot have one. */
 export function sandboxConfig(pod: Pod, inputs: SandboxInputs): PodSandboxConfig {
   const { name, namespace, uid, labels, annotations } = pod.metadata
-  const refusal = sysctlRefusal(pod.spec)
+  const refusal = sysctlRefusal(pod.spec, inputs.allowedSysctls)
   if (refusal !== undefined) throw new Error(refusal)
   const isOnHost = pod.spec.hostNetwork === true
   return {
@@ -48,7 +57,7 @@ export function sandboxConfig(pod: Pod, inputs: SandboxInputs): PodSandboxConfig
     annotations: { ...annotations },
     linux: {
       cgroupParent: inputs.cgroupParent,
-      securityContext: sandboxSecurity(pod),
+      securityContext: sandboxSecurity(pod, inputs.idMapping),
       sysctls: { ...sysctlsOf(pod.spec), ...(isOnHost ? {} : inputs.networkSysctls) },
       resources: podResources({ ...pod, spec: { ...pod.spec, overhead: undefined } }),
       overhead: pod.spec.overhead && overheadResources(pod),
@@ -63,7 +72,7 @@ export function containerConfig(
   inputs: ContainerInputs,
 ): ContainerConfig {
   const { attempt, variables, image } = inputs
-  requireSupport(pod)
+  requireSupport(pod, container, inputs.runtime)
   if (container.targetContainerName && inputs.targetId === undefined) {
     throw new Error(`unable to find target container ${container.targetContainerName}`)
   }

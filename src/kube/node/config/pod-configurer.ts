@@ -4,6 +4,7 @@ import { errorText } from '../../../base/index.ts'
 import { ConfigMap, Secret, Service } from '../../api/generated/core.ts'
 import type { Container, Node, Pod } from '../../api/generated/core.ts'
 import { RuntimeClass } from '../../api/generated/node.ts'
+import { CONFIG_SOURCE } from '../../api/objects/pods.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
@@ -31,8 +32,9 @@ import {
   UPSTREAM_FILES,
   type NodeDns,
 } from './resolver.ts'
-import { ignoredFields, type NodeFeatures } from './review.ts'
+import { ignoredFields, type NodeFeatures, type RuntimeFeatures } from './review.ts'
 import { serviceVariables } from './service-links.ts'
+import { idMappingOf } from './user-namespace.ts'
 
 /** The node on which a {@link PodConfigurer} works. */
 export interface ConfigurerOptions {
@@ -51,6 +53,7 @@ export interface ConfigurerOptions {
   /** Seccomp profiles are in its subdirectory `seccomp`. */
   readonly rootDir: string
   readonly cgroups: boolean
+  readonly allowedSysctls?: readonly string[] | undefined
   /** The sysctls that the pod network needs in each pod. */
   readonly networkSysctls?: Readonly<Record<string, string>> | undefined
 }
@@ -59,6 +62,7 @@ export interface ConfigurerOptions {
 export interface SandboxOptions {
   readonly attempt: number
   readonly cgroupParent?: string | undefined
+  readonly runtime?: RuntimeFeatures | undefined
 }
 
 /** Which run of a container is meant. */
@@ -69,6 +73,9 @@ export interface ContainerOptions {
   readonly podIps: readonly string[]
   /** The runtime's id of an ephemeral container's target. */
   readonly targetId?: string | undefined
+  readonly runtime?: RuntimeFeatures | undefined
+  /** The ids of the images of image volumes, by the volumes' names. */
+  readonly volumeImages?: ReadonlyMap<string, string> | undefined
 }
 
 const HOSTS = '/etc/hosts'
@@ -103,8 +110,16 @@ export class PodConfigurer {
 
   /** The config that CRI wants again with each container, also after the RuntimeClass is gone. */
   sandboxConfig(pod: Pod, options: SandboxOptions): cri.PodSandboxConfig {
-    const { logsDir, networkSysctls } = this.#options
-    return sandboxConfig(pod, { ...options, ...this.#dns(), logsDir, networkSysctls })
+    const { logsDir, networkSysctls, allowedSysctls } = this.#options
+    const idMapping = this.#idMapping(pod, options.runtime)
+    return sandboxConfig(pod, {
+      ...options,
+      ...this.#dns(),
+      logsDir,
+      networkSysctls,
+      allowedSysctls,
+      idMapping,
+    })
   }
 
   /** Prepares the files of a new run, and resolves with its config. Rejects with `StartError`. */
@@ -116,7 +131,8 @@ export class PodConfigurer {
     const { volumes, node, rootDir } = this.#options
     try {
       const variables = await this.#environment(this.#addressed(pod, options.podIps), container)
-      const inputs = { ...options, ...this.#features, variables, node: node() }
+      const idMapping = this.#idMapping(pod, options.runtime)
+      const inputs = { ...options, ...this.#features, variables, idMapping, node: node() }
       const seccompDir = join(rootDir, 'seccomp')
       const config = containerConfig(pod, container, { ...inputs, seccompDir })
       const mounts = await volumes.mounts(pod, container, (text) => expand(text, variables))
@@ -128,7 +144,13 @@ export class PodConfigurer {
       const messageFile = await createMessageFile(dir, container.name, options.attempt)
       mounts.push(ownMount(container.terminationMessagePath, messageFile))
       const devices = container.volumeDevices && (await volumes.devices(pod, container))
-      return { ...config, mounts, devices, annotations: messageAnnotations(container, messageFile) }
+      const annotations = messageAnnotations(container, messageFile)
+      return {
+        ...config,
+        mounts: mounts.map((one) => forRuntime(one, inputs)),
+        devices,
+        annotations,
+      }
     } catch (error) {
       if (error instanceof StartError) throw error
       throw new StartError('CreateContainerConfigError', errorText(error), { cause: error })
@@ -138,6 +160,12 @@ export class PodConfigurer {
   /** What an exited container left in its message file or, by its policy, in its log. */
   terminationMessage(status: cri.ContainerStatus): Promise<string | undefined> {
     return terminationMessage(status)
+  }
+
+  /** Without the runtime's support there is none, and the pod's containers are refused. */
+  #idMapping({ metadata, spec }: Pod, runtime: RuntimeFeatures = {}): cri.IDMapping | undefined {
+    if (spec.hostUsers !== false || runtime.hasUserNamespaces !== true) return undefined
+    return idMappingOf(this.#options.volumes.podDir(metadata.uid))
   }
 
   /** The file is read each time, because DHCP clients and VPNs rewrite it. */
@@ -179,12 +207,31 @@ export class PodConfigurer {
     }
     const [configMaps, secrets] = await Promise.all([dataOf(ConfigMap), dataOf(Secret)])
     const { cache, synced } = this.#world.informers.of(Service)
-    await synced
+    // A static pod must start without the API too.
+    if (pod.metadata.annotations?.[CONFIG_SOURCE] !== 'file') await synced
     return environmentOf(pod, container, {
       data: { ConfigMap: configMaps, Secret: secrets },
       services: serviceVariables(pod, cache),
       allocatable: allocatableOf(node()),
     })
+  }
+}
+
+/** Completes a mount. Until here the `image` of an image volume has only the volume's name. */
+function forRuntime(
+  mount: cri.Mount,
+  {
+    runtime,
+    volumeImages,
+    idMapping,
+  }: ContainerOptions & { readonly idMapping: cri.IDMapping | undefined },
+): cri.Mount {
+  const { image, recursiveReadOnly } = mount
+  return {
+    ...mount,
+    ...(image && { image: { ...image, image: volumeImages?.get(image.image ?? '') } }),
+    ...(recursiveReadOnly && { recursiveReadOnly: runtime?.hasRecursiveReadOnly }),
+    ...(idMapping && { uidMappings: [idMapping], gidMappings: [idMapping] }),
   }
 }
 

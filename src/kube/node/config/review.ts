@@ -7,6 +7,15 @@ export interface NodeFeatures {
   readonly hasSeLinux: boolean
 }
 
+/** What only newer container runtimes can do. */
+export interface RuntimeFeatures {
+  readonly hasCdi?: boolean | undefined
+  readonly hasImageVolumes?: boolean | undefined
+  readonly hasRecursiveReadOnly?: boolean | undefined
+  readonly hasStrictGroups?: boolean | undefined
+  readonly hasUserNamespaces?: boolean | undefined
+}
+
 /** A field that is set and has no effect, and the reason. */
 type Finding = readonly [path: string, why: string]
 
@@ -39,15 +48,41 @@ export function ignoredFields({ spec }: Pod, features: NodeFeatures): readonly N
 }
 
 /** Throws if a pod asks for isolation that the node cannot give, or for another system. */
-export function requireSupport({ spec }: Pod): void {
-  const asked = {
-    'spec.os.name other than linux': spec.os !== undefined && spec.os.name !== 'linux',
-    'spec.hostUsers: false': spec.hostUsers === false,
-    'spec.securityContext.supplementalGroupsPolicy: Strict':
-      spec.securityContext.supplementalGroupsPolicy === 'Strict',
+export function requireSupport(
+  { spec }: Pod,
+  { volumeMounts = [] }: Container,
+  runtime: RuntimeFeatures = {},
+): void {
+  if (spec.os !== undefined && spec.os.name !== 'linux') {
+    throw new Error('spec.os.name other than linux is not supported by this node')
   }
-  const [field] = Object.entries(asked).find(([, isAsked]) => isAsked) ?? []
-  if (field !== undefined) throw new Error(`${field} is not supported by this node`)
+  const images = (spec.volumes ?? []).flatMap(({ name, image }) => (image ? name : []))
+  const rows = [
+    [
+      'spec.hostUsers: false',
+      spec.hostUsers === false && !runtime.hasUserNamespaces,
+      '2.0 and runc 1.2',
+    ],
+    [
+      'spec.securityContext.supplementalGroupsPolicy: Strict',
+      spec.securityContext.supplementalGroupsPolicy === 'Strict' && !runtime.hasStrictGroups,
+      '2.0',
+    ],
+    [
+      'recursiveReadOnly: Enabled',
+      volumeMounts.some((one) => one.recursiveReadOnly === 'Enabled') &&
+        !runtime.hasRecursiveReadOnly,
+      '2.0',
+    ],
+    [
+      'an image volume',
+      volumeMounts.some(({ name }) => images.includes(name)) && !runtime.hasImageVolumes,
+      '2.1',
+    ],
+  ] as const
+  const [what, , version] = rows.find(([, isLacking]) => isLacking) ?? []
+  if (what === undefined) return
+  throw new Error(`${what} is not supported by this node: it needs containerd ${version}`)
 }
 
 function containerFindings(container: Container, features: NodeFeatures): readonly Finding[] {

@@ -1,6 +1,7 @@
 import { isAbsolute, join } from 'node:path'
 import type { Container, Pod, PodSpec, SecurityContext } from '../../api/generated/core.ts'
 import type {
+  IDMapping,
   Image,
   LinuxContainerSecurityContext,
   LinuxSandboxSecurityContext,
@@ -13,6 +14,8 @@ export interface SecurityInputs {
   readonly image: Image
   /** The directory of the node's seccomp profiles. */
   readonly seccompDir: string
+  /** The ids of the pod's user namespace, if it has one. */
+  readonly idMapping?: IDMapping | undefined
   /** The container whose processes an ephemeral container sees. */
   readonly targetId?: string | undefined
 }
@@ -36,16 +39,16 @@ const APPARMOR_ANNOTATION = 'container.apparmor.security.beta.kubernetes.io/'
 const USER_ID_MAX = 2 ** 31 - 1
 
 /** The security context of a pod's sandbox. */
-export function sandboxSecurity({ spec }: Pod): LinuxSandboxSecurityContext {
+export function sandboxSecurity({ spec }: Pod, idMapping?: IDMapping): LinuxSandboxSecurityContext {
   const { runAsUser, runAsGroup, seLinuxOptions } = spec.securityContext
   const all = [spec.initContainers ?? [], spec.containers, spec.ephemeralContainers ?? []].flat()
   return {
-    namespaceOptions: namespacesOf(spec),
+    namespaceOptions: namespacesOf(spec, idMapping),
     privileged: all.some(({ securityContext }) => securityContext?.privileged === true),
     runAsUser: wrapped(runAsUser),
     // containerd refuses a group without a user.
     runAsGroup: runAsUser === undefined ? undefined : wrapped(runAsGroup),
-    supplementalGroups: groupsOf(spec),
+    ...groupsOf(spec),
     selinuxOptions: seLinuxOptions,
     // The pod's own profile need not allow what the pause container does.
     seccomp: { profileType: 'RuntimeDefault' },
@@ -56,7 +59,7 @@ export function sandboxSecurity({ spec }: Pod): LinuxSandboxSecurityContext {
 export function containerSecurity(
   pod: Pod,
   container: Container,
-  { image, seccompDir, targetId }: SecurityInputs,
+  { image, seccompDir, targetId, idMapping }: SecurityInputs,
 ): LinuxContainerSecurityContext {
   const context: SecurityContext = { ...pod.spec.securityContext, ...container.securityContext }
   const rootProblem = context.runAsNonRoot === true ? whyRoot(context, image) : undefined
@@ -68,9 +71,9 @@ export function containerSecurity(
   const target = targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)
   const isMasked = context.procMount !== 'Unmasked'
   return {
-    namespaceOptions: { ...namespacesOf(pod.spec), ...target },
+    namespaceOptions: { ...namespacesOf(pod.spec, idMapping), ...target },
     ...userOf(context, image),
-    supplementalGroups: groupsOf(pod.spec),
+    ...groupsOf(pod.spec),
     privileged: context.privileged === true,
     capabilities: {
       addCapabilities: [...(context.capabilities?.add ?? [])],
@@ -86,17 +89,24 @@ export function containerSecurity(
   }
 }
 
-function namespacesOf(spec: PodSpec): NamespaceOption {
+function namespacesOf(spec: PodSpec, ids: IDMapping | undefined): NamespaceOption {
   const ownPids = spec.shareProcessNamespace === true ? 'POD' : 'CONTAINER'
   return {
     network: spec.hostNetwork === true ? 'NODE' : 'POD',
     ipc: spec.hostIPC === true ? 'NODE' : 'POD',
     pid: spec.hostPID === true ? 'NODE' : ownPids,
+    ...(ids && { usernsOptions: { mode: 'POD', uids: [ids], gids: [ids] } }),
   }
 }
 
-function groupsOf({ securityContext: { fsGroup, supplementalGroups = [] } }: PodSpec): number[] {
-  return [...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups]
+function groupsOf({
+  securityContext,
+}: PodSpec): Pick<LinuxSandboxSecurityContext, 'supplementalGroups' | 'supplementalGroupsPolicy'> {
+  const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = securityContext
+  return {
+    supplementalGroups: [...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups],
+    ...(supplementalGroupsPolicy && { supplementalGroupsPolicy }),
+  }
 }
 
 function wrapped(value: number | undefined): { value: number } | undefined {

@@ -34,10 +34,18 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     await joinMesh(parts, podSandboxId, podIps)
   }
   const targetId = run.targetId && bareId(run.targetId)
-  const own = await parts.config.container(pod, container, { attempt, image, podIps, targetId })
+  const own = await parts.config.container(pod, container, {
+    attempt,
+    image,
+    podIps,
+    targetId,
+    volumeImages: run.volumeImages,
+    runtime: parts.features,
+  })
   const sandboxConfig = parts.config.sandboxConfig(pod, {
     attempt: sandbox.metadata?.attempt ?? 0,
     cgroupParent: parts.cgroups?.parentOf(pod),
+    runtime: parts.features,
   })
   const config = {
     ...(parts.cgroups?.withOomGroup(own) ?? own),
@@ -93,9 +101,10 @@ export async function stopContainer(
 }
 
 /** The logs go first, because only the container says where they are. */
-export async function removeContainer({ call, cache }: Parts, containerId: string): Promise<void> {
+export async function removeContainer(parts: Parts, containerId: string): Promise<void> {
+  const { call, cache, logsDir } = parts
   const logPath = cache.peek(containerId)?.containers.get(containerId)?.status.logPath
-  if (logPath !== undefined) await removeRunLogs(logPath)
+  if (logPath !== undefined) await removeRunLogs(logsDir, logPath)
   const remove = () => call('RemoveContainer', { containerId }).catch(ignoreNotFound)
   await cache.end(containerId, remove)
 }

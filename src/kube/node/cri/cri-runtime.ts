@@ -80,6 +80,11 @@ export class CriRuntime implements Runtime {
     return this.#parts.cgroups?.parentOf(pod)
   }
 
+  /** The path of the cgroup of all pods. Undefined if the node makes no cgroups. */
+  get podsCgroup(): string | undefined {
+    return this.#parts.cgroups?.root
+  }
+
   watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void {
     const unsubscribe = this.#parts.sources.subscribe((uid) => onChange(uid, 'inputs'))
     signal.addEventListener('abort', unsubscribe)

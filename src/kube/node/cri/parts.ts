@@ -1,18 +1,20 @@
-import { availableParallelism } from 'node:os'
+import { errorText } from '../../../base/index.ts'
 import { Secret, type Node } from '../../api/generated/core.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { PodConfigurer } from '../config/pod-configurer.ts'
+import type { RuntimeFeatures } from '../config/review.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
 import { CgroupfsDriver } from './cgroupfs-driver.ts'
 import type { CriClient } from './client.ts'
 import { Images, type ImageOptions } from './images.ts'
+import { linkRunLog } from './logs.ts'
 import { ShimSweeper } from './orphaned-shims.ts'
 import { PodCache } from './pod-cache.ts'
 import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
-import { readCgroupDriver } from './runtime-facts.ts'
+import { readCgroupDriver, readFeatures } from './runtime-facts.ts'
 import { SystemdDriver } from './systemd-driver.ts'
 
 /** The part of an agent's world that its runtime uses. */
@@ -36,6 +38,8 @@ export interface CriRuntimeOptions extends ImageOptions {
   readonly logsDir: string
   /** False where the agent may not make cgroups, as without root. */
   readonly cgroups: boolean
+  /** The CPUs that all pods together weigh, and the bytes of memory that they may use. */
+  readonly share?: { readonly cpus: number; readonly memory: number | undefined }
   /** Resolves when containers may use the network of a sandbox. Absent if they always may. */
   readonly admit?: ((sandboxId: string) => Promise<void>) | undefined
 }
@@ -43,6 +47,7 @@ export interface CriRuntimeOptions extends ImageOptions {
 /** What the operations on sandboxes and containers share. */
 export interface Parts extends RuntimeWorld, Omit<CriRuntimeOptions, 'cgroups'> {
   readonly call: Call
+  readonly features: RuntimeFeatures
   readonly cache: PodCache
   readonly images: Images
   readonly shims: ShimSweeper
@@ -55,12 +60,12 @@ export async function assemble(
   options: CriRuntimeOptions,
   call: Call,
 ): Promise<Parts> {
-  const { config, sources } = options
+  const { config, sources, logsDir } = options
   const kind = options.cgroups ? await readCgroupDriver(call) : 'none'
-  const cpus = availableParallelism()
+  const { cpus, memory } = options.share ?? {}
   const drivers = {
-    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock), cpus),
-    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram), cpus),
+    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock), cpus, memory),
+    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram), cpus, memory),
     none: () => undefined,
   }
   const cgroups = drivers[kind]()
@@ -70,9 +75,14 @@ export async function assemble(
     log,
     signal,
     call,
+    features: await readFeatures(call),
     cache: new PodCache({
       call,
       terminationMessage: (one) => config.terminationMessage(one),
+      onStatus: (one) =>
+        linkRunLog(logsDir, one).catch((error: unknown) => {
+          log.warn("cannot link a container's log", { error: errorText(error) })
+        }),
       oomKills: (uid) => cgroups?.oomKills(uid) ?? 0,
     }),
     images: new Images(call, (pod, name) => sources.get(Secret, pod, name), options),

@@ -43,13 +43,18 @@ export class PodCgroups {
   #burstableShares = 0
   #weighed = Promise.resolve()
   #hasBestEffort = false
-  /** The CPU shares that the parent of all pods has yet to get. */
-  #dueShares: number
+  /** What the parent of all pods has yet to get. */
+  #due: LinuxContainerResources | undefined
 
   /** As with the kubelet, all pods together weigh 1024 shares for each of the node's `cpus`. */
-  constructor(driver: CgroupDriver, cpus = 0) {
+  constructor(driver: CgroupDriver, cpus = 0, memoryLimitInBytes?: number) {
     this.#driver = driver
-    this.#dueShares = cpus * 1024
+    this.#due = cpus > 0 ? { cpuShares: Math.ceil(cpus * 1024), memoryLimitInBytes } : undefined
+  }
+
+  /** The path of the parent of all pods. */
+  get root(): string {
+    return this.#driver.pathOf(['kubepods'])
   }
 
   /** How many processes of the pod the OOM killer has ended. Always 0 under cgroup v1. */
@@ -76,9 +81,9 @@ export class PodCgroups {
   /** Creates the pod's cgroup if need be, and sets its limits. */
   async apply(pod: CgroupOwner, resources: LinuxContainerResources): Promise<void> {
     const name = nameOf(pod.metadata.uid, pod.status.qosClass)
-    if (this.#dueShares > 0) {
-      await this.#driver.apply(name.slice(0, 1), { cpuShares: this.#dueShares })
-      this.#dueShares = 0
+    if (this.#due !== undefined) {
+      await this.#driver.apply(name.slice(0, 1), this.#due)
+      this.#due = undefined
     }
     if (pod.status.qosClass === 'BestEffort' && !this.#hasBestEffort) {
       // Pods without requests get only the CPU time that the others leave.

@@ -31,6 +31,8 @@ export interface PodRecord {
 export interface PodReader {
   readonly call: Call
   readonly terminationMessage: (status: ContainerStatus) => Promise<string | undefined>
+  /** Called for each container whose state is new to this agent. It must not reject. */
+  readonly onStatus?: ((status: ContainerStatus) => Promise<void>) | undefined
   readonly oomKills?: ((podUid: string) => number) | undefined
 }
 
@@ -106,7 +108,7 @@ async function readSandbox(
 }
 
 async function readContainer(
-  { call, terminationMessage }: PodReader,
+  { call, terminationMessage, onStatus }: PodReader,
   { id: containerId, podSandboxId = '', state }: Container,
   known: ContainerRecord | undefined,
 ): Promise<ContainerRecord | undefined> {
@@ -122,6 +124,7 @@ async function readContainer(
     await call('StopContainer', { containerId })
     status = await read()
   }
+  await onStatus?.(status)
   const message = status.state === 'CONTAINER_EXITED' ? await terminationMessage(status) : undefined
   return { status, run: runOf(status, podSandboxId, message) }
 }

@@ -1,5 +1,7 @@
 // What the runtime says about itself.
 import { readFile } from 'node:fs/promises'
+import { compareText } from '../../api/objects/resource.ts'
+import type { RuntimeFeatures } from '../config/review.ts'
 import type { RuntimeInfo } from '../runtime/runtime.ts'
 import type { Call } from './calls.ts'
 import { hasStatus } from './client.ts'
@@ -10,6 +12,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ppc64: '
 /** The part of containerd's configuration that a verbose `Status` shows. */
 interface ShownConfig {
   readonly disableCgroup?: boolean
+  readonly enableCDI?: boolean
   readonly containerd?: {
     readonly defaultRuntimeName?: string
     readonly runtimes?: Record<string, { readonly options?: { readonly SystemdCgroup?: boolean } }>
@@ -22,6 +25,16 @@ export async function readInfo(call: Call, hostIps: readonly string[]): Promise<
   if (runtimeName !== 'containerd') {
     throw new Error(`the container runtime is ${runtimeName}, but the agent needs containerd`)
   }
+  const { features, runtimeHandlers = [] } = await call('Status', {})
+  const handlers = runtimeHandlers
+    .map(({ name = '', features: own }) => ({
+      name,
+      features: {
+        recursiveReadOnlyMounts: own?.recursiveReadOnlyMounts === true,
+        userNamespaces: own?.userNamespaces === true,
+      },
+    }))
+    .toSorted((a, b) => compareText(a.name, b.name))
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '')
   return {
     version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`,
@@ -29,6 +42,28 @@ export async function readInfo(call: Call, hostIps: readonly string[]): Promise<
     architecture: ARCHITECTURES[process.arch] ?? process.arch,
     labels: {},
     hostIps,
+    declared: {
+      features: features && {
+        supplementalGroupsPolicy: features.supplementalGroupsPolicy === true,
+      },
+      runtimeHandlers: handlers.length > 0 ? handlers : undefined,
+    },
+  }
+}
+
+/** What the runtime can do beyond containerd 1.6. */
+export async function readFeatures(call: Call): Promise<RuntimeFeatures> {
+  const { runtimeVersion = '' } = await call('Version', {})
+  const { info, features, runtimeHandlers } = await call('Status', { verbose: true })
+  const [major = 0, minor = 0] = runtimeVersion.match(/\d+/g)?.map(Number) ?? []
+  const { enableCDI } = JSON.parse(info?.['config'] ?? '{}') as ShownConfig
+  const usual = runtimeHandlers?.find(({ name }) => !name)?.features
+  return {
+    hasCdi: enableCDI ?? major >= 2,
+    hasImageVolumes: major > 2 || (major === 2 && minor >= 1),
+    hasRecursiveReadOnly: usual?.recursiveReadOnlyMounts,
+    hasStrictGroups: features?.supplementalGroupsPolicy,
+    hasUserNamespaces: usual?.userNamespaces,
   }
 }
 

@@ -19,7 +19,11 @@ export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promi
   mkdirSync(volumes.podDir(uid), { recursive: true, mode: 0o750 })
   await volumes.setUp(pod)
   const [{ config, runtimeHandler }] = await Promise.all([
-    parts.config.sandbox(pod, { attempt, cgroupParent: cgroups?.parentOf(pod) }),
+    parts.config.sandbox(pod, {
+      attempt,
+      cgroupParent: cgroups?.parentOf(pod),
+      runtime: parts.features,
+    }),
     cgroups?.apply(pod, podResources(pod)),
     pod.spec.hostNetwork === true || awaitNetwork(parts),
     attempt === 0 || removeUnused(parts, uid, attempt),

@@ -2,11 +2,12 @@
  * node/csi: the CSI drivers of a node, and the volumes that they mount for its pods. The code that
  * calls drivers is loaded when the first is used.
  */
-import { existsSync, mkdirSync, realpathSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
+import { isKubeletDir, KUBELET_DIR } from '../volumes/paths.ts'
 import { Drivers, type DriversOptions } from './drivers.ts'
 import {
   CSI_VOLUMES_DIR,
@@ -17,8 +18,6 @@ import {
 } from './model.ts'
 import { PluginWatcher } from './plugin-watcher.ts'
 
-/** The manifests of drivers mount this path, and expect their targets below it. */
-const KUBELET_DIR = '/var/lib/kubelet'
 /** A pod cannot end while its set-up waits, so the set-up rather fails and is repeated. */
 const WAIT_MS = 10_000
 
@@ -79,11 +78,10 @@ export class NodeCsi implements CsiVolumes {
   #load(): Promise<CsiVolumes> {
     const { rootDir, node, setInUse } = this.#options
     this.#mounter ??= import('./mounter.ts').then(({ Mounter }) => {
-      const isLinked =
-        existsSync(KUBELET_DIR) && realpathSync(KUBELET_DIR) === realpathSync(rootDir)
       return new Mounter({
         world: this.#world,
-        rootDir: isLinked ? KUBELET_DIR : rootDir,
+        // Drivers expect their targets below the path that they mount.
+        rootDir: isKubeletDir(rootDir) ? KUBELET_DIR : rootDir,
         node,
         setInUse,
         driver: (name) => this.#drivers.get(name),

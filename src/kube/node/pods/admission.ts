@@ -1,5 +1,6 @@
 import type { Node, Pod, PodSpec, Taint } from '../../api/generated/core.ts'
 import { isTrue } from '../../api/objects/conditions.ts'
+import { CRITICAL_PRIORITY } from '../../api/objects/pods.ts'
 import {
   addAmounts,
   allocatableOf,
@@ -15,8 +16,6 @@ import { sysctlRefusal } from '../config/sysctls.ts'
 import { EVICTED } from './ending.ts'
 import type { Cause } from './model.ts'
 
-/** The priority of `system-cluster-critical`, the lower of the two system classes. */
-const CRITICAL_PRIORITY = 2_000_000_000
 const MEMORY_PRESSURE: Taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' }
 
 /** Each admission sums the requests of all pods of the node. */
@@ -28,9 +27,14 @@ export function isCritical({ spec }: Pod): boolean {
 }
 
 /** Why a node that runs `others` refuses a pod, in the kubelet's words. Undefined if it fits. */
-export function rejectionOf(pod: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
+export function rejectionOf(
+  pod: Pod,
+  node: Node,
+  others: readonly Pod[],
+  allowedSysctls?: readonly string[],
+): Cause | undefined {
   const { spec } = pod
-  const sysctls = sysctlRefusal(spec)
+  const sysctls = sysctlRefusal(spec, allowedSysctls)
   if (sysctls !== undefined) return { reason: 'SysctlForbidden', message: sysctls }
   const shortage = pressureOn(pod, node) ?? shortageOf(pod, node, others)
   if (shortage !== undefined) return shortage

@@ -38,7 +38,10 @@ export function endingOf(views: readonly ContainerView[], seen: Observation): En
   const isOver = isAtRest(seen)
   if (isTerminal(pod)) return { isOver }
   if (memory.rejection !== undefined) return { isOver, failure: memory.rejection }
-  if (memory.eviction !== undefined) return { isOver, failure: memory.eviction }
+  if (memory.eviction !== undefined) {
+    const { reason, message } = memory.eviction
+    return { isOver, failure: { reason, message } }
+  }
   const finishedAt = finishTime(views)
   const deadline = deadlineOf(seen)
   if (now >= deadline && finishedAt >= deadline) return { isOver, failure: DEADLINE_EXCEEDED }

@@ -30,7 +30,7 @@ export interface Memory {
   /** Why the node did not admit the pod. */
   readonly rejection?: Cause | undefined
   /** Why the node evicts the pod. */
-  readonly eviction?: Cause | undefined
+  readonly eviction?: Eviction | undefined
   /** Set while the machine shuts down: the longest grace period that the pod then gets. */
   readonly shutdownGraceSeconds?: number | undefined
   /** Whether the runtime may still hold volumes of the pod. */
@@ -59,6 +59,12 @@ export interface Memory {
 export interface Cause {
   readonly reason: string
   readonly message: string
+}
+
+/** Why the node evicts a pod. */
+export interface Eviction extends Cause {
+  /** The longest grace period that the pod gets. By default it is killed at once. */
+  readonly graceSecondsMax?: number | undefined
 }
 
 /** The last of several failures of an action in a row. */

@@ -51,7 +51,8 @@ export function stoppingSteps(
   if (running.length === 0) return sandboxSteps(views, ending, seen)
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds
   const allowed = Math.min(asked, memory.shutdownGraceSeconds ?? Infinity)
-  const grace = memory.eviction === undefined ? allowed : EVICTION_GRACE_SECONDS
+  const evicting = Math.min(allowed, memory.eviction?.graceSecondsMax ?? 0)
+  const grace = memory.eviction ? Math.max(evicting, EVICTION_GRACE_SECONDS) : allowed
   const others = running.filter(({ role }) => role !== 'sidecar')
   const next = others.length > 0 ? others : running.slice(-1)
   return running.flatMap((view) => [

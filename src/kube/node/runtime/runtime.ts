@@ -1,4 +1,10 @@
-import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
+import type {
+  Container,
+  LifecycleHandler,
+  NodeStatus,
+  Pod,
+  Probe,
+} from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
 
 /** The namespaces and the addresses that the containers of a pod share. */
@@ -59,6 +65,8 @@ export interface RunConfig extends Pick<Run, 'sandboxId' | 'attempt' | 'streak' 
   readonly pod: Pod
   /** An ephemeral container is given as a container. */
   readonly container: Container
+  /** The ids of the images that the container mounts, by the names of their volumes. */
+  readonly volumeImages?: ReadonlyMap<string, string> | undefined
   /** The run whose processes an ephemeral container shall see. */
   readonly targetId?: string | undefined
 }
@@ -78,6 +86,8 @@ export interface RuntimeInfo {
   readonly labels: Readonly<Record<string, string>>
   /** The node's addresses, the primary one first. */
   readonly hostIps: readonly string[]
+  /** The optional features of the runtime and its handlers, for the Node's status. */
+  readonly declared?: Pick<NodeStatus, 'features' | 'runtimeHandlers'>
   /** What the `Started` Event of each container adds, in parentheses. */
   readonly startNote?: string
 }

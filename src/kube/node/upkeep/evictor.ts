@@ -3,7 +3,7 @@ import { isTerminal } from '../../api/objects/pods.ts'
 import type { Pressure } from '../node-health.ts'
 import { isCritical } from '../pods/admission.ts'
 import type { UpkeepParts } from './parts.ts'
-import type { Shortage } from './thresholds.ts'
+import type { Shortage, Signal } from './thresholds.ts'
 import { measurePods } from './usage.ts'
 import { hasStorageLimits, overLimit, victimOf, type Victim } from './victims.ts'
 
@@ -12,6 +12,8 @@ export class Evictor {
   readonly #parts: UpkeepParts
   /** When each pressure was last measured. */
   readonly #feltAt = new Map<Pressure, number>()
+  /** Since when each soft threshold has been crossed without a break. */
+  #crossedAt: ReadonlyMap<Signal, number> = new Map()
   /** The pods that were evicted, and whose status does not show it yet. */
   #evicted: ReadonlySet<string> = new Set()
 
@@ -26,6 +28,17 @@ export class Evictor {
     for (const shortage of shortages) this.#feltAt.set(pressureOf(shortage), now)
     const felt = [...this.#feltAt].filter(([, at]) => now - at <= transitionMs)
     health.update({ pressures: felt.map(([pressure]) => pressure) })
+  }
+
+  /** Takes the soft thresholds that are crossed now. Returns those whose grace period is over. */
+  overdue(shortages: readonly Shortage[]): readonly Shortage[] {
+    const { clock, soft } = this.#parts
+    const now = clock.now()
+    const since = (signal: Signal): number => this.#crossedAt.get(signal) ?? now
+    this.#crossedAt = new Map(shortages.map(({ signal }) => [signal, since(signal)]))
+    return shortages
+      .filter(({ signal }) => now - since(signal) >= (soft?.gracePeriodsMs.get(signal) ?? 0))
+      .map((shortage) => ({ ...shortage, graceSecondsMax: soft?.podGraceSecondsMax }))
   }
 
   /** Evicts the pods above their storage limits, or else one pod to relieve the shortage. */
@@ -46,6 +59,8 @@ export class Evictor {
     const usages = limited.length > 0 ? await measurePods(this.#parts, limited, true) : []
     const over = usages.flatMap((usage) => overLimit(usage) ?? [])
     if (over.length > 0 || shortage === undefined || pods.length === 0) return over
+    // A pod that has a grace period needs time to give back what it uses.
+    if (shortage.graceSecondsMax !== undefined && this.#evicted.size > 0) return []
     const withDisk = pressureOf(shortage) === 'DiskPressure'
     const victim = victimOf(shortage, await measurePods(this.#parts, pods, withDisk))
     return victim === undefined ? [] : [victim]

@@ -28,6 +28,13 @@ export function memoryLevel(declared = Infinity, root = '/'): Level {
   return { capacity, available: Math.max(0, Math.min(free, capacity - cgroup.workingSet)) }
 }
 
+/** What the limit of a cgroup leaves beside its working set. Infinity if it has none. */
+export function memoryLeftIn(cgroup: string, root = '/'): number {
+  const { limit = Infinity, workingSet = 0 } =
+    cgroupMemory(join(root, 'sys/fs/cgroup'), cgroup) ?? {}
+  return Math.max(0, limit - workingSet)
+}
+
 /** The bytes and the inodes of the file system that holds `path`. */
 export function diskLevels(path: string): { readonly bytes: Level; readonly inodes: Level } {
   const { bsize, blocks, bavail, files, ffree } = statfsSync(path)
@@ -43,19 +50,21 @@ export function textOf(path: string): string {
 }
 
 /** Undefined in the machine's root cgroup. Only that has a release agent, and no `memory.max`. */
-function cgroupMemory(dir: string): { limit: number; workingSet: number } | undefined {
+function cgroupMemory(mount: string, path = ''): { limit: number; workingSet: number } | undefined {
+  const isUnified = existsSync(join(mount, path, 'memory.max'))
+  const dir = isUnified ? join(mount, path) : join(mount, 'memory', path)
   const read = (file: string): string => textOf(join(dir, file))
-  if (existsSync(join(dir, 'memory.max'))) {
+  if (isUnified) {
     const workingSet =
       Number(read('memory.current')) - fieldOf(read('memory.stat'), 'inactive_file')
     return { limit: Number(read('memory.max')) || Infinity, workingSet }
   }
-  if (existsSync(join(dir, 'memory/release_agent'))) return undefined
-  const stat = read('memory/memory.stat')
+  if (existsSync(join(dir, 'release_agent'))) return undefined
+  const stat = read('memory.stat')
   if (stat === '') return undefined
   return {
     limit: fieldOf(stat, 'hierarchical_memory_limit') || Infinity,
-    workingSet: Number(read('memory/memory.usage_in_bytes')) - fieldOf(stat, 'total_inactive_file'),
+    workingSet: Number(read('memory.usage_in_bytes')) - fieldOf(stat, 'total_inactive_file'),
   }
 }
 

@@ -3,7 +3,7 @@ import type { CriClient } from '../cri/client.ts'
 import type { NodeHealth } from '../node-health.ts'
 import type { NodePods } from '../node-pods.ts'
 import type { Runtime } from '../runtime/runtime.ts'
-import type { Thresholds } from './thresholds.ts'
+import type { SoftEviction, Thresholds } from './thresholds.ts'
 
 /** The percentages of disk use at which image collection begins and ends. */
 export interface ImagePolicy {
@@ -21,7 +21,10 @@ export interface UpkeepParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal
   readonly podDir: (podUid: string) => string
   /** The memory that the node was told to offer, in bytes. */
   readonly declaredMemory: number | undefined
+  /** The cgroup of all pods, if reserved memory limits it. */
+  readonly limitedCgroup?: string | undefined
   readonly thresholds: Thresholds
+  readonly soft?: SoftEviction | undefined
   /** How long a pressure condition outlasts its cause, so that it does not flap. */
   readonly transitionMs: number
   readonly imagePolicy: ImagePolicy

@@ -1,3 +1,4 @@
+import { parseDuration } from '../../../base/index.ts'
 import { NANO, parseQuantity } from '../../api/quantity.ts'
 
 /** The kubelet's hard eviction thresholds. */
@@ -32,11 +33,21 @@ export interface Threshold {
 /** The thresholds by signal. A signal without one is not watched. */
 export type Thresholds = ReadonlyMap<Signal, Threshold>
 
+/** Thresholds that evict only after they have been crossed for a while, and then gracefully. */
+export interface SoftEviction {
+  readonly thresholds: Thresholds
+  /** Has each signal of `thresholds`. */
+  readonly gracePeriodsMs: ReadonlyMap<Signal, number>
+  readonly podGraceSecondsMax: number
+}
+
 /** A signal that is below its threshold. */
 export interface Shortage {
   readonly signal: Signal
   readonly available: number
   readonly least: number
+  /** Set if the threshold is soft. */
+  readonly graceSecondsMax?: number | undefined
 }
 
 /** Parses `--eviction-hard`, such as `memory.available<1Gi,nodefs.available<5%`. Throws. */
@@ -52,6 +63,19 @@ export function parseThresholds(text: string): Thresholds {
     if (amount !== '100%') thresholds.set(signal, parseAmount(amount))
   }
   return thresholds
+}
+
+/** Parses `--eviction-soft-grace-period`, such as `memory.available=1m30s`. Throws. */
+export function parseGracePeriods(text: string): SoftEviction['gracePeriodsMs'] {
+  const items = text.split(',').filter((one) => one.trim() !== '')
+  const entries = items.map((item) => {
+    const [name, duration = ''] = item.split('=').map((part) => part.trim())
+    const signal = SIGNALS.find((one) => one === name)
+    const ms = parseDuration(duration) ?? -1
+    if (signal !== undefined && ms >= 0) return [signal, ms] as const
+    throw new Error(`"${item}" is not SIGNAL=DURATION with one of ${SIGNALS.join(', ')}`)
+  })
+  return new Map(entries)
 }
 
 /** The amount that a threshold keeps free of `capacity`. */

@@ -4,7 +4,7 @@ import { Evictor, pressureOf } from './evictor.ts'
 import { bytesToFree } from './image-choice.ts'
 import { ImageKeeper } from './image-keeper.ts'
 import { rotateLog } from './log-rotation.ts'
-import { diskLevels, memoryLevel } from './machine.ts'
+import { diskLevels, memoryLeftIn, memoryLevel } from './machine.ts'
 import type { UpkeepParts } from './parts.ts'
 import { shortagesOf } from './thresholds.ts'
 
@@ -87,18 +87,22 @@ export class Upkeep {
   }
 
   async #relieve(): Promise<void> {
-    const { rootDir, declaredMemory, thresholds } = this.#parts
+    const { rootDir, declaredMemory, limitedCgroup, thresholds, soft } = this.#parts
     const nodeFs = diskLevels(rootDir)
     const imageFs = diskLevels(this.#images.dir)
-    const shortages = shortagesOf(thresholds, {
-      'memory.available': memoryLevel(declaredMemory),
+    const { capacity, available } = memoryLevel(declaredMemory)
+    const forPods = limitedCgroup === undefined ? Infinity : memoryLeftIn(limitedCgroup)
+    const levels = {
+      'memory.available': { capacity, available: Math.min(available, forPods) },
       'nodefs.available': nodeFs.bytes,
       'nodefs.inodesFree': nodeFs.inodes,
       'imagefs.available': imageFs.bytes,
       'imagefs.inodesFree': imageFs.inodes,
-    })
-    this.#evictor.report(shortages)
-    const [first] = shortages
+    }
+    const hard = shortagesOf(thresholds, levels)
+    const mild = soft === undefined ? [] : shortagesOf(soft.thresholds, levels)
+    this.#evictor.report([...hard, ...mild])
+    const [first] = [...hard, ...this.#evictor.overdue(mild)]
     // Unused images go before any pod. The next round shows whether that was enough.
     const isDisk = first !== undefined && pressureOf(first) === 'DiskPressure'
     const hasFreed = isDisk && (await this.#images.free(Infinity).catch(() => false))

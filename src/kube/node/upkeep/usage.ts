@@ -1,8 +1,9 @@
 import { lstat, readdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import type { Pod } from '../../api/generated/core.ts'
 import type { ContainerStats } from '../cri/generated/messages.ts'
 import { bareId } from '../cri/labels.ts'
+import { volumePath } from '../volumes/paths.ts'
 import type { UpkeepParts } from './parts.ts'
 import type { PodUsage, Usage } from './victims.ts'
 
@@ -27,7 +28,7 @@ export async function measurePods(
     }
     for (const { name, emptyDir } of pod.spec.volumes ?? []) {
       if (!withDisk || emptyDir === undefined || emptyDir.medium) continue
-      volumes.set(name, await measureTree(join(podDir(uid), 'volumes', name)))
+      volumes.set(name, await measureTree(volumePath(podDir(uid), 'emptyDir', name)))
     }
     usages.push({ pod, containers, volumes })
   }

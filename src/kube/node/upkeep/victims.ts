@@ -4,7 +4,7 @@ import { amountsOf, podRequests } from '../../api/objects/requests.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import { formatQuantity, NANO } from '../../api/quantity.ts'
 import { EVICTED } from '../pods/ending.ts'
-import type { Cause } from '../pods/model.ts'
+import type { Eviction } from '../pods/model.ts'
 import type { Shortage } from './thresholds.ts'
 
 const STORAGE = 'ephemeral-storage'
@@ -26,7 +26,7 @@ export interface PodUsage {
 /** A pod to evict. */
 export interface Victim {
   readonly pod: Pod
-  readonly cause: Cause
+  readonly cause: Eviction
 }
 
 /** The first victim: pods above their request, then the lowest priority, then the most excess. */
@@ -53,7 +53,8 @@ export function victimOf(shortage: Shortage, usages: readonly PodUsage[]): Victi
     return `Container ${name} was using ${amountText(used)}, request is ${requests?.[resource] ?? 0}, has larger consumption of ${resource}. `
   })
   const message = `The node was low on resource: ${resource}. ${amounts}. ${culprits.join('')}`
-  return { pod, cause: { reason: EVICTED, message } }
+  const { graceSecondsMax } = shortage
+  return { pod, cause: { reason: EVICTED, message, ...(graceSecondsMax && { graceSecondsMax }) } }
 }
 
 /** Whether a pod limits the size of an emptyDir on disk, or the storage of a container. */

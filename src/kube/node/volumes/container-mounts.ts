@@ -17,6 +17,8 @@ export interface ReadyVolume {
   readonly isManaged?: boolean
   /** Whether the runtime gives its files the pod's SELinux label, where SELinux runs. */
   readonly isRelabelled?: boolean
+  /** The name of the image that the runtime mounts. Such a volume has no path. */
+  readonly image?: string | undefined
   /** Whether the path is a block device. */
   readonly isBlock?: boolean
   /** Called when the pod's labels, annotations or spec have changed. */
@@ -46,6 +48,12 @@ export async function containerMounts(
     const { path, isReadOnly = false, isManaged = false, isRelabelled = false, isBlock } = volume
     if (isBlock) throw wrongMode(mount.name, 'Block', 'volumeMounts')
     const subPath = subPathOf(mount, expand)
+    const containerPath = posix.resolve('/', mount.mountPath)
+    if (volume.image !== undefined) {
+      const image = { image: mount.name, userSpecifiedImage: volume.image }
+      mounts.push({ containerPath, hostPath: '', readonly: true, image, imageSubPath: subPath })
+      continue
+    }
     const hostPath = subPath === '' ? path : join(bindDir, `${index}`)
     if (subPath !== '') {
       await bindSubPath(path, subPath, hostPath).catch((error: unknown) => {
@@ -53,10 +61,17 @@ export async function containerMounts(
         throw configError(`failed to prepare subPath for ${what}: ${errorText(error)}`)
       })
     }
-    const containerPath = posix.resolve('/', mount.mountPath)
     const readonly = mount.readOnly === true || isReadOnly || isManaged
     const propagation = PROPAGATIONS[mount.mountPropagation ?? 'None']
-    mounts.push({ containerPath, hostPath, readonly, propagation, selinuxRelabel: isRelabelled })
+    const isRecursive = (mount.recursiveReadOnly ?? 'Disabled') !== 'Disabled'
+    mounts.push({
+      containerPath,
+      hostPath,
+      readonly,
+      propagation,
+      selinuxRelabel: isRelabelled,
+      ...(isRecursive && { recursiveReadOnly: true }),
+    })
     if (isManaged && subPath === '') managed.push({ containerPath, hostPath })
   }
   for (const outer of managed) for (const inner of mounts) makeMountPoint(outer, inner)
@@ -78,12 +93,8 @@ export function containerDevices(
 
 /** Why a container's use of a volume cannot be honoured, if so. */
 export function refusalOf({ volumeMounts = [] }: Container): string | undefined {
-  for (const { name, recursiveReadOnly, bindMountOptions = [] } of volumeMounts) {
-    if (bindMountOptions.length > 0) return `volume "${name}": bindMountOptions are not supported`
-    if (recursiveReadOnly !== 'Enabled') continue
-    return `volume "${name}" requested recursive read-only mode, but it is not supported`
-  }
-  return undefined
+  const mount = volumeMounts.find(({ bindMountOptions = [] }) => bindMountOptions.length > 0)
+  return mount && `volume "${mount.name}": bindMountOptions are not supported`
 }
 
 /** The part of its volume that a mount shows; '' for all of it. Throws `StartError`. */

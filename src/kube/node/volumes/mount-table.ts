@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs'
-import { realpath, rm } from 'node:fs/promises'
+import { mkdir, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { hasCode, ifExists, isWithin, parseMountTable, runProgram } from '../../../os/index.ts'
 
@@ -15,6 +15,14 @@ export function mountPointsIn(mountinfo: string, dir: string): readonly string[]
 export async function ensureTmpfs(dir: string, options: readonly string[]): Promise<void> {
   if (statSync(dir).dev !== statSync(dirname(dir)).dev) return
   await runProgram(['mount', '-n', '-t', 'tmpfs', '-o', options.join(','), 'tmpfs', dir])
+}
+
+/** Shows a directory at a second path too, unless it is there already. */
+export async function ensureBind(source: string, target: string): Promise<void> {
+  await mkdir(target, { recursive: true })
+  const [from, to] = await Promise.all([stat(source), stat(target)])
+  if (from.dev === to.dev && from.ino === to.ino) return
+  await runProgram(['mount', '-n', '--bind', source, target])
 }
 
 /** Unmounts and deletes a tree, if it exists. It rejects rather than delete through a mount. */

@@ -28,8 +28,8 @@ const POD_UID = /^\w[\w.-]*$/
 
 /**
  * The volumes of a node's pods. `ROOT/pods/UID` has what is on disk. Files that the agent writes
- * are in `ROOT/memory/UID`, on one tmpfs for the node, so that an ordinary pod starts without a
- * mount. Containers get those read-only, so none can fill it.
+ * are in `ROOT/memory/UID`, on one tmpfs for the node. Containers get those read-only, so none can
+ * fill it. All but hostPaths are also at the kubelet's paths, `ROOT/pods/UID/volumes/PLUGIN/NAME`.
  */
 export class PodVolumes {
   readonly #world: ClientWorld
@@ -49,7 +49,7 @@ export class PodVolumes {
     })
   }
 
-  /** The pod's directory, which others may use too. An emptyDir is its `volumes/NAME`. */
+  /** The pod's directory, which others may use too. */
   podDir(podUid: string): string {
     if (!POD_UID.test(podUid)) throw new Error(`invalid pod UID "${podUid}"`)
     return join(this.#options.rootDir, 'pods', podUid)

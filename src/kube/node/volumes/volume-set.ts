@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { errorText } from '../../../base/index.ts'
-import type { Container, Pod, Volume } from '../../api/generated/core.ts'
+import type { Container, NFSVolumeSource, Pod, Volume } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
 import type { Device, Mount } from '../cri/generated/messages.ts'
@@ -22,7 +22,11 @@ import { asProjected } from './content.ts'
 import { setUpEmptyDir } from './empty-dir.ts'
 import { FileVolume, type VolumeWorld } from './file-volume.ts'
 import { setUpHostPath } from './host-path.ts'
-import { keepsLabels } from './mount-table.ts'
+import { ensureBind, keepsLabels } from './mount-table.ts'
+import { setUpNfs } from './nfs.ts'
+import { volumePath, type VolumeType } from './paths.ts'
+
+const FILE_TYPES = ['configMap', 'secret', 'downwardAPI'] as const
 
 /** Where the volumes of a pod live. */
 export interface PodDirs {
@@ -50,7 +54,7 @@ export class VolumeSet {
     this.#csi = csi
     this.#pod = pod
     setMaxListeners(0, this.#ending.signal)
-    mkdirSync(dirs.disk, { recursive: true, mode: 0o750 })
+    mkdirSync(join(dirs.disk, 'volumes'), { recursive: true, mode: 0o750 })
   }
 
   /** Takes a version of the pod, unless it is older than the one that it has. */
@@ -135,18 +139,25 @@ export class VolumeSet {
     const files = this.#files.get(name) ?? new FileVolume(this.#world, path, spec)
     this.#files.set(name, files)
     await files.setUp()
+    const type = FILE_TYPES.find((one) => volume[one] !== undefined) ?? 'projected'
+    await this.#track(this.#show(path, type, name))
     return { path, isManaged: true, isRelabelled: true }
   }
 
   async #setUpOther(volume: Volume): Promise<ReadyVolume> {
     const { client, node } = this.#world
     const pod = this.#pod
-    const { name, emptyDir, hostPath, ephemeral, persistentVolumeClaim } = volume
+    const { name, emptyDir, hostPath, nfs, ephemeral, persistentVolumeClaim } = volume
     const own = join(this.#dirs.disk, 'volumes', name)
     if (emptyDir) {
-      await setUpEmptyDir(own, emptyDir, pod, allocatableOf(node()))
-      return { path: own, isRelabelled: true }
+      // Release 0b232e7e kept it at `own`. There it stays, so that a rollback finds it too.
+      const path = existsSync(own) ? own : volumePath(this.#dirs.disk, 'emptyDir', name)
+      await setUpEmptyDir(path, emptyDir, pod, allocatableOf(node()))
+      await this.#show(path, 'emptyDir', name)
+      return { path, isRelabelled: true }
     }
+    if (volume.image) return { path: '', image: volume.image.reference ?? '' }
+    if (nfs) return this.#setUpNfs(name, nfs, [])
     if (hostPath) return setUpHostPath(hostPath).then(() => ({ path: hostPath.path }))
     if (volume.csi) return this.#setUpCsi({ pod, volume }, false)
     const claimName = claimNameOf(pod, volume)
@@ -157,10 +168,32 @@ export class VolumeSet {
     const isReadOnly = persistentVolumeClaim?.readOnly === true
     const use = { pod, claimName, isEphemeral: !!ephemeral, isReadOnly, marker: `${own}.owned` }
     const persistent = await volumeOfClaim(client, node(), use)
-    if (persistent.spec.csi) return this.#setUpCsi({ pod, volume, persistent }, isReadOnly)
+    const { metadata, spec } = persistent
+    if (spec.csi) return this.#setUpCsi({ pod, volume, persistent }, isReadOnly)
+    if (spec.nfs) {
+      const source = { ...spec.nfs, readOnly: spec.nfs.readOnly === true || isReadOnly }
+      return this.#setUpNfs(metadata.name, source, spec.mountOptions ?? [])
+    }
+    const path = await setUpNodePath(persistent, use)
+    if (spec.local) await this.#show(path, 'local', metadata.name)
     // As under the kubelet, a hostPath keeps its labels, on which the host's programs depend.
-    const isRelabelled = persistent.spec.local !== undefined && !isReadOnly
-    return { path: await setUpNodePath(persistent, use), isReadOnly, isRelabelled }
+    return { path, isReadOnly, isRelabelled: spec.local !== undefined && !isReadOnly }
+  }
+
+  async #setUpNfs(
+    name: string,
+    source: NFSVolumeSource,
+    options: readonly string[],
+  ): Promise<ReadyVolume> {
+    const path = volumePath(this.#dirs.disk, 'nfs', name)
+    await setUpNfs(path, source, options, this.#world.signal)
+    return { path, isReadOnly: source.readOnly === true }
+  }
+
+  /** Makes a volume that lives at `path` visible where the kubelet has it. */
+  async #show(path: string, type: VolumeType, name: string): Promise<void> {
+    this.#world.signal.throwIfAborted()
+    await ensureBind(path, volumePath(this.#dirs.disk, type, name))
   }
 
   async #setUpCsi(use: CsiUse, isClaimReadOnly: boolean): Promise<ReadyVolume> {

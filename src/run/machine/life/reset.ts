@@ -1,10 +1,12 @@
 // `keelson reset`: removes what `init` or `join` has made. Each step can be repeated after a kill.
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { LOCAL_DRIVER } from '../../../kube/addons/local-volumes/names.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
+import { logLinksDir } from '../../../kube/node/cri/logs.ts'
 import { removeTree } from '../../../kube/node/volumes/mount-table.ts'
+import { isKubeletDir, KUBELET_DIR } from '../../../kube/node/volumes/paths.ts'
 import { ifExists, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { STATE_DIR } from '../../containerd/own-containerd.ts'
@@ -83,6 +85,7 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
     await removeNetwork(node)
     await removeCgroups()
     await rm(join(node.cniConfDir, CNI_CONFIG_FILE), { force: true })
+    if (isKubeletDir(node.rootDir) && lstatSync(KUBELET_DIR).isSymbolicLink()) await rm(KUBELET_DIR)
   }
   tell('removing the files')
   if (hasOwnRuntime) {
@@ -94,7 +97,8 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
   // The records go last, so that a second run finds all the rest.
   const { client, node: nodeRecord, ...others } = FILES
   await remove(dir, [...Object.values(others), client, nodeRecord])
-  for (const folder of [node.podLogsDir, node.rootDir]) await removeIfEmpty(folder)
+  const { podLogsDir, rootDir } = node
+  for (const folder of [podLogsDir, logLinksDir(podLogsDir), rootDir]) await removeIfEmpty(folder)
   if (plan.hasUnit) await removeUnit(plan.config)
   await unlock()
 }

@@ -63,7 +63,7 @@ export class LoadBalancers {
     for (const service of signal.aborted ? [] : informers.of(Service).cache.list()) {
       if (service.spec.type !== 'LoadBalancer') continue
       const slices = informers.of(EndpointSlice).cache.find(serviceKeysOf, keyOf(service.metadata))
-      for (const port of proxiedPorts(service, slices, '')) {
+      for (const port of proxiedPorts(service, slices, { name: '' })) {
         for (const address of port.balancerIps) {
           if (!address.startsWith(LOOPBACK_BALANCER_PREFIX)) continue
           const key = `${address}:${port.port}/${port.protocol}`

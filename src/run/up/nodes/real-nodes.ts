@@ -29,8 +29,6 @@ const DISK_FLAGS = [
   '--image-gc-high-threshold=98',
   '--image-gc-low-threshold=95',
 ]
-/** The manifests of CSI drivers name the kubelet's directory. A node has a /var/lib of its own. */
-const KUBELET_LINK = '[ -e /var/lib/kubelet ] || ln -sfn keelson /var/lib/kubelet'
 const ROOT_WARNING =
   'the store has no login, so every user of this machine can now run pods as root'
 /** A service that keeps failing is reported again after this time. */
@@ -169,7 +167,6 @@ export class RealNodes {
       index,
       sandboxImage,
       mirrorPort: MIRROR_PORT,
-      prepare: KUBELET_LINK,
       services: { agent },
       onFailure: (cause) => this.#report(`${name}: ${cause}`),
     })

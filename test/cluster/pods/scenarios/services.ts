@@ -75,6 +75,24 @@ export const SERVICES: readonly PodScenario[] = [
     },
   },
   {
+    title: 'trafficDistribution keeps connections on their node while it has an endpoint',
+    async run(box) {
+      await Promise.all([
+        twoServers(box, 'near'),
+        box.start('client', { nodeName: box.nodes[1]?.name }),
+      ])
+      const { spec } = await box.service('near', { trafficDistribution: 'PreferSameNode' })
+      await hasTargets(
+        box,
+        'near',
+        ['a', 'b'].map((name) => `${box.get(Pod, name)?.status.podIP}:8080`),
+      )
+      await box.prints('only the near pod answers', 'client', answers(spec.clusterIP, 80), 'b')
+      await box.delete(Pod, 'b')
+      await box.prints('then the far one', 'client', answers(spec.clusterIP, 80), 'a')
+    },
+  },
+  {
     title: 'one hostPort serves three pods by address and protocol',
     async run(box) {
       const { name: nodeName, ip = '' } = box.nodes[0] ?? {}

@@ -14,6 +14,7 @@ import type { ClientWorld } from '../../../../src/kube/client/world.ts'
 import { findProgram } from '../../../../src/os/index.ts'
 import { keepsLabels, mountPointsIn } from '../../../../src/kube/node/volumes/mount-table.ts'
 import { bindSubPath } from '../../../../src/kube/node/volumes/sub-path.ts'
+import { nfsMountCommand } from '../../../../src/kube/node/volumes/nfs.ts'
 import { startWorld } from '../../client/world-rig.ts'
 import {
   accessOf,
@@ -103,12 +104,40 @@ inMountNamespace(() => {
     await t.rejects(startAt('f', 'CharDevice'), /is not a character device/)
     await t.rejects(startAt('f', 'BlockDevice'), /is not a block device/)
 
-    const image = { image: { reference: 'data:1' } }
-    await t.rejects(start(await createPod(world, [image])), /type image are not supported/)
-    await t.resolves(start(await createPod(world, [image], { mounts: [] })), 'unless it is unused')
-    const mounts = [{ readOnly: true, recursiveReadOnly: 'Enabled' }] as const
-    const recursive = await createPod(world, [{ emptyDir: {} }], { mounts })
-    await t.rejects(start(recursive), /recursive read-only/)
+    const iscsi = { iscsi: { targetPortal: '192.0.2.1', iqn: 'iqn.2001-04.test:disk', lun: 0 } }
+    await t.rejects(start(await createPod(world, [iscsi])), /type iscsi are not supported/)
+    await t.resolves(start(await createPod(world, [iscsi], { mounts: [] })), 'unless it is unused')
+  })
+
+  void t.test("an older release's emptyDir stays, and shows at the kubelet's path", async (t) => {
+    const world = await startWorld(t)
+    const root = scratchDir(t)
+    const { volumes, start } = startVolumes(t, world, root)
+    const pod = await createPod(world, [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }])
+    const dir = join(volumes.podDir(pod.metadata.uid), 'volumes')
+    const old = ['v0', 'v1'].map((name) => join(dir, name))
+    for (const path of old) mkdirSync(path, { recursive: true })
+    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', join(dir, 'v1')])
+    for (const path of old) writeFileSync(join(path, 'f'), 'kept')
+    t.strictSame(await start(pod), old)
+    await startVolumes(t, world, root).start(pod)
+    for (const name of ['v0', 'v1'])
+      t.equal(read(dir, 'kubernetes.io~empty-dir', name, 'f'), 'kept')
+    t.equal(mountsIn(root).length, 3, 'the next agent adds no mount')
+    await volumes.tearDown(pod.metadata.uid)
+    t.strictSame([await volumes.listPods(), mountsIn(root)], [[], []])
+  })
+
+  void t.test('the command for an NFS export has its options, and no others', async (t) => {
+    const source = { server: 'fd00::1', path: '/a b', readOnly: true }
+    t.equal(
+      nfsMountCommand('/dir', source, ['vers=4.2']).join('|'),
+      'mount|-t|nfs|-o|vers=4.2,ro|[fd00::1]:/a b|/dir',
+    )
+    t.throws(
+      () => nfsMountCommand('/dir', { server: '--bind', path: '/' }, []),
+      /no name of an NFS/,
+    )
   })
 
   void t.test('a claim leads to its volume, and fsGroup follows no link', async (t) => {
@@ -135,8 +164,8 @@ inMountNamespace(() => {
     await volumes.tearDown(pod.metadata.uid)
     t.ok(existsSync(join(path, 'd/f')))
 
-    await bind(world, 'nfs', { nfs: { server: 'files.test', path: '/' } })
-    await t.rejects(start(await podOf('nfs')), /type nfs are not supported/)
+    await bind(world, 'fc', { fc: { wwids: ['1'] } })
+    await t.rejects(start(await podOf('fc')), /type fc are not supported/)
     const spec = {
       accessModes: ['ReadWriteOnce'],
       resources: { requests: { storage: '1' } },

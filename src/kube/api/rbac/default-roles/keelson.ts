@@ -1,6 +1,7 @@
 // What Keelson's parts need beyond upstream's roles, which stay as they are.
 import type { Subject } from '../../generated/rbac.ts'
 import { CLOUD_SETTINGS } from '../../objects/cloud.ts'
+import { KUBE_DNS } from '../../objects/cluster-dns.ts'
 import { account, EVENTS, group, user, type RoleTable } from './notation.ts'
 
 /** The user of the API server's calls to the agents of nodes. */
@@ -28,6 +29,7 @@ export const KEELSON_ROLES: RoleTable = {
   'keelson:node-network': `get list watch on namespaces nodes pods services;
     get list watch on endpointslices in discovery.k8s.io;
     get list watch on networkpolicies in networking.k8s.io`,
+  'kube-system/keelson:node-network': `get list watch on configmaps named ${KUBE_DNS.name}`,
   'keelson:up-nodes': `${EVENTS};
     create delete get list patch watch on nodes;
     delete list watch on pods;
@@ -45,6 +47,7 @@ export const KEELSON_ROLES: RoleTable = {
 export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
+  'kube-system/keelson:node-network': [group('system:nodes')],
   'keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-system/keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-node-lease/keelson:up-nodes': UP_NODES.groups.map(group),

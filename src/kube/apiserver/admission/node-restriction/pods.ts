@@ -2,7 +2,8 @@ import type { JsonObject } from '../../../../proto/index.ts'
 import type { Pod, Volume } from '../../../api/generated/core.ts'
 import { isSameJson, valueAt } from '../../../api/json.ts'
 import { uidOf } from '../../../api/metadata.ts'
-import { MIRROR, referencesOf } from '../../authz/node/references.ts'
+import { MIRROR } from '../../../api/objects/pods.ts'
+import { referencesOf } from '../../authz/node/references.ts'
 import { currentPod, missing, type Check } from './check.ts'
 
 const ITSELF = 'with spec.nodeName set to itself'
@@ -66,7 +67,8 @@ const checkMirrorPod: Check = async (node, { object }, lookup) => {
   return referenced && `node "${node}" can not create pods that reference ${referenced}`
 }
 
-function referencedResource(pod: Pod): string | undefined {
+/** The first kind of object in the API that a pod needs. */
+export function referencedResource(pod: Pod): string | undefined {
   const references = referencesOf(pod)
   const direct = ['serviceaccounts', 'secrets', 'configmaps'] as const
   const found = direct.find((resource) => references[resource].length > 0)

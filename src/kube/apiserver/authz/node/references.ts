@@ -2,9 +2,6 @@
 import type { PersistentVolume, Pod, Volume } from '../../../api/generated/core.ts'
 import { claimNamesOf } from '../../../api/objects/volumes.ts'
 
-/** The annotation of a pod that only reflects a static pod of its node. */
-export const MIRROR = 'kubernetes.io/config.mirror'
-
 /** The names of the objects in its own namespace that a pod refers to, by resource. */
 export type PodReferences = Readonly<
   Record<

@@ -5,7 +5,8 @@ import type { ObjectCache } from '../../storage/object-cache.ts'
 import { objectPath } from '../../storage/registry-path.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { indexedField } from '../../storage/terms.ts'
-import { MIRROR, mountSecretsOf, referencesOf, type PodReferences } from './references.ts'
+import { MIRROR } from '../../../api/objects/pods.ts'
+import { mountSecretsOf, referencesOf, type PodReferences } from './references.ts'
 
 const NODE_NAME = 'spec.nodeName'
 
