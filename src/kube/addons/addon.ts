@@ -33,6 +33,14 @@ export interface Injection {
 export interface DefaultObject {
   readonly resource: Resource
   readonly object: { readonly metadata: ObjectName }
+  /** What the stored object lacks: a status, which a create drops, or a newer release's fields. */
+  readonly amend?: ((stored: KubeObject) => Amendment | undefined) | undefined
+}
+
+/** A merge patch. */
+export interface Amendment {
+  readonly patch: object
+  readonly subresource?: 'status'
 }
 
 /** The objects that show that an add-on is needed. */
@@ -45,8 +53,9 @@ export interface Use {
 export function defaultObject<Type extends KubeObject>(
   resource: Resource<Type>,
   object: NoInfer<Draft<Type>> & { readonly metadata: ObjectName },
+  amend?: (stored: Type) => Amendment | undefined,
 ): DefaultObject {
-  return { resource, object }
+  return { resource, object, amend: amend as DefaultObject['amend'] }
 }
 
 /** Declares that an add-on is needed by the objects of a resource, by default by all of them. */

@@ -5,6 +5,8 @@ import { parseRules } from '../api/rbac/default-roles/notation.ts'
 import { RBAC_GROUP } from '../api/rbac/rules.ts'
 import { defaultObject, type DefaultObject } from './addon.ts'
 
+const APPROVAL = 'api-approved.kubernetes.io'
+
 /** A column of `kubectl get`. Its type is a string unless it has another. */
 export type Column = readonly [
   name: string,
@@ -18,14 +20,16 @@ export interface DefinitionOptions {
   readonly categories?: readonly string[]
   /** The API server asks a CRD of a k8s.io group for an approval, or a note that it has none. */
   readonly approval?: string
+  /** Served beside the stored version, with the same schema. */
+  readonly otherVersions?: readonly string[]
 }
 
-/** The CRD of an add-on's kind, with one version. A status becomes a subresource. */
+/** The CRD of an add-on's kind, with one schema. A status becomes a subresource. */
 export function definitionOf(
   { apiVersion, kind, plural, isNamespaced }: Resource,
   openAPIV3Schema: JSONSchemaProps | undefined,
   columns: readonly Column[],
-  { shortNames, categories, approval }: DefinitionOptions = {},
+  { shortNames, categories, approval, otherVersions = [] }: DefinitionOptions = {},
 ): DefaultObject {
   const [group = '', name = ''] = apiVersion.split('/')
   const all: readonly Column[] = [...columns, ['Age', '.metadata.creationTimestamp', 'date']]
@@ -41,16 +45,25 @@ export function definitionOf(
       type,
     })),
   }
-  const annotations =
-    approval === undefined ? undefined : { 'api-approved.kubernetes.io': approval }
-  return defaultObject(CustomResourceDefinition, {
+  const annotations = approval === undefined ? undefined : { [APPROVAL]: approval }
+  const versions = [version, ...otherVersions.map((name) => ({ ...version, name, storage: false }))]
+  const definition = {
     metadata: { name: `${plural}.${group}`, annotations },
     spec: {
       group,
       scope: isNamespaced ? 'Namespaced' : 'Cluster',
       names: { kind, plural, shortNames, categories },
-      versions: [version],
+      versions,
     },
+  } as const
+  return defaultObject(CustomResourceDefinition, definition, ({ metadata, spec }) => {
+    // Another approval shows that the user has replaced the definition with that of its authors.
+    if (metadata.annotations?.[APPROVAL] !== approval) return undefined
+    const added = versions
+      .filter(({ name }) => spec.versions.every((stored) => stored.name !== name))
+      .map((one) => ({ ...one, storage: false }))
+    if (added.length === 0) return undefined
+    return { patch: { spec: { versions: [...spec.versions, ...added] } } }
   })
 }
 

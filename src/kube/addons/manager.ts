@@ -3,7 +3,7 @@ import { CustomResourceDefinition } from '../api/generated/apiextensions.ts'
 import { Namespace } from '../api/generated/core.ts'
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../api/generated/rbac.ts'
 import { isTrue } from '../api/objects/conditions.ts'
-import type { ObjectName } from '../api/objects/resource.ts'
+import type { KubeObject, ObjectName } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { account, parseRules } from '../api/rbac/default-roles/notation.ts'
 import { RBAC_GROUP } from '../api/rbac/rules.ts'
@@ -30,7 +30,10 @@ export async function startAddon(world: KubeWorld, addon: Addon, runAs: RunAs): 
   const { client } = world
   const own = { ...world, log: world.log.with({ addon: addon.name }) }
   await untilDone(own, async () => {
-    for (const one of (await addon.objects?.(client)) ?? []) await install(client, one)
+    const objects = (await addon.objects?.(client)) ?? []
+    // All CRDs are established at once, or each would lengthen the back-off.
+    for (const one of objects.filter(isCrd)) await createIfMissing(client, one)
+    for (const one of objects) await install(client, one)
   })
   if (world.signal.aborted) return
   await firstUse(world, addon)
@@ -86,28 +89,37 @@ async function untilDone(world: KubeWorld, attempt: () => Promise<void>): Promis
 
 /** Rejects while a CRD is not served, since its objects and informers come next. */
 async function install(client: KubeClient, one: DefaultObject): Promise<void> {
-  await createIfMissing(client, one)
+  const stored = await createIfMissing(client, one)
+  const amendment = one.amend?.(stored)
+  if (amendment !== undefined) {
+    const { patch, subresource } = amendment
+    const metadata = { resourceVersion: stored.metadata.resourceVersion }
+    await client.patch(one.resource, one.object.metadata, { ...patch, metadata }, { subresource })
+  }
   if (await isPendingCrd(client, one)) {
     throw new Error(`the CRD ${one.object.metadata.name} is not established`)
   }
 }
 
+function isCrd({ resource }: DefaultObject): boolean {
+  return resource.kind === CustomResourceDefinition.kind
+}
+
 async function isPendingCrd(client: KubeClient, one: DefaultObject): Promise<boolean> {
-  if (one.resource.kind !== CustomResourceDefinition.kind) return false
+  if (!isCrd(one)) return false
   const crd = await client.get(CustomResourceDefinition, one.object.metadata)
   return !isTrue(crd?.status?.conditions ?? [], 'Established')
 }
 
 /** Reads first, because a create passes admission, and a webhook that is down would refuse it. */
-async function createIfMissing(client: KubeClient, { resource, object }: DefaultObject) {
-  if ((await client.get(resource, object.metadata)) !== undefined) return
-  await client.create(resource, object).catch((error: unknown) => {
+async function createIfMissing(client: KubeClient, one: DefaultObject): Promise<KubeObject> {
+  const { resource, object } = one
+  const stored = await client.get(resource, object.metadata)
+  if (stored !== undefined) return stored
+  return client.create(resource, object).catch((error: unknown) => {
     if (!hasStatus(error, 409)) throw error
+    return createIfMissing(client, one)
   })
-  if (!('status' in object)) return
-  // A create drops the status.
-  const { metadata, status } = object
-  await client.patch(resource, metadata, { status }, { subresource: 'status' })
 }
 
 async function firstUse({ informers }: KubeWorld, { usedBy }: Addon): Promise<void> {

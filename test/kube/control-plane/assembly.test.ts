@@ -4,6 +4,8 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { defaultObject, inUse, type Addon } from '../../../src/kube/addons/addon.ts'
+import { GatewayClass, ReferenceGrant } from '../../../src/kube/addons/gateway-api/types.ts'
+import { ingress } from '../../../src/kube/addons/ingress/addon.ts'
 import { mesh } from '../../../src/kube/addons/mesh/addon.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
@@ -202,4 +204,54 @@ void t.test('an add-on changes the new pods of a labelled namespace', async (t) 
   const config = { namespace: 'shop', name: 'keelson-mesh-config.default' }
   const { data } = await eventually('its configuration exists', () => client.get(Secret, config))
   t.ok(data?.['haproxy.cfg'])
+})
+
+void t.test("an upgrade amends an earlier release's objects of Gateway API", async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const { client } = assemble(t, () => openStore(true))
+  const define = (plural: string, kind: string, name: string, approval: string) => {
+    const schema = {
+      openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+    }
+    const group = 'gateway.networking.k8s.io'
+    const annotations = { 'api-approved.kubernetes.io': approval }
+    const version = { name, served: true, storage: true, schema, subresources: { status: {} } }
+    return client.create(CustomResourceDefinition, {
+      metadata: { name: `${plural}.${group}`, annotations },
+      spec: {
+        group,
+        scope: kind === 'GatewayClass' ? 'Cluster' : 'Namespaced',
+        names: { kind, plural },
+        versions: [version],
+      },
+    })
+  }
+  const ours = "unapproved, Keelson's subset of Gateway API"
+  await define('gatewayclasses', 'GatewayClass', 'v1', ours)
+  await define('referencegrants', 'ReferenceGrant', 'v1beta1', ours)
+  const foreign = await define('tlsroutes', 'TLSRoute', 'v1alpha2', 'https://example.com/1')
+  const choice = { holder: 'a', controllers: [], runsScheduler: false }
+  const earlier = assemble(t, () => openStore(true), { ...choice, addons: [] })
+  const grant = { metadata: { namespace: 'default', name: 'old' }, spec: { from: [], to: [] } }
+  const metadata = { name: 'keelson' }
+  const spec = { controllerName: 'keelson.io/ingress' }
+  const ignore = (): undefined => undefined
+  await eventually('a grant', () => client.create(ReferenceGrant, grant).catch(ignore))
+  await eventually('a class', () => client.create(GatewayClass, { metadata, spec }).catch(ignore))
+  const lastTransitionTime = '1970-01-01T00:00:00Z'
+  const status = { conditions: [{ type: 'Accepted', status: 'True', lastTransitionTime }] }
+  await client.patch(GatewayClass, metadata, { status }, { subresource: 'status' })
+  await earlier.close()
+
+  assemble(t, () => openStore(true), { ...choice, addons: [ingress] })
+  const v1 = { ...ReferenceGrant, apiVersion: 'gateway.networking.k8s.io/v1' }
+  await eventually('the grant is served as v1', () => client.get(v1, grant.metadata))
+  const amended = await eventually('the class has features', async () => {
+    const found = await client.get(GatewayClass, metadata)
+    return found?.status?.supportedFeatures && found
+  })
+  t.equal(amended.status?.conditions?.[0]?.lastTransitionTime, amended.metadata.creationTimestamp)
+  const names = amended.status?.supportedFeatures?.map(({ name }) => name) ?? []
+  t.same(names, names.toSorted())
+  t.same((await client.get(CustomResourceDefinition, foreign.metadata))?.spec, foreign.spec)
 })

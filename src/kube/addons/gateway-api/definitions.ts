@@ -30,7 +30,7 @@ export const GATEWAY_DEFINITIONS: readonly DefaultObject[] = [
     ],
   ),
   crd(HTTPRoute, [], [['Hostnames', '.spec.hostnames']]),
-  crd(ReferenceGrant, ['refgrant'], []),
+  crd(ReferenceGrant, ['refgrant'], [], ['v1']),
   roleOf('view', 'get list watch on gateways httproutes referencegrants'),
   // No role may create Gateways, whose pods and addresses count against no namespace's quota.
   roleOf('edit', 'create delete deletecollection patch update on httproutes'),
@@ -45,6 +45,8 @@ function crd(
   resource: Resource,
   shortNames: readonly string[],
   columns: readonly Column[],
+  otherVersions: readonly string[] = [],
 ): DefaultObject {
-  return definitionOf(resource, SCHEMAS[resource.kind], columns, { ...SHARED, shortNames })
+  const options = { ...SHARED, shortNames, otherVersions }
+  return definitionOf(resource, SCHEMAS[resource.kind], columns, options)
 }

@@ -19,7 +19,10 @@ export interface Reference {
 /** Names the controller of its Gateways. */
 export interface GatewayClass extends KubeObject {
   readonly spec: { readonly controllerName: string; readonly parametersRef?: Reference }
-  readonly status?: { readonly conditions?: readonly Condition[] }
+  readonly status?: {
+    readonly conditions?: readonly Condition[]
+    readonly supportedFeatures?: readonly { readonly name: string }[]
+  }
 }
 export const GatewayClass: Resource<GatewayClass> = {
   apiVersion: `${GATEWAY_GROUP}/v1`,

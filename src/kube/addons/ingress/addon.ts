@@ -1,22 +1,11 @@
 import { Deployment } from '../../api/generated/apps.ts'
 import { Ingress, IngressClass } from '../../api/generated/networking.ts'
-import { timeText } from '../../api/times.ts'
 import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
 import { defaultObject, inUse, type Addon } from '../addon.ts'
 import { Gateway, GATEWAY_GROUP, GatewayClass, HTTPRoute } from '../gateway-api/types.ts'
 import { CONTROLLER_NAME, DEFAULT_CLASS_MARK, isGatewayRef, PROXY_LABEL } from './names.ts'
 
 const CLASS_NAME = 'keelson'
-
-/** The default class comes accepted, or its condition alone would load the controllers. */
-const ACCEPTED = {
-  type: 'Accepted',
-  status: 'True',
-  reason: 'Accepted',
-  message: '',
-  observedGeneration: 1,
-  lastTransitionTime: timeText(0),
-}
 
 /** Serves Ingresses and Gateways with HAProxy. */
 export const ingress: Addon = {
@@ -30,11 +19,11 @@ export const ingress: Addon = {
       spec: { controller: CONTROLLER_NAME },
     }),
     ...(await import('../gateway-api/definitions.ts')).GATEWAY_DEFINITIONS,
-    defaultObject(GatewayClass, {
-      metadata: { name: CLASS_NAME },
-      spec: { controllerName: CONTROLLER_NAME },
-      status: { conditions: [ACCEPTED] },
-    }),
+    defaultObject(
+      GatewayClass,
+      { metadata: { name: CLASS_NAME }, spec: { controllerName: CONTROLLER_NAME } },
+      (await import('./gateways/class-status.ts')).amendDefaultClass,
+    ),
   ],
   usedBy: [
     inUse(Ingress),

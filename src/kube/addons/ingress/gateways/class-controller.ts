@@ -1,8 +1,9 @@
 import type { View } from '../../../client/cache/view.ts'
 import { defineController, type Controller } from '../../../client/runner/controller.ts'
-import { conditionsOf, newWarnings, type Problem } from '../../gateway-api/conditions.ts'
+import { newWarnings, type Problem } from '../../gateway-api/conditions.ts'
 import { GatewayClass, type Gateway } from '../../gateway-api/types.ts'
 import { CONTROLLER_NAME } from '../names.ts'
+import { classStatusOf, refusalOf } from './class-status.ts'
 
 /** Accepts the GatewayClasses that name us. */
 export const gatewayClasses: Controller = defineController({
@@ -10,11 +11,9 @@ export const gatewayClasses: Controller = defineController({
   for: GatewayClass,
   plan(object, { now }) {
     if (object.spec.controllerName !== CONTROLLER_NAME) return {}
-    const verdicts = { Accepted: problemOf(object) }
-    const before = object.status?.conditions
     return {
-      status: { conditions: conditionsOf(verdicts, before, { object, now }) },
-      events: newWarnings(verdicts, before, object),
+      status: classStatusOf(object, now),
+      events: newWarnings({ Accepted: refusalOf(object) }, object.status?.conditions, object),
     }
   },
 })
@@ -29,11 +28,6 @@ export function isForeign(view: View, { spec }: Gateway): boolean {
 export function classProblemOf(view: View, { spec }: Gateway): Problem | undefined {
   const name = spec.gatewayClassName
   const found = view.get(GatewayClass, { name })
-  if (found !== undefined) return problemOf(found)
+  if (found !== undefined) return refusalOf(found)
   return { reason: 'Invalid', message: `the GatewayClass ${name} does not exist` }
-}
-
-function problemOf({ metadata, spec }: GatewayClass): Problem | undefined {
-  const message = `the GatewayClass ${metadata.name} has a parametersRef, which is not supported`
-  return spec.parametersRef && { reason: 'InvalidParameters', message }
 }
