@@ -4,7 +4,11 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { defaultObject, inUse, type Addon } from '../../../src/kube/addons/addon.ts'
-import { GatewayClass, ReferenceGrant } from '../../../src/kube/addons/gateway-api/types.ts'
+import {
+  Gateway,
+  GatewayClass,
+  ReferenceGrant,
+} from '../../../src/kube/addons/gateway-api/types.ts'
 import { ingress } from '../../../src/kube/addons/ingress/addon.ts'
 import { mesh } from '../../../src/kube/addons/mesh/addon.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
@@ -254,4 +258,10 @@ void t.test("an upgrade amends an earlier release's objects of Gateway API", asy
   const names = amended.status?.supportedFeatures?.map(({ name }) => name) ?? []
   t.same(names, names.toSorted())
   t.same((await client.get(CustomResourceDefinition, foreign.metadata))?.spec, foreign.spec)
+  const site = { namespace: 'default', name: 'site' }
+  const listeners = [{ name: 'http', protocol: 'HTTP', port: 80 }]
+  await client.create(Gateway, { metadata: site, spec: { gatewayClassName: 'keelson', listeners } })
+  await eventually('a Gateway is served without TLSRoute v1', async () => {
+    return (await client.get(Gateway, site))?.status?.listeners
+  })
 })

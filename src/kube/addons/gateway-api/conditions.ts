@@ -1,10 +1,10 @@
 import type { Condition } from '../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
-import type { KubeObject } from '../../api/objects/resource.ts'
+import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { warning, type Notice } from '../../client/events.ts'
 import { update, type Write } from '../../client/runner/writes.ts'
-import { HTTPRoute, type ParentRef, type ParentStatus } from './types.ts'
+import type { AnyRoute, ParentRef, ParentStatus } from './types.ts'
 
 /** Why a condition is false. */
 export interface Problem {
@@ -60,7 +60,8 @@ export function newWarnings(
  * carries the route's resourceVersion, so two controllers never undo each other.
  */
 export function planRouteStatus(
-  route: HTTPRoute,
+  resource: Resource<AnyRoute>,
+  route: AnyRoute,
   controllerName: string,
   parents: readonly { readonly parentRef: ParentRef; readonly verdicts: Verdicts }[],
   now: number,
@@ -76,5 +77,5 @@ export function planRouteStatus(
   })
   if (isSame(before, ours)) return { writes: [], events }
   const status = { parents: [...all.filter((parent) => !before.includes(parent)), ...ours] }
-  return { writes: [update(HTTPRoute, { ...route, status }, { subresource: 'status' })], events }
+  return { writes: [update(resource, { ...route, status }, { subresource: 'status' })], events }
 }

@@ -1,6 +1,6 @@
-import type { HostMatch, Match, NameValue, Route } from '../haproxy/model.ts'
+import type { HostMatch, Match, NameValue, PathMatch, Route } from '../haproxy/model.ts'
 import { isHeaderValue, isPath, isToken } from '../haproxy/syntax.ts'
-import type { HTTPRouteMatch } from './types.ts'
+import type { GRPCRouteMatch, HTTPRouteMatch } from './types.ts'
 import { demand, demandKnown, quoted } from './unsupported.ts'
 
 /** A match in the proxy's terms. Throws `Unsupported`. */
@@ -16,6 +16,26 @@ export function translateMatch(match: HTTPRouteMatch): Match {
     headers: exactValues(match.headers, (name) => name.toLowerCase()),
     query: exactValues(match.queryParams, (name) => name),
   }
+}
+
+/** A call of gRPC is a request for `/SERVICE/METHOD`. Throws `Unsupported`. */
+export function translateGrpcMatch(match: GRPCRouteMatch): Match {
+  demandKnown(match, ['method', 'headers'])
+  return {
+    path: match.method && grpcPathOf(match.method),
+    headers: exactValues(match.headers, (name) => name.toLowerCase()),
+  }
+}
+
+function grpcPathOf(match: NonNullable<GRPCRouteMatch['method']>): PathMatch {
+  const { type = 'Exact', service = '', method = '' } = match
+  demand(type === 'Exact', `methods of type ${type} are not supported`)
+  demand(service !== '' || method !== '', 'a method match needs a service or a method')
+  demand(/^[\w.]{0,1024}$/.test(service), `${quoted(service)} is not the name of a service`)
+  demand(/^\w{0,1024}$/.test(method), `${quoted(method)} is not the name of a method`)
+  if (service === '') return { type: 'suffix', value: `/${method}` }
+  const prefix = `/${service.replace(/^\./, '')}/`
+  return { type: method === '' ? 'prefix' : 'exact', value: prefix + method }
 }
 
 /** Of entries with the same name only the first counts. */
@@ -45,7 +65,7 @@ export function hostMatchOf(hostname: string): HostMatch {
  * Orders routes by Gateway API's precedence: host, exact path, longest prefix, method, number of
  * headers, number of query parameters. Sorting is stable, so list the oldest object's routes first.
  */
-export function byPrecedence(a: Route, b: Route): number {
+export function byPrecedence(a: Pick<Route, 'match'>, b: Pick<Route, 'match'>): number {
   const other = rankOf(b.match)
   return rankOf(a.match).reduce((order, rank, at) => order || (other[at] ?? 0) - rank, 0)
 }
@@ -55,7 +75,8 @@ function rankOf({ host, path, method, headers, query }: Match): readonly number[
     Number(host?.type === 'exact'),
     host?.name.length ?? 0,
     Number(path?.type === 'exact'),
-    path?.value.replace(/\/+$/, '').length ?? -1,
+    // A method of gRPC in any service comes after each named service.
+    path?.type === 'suffix' ? 0 : (path?.value.replace(/\/+$/, '').length ?? -1),
     Number(method !== undefined),
     headers?.length ?? 0,
     query?.length ?? 0,

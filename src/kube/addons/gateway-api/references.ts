@@ -1,6 +1,6 @@
 import type { View } from '../../client/cache/view.ts'
 import type { Problem } from './conditions.ts'
-import { GATEWAY_GROUP, ReferenceGrant, type Gateway, type HTTPRoute } from './types.ts'
+import { GATEWAY_GROUP, ReferenceGrant, type Gateway, type AnyRoute } from './types.ts'
 
 /** An object of the core group. */
 interface Target {
@@ -12,7 +12,7 @@ interface Target {
 /** The problem of a reference into another namespace that no ReferenceGrant there allows. */
 export function checkGrant(
   view: View,
-  referrer: HTTPRoute | Gateway,
+  referrer: AnyRoute | Gateway,
   { kind, namespace, name }: Target,
 ): Problem | undefined {
   const home = referrer.metadata.namespace

@@ -52,14 +52,24 @@ const MATCH = object({
   method: TEXT,
 })
 const WEIGHT: Schema = { type: 'integer', minimum: 0, maximum: 1_000_000, default: 1 }
+const BACKEND = { port: PORT, weight: WEIGHT }
+const BACKENDS = list(reference('', 'Service', { ...BACKEND, filters: FILTERS }), 16)
 const RULE = open({
   name: TEXT,
   matches: list(MATCH, 64, { default: [{ path: ALL_PATHS }] }),
   filters: FILTERS,
-  backendRefs: list(reference('', 'Service', { port: PORT, weight: WEIGHT, filters: FILTERS }), 16),
+  backendRefs: BACKENDS,
   timeouts: object({ request: TEXT, backendRequest: TEXT }),
   retry: open({ codes: list(INTEGER, 16), attempts: INTEGER }),
 })
+const GRPC_METHOD = object({ type: text('Exact'), service: TEXT, method: TEXT })
+const GRPC_RULE = open({
+  name: TEXT,
+  matches: list(object({ method: GRPC_METHOD, headers: VALUES }), 64),
+  filters: FILTERS,
+  backendRefs: BACKENDS,
+})
+const TLS_RULE = open({ name: TEXT, backendRefs: list(reference('', 'Service', BACKEND), 16) })
 
 const SELECTOR = object({
   matchLabels: TEXT_MAP,
@@ -97,6 +107,12 @@ const ROUTE = {
   hostnames: list(TEXT, 16),
   rules: list(RULE, 16, { default: [{ matches: [{ path: ALL_PATHS }] }] }),
 }
+const LOCAL = { ...KIND, name: TEXT }
+const AUTHORITIES = list(object(LOCAL, 'group', 'kind', 'name'), 8)
+const TLS_POLICY = {
+  targetRefs: list(object({ ...LOCAL, sectionName: TEXT }, 'group', 'kind', 'name'), 16),
+  validation: open({ hostname: TEXT, caCertificateRefs: AUTHORITIES }, 'hostname'),
+}
 const CLASS = { controllerName: TEXT, description: TEXT, parametersRef: ANY_OBJECT }
 
 function withStatus(spec: Schema): Schema {
@@ -110,5 +126,10 @@ export const SCHEMAS: Fields = {
     open({ gatewayClassName: TEXT, listeners: LISTENERS }, 'gatewayClassName', 'listeners'),
   ),
   HTTPRoute: withStatus(open(ROUTE)),
+  GRPCRoute: withStatus(open({ ...ROUTE, rules: list(GRPC_RULE, 16) })),
+  TLSRoute: withStatus(
+    open({ ...ROUTE, hostnames: list(TEXT, 1024), rules: list(TLS_RULE, 1) }, 'hostnames', 'rules'),
+  ),
+  BackendTLSPolicy: withStatus(open(TLS_POLICY, 'targetRefs', 'validation')),
   ReferenceGrant: object({ spec: object(GRANT, 'from', 'to') }, 'spec'),
 }

@@ -82,21 +82,79 @@ export interface ListenerStatus {
   readonly conditions: readonly Condition[]
 }
 
-/** Rules for the HTTP requests of Gateways or, in a mesh, of Services. */
-export interface HTTPRoute extends KubeObject {
+/** What the kinds of routes have in common. */
+interface RouteOf<Rule> extends KubeObject {
   readonly metadata: NamespacedMeta
   readonly spec: {
     readonly parentRefs?: readonly ParentRef[]
     readonly hostnames?: readonly string[]
-    readonly rules?: readonly HTTPRouteRule[]
+    readonly rules?: readonly Rule[]
   }
   readonly status?: { readonly parents?: readonly ParentStatus[] }
 }
+
+/** Rules for the HTTP requests of Gateways or, in a mesh, of Services. */
+export type HTTPRoute = RouteOf<HTTPRouteRule>
 export const HTTPRoute: Resource<HTTPRoute> = {
   apiVersion: `${GATEWAY_GROUP}/v1`,
   kind: 'HTTPRoute',
   plural: 'httproutes',
   isNamespaced: true,
+}
+
+// The user's own CRDs of the next kinds may be from a release that had no v1 of them.
+
+/** Rules for the gRPC calls of Gateways. */
+export type GRPCRoute = RouteOf<GRPCRouteRule>
+export const GRPCRoute: Resource<GRPCRoute> = {
+  apiVersion: `${GATEWAY_GROUP}/v1`,
+  kind: 'GRPCRoute',
+  plural: 'grpcroutes',
+  isNamespaced: true,
+  isOptional: true,
+}
+
+/** Passes TLS connections on by their server name. */
+export type TLSRoute = RouteOf<RouteRule>
+export const TLSRoute: Resource<TLSRoute> = {
+  apiVersion: `${GATEWAY_GROUP}/v1`,
+  kind: 'TLSRoute',
+  plural: 'tlsroutes',
+  isNamespaced: true,
+  isOptional: true,
+}
+
+/** A route of any kind. */
+export type AnyRoute = RouteOf<RouteRule>
+
+/** The kinds of routes. */
+export const ROUTE_RESOURCES: readonly Resource<AnyRoute>[] = [HTTPRoute, GRPCRoute, TLSRoute]
+
+/** Makes Gateways call the pods of Services by TLS. */
+export interface BackendTLSPolicy extends KubeObject {
+  readonly metadata: NamespacedMeta
+  readonly spec: {
+    readonly targetRefs?: readonly (Reference & { readonly sectionName?: string })[]
+    readonly validation: {
+      readonly hostname: string
+      readonly caCertificateRefs?: readonly Reference[]
+    }
+  }
+  readonly status?: { readonly ancestors?: readonly AncestorStatus[] }
+}
+export const BackendTLSPolicy: Resource<BackendTLSPolicy> = {
+  apiVersion: `${GATEWAY_GROUP}/v1`,
+  kind: 'BackendTLSPolicy',
+  plural: 'backendtlspolicies',
+  isNamespaced: true,
+  isOptional: true,
+}
+
+/** What one controller says about a policy for one Gateway. */
+export interface AncestorStatus {
+  readonly ancestorRef: ParentRef
+  readonly controllerName: string
+  readonly conditions: readonly Condition[]
 }
 
 /** What a route attaches to; a Gateway by default. */
@@ -112,12 +170,27 @@ export interface ParentStatus {
   readonly conditions: readonly Condition[]
 }
 
-/** What happens to the requests that any of `matches` selects. */
-export interface HTTPRouteRule {
+/** What the rules of all routes have. */
+export interface RouteRule {
   readonly name?: string
+  readonly backendRefs?: readonly BackendRef[]
+}
+
+/** What happens to the calls that any of `matches` selects. */
+export interface GRPCRouteRule extends RouteRule {
+  readonly matches?: readonly GRPCRouteMatch[]
+  readonly filters?: readonly HTTPRouteFilter[]
+}
+
+/** Conditions that must all hold. */
+export interface GRPCRouteMatch extends Pick<HTTPRouteMatch, 'headers'> {
+  readonly method?: { readonly type?: string; readonly service?: string; readonly method?: string }
+}
+
+/** What happens to the requests that any of `matches` selects. */
+export interface HTTPRouteRule extends RouteRule {
   readonly matches?: readonly HTTPRouteMatch[]
   readonly filters?: readonly HTTPRouteFilter[]
-  readonly backendRefs?: readonly BackendRef[]
   readonly timeouts?: { readonly request?: string; readonly backendRequest?: string }
   readonly retry?: { readonly codes?: readonly number[]; readonly attempts?: number }
 }

@@ -8,7 +8,7 @@ export interface ProxyModel {
 }
 
 /** A port on which the proxy accepts connections. */
-export type Listener = HttpListener | TcpListener
+export type Listener = HttpListener | TcpListener | SniListener
 
 /** What all listeners have. */
 export interface Binding {
@@ -25,11 +25,25 @@ export interface HttpListener extends Binding {
   readonly routes: readonly Route[]
   /** Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. */
   readonly isEdge?: boolean | undefined
+  /** Lets a client be silent within a request for an hour, as in a stream of gRPC. */
+  readonly hasStreams?: boolean | undefined
 }
 
 /** Passes each connection to one of its backends. */
 export interface TcpListener extends Binding {
   readonly protocol: 'tcp'
+  readonly backends: readonly Backend[]
+}
+
+/** Passes TLS on unread, by the first route for the name (SNI). Without one it closes. */
+export interface SniListener extends Binding {
+  readonly protocol: 'sni'
+  readonly routes: readonly SniRoute[]
+}
+
+/** Where the connections for a name go. Without a host it matches every name. */
+export interface SniRoute {
+  readonly match: Pick<Match, 'host'>
   readonly backends: readonly Backend[]
 }
 
@@ -77,7 +91,7 @@ export interface HostMatch {
 
 /** A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`. */
 export interface PathMatch {
-  readonly type: 'exact' | 'prefix'
+  readonly type: 'exact' | 'prefix' | 'suffix'
   readonly value: string
 }
 

@@ -6,6 +6,12 @@ import type { Index } from '../../client/cache/cache.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { Pool, Server } from './model.ts'
 
+/** Stands for servers that must not or cannot be called. Its requests get 503. */
+export const UNAVAILABLE: Pool = { name: 'not-found', servers: [] }
+
+/** {@link poolOf}, or a function that adds to its result. */
+export type FindPool = typeof poolOf
+
 /** The key of the Service that a slice belongs to. */
 export function serviceKeyOf({ metadata: { namespace, labels } }: EndpointSlice): string {
   return keyOf({ namespace, name: labels?.['kubernetes.io/service-name'] ?? '' })

@@ -1,7 +1,7 @@
 import { LONGEST_TIMEOUT_MS } from './actions.ts'
 import { Configuration, type ProxyFiles } from './configuration.ts'
 import type { HttpListener, Listener, ProxyModel } from './model.ts'
-import { routeLines, tcpLines } from './routing.ts'
+import { routeLines, sniLines, tcpLines } from './routing.ts'
 import { bindTlsOptions } from './tls.ts'
 import { integer, socketAddress } from './words.ts'
 
@@ -13,10 +13,7 @@ const ANY_ADDRESS = '0.0.0.0'
  */
 export function renderProxy(model: ProxyModel, config = new Configuration()): ProxyFiles {
   for (const listener of model.listeners) {
-    const lines =
-      listener.protocol === 'http'
-        ? httpLines(config, listener)
-        : ['mode tcp', ...tcpLines(config, listener.backends)]
+    const lines = frontendLines(config, listener)
     const bind = bindLine(config, listener)
     config.section(`frontend port-${integer(listener.port)}`, [bind, ...lines])
   }
@@ -53,6 +50,12 @@ export function innerSocket(id: number): string {
   return `abns@keelson-proxy-${integer(id)}`
 }
 
+function frontendLines(config: Configuration, listener: Listener): readonly string[] {
+  if (listener.protocol === 'http') return httpLines(config, listener)
+  if (listener.protocol === 'sni') return ['mode tcp', ...sniLines(config, listener.routes)]
+  return ['mode tcp', ...tcpLines(config, listener.backends)]
+}
+
 function bindLine(config: Configuration, listener: Listener): string {
   const { protocol, address = ANY_ADDRESS, port, tls } = listener
   const options = tls === undefined ? [] : bindTlsOptions(config, tls)
@@ -61,9 +64,10 @@ function bindLine(config: Configuration, listener: Listener): string {
 }
 
 function httpLines(config: Configuration, listener: HttpListener): readonly string[] {
-  const { port, tls, routes, isEdge = false } = listener
+  const { port, tls, routes, isEdge = false, hasStreams = false } = listener
   const scheme = tls === undefined ? 'http' : 'https'
   const lines = [
+    ...(hasStreams ? ['timeout client 1h'] : []),
     ...(isEdge ? edgeLines(scheme) : []),
     ...(tls?.clientCa === undefined ? handOverLines(config, port) : []),
     ...routeLines(config, routes, scheme),

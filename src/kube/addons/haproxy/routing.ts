@@ -1,7 +1,7 @@
 import { assert } from '../../../base/index.ts'
 import { forward, forwardTcp, redirect, respond } from './actions.ts'
 import type { Configuration } from './configuration.ts'
-import type { Backend, HostMatch, Match, PathMatch, Route } from './model.ts'
+import type { Backend, HostMatch, Match, PathMatch, Route, SniRoute } from './model.ts'
 import { CHOSEN, split, type Choice } from './split.ts'
 import { isToken } from './syntax.ts'
 import { argument, word } from './words.ts'
@@ -52,6 +52,29 @@ export function tcpLines(config: Configuration, backends: readonly Backend[]): r
   ]
 }
 
+/** The lines of a TCP frontend that choose a route by the name in the client's TLS handshake. */
+export function sniLines(config: Configuration, routes: readonly SniRoute[]): readonly string[] {
+  const rule = 'tcp-request content'
+  const isChosen = `{ var(${CHOSEN}) -m found }`
+  const splits: string[] = []
+  const rules = routes.map(({ match: { host }, backends }) => {
+    const choice = split(config, rule, backends, ({ pool }) => forwardTcp(config, pool))
+    splits.push(...(choice?.lines ?? []))
+    const name = choice?.name ?? forwardTcp(config, undefined)
+    const isHost = host === undefined ? '' : ` { ${hostTest(host)} }`
+    return `${rule} set-var(${CHOSEN}) str(${name}) if !${isChosen}${isHost}`
+  })
+  return [
+    'tcp-request inspect-delay 10s',
+    `${rule} reject unless { req.ssl_sni -m found }`,
+    `${rule} set-var(txn.host) req.ssl_sni,lower`,
+    ...rules,
+    ...splits,
+    `${rule} reject unless ${isChosen}`,
+    `use_backend %[var(${CHOSEN})]`,
+  ]
+}
+
 function choiceOf(config: Configuration, route: Route, scheme: 'http' | 'https'): Choice {
   const { action } = route
   const only = (name: string): Choice => ({ name, lines: [] })
@@ -82,6 +105,7 @@ function hostTest({ type, name }: HostMatch): string {
 
 function pathTests({ type, value }: PathMatch): readonly string[] {
   if (type === 'exact') return [equals('path', value)]
+  if (type === 'suffix') return [`path -m end -- ${word(value)}`]
   const prefix = value.replace(/\/+$/, '')
   return prefix === '' ? [] : [`path,concat(/) -m beg -- ${word(`${prefix}/`)}`]
 }

@@ -2,7 +2,7 @@ import { Deployment } from '../../api/generated/apps.ts'
 import { Ingress, IngressClass } from '../../api/generated/networking.ts'
 import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
 import { defaultObject, inUse, type Addon } from '../addon.ts'
-import { Gateway, GATEWAY_GROUP, GatewayClass, HTTPRoute } from '../gateway-api/types.ts'
+import { Gateway, GATEWAY_GROUP, GatewayClass, ROUTE_RESOURCES } from '../gateway-api/types.ts'
 import { CONTROLLER_NAME, DEFAULT_CLASS_MARK, isGatewayRef, PROXY_LABEL } from './names.ts'
 
 const CLASS_NAME = 'keelson'
@@ -11,7 +11,8 @@ const CLASS_NAME = 'keelson'
 export const ingress: Addon = {
   name: 'ingress',
   rules: `${EVENTS}; update on ingresses/status in networking.k8s.io;
-    update on gatewayclasses/status gateways/status httproutes/status in ${GATEWAY_GROUP}`,
+    update on gatewayclasses/status gateways/status httproutes/status in ${GATEWAY_GROUP};
+    update on grpcroutes/status tlsroutes/status backendtlspolicies/status in ${GATEWAY_GROUP}`,
   systemRules: 'create delete patch update on secrets services deployments in core apps',
   objects: async () => [
     defaultObject(IngressClass, {
@@ -28,7 +29,9 @@ export const ingress: Addon = {
   usedBy: [
     inUse(Ingress),
     inUse(Gateway),
-    inUse(HTTPRoute, ({ spec }) => spec.parentRefs?.some(isGatewayRef) === true),
+    ...ROUTE_RESOURCES.map((kind) =>
+      inUse(kind, ({ spec }) => spec.parentRefs?.some(isGatewayRef) === true),
+    ),
     inUse(
       GatewayClass,
       ({ metadata }) => metadata.name !== CLASS_NAME || metadata.generation !== 1,

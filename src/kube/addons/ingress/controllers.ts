@@ -1,8 +1,17 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { gatewayClasses } from './gateways/class-controller.ts'
 import { gateways } from './gateways/gateway-controller.ts'
-import { httpRoutes } from './gateways/route-controller.ts'
+import { backendTlsPolicies } from './gateways/policy-controller.ts'
+import { grpcRoutes, httpRoutes, tlsRoutes } from './gateways/route-controller.ts'
 import { ingresses } from './ingresses/controller.ts'
 
 /** The controllers of the add-on. */
-export const CONTROLLERS: readonly Controller[] = [ingresses, gatewayClasses, gateways, httpRoutes]
+export const CONTROLLERS: readonly Controller[] = [
+  ingresses,
+  gatewayClasses,
+  gateways,
+  httpRoutes,
+  grpcRoutes,
+  tlsRoutes,
+  backendTlsPolicies,
+]

@@ -19,7 +19,7 @@ import {
   type Watch,
 } from '../../client/runner/controller.ts'
 import { create, update } from '../../client/runner/writes.ts'
-import { resolveServices, translateRoute } from '../gateway-api/http-route.ts'
+import { resolveServices, translateRoute } from '../gateway-api/routes.ts'
 import { HTTPRoute, ReferenceGrant } from '../gateway-api/types.ts'
 import { AccessPolicy } from './access-policy.ts'
 import { outboundOf } from './destinations.ts'

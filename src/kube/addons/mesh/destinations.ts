@@ -3,7 +3,7 @@ import { Service, type Pod, type ServicePort } from '../../api/generated/core.ts
 import { compareText, isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
 import { isProblem } from '../gateway-api/conditions.ts'
-import { resolveServices, translateRoute, type Resolve } from '../gateway-api/http-route.ts'
+import { resolveServices, translateRoute, type Resolve } from '../gateway-api/routes.ts'
 import { byPrecedence } from '../gateway-api/matches.ts'
 import type { HTTPRoute } from '../gateway-api/types.ts'
 import type { ClientTls, Pool, Route, Server } from '../haproxy/model.ts'

@@ -7,7 +7,7 @@ import type { Index } from '../../client/cache/cache.ts'
 import type { View } from '../../client/cache/view.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { isProblem, planRouteStatus, type Problem } from '../gateway-api/conditions.ts'
-import { resolveServices, translateRoute } from '../gateway-api/http-route.ts'
+import { resolveServices, translateRoute } from '../gateway-api/routes.ts'
 import { HTTPRoute, ReferenceGrant, type ParentRef, type Reference } from '../gateway-api/types.ts'
 import { isInMesh, isMember } from './members.ts'
 
@@ -90,7 +90,7 @@ export const routeStatus: Controller = defineController({
       const refusal = isProblem(attachment) ? attachment : unsupported
       return { parentRef, verdicts: { Accepted: refusal, ResolvedRefs: unresolved } }
     })
-    return planRouteStatus(route, CONTROLLER_NAME, parents, context.now)
+    return planRouteStatus(HTTPRoute, route, CONTROLLER_NAME, parents, context.now)
   },
 })
 

@@ -27,6 +27,8 @@ export interface Resource<Type extends KubeObject = KubeObject> {
   readonly kind: string
   readonly plural: string
   readonly isNamespaced: boolean
+  /** The server may lack this version of a CRD. Until it has it, an informer holds no objects. */
+  readonly isOptional?: boolean
   /** Never set. It lets the compiler infer `Type`. */
   readonly type?: Type
 }

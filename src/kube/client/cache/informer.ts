@@ -132,6 +132,7 @@ export class Informer<Type extends KubeObject> {
       .list(this.#resource, this.#options)
       .catch((error: unknown) => {
         this.#needsList = true
+        if (this.#resource.isOptional === true && hasStatus(error, 404)) this.#release(satisfied)
         throw error
       })
     const listed = new Set(items.map(({ metadata }) => metadata.uid))

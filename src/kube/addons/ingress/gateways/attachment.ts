@@ -1,11 +1,11 @@
 import { Namespace } from '../../../api/generated/core.ts'
 import { keyOf } from '../../../api/objects/resource.ts'
 import { selectorMatches } from '../../../api/objects/selectors.ts'
-import type { Index } from '../../../client/cache/cache.ts'
 import type { View } from '../../../client/cache/view.ts'
-import type { Problem } from '../../gateway-api/conditions.ts'
+import { isProblem, type Problem } from '../../gateway-api/conditions.ts'
 import {
-  HTTPRoute,
+  ROUTE_RESOURCES,
+  type AnyRoute,
   type Gateway,
   type GatewayListener,
   type ParentRef,
@@ -20,36 +20,50 @@ export interface Attachment {
 }
 
 /** The key of the Gateway that a route's reference names. */
-export function parentKeyOf(route: HTTPRoute, { namespace, name }: ParentRef): string {
+export function parentKeyOf(route: AnyRoute, { namespace, name }: ParentRef): string {
   return keyOf({ namespace: namespace ?? route.metadata.namespace, name })
 }
 
 /** A route's references to Gateways. */
-export function gatewayRefsOf(route: HTTPRoute): readonly ParentRef[] {
+export function gatewayRefsOf(route: AnyRoute): readonly ParentRef[] {
   return route.spec.parentRefs?.filter(isGatewayRef) ?? []
 }
 
 /** The keys of the Gateways that a route names. */
-export function gatewayKeysOf(route: HTTPRoute): readonly string[] {
+export function gatewayKeysOf(route: AnyRoute): readonly string[] {
   return [...new Set(gatewayRefsOf(route).map((ref) => parentKeyOf(route, ref)))]
 }
 
-/** Routes by the keys of their Gateways. */
-export const ROUTES_BY_GATEWAY: Index<HTTPRoute> = { resource: HTTPRoute, termsOf: gatewayKeysOf }
+/** The keys of the Services that a route names as backends. */
+export function serviceKeysOf({ metadata, spec }: AnyRoute): readonly string[] {
+  return (spec.rules ?? [])
+    .flatMap(({ backendRefs = [] }) => backendRefs)
+    .map(({ namespace = metadata.namespace, name }) => keyOf({ namespace, name }))
+}
 
-/** Routes by the keys of their backends. */
-export const ROUTES_BY_SERVICE: Index<HTTPRoute> = {
-  resource: HTTPRoute,
-  termsOf: ({ metadata, spec }) =>
-    (spec.rules ?? [])
-      .flatMap(({ backendRefs = [] }) => backendRefs)
-      .map(({ namespace = metadata.namespace, name }) => keyOf({ namespace, name })),
+/** The routes of all kinds that name a Gateway. */
+export function routesOfGateway(view: View, key: string): readonly AnyRoute[] {
+  return ROUTE_RESOURCES.flatMap((resource) => view.find({ resource, termsOf: gatewayKeysOf }, key))
+}
+
+/** The routes of all kinds that name a Service as a backend. */
+export function routesToService(view: View, key: string): readonly AnyRoute[] {
+  return ROUTE_RESOURCES.flatMap((resource) => view.find({ resource, termsOf: serviceKeysOf }, key))
+}
+
+/** The listeners of a Gateway that any of a route's references attaches it to. */
+export function attachmentsOf(view: View, route: AnyRoute, gateway: Gateway): Attachment[] {
+  const all = gatewayRefsOf(route)
+    .filter((ref) => parentKeyOf(route, ref) === keyOf(gateway.metadata))
+    .map((ref) => attach(view, route, ref, gateway))
+    .flatMap((result) => (isProblem(result) ? [] : result))
+  return [...new Map(all.map((one) => [one.listener, one])).values()]
 }
 
 /** The listeners that one reference attaches a route to, or why there are none. */
 export function attach(
   view: View,
-  route: HTTPRoute,
+  route: AnyRoute,
   ref: ParentRef,
   gateway: Gateway,
 ): readonly Attachment[] | Problem {
@@ -61,14 +75,14 @@ export function attach(
   )
   if (named.length === 0) return none('NoMatchingParent', 'has this sectionName and port')
   const { namespace } = route.metadata
-  const allowing = named.filter((listener) => allows(view, gateway, listener, namespace))
+  const allowing = named.filter((listener) => allows(view, gateway, listener, route))
   if (allowing.length === 0)
-    return none('NotAllowedByListeners', `allows HTTPRoutes of ${namespace}`)
+    return none('NotAllowedByListeners', `allows ${route.kind}s of ${namespace}`)
   const wanted = route.spec.hostnames?.length ? route.spec.hostnames : ['']
   const attachments = allowing
     .map((listener) => ({
       listener,
-      hostnames: wanted.flatMap((one) => narrower(one, listener.hostname ?? '')),
+      hostnames: [...new Set(wanted.flatMap((one) => narrower(one, listener.hostname ?? '')))],
     }))
     .filter(({ hostnames }) => hostnames.length > 0)
   return attachments.length > 0
@@ -88,8 +102,9 @@ function narrower(a: string, b: string): readonly string[] {
   return covers(b, a) ? [a] : []
 }
 
-function allows(view: View, gateway: Gateway, listener: GatewayListener, name: string): boolean {
-  if (kindsOf(listener).supported.length === 0) return false
+function allows(view: View, gateway: Gateway, listener: GatewayListener, route: AnyRoute): boolean {
+  if (!kindsOf(listener).supported.some(({ kind }) => kind === route.kind)) return false
+  const name = route.metadata.namespace
   const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {}
   if (from === 'Selector')
     return selectorMatches(selector, view.get(Namespace, { name })?.metadata.labels)

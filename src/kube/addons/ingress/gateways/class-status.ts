@@ -6,6 +6,9 @@ import { CONTROLLER_NAME } from '../names.ts'
 
 /** By their names in Gateway API's conformance suite, and sorted, as the API demands. */
 const FEATURES = [
+  'BackendTLSPolicy',
+  'GRPCRoute',
+  'GRPCRouteNamedRouteRule',
   'Gateway',
   'GatewayHTTPListenerIsolation',
   'GatewayPort8080',
@@ -29,6 +32,7 @@ const FEATURES = [
   'HTTPRouteResponseHeaderModification',
   'HTTPRouteSchemeRedirect',
   'ReferenceGrant',
+  'TLSRoute',
 ]
 
 /** Why a class of ours is not accepted. */

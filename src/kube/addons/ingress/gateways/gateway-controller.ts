@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { Node, Secret } from '../../../api/generated/core.ts'
-import { keyOf, oldestFirst, type ObjectName } from '../../../api/objects/resource.ts'
+import { keyOf, type ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { defineController, watch, type Controller } from '../../../client/runner/controller.ts'
 import type { Problem } from '../../gateway-api/conditions.ts'
-import { Gateway, type HTTPRoute } from '../../gateway-api/types.ts'
+import { Gateway, type AnyRoute } from '../../gateway-api/types.ts'
 import { describeUnknown } from '../../gateway-api/unsupported.ts'
 import { renderProxy } from '../../haproxy/render.ts'
 import { fit, type Built } from '../fit.ts'
@@ -13,9 +13,10 @@ import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
 import { proxyAt, removeProxy, writeProxy } from '../proxy-objects.ts'
 import { headerLimitOf, readSettings, type Settings } from '../settings.ts'
-import { ROUTES_BY_GATEWAY } from './attachment.ts'
+import { routesOfGateway } from './attachment.ts'
 import { classProblemOf, isForeign } from './class-controller.ts'
 import { acceptedListeners } from './listeners.ts'
+import { bySeniority } from './rivals.ts'
 import { gatewayStatusOf } from './status.ts'
 import { GatewayTranslation } from './translation.ts'
 import { GATEWAY_ANNOTATION, GATEWAY_WATCHES } from './watches.ts'
@@ -36,7 +37,7 @@ export const gateways: Controller = defineController<Gateway, Reported>({
     const problem = classProblemOf(context, gateway) ?? specProblemOf(gateway)
     const spec = lastGood.keep(gateway, problem ? undefined : gateway.spec)
     const inForce = { ...gateway, spec: spec ?? gateway.spec }
-    const routes = context.find(ROUTES_BY_GATEWAY, key).toSorted(oldestFirst)
+    const routes = routesOfGateway(context, key).toSorted(bySeniority)
     const built = fit(routes, (some) =>
       build(context, inForce, some, new LastGood(lastGood), settings),
     )
@@ -80,7 +81,7 @@ function specProblemOf(gateway: Gateway): Problem | undefined {
 function build(
   view: View,
   gateway: Gateway,
-  routes: readonly HTTPRoute[],
+  routes: readonly AnyRoute[],
   lastGood: LastGood,
   settings: Settings,
 ): Built & Pick<GatewayTranslation, 'attached'> {

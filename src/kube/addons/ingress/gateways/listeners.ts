@@ -9,7 +9,11 @@ import { describeUnknown, quoted } from '../../gateway-api/unsupported.ts'
 import { isHostPattern } from '../../haproxy/syntax.ts'
 import { STATUS_PORT } from '../names.ts'
 
-const HTTP_ROUTE: RouteKind = { group: GATEWAY_GROUP, kind: 'HTTPRoute' }
+const KINDS_BY_PROTOCOL = new Map([
+  ['HTTP', ['HTTPRoute', 'GRPCRoute']],
+  ['HTTPS', ['HTTPRoute', 'GRPCRoute']],
+  ['TLS', ['TLSRoute']],
+])
 
 /** Why a listener is not accepted, whatever the others are. */
 export function listenerProblemOf(listener: GatewayListener): Problem | undefined {
@@ -18,17 +22,23 @@ export function listenerProblemOf(listener: GatewayListener): Problem | undefine
     reason,
     message: `listener ${name}: ${text}`,
   })
-  if (!isHttp(listener)) {
-    return problem('UnsupportedProtocol', `the protocol ${quoted(protocol)} is not HTTP or HTTPS`)
+  if (!KINDS_BY_PROTOCOL.has(protocol)) {
+    return problem(
+      'UnsupportedProtocol',
+      `the protocol ${quoted(protocol)} is not HTTP, HTTPS or TLS`,
+    )
   }
   if (port === STATUS_PORT) return problem('PortUnavailable', `port ${port} serves the metrics`)
   if (hostname !== undefined && !isHostPattern(hostname)) {
     return problem('UnsupportedValue', `${quoted(hostname)} is not a host name`)
   }
+  if (isTerminatingTls(listener)) {
+    return problem('UnsupportedValue', 'the protocol TLS needs tls.mode Passthrough')
+  }
   if (tls === undefined) return undefined
   if (protocol === 'HTTP') return problem('UnsupportedValue', 'tls needs the protocol HTTPS')
   const unknown =
-    (tls.mode ?? 'Terminate') === 'Terminate'
+    protocol === 'TLS' || (tls.mode ?? 'Terminate') === 'Terminate'
       ? describeUnknown(tls, ['mode', 'certificateRefs'])
       : 'tls.mode must be Terminate'
   return unknown === undefined ? undefined : problem('UnsupportedValue', unknown)
@@ -62,18 +72,23 @@ export function kindsOf(listener: GatewayListener): {
   supported: readonly RouteKind[]
   problem: Problem | undefined
 } {
+  const possible = isTerminatingTls(listener)
+    ? []
+    : (KINDS_BY_PROTOCOL.get(listener.protocol) ?? [])
   const named = listener.allowedRoutes?.kinds ?? []
-  const others = named.filter(
-    ({ group = GATEWAY_GROUP, kind }) => group !== GATEWAY_GROUP || kind !== HTTP_ROUTE.kind,
+  const isPossible = ({ group = GATEWAY_GROUP, kind }: RouteKind): boolean =>
+    group === GATEWAY_GROUP && possible.includes(kind)
+  const other = named.find((one) => !isPossible(one))
+  const taken = possible.filter(
+    (kind) => named.length === 0 || named.some((one) => one.kind === kind && isPossible(one)),
   )
-  const takesHttp = isHttp(listener) && (named.length === 0 || others.length < named.length)
-  const message = `listener ${listener.name}: routes of kind ${others[0]?.kind} are not supported`
+  const message = `listener ${listener.name}: routes of kind ${other?.kind} are not supported`
   return {
-    supported: takesHttp ? [HTTP_ROUTE] : [],
-    problem: others[0] && { reason: 'InvalidRouteKinds', message },
+    supported: taken.map((kind) => ({ group: GATEWAY_GROUP, kind })),
+    problem: other && { reason: 'InvalidRouteKinds', message },
   }
 }
 
-function isHttp({ protocol }: GatewayListener): boolean {
-  return protocol === 'HTTP' || protocol === 'HTTPS'
+function isTerminatingTls({ protocol, tls }: GatewayListener): boolean {
+  return protocol === 'TLS' && tls?.mode !== 'Passthrough'
 }

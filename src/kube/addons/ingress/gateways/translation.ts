@@ -1,15 +1,23 @@
 import { keyOf } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { warning, type Notice } from '../../../client/events.ts'
-import { isProblem } from '../../gateway-api/conditions.ts'
-import { resolveServices, translateRoute } from '../../gateway-api/http-route.ts'
+import { poolWithPolicy } from '../../gateway-api/backend-tls.ts'
+import { resolveServices, translateRoute } from '../../gateway-api/routes.ts'
 import { byPrecedence, hostMatchOf } from '../../gateway-api/matches.ts'
-import type { Gateway, GatewayListener, HTTPRoute } from '../../gateway-api/types.ts'
-import type { Listener, Route } from '../../haproxy/model.ts'
+import {
+  GRPCRoute,
+  TLSRoute,
+  type AnyRoute,
+  type Gateway,
+  type GatewayListener,
+} from '../../gateway-api/types.ts'
+import type { HttpListener, Listener, Route, SniListener } from '../../haproxy/model.ts'
+import { poolOf } from '../../haproxy/pools.ts'
 import type { LastGood } from '../last-good.ts'
-import { attach, gatewayRefsOf, parentKeyOf } from './attachment.ts'
+import { attachmentsOf } from './attachment.ts'
 import { certificatesOf } from './certificates.ts'
 import { acceptedListeners } from './listeners.ts'
+import { settleRivals, type HasLost } from './rivals.ts'
 
 /** Turns a Gateway and its routes into a proxy's listeners. Add the oldest route first. */
 export class GatewayTranslation {
@@ -20,22 +28,34 @@ export class GatewayTranslation {
   readonly #gateway: Gateway
   readonly #lastGood: LastGood
   readonly #routes = new Map<GatewayListener, Route[]>()
+  readonly #grpcPorts = new Set<number>()
+  readonly #hasLost: HasLost
 
   constructor(view: View, gateway: Gateway, lastGood: LastGood) {
     this.#view = view
     this.#gateway = gateway
     this.#lastGood = lastGood
+    this.#hasLost = settleRivals(view, gateway)
     for (const listener of gateway.spec.listeners) this.#routes.set(listener, [])
   }
 
-  add(current: HTTPRoute): void {
+  add(current: AnyRoute): void {
     // A namespace that no listener allows must not take room in the proxy's Secret.
-    if (this.#hostsOf({ ...current, spec: { ...current.spec, hostnames: [] } }).size === 0) return
+    const anyHost = { ...current, spec: { ...current.spec, hostnames: [] } }
+    if (attachmentsOf(this.#view, anyHost, this.#gateway).length === 0) return
     const route = this.#inForce(current)
     if (route === undefined) return
-    for (const [listener, hostnames] of this.#hostsOf(route)) {
+    // A TLSRoute carries the client's own TLS.
+    const resolve = resolveServices(
+      this.#view,
+      route,
+      route.kind === TLSRoute.kind ? poolOf : poolWithPolicy,
+    )
+    for (const { listener, hostnames } of attachmentsOf(this.#view, route, this.#gateway)) {
+      if (this.#hasLost(route, listener.name)) continue
       this.attached.set(listener.name, (this.attached.get(listener.name) ?? 0) + 1)
-      const { routes } = translateRoute(route, resolveServices(this.#view, route), listener.port)
+      if (route.kind === GRPCRoute.kind) this.#grpcPorts.add(listener.port)
+      const { routes } = translateRoute(route, resolve, listener.port)
       for (const hostname of hostnames) {
         this.#routes.get(listener)?.push(...routes.map((one) => withHost(one, hostname)))
       }
@@ -44,7 +64,7 @@ export class GatewayTranslation {
 
   /** One for each port. Among a port's listeners, the narrowest host name decides. */
   listeners(): readonly Listener[] {
-    const ports = new Map<number, Listener & { readonly protocol: 'http' }>()
+    const ports = new Map<number, HttpListener>()
     const accepted = acceptedListeners(this.#gateway)
     for (const listener of accepted.toSorted((a, b) => byPrecedence(endOf(a), endOf(b)))) {
       const { port, protocol } = listener
@@ -55,13 +75,15 @@ export class GatewayTranslation {
       const routes = [...(before?.routes ?? []), ...sorted, endOf(listener)]
       const certificates = [...(before?.tls?.certificates ?? []), ...own]
       const tls = protocol === 'HTTPS' ? { certificates } : undefined
-      ports.set(port, { protocol: 'http', port, routes, tls, isEdge: true })
+      const hasStreams = this.#grpcPorts.has(port)
+      ports.set(port, { protocol: 'http', port, routes, tls, isEdge: true, hasStreams })
     }
-    return [...ports.values()]
+    const passing = accepted.filter(({ protocol }) => protocol === 'TLS').map(({ port }) => port)
+    return [...ports.values()].map((one) => (passing.includes(one.port) ? passedThrough(one) : one))
   }
 
   /** The route itself, or with its last good rules if Keelson cannot carry out the present ones. */
-  #inForce(route: HTTPRoute): HTTPRoute | undefined {
+  #inForce(route: AnyRoute): AnyRoute | undefined {
     const { unsupported } = translateRoute(route, resolveServices(this.#view, route))
     const { parentRefs = [], hostnames = [], rules = [{}] } = route.spec
     const good = this.#lastGood.keep(route, unsupported ? undefined : { hostnames, rules })
@@ -71,17 +93,15 @@ export class GatewayTranslation {
     }
     return good && { ...route, spec: { parentRefs, ...good } }
   }
+}
 
-  #hostsOf(route: HTTPRoute): ReadonlyMap<GatewayListener, ReadonlySet<string>> {
-    const hosts = new Map<GatewayListener, Set<string>>()
-    for (const ref of gatewayRefsOf(route)) {
-      if (parentKeyOf(route, ref) !== keyOf(this.#gateway.metadata)) continue
-      const attachments = attach(this.#view, route, ref, this.#gateway)
-      if (isProblem(attachments)) continue
-      for (const { listener, hostnames } of attachments) hosts.set(listener, new Set(hostnames))
-    }
-    return hosts
-  }
+/** Where HTTP would get an answer of the proxy, a TLS connection is closed. */
+function passedThrough({ port, routes }: HttpListener): SniListener {
+  const byName = routes.map(({ match, action }) => ({
+    match,
+    backends: action.type === 'forward' ? action.backends : [],
+  }))
+  return { protocol: 'sni', port, routes: byName }
 }
 
 function withHost(route: Route, hostname: string): Route {

@@ -5,12 +5,19 @@ import { keyOf, keysOf, type KubeObject } from '../../../api/objects/resource.ts
 import type { Index } from '../../../client/cache/cache.ts'
 import type { View } from '../../../client/cache/view.ts'
 import type { Watch } from '../../../client/runner/controller.ts'
-import { Gateway, GatewayClass, HTTPRoute, ReferenceGrant } from '../../gateway-api/types.ts'
+import { policiesTrusting, targetKeysOf } from '../../gateway-api/backend-tls.ts'
+import {
+  BackendTLSPolicy,
+  Gateway,
+  GatewayClass,
+  ReferenceGrant,
+  ROUTE_RESOURCES,
+} from '../../gateway-api/types.ts'
 import { serviceKeyOf } from '../../haproxy/pools.ts'
 import { proxyAt, proxyNameOf } from '../proxy-objects.ts'
 import { isSettings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
-import { gatewayKeysOf, ROUTES_BY_SERVICE } from './attachment.ts'
+import { gatewayKeysOf, routesToService } from './attachment.ts'
 
 /** On a proxy's objects, the key of their Gateway. An owner cannot be in another namespace. */
 export const GATEWAY_ANNOTATION = 'keelson.io/gateway'
@@ -25,12 +32,17 @@ const BY_SECRET: Index<Gateway> = {
 
 /** The changes that wake a Gateway. */
 export const GATEWAY_WATCHES: readonly Watch[] = [
-  watchEach(HTTPRoute, gatewayKeysOf),
+  ...ROUTE_RESOURCES.map((resource) => watchEach(resource, gatewayKeysOf)),
+  watchEach(BackendTLSPolicy, gatewaysUnder),
   watchEach(GatewayClass, (_, view) => keysOf(view.list(Gateway))),
   watchEach(ReferenceGrant, (_, view) => keysOf(view.list(Gateway))),
-  watchEach(ConfigMap, (map, view) => (isSettings(map) ? keysOf(view.list(Gateway)) : [])),
+  watchEach(ConfigMap, (map, view) =>
+    isSettings(map)
+      ? keysOf(view.list(Gateway))
+      : policiesTrusting(view, map).flatMap((policy) => gatewaysUnder(policy, view)),
+  ),
   watchEach(Namespace, ({ metadata }, view) =>
-    view.list(HTTPRoute, metadata.name).flatMap(gatewayKeysOf),
+    ROUTE_RESOURCES.flatMap((kind) => view.list(kind, metadata.name)).flatMap(gatewayKeysOf),
   ),
   watchEach(Deployment, ownerOf),
   watchEach(Pod, (pod, view) => {
@@ -51,6 +63,10 @@ function ownerOf(object: KubeObject): readonly string[] {
   return key ? [key] : []
 }
 
+function gatewaysUnder(policy: BackendTLSPolicy, view: View): readonly string[] {
+  return targetKeysOf(policy).flatMap((service) => usersOf(view, service))
+}
+
 function usersOf(view: View, service: string): readonly string[] {
-  return view.find(ROUTES_BY_SERVICE, service).flatMap(gatewayKeysOf)
+  return routesToService(view, service).flatMap(gatewayKeysOf)
 }

@@ -9,7 +9,7 @@ import { warning, type Notice } from '../../../client/events.ts'
 import { byPrecedence } from '../../gateway-api/matches.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 import type { Forward, HostMatch, Listener, Route, ServerCertificate } from '../../haproxy/model.ts'
-import { poolOf } from '../../haproxy/pools.ts'
+import { poolOf, UNAVAILABLE } from '../../haproxy/pools.ts'
 import { isHostPattern, isPath } from '../../haproxy/syntax.ts'
 import type { LastGood } from '../last-good.ts'
 
@@ -130,7 +130,7 @@ export class IngressTranslation {
             service.port.name || (service.port.number ?? 0),
           )
     if (typeof found === 'string') this.#warn(ingress, 'BackendNotFound', found)
-    const pool = typeof found === 'string' ? { name: 'not-found', servers: [] } : found
+    const pool = typeof found === 'string' ? UNAVAILABLE : found
     return { type: 'forward', backends: [{ weight: 1, pool }] }
   }
 

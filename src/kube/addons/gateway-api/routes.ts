@@ -1,22 +1,30 @@
 import type { View } from '../../client/cache/view.ts'
 import type { Backend, Pool, Route } from '../haproxy/model.ts'
-import { poolOf } from '../haproxy/pools.ts'
+import { poolOf, UNAVAILABLE, type FindPool } from '../haproxy/pools.ts'
 import { isHostPattern } from '../haproxy/syntax.ts'
 import { isProblem, type Problem } from './conditions.ts'
 import { translateFilters } from './filters.ts'
-import { translateMatch } from './matches.ts'
+import { translateGrpcMatch, translateMatch } from './matches.ts'
 import { checkGrant } from './references.ts'
 import { translateTiming } from './timing.ts'
-import type { BackendRef, HTTPRoute, HTTPRouteRule } from './types.ts'
+import {
+  GRPCRoute,
+  TLSRoute,
+  type AnyRoute,
+  type BackendRef,
+  type GRPCRouteRule,
+  type HTTPRouteRule,
+  type RouteRule,
+} from './types.ts'
 import { demand, demandKnown, quoted, Unsupported } from './unsupported.ts'
 
-/** An HTTPRoute in the proxy's terms. */
+/** A route in the proxy's terms. That of a TLSRoute matches all, and only forwards. */
 export interface Translation {
   /** One for each match of each rule, without hosts. Sort a listener's routes `byPrecedence`. */
   readonly routes: readonly Route[]
   /** For the condition `Accepted`. If it is set, there are no routes. */
   readonly unsupported: Problem | undefined
-  /** For the condition `ResolvedRefs`. The share of such a backend gets 500. */
+  /** For the condition `ResolvedRefs`. The share of such a backend fails. */
   readonly unresolved: Problem | undefined
 }
 
@@ -27,8 +35,9 @@ const MATCHES_MAX = 128
 const RULE_FIELDS = ['name', 'matches', 'filters', 'backendRefs', 'timeouts', 'retry']
 
 /** Translates the rules of a route. `port` is the one that clients call, which redirects keep. */
-export function translateRoute(route: HTTPRoute, resolve: Resolve, port?: number): Translation {
-  const { rules = [{}], hostnames = [] } = route.spec
+export function translateRoute(route: AnyRoute, resolve: Resolve, port?: number): Translation {
+  const { hostnames = [] } = route.spec
+  const rules: readonly (RouteRule & { matches?: readonly object[] })[] = route.spec.rules ?? [{}]
   const refs = rules.flatMap(({ backendRefs = [] }) => backendRefs)
   const resolved = new Map(refs.map((ref) => [ref, resolve(ref)]))
   const unresolved = [...resolved.values()].find(isProblem)
@@ -41,7 +50,9 @@ export function translateRoute(route: HTTPRoute, resolve: Resolve, port?: number
     const routes = rules.flatMap((rule, at) => {
       place = `spec.rules[${at}]`
       const backends = (rule.backendRefs ?? []).map((ref) => backendOf(ref, resolved.get(ref)))
-      return translateRule(rule, backends, port)
+      if (route.kind === TLSRoute.kind) return translateTlsRule(rule, backends)
+      if (route.kind === GRPCRoute.kind) return translateGrpcRule(rule, backends)
+      return translateHttpRule(rule, backends, port)
     })
     return { routes, unsupported: undefined, unresolved }
   } catch (error) {
@@ -52,7 +63,7 @@ export function translateRoute(route: HTTPRoute, resolve: Resolve, port?: number
 }
 
 /** Resolves a route's references to the ready pods of Services, as far as ReferenceGrants allow. */
-export function resolveServices(view: View, route: HTTPRoute): Resolve {
+export function resolveServices(view: View, route: AnyRoute, find: FindPool = poolOf): Resolve {
   return ({ group = '', kind = 'Service', namespace = route.metadata.namespace, name, port }) => {
     if (group !== '' || kind !== 'Service') {
       return { reason: 'InvalidKind', message: `the backend ${name} is not a Service` }
@@ -62,7 +73,7 @@ export function resolveServices(view: View, route: HTTPRoute): Resolve {
     const pool =
       port === undefined
         ? `the backend ${name} needs a port`
-        : poolOf(view, { namespace, name }, port)
+        : find(view, { namespace, name }, port)
     return typeof pool === 'string' ? { reason: 'BackendNotFound', message: pool } : pool
   }
 }
@@ -74,7 +85,11 @@ function backendOf(ref: BackendRef, resolved: Pool | Problem | undefined): Backe
   return { weight: ref.weight ?? 1, pool, ...headers }
 }
 
-function translateRule(rule: HTTPRouteRule, backends: readonly Backend[], port?: number): Route[] {
+function translateHttpRule(
+  rule: HTTPRouteRule,
+  backends: readonly Backend[],
+  port?: number,
+): Route[] {
   demandKnown(rule, RULE_FIELDS)
   const { rewrite, redirect, ...headers } = translateFilters(rule.filters, port)
   demand(!redirect || backends.length === 0, 'RequestRedirect and backendRefs exclude each other')
@@ -84,4 +99,26 @@ function translateRule(rule: HTTPRouteRule, backends: readonly Backend[], port?:
     demand(!lacksPrefix, 'ReplacePrefixMatch needs a match of type PathPrefix')
     return { match, action, ...headers }
   })
+}
+
+/** A client of gRPC reads 503 as UNAVAILABLE, which the API demands for a missing backend. */
+function translateGrpcRule(rule: GRPCRouteRule, found: readonly Backend[]): Route[] {
+  demandKnown(rule, ['name', 'matches', 'filters', 'backendRefs'])
+  const { rewrite, redirect, ...headers } = translateFilters(rule.filters)
+  demand(!rewrite && !redirect, 'the filters of a GRPCRoute can only change headers')
+  const backends = found.map((one) => ({
+    ...one,
+    pool: { ...(one.pool ?? UNAVAILABLE), isHttp2: true },
+  }))
+  // A stream may be silent for long, and a call carries its own deadline.
+  const action: Route['action'] = backends.some(({ weight }) => weight > 0)
+    ? { type: 'forward', backends, timeoutMs: 0 }
+    : { type: 'respond', status: 503 }
+  const matches = rule.matches?.length ? rule.matches : [{}]
+  return matches.map((match) => ({ match: translateGrpcMatch(match), action, ...headers }))
+}
+
+function translateTlsRule(rule: RouteRule, backends: readonly Backend[]): Route[] {
+  demandKnown(rule, ['name', 'backendRefs'])
+  return [{ match: {}, action: { type: 'forward', backends } }]
 }
