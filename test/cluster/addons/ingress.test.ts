@@ -53,6 +53,7 @@ void t.test(
       await box.until('nginx answers through it', () => isWelcome(host))
       await checkGateway(t, box)
       await checkTls(t, box, host)
+      await checkAnnotations(t, box, host)
       await checkRollouts(t, box, system, host)
       await checkTraefik(t, box)
     } catch (error) {
@@ -117,6 +118,24 @@ async function checkTls(t: Test, box: PodBox, host: string): Promise<void> {
   await box.patch(Secret, 'shop', { stringData: { 'tls.key': 'damaged' } })
   await box.event('InvalidCertificate', /last good certificate/)
   t.equal(await get(), WELCOME)
+}
+
+async function checkAnnotations(t: Test, box: PodBox, host: string): Promise<void> {
+  const values = { 'auth-type': 'basic', 'auth-secret': 'users', 'rewrite-target': '/$1' }
+  const annotations = Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
+  )
+  const backend = { service: { name: 'shop', port: { number: 80 } } }
+  const paths = [{ path: '/admin/(.*)', pathType: 'ImplementationSpecific', backend } as const]
+  const metadata = { name: 'admin', annotations }
+  await box.create(Ingress, { metadata, spec: { rules: [{ ...SHOP, http: { paths } }] } })
+  const get = (auth: string) => outcomeOf(ask(80, '/admin/', { host, auth, headers: SHOP }))
+  await box.until('it is closed without its Secret', async () => (await get('a:secret')) === '503')
+  const stringData = { auth: 'a:$apr1$LcjxQvZL$XHwflXbuZGKNOanstBuQ./' }
+  await box.create(Secret, { metadata: { name: 'users' }, stringData })
+  await box.until('the password opens it', async () => (await get('a:secret')) === WELCOME)
+  t.equal(await get('a:wrong'), '401')
+  await box.delete(Ingress, 'admin')
 }
 
 /** Three clients keep their connections, and one opens a new one for each request. */

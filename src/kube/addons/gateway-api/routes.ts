@@ -1,5 +1,5 @@
 import type { View } from '../../client/cache/view.ts'
-import type { Backend, Pool, Route } from '../haproxy/model.ts'
+import type { Backend, Forward, Pool, Redirect, Route } from '../haproxy/model.ts'
 import { poolOf, UNAVAILABLE, type FindPool } from '../haproxy/pools.ts'
 import { isHostPattern } from '../haproxy/syntax.ts'
 import { isProblem, type Problem } from './conditions.ts'
@@ -93,7 +93,12 @@ function translateHttpRule(
   demandKnown(rule, RULE_FIELDS)
   const { rewrite, redirect, ...headers } = translateFilters(rule.filters, port)
   demand(!redirect || backends.length === 0, 'RequestRedirect and backendRefs exclude each other')
-  const action = redirect ?? { type: 'forward', backends, ...rewrite, ...translateTiming(rule) }
+  const action: Forward | Redirect = redirect ?? {
+    type: 'forward',
+    backends,
+    ...rewrite,
+    ...translateTiming(rule),
+  }
   return (rule.matches?.length ? rule.matches : [{}]).map(translateMatch).map((match) => {
     const lacksPrefix = action.path?.type === 'prefix' && match.path?.type !== 'prefix'
     demand(!lacksPrefix, 'ReplacePrefixMatch needs a match of type PathPrefix')

@@ -1,14 +1,31 @@
 import { assert } from '../../../base/index.ts'
 import type { Configuration } from './configuration.ts'
-import type { Backend, Forward, HeaderChanges, PathChange, Pool, Redirect, Route } from './model.ts'
-import { isChangeable, isHeaderValue, isHostName, isPath } from './syntax.ts'
+import { guardLines } from './guards.ts'
+import type {
+  Backend,
+  Forward,
+  HeaderChanges,
+  PathChange,
+  Pool,
+  Redirect,
+  Relocate,
+  Rewrite,
+  Route,
+} from './model.ts'
+import { isChangeable, isHeaderValue, isHostName, isPath, isRewriteTarget } from './syntax.ts'
 import { serverTlsOptions } from './tls.ts'
-import { identifier, integer, literal, socketAddress, word } from './words.ts'
+import { identifier, integer, literal, pattern, socketAddress, word } from './words.ts'
 
 // Each action of a route becomes a backend section. The functions return its name.
 
 /** Stands for no limit. HAProxy counts milliseconds in 31 bits. */
 export const LONGEST_TIMEOUT_MS = 20 * 86_400_000
+
+/** A server would resolve /public/../private to a path that no route exposes. */
+export const REFUSE_DOT_DOT =
+  "http-request return status 400 if { path -m reg -i '(/|%2f)([.]|%2e){2}(/|%2f|$)' }"
+
+const HOUR_MS = 3_600_000
 
 /** Answers every request with a status. */
 export function respond(config: Configuration, status: number, route?: Route): string {
@@ -38,6 +55,15 @@ export function redirect(
   ])
 }
 
+/** Answers every request with a redirect to one URL. */
+export function relocate(config: Configuration, { status, url, addsRequest }: Relocate): string {
+  assert(isHeaderValue(url), 'a location is valid')
+  const location = `${literal(url)}${addsRequest ? '%[pathq]' : ''}`
+  return config.backend('redirect', [
+    `http-request redirect location ${location} code ${integer(status)}`,
+  ])
+}
+
 /** Passes requests to the pool of one backend of a route. */
 export function forward(
   config: Configuration,
@@ -45,9 +71,11 @@ export function forward(
   backend: Backend,
 ): string {
   if (backend.pool === undefined) return respond(config, 500)
-  const { host, path } = route.action
+  const { host, path, rewrite, guard } = route.action
   return config.backend(backend.pool.name, [
     ...timingLines(route.action),
+    ...guardLines(config, guard),
+    ...(rewrite === undefined ? [] : rewriteLines(rewrite)),
     ...headerLines(route),
     ...headerLines(backend),
     ...(host === undefined ? [] : [`http-request set-header host ${hostName(host)}`]),
@@ -62,7 +90,21 @@ export function forwardTcp(config: Configuration, pool: Pool | undefined): strin
   return config.backend(pool?.name ?? 'closed', ['mode tcp', ...servers])
 }
 
-function timingLines({ timeoutMs, retry }: Forward): readonly string[] {
+/** The groups are taken from the path as it was sent, so that they keep their encoding. */
+function rewriteLines({ pattern: text, target }: Rewrite): readonly string[] {
+  assert(isRewriteTarget(target), 'a new path is valid')
+  const format = literal(`/${target.replace(/^\//, '').replaceAll('$', '\\')}`)
+  return [
+    `acl rewritable path -m reg -- ${pattern(text)}`,
+    'http-request return status 400 unless rewritable',
+    `http-request replace-path ${pattern(text)} ${format}`,
+    // A group at the start may bring its own slash.
+    'http-request replace-path ^//(.*) /\\1',
+    REFUSE_DOT_DOT,
+  ]
+}
+
+function timingLines({ timeoutMs, connectTimeoutMs, retry }: Forward): readonly string[] {
   const limitMs = Math.min(timeoutMs || LONGEST_TIMEOUT_MS, LONGEST_TIMEOUT_MS)
   const causes = [
     'conn-failure empty-response',
@@ -71,6 +113,8 @@ function timingLines({ timeoutMs, retry }: Forward): readonly string[] {
   ]
   return [
     ...(timeoutMs === undefined ? [] : [`timeout server ${integer(limitMs)}ms`]),
+    ...(timeoutMs && limitMs > HOUR_MS ? [`timeout tunnel ${integer(limitMs)}ms`] : []),
+    ...(connectTimeoutMs === undefined ? [] : [`timeout connect ${integer(connectTimeoutMs)}ms`]),
     `retry-on ${causes.join(' ')}`,
     retry === undefined
       ? 'http-request disable-l7-retry unless METH_GET || METH_OPTIONS'

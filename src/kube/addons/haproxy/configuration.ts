@@ -47,7 +47,7 @@ export function pemOf({ certificate, key }: KeyPair): string {
 }
 
 /** Files are named by their content, so a name holds no text of a user. */
-export function fileNameOf(text: string, extension: 'pem' | 'list'): string {
+export function fileNameOf(text: string, extension: 'pem' | 'list' | 'lua'): string {
   return `${createHash('sha256').update(text).digest('hex').slice(0, 24)}.${extension}`
 }
 
@@ -56,6 +56,7 @@ export class Configuration {
   readonly #global = [...GLOBAL]
   readonly #sections: string[] = []
   readonly #files: Record<string, string> = {}
+  readonly #userLists = new Set<string>()
   /** For each wanted name, the given names by the text of their sections. */
   readonly #backends = new Map<string, Map<string, string>>()
 
@@ -81,10 +82,24 @@ export class Configuration {
   }
 
   /** Adds a file, and returns its name. */
-  file(text: string, extension: 'pem' | 'list'): string {
+  file(text: string, extension: 'pem' | 'list' | 'lua'): string {
     const name = fileNameOf(text, extension)
     this.#files[name] = text
     return name
+  }
+
+  /** Adds a list of users unless an equal one exists, and returns its name. */
+  userList(lines: readonly string[]): string {
+    const name = fileNameOf(lines.join('\n'), 'list')
+    if (!this.#userLists.has(name)) this.section(`userlist ${name}`, lines)
+    this.#userLists.add(name)
+    return name
+  }
+
+  /** Loads a script of Lua, once. */
+  script(text: string): void {
+    const line = `lua-load ${this.file(text, 'lua')}`
+    if (!this.#global.includes(line)) this.#global.push(line)
   }
 
   /** Adds a variable of the process with a first value, and returns its name. */

@@ -69,7 +69,7 @@ export interface ServerCertificate extends KeyPair {
 /** Which requests are meant, and what happens to them. */
 export interface Route {
   readonly match: Match
-  readonly action: Forward | Redirect | Respond
+  readonly action: Forward | Redirect | Relocate | Respond
   readonly requestHeaders?: HeaderChanges | undefined
   readonly responseHeaders?: HeaderChanges | undefined
 }
@@ -89,10 +89,15 @@ export interface HostMatch {
   readonly name: string
 }
 
-/** A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`. */
+/**
+ * A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`. A pattern is a
+ * regular expression for the start of the path, in either case.
+ */
 export interface PathMatch {
-  readonly type: 'exact' | 'prefix' | 'suffix'
+  readonly type: 'exact' | 'prefix' | 'suffix' | 'pattern'
   readonly value: string
+  /** Compares the path as a server reads it: decoded, and without `//` and `/./`. */
+  readonly isDecoded?: boolean | undefined
 }
 
 /** A header or a query parameter. */
@@ -122,7 +127,32 @@ export interface Forward {
   readonly path?: PathChange | undefined
   /** How long a backend may be silent in one attempt: 60 s by default, and 0 for no limit. */
   readonly timeoutMs?: number | undefined
+  readonly connectTimeoutMs?: number | undefined
   readonly retry?: Retry | undefined
+  readonly rewrite?: Rewrite | undefined
+  readonly guard?: Guard | undefined
+}
+
+/** Replaces the whole path by `target`, in which `$1` to `$9` stand for the pattern's groups. */
+export interface Rewrite {
+  readonly pattern: string
+  readonly target: string
+}
+
+/** What a request must satisfy. Ranges are IP addresses or CIDRs, and others get 403. */
+export interface Guard {
+  readonly allowedRanges?: readonly string[] | undefined
+  readonly deniedRanges?: readonly string[] | undefined
+  readonly login?: Login | undefined
+  /** A larger `Content-Length` gets 413. */
+  readonly bodyBytesMax?: number | undefined
+}
+
+/** Basic authentication. The backend does not get the header `Authorization`. */
+export interface Login {
+  readonly realm: string
+  /** The hash of each user's password, as in a file of htpasswd. */
+  readonly hashes: ReadonlyMap<string, string>
 }
 
 /**
@@ -151,6 +181,14 @@ export interface Redirect {
   /** Left out of the URL if it is absent or the scheme's default. */
   readonly port?: number | undefined
   readonly path?: PathChange | undefined
+}
+
+/** Answers with a fixed `Location`, to which it may add the request's path and query. */
+export interface Relocate {
+  readonly type: 'relocate'
+  readonly status: number
+  readonly url: string
+  readonly addsRequest: boolean
 }
 
 /** Answers with a status and no body. */
@@ -189,8 +227,8 @@ export interface Server {
 
 /** TLS towards servers. */
 export interface ClientTls {
-  /** The authorities that servers' certificates must come from, as PEM. */
-  readonly ca: string
+  /** The authorities that servers' certificates must come from, as PEM. `null` takes any. */
+  readonly ca: string | null
   /** Sent as SNI. The server's certificate must have this DNS name. */
   readonly serverName?: string | undefined
   readonly identity?: KeyPair | undefined

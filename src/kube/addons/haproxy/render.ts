@@ -1,4 +1,4 @@
-import { LONGEST_TIMEOUT_MS } from './actions.ts'
+import { LONGEST_TIMEOUT_MS, REFUSE_DOT_DOT } from './actions.ts'
 import { Configuration, type ProxyFiles } from './configuration.ts'
 import type { HttpListener, Listener, ProxyModel } from './model.ts'
 import { routeLines, sniLines, tcpLines } from './routing.ts'
@@ -83,8 +83,7 @@ export function inRuleOrder(lines: readonly string[]): readonly string[] {
 
 function edgeLines(scheme: string): readonly string[] {
   return [
-    // A server would resolve /public/../private to a path that no route exposes.
-    `http-request return status 400 if { path -m reg -i '(/|%2f)([.]|%2e){2}(/|%2f|$)' }`,
+    REFUSE_DOT_DOT,
     'http-request del-header forwarded',
     'http-request del-header x-forwarded- -m beg',
     'http-request set-header x-real-ip %[src]',

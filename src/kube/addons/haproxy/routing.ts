@@ -1,10 +1,12 @@
 import { assert } from '../../../base/index.ts'
-import { forward, forwardTcp, redirect, respond } from './actions.ts'
+import { forward, forwardTcp, redirect, relocate, respond } from './actions.ts'
 import type { Configuration } from './configuration.ts'
 import type { Backend, HostMatch, Match, PathMatch, Route, SniRoute } from './model.ts'
 import { CHOSEN, split, type Choice } from './split.ts'
 import { isToken } from './syntax.ts'
-import { argument, word } from './words.ts'
+import { argument, pattern, word } from './words.ts'
+
+const DECODE_PATH = `http-request set-var(txn.path) 'path,url_dec,regsub("/([.]?/|[.]$)+","/",g)'`
 
 /**
  * The lines of an HTTP frontend that pass each request to the first route that matches. They come
@@ -32,6 +34,7 @@ export function routeLines(
     `acl chosen var(${CHOSEN}) -m found`,
     ...[...acls].map(([test, name]) => `acl ${name} ${test}`),
     `http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("[.]?(:[0-9]*)?$","")'`,
+    ...(routes.some(({ match }) => match.path?.isDecoded) ? [DECODE_PATH] : []),
     ...rules,
     ...splits,
     `use_backend %[var(${CHOSEN})] if chosen`,
@@ -80,6 +83,7 @@ function choiceOf(config: Configuration, route: Route, scheme: 'http' | 'https')
   const only = (name: string): Choice => ({ name, lines: [] })
   if (action.type === 'respond') return only(respond(config, action.status, route))
   if (action.type === 'redirect') return only(redirect(config, { ...route, action }, scheme))
+  if (action.type === 'relocate') return only(relocate(config, action))
   const sectionOf = (backend: Backend): string => forward(config, { ...route, action }, backend)
   return split(config, 'http-request', action.backends, sectionOf) ?? only(respond(config, 500))
 }
@@ -103,11 +107,13 @@ function hostTest({ type, name }: HostMatch): string {
   return equals(type === 'exact' ? 'var(txn.host)' : 'var(txn.host),field(2,.,0)', name)
 }
 
-function pathTests({ type, value }: PathMatch): readonly string[] {
-  if (type === 'exact') return [equals('path', value)]
-  if (type === 'suffix') return [`path -m end -- ${word(value)}`]
+function pathTests({ type, value, isDecoded }: PathMatch): readonly string[] {
+  const path = isDecoded === true ? 'var(txn.path)' : 'path'
+  if (type === 'exact') return [equals(path, value)]
+  if (type === 'suffix') return [`${path} -m end -- ${word(value)}`]
+  if (type === 'pattern') return [`${path} -m reg -- ${pattern(value)}`]
   const prefix = value.replace(/\/+$/, '')
-  return prefix === '' ? [] : [`path,concat(/) -m beg -- ${word(`${prefix}/`)}`]
+  return prefix === '' ? [] : [`${path},concat(/) -m beg -- ${word(`${prefix}/`)}`]
 }
 
 /** `--` ends the flags, so that a value such as `-f` is not read as one. */

@@ -30,7 +30,7 @@ export function serverTlsOptions(config: Configuration, tls: ClientTls): readonl
   const { ca, serverName, identity, alpn } = tls
   assert(serverName === undefined || isHostName(serverName), 'a server name is a DNS name')
   return [
-    `ssl verify required ca-file ${config.file(ca, 'pem')}`,
+    ca === null ? 'ssl verify none' : `ssl verify required ca-file ${config.file(ca, 'pem')}`,
     ...(serverName === undefined ? [] : [`sni str(${serverName}) verifyhost ${serverName}`]),
     ...(alpn === undefined ? [] : [`alpn ${alpn}`]),
     ...(identity === undefined ? [] : [`crt ${config.file(pemOf(identity), 'pem')}`]),

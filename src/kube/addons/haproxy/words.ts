@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { assert } from '../../../base/index.ts'
+import { isPattern } from './syntax.ts'
 
 // Every value of a model enters the configuration through one of these functions.
 
@@ -23,6 +24,12 @@ export function literal(text: string): string {
 export function argument(token: string): string {
   assert(!/[\\",()]/.test(token), 'a token has no delimiter')
   return word(token.replaceAll("'", "\\'"))
+}
+
+/** A regular expression for the start of a path, in either case. */
+export function pattern(text: string): string {
+  assert(isPattern(text), 'a pattern of a model is valid')
+  return word(`(?i)^(?:${text})`)
 }
 
 /** The name of a section, from any text. */

@@ -26,6 +26,8 @@ export interface WantedProxy {
   readonly annotations?: Readonly<Record<string, string>>
   readonly files: ProxyFiles
   readonly ports: readonly number[]
+  /** Whether it needs the addresses of clients, which nodes would replace by their own. */
+  readonly checksSources?: boolean
 }
 
 /** The hash of the last pod spec that was written, since the stored one has defaults added. */
@@ -59,13 +61,13 @@ export function removeProxy(view: View, name: string): readonly Write[] {
 
 /** The writes that create or change a proxy, in order. What others add to its objects stays. */
 export function writeProxy(view: View, proxy: WantedProxy, settings: Settings): readonly Write[] {
-  const { name, annotations, files, ports } = proxy
+  const { name, annotations, files } = proxy
   const at = proxyAt(name)
   const metadata = { ...at, labels: { [PROXY_LABEL]: name }, annotations }
   return [
     secretWrite(view.get(Secret, at), metadata, files),
     deploymentWrite(view.get(Deployment, at), metadata, settings),
-    serviceWrite(view.get(Service, at), metadata, ports),
+    serviceWrite(view.get(Service, at), metadata, proxy),
   ].filter((write) => write !== undefined)
 }
 
@@ -84,16 +86,24 @@ function secretWrite(
 function serviceWrite(
   old: Service | undefined,
   metadata: Metadata,
-  numbers: readonly number[],
+  { ports: numbers, checksSources }: WantedProxy,
 ): Write | undefined {
   const ports = numbers.map((port) => {
     const known = old?.spec.ports?.find((one) => one.port === port)
     return known ?? { name: `port-${port}`, port }
   })
+  const externalTrafficPolicy = checksSources === true ? 'Local' : old?.spec.externalTrafficPolicy
   if (old !== undefined) {
-    return isSame(old.spec.ports, ports) ? undefined : patch(Service, old, { spec: { ports } })
+    const isCurrent =
+      isSame(old.spec.ports, ports) && old.spec.externalTrafficPolicy === externalTrafficPolicy
+    return isCurrent ? undefined : patch(Service, old, { spec: { ports, externalTrafficPolicy } })
   }
-  const spec = { type: 'LoadBalancer', selector: metadata.labels, ports } as const
+  const spec = {
+    type: 'LoadBalancer',
+    selector: metadata.labels,
+    ports,
+    externalTrafficPolicy,
+  } as const
   return create(Service, { metadata, spec })
 }
 

@@ -29,11 +29,18 @@ import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
 import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
-import { addressesOf, proxyAt, proxyNameOf, removeProxy, writeProxy } from '../proxy-objects.ts'
+import {
+  addressesOf,
+  proxyAt,
+  proxyNameOf,
+  removeProxy,
+  writeProxy,
+  type WantedProxy,
+} from '../proxy-objects.ts'
 import { headerLimitOf, isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
+import { authSecretOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
-import { foreignFeaturesOf } from './foreign-features.ts'
 import { IngressTranslation } from './translation.ts'
 
 /** All Ingresses share this proxy, and so one address. */
@@ -52,8 +59,10 @@ const BY_SERVICE: Index<Ingress> = {
 
 const BY_SECRET: Index<Ingress> = {
   resource: Ingress,
-  termsOf: ({ metadata: { namespace }, spec }) =>
-    spec.tls?.map(({ secretName: name = '' }) => keyOf({ namespace, name })) ?? [],
+  termsOf: (one) =>
+    [authSecretOf(one), ...(one.spec.tls ?? []).map(({ secretName }) => secretName)].flatMap(
+      (name) => (name ? [keyOf({ namespace: one.metadata.namespace, name })] : []),
+    ),
 }
 
 /** Runs one proxy for the Ingresses of our classes, and gives them its address. */
@@ -90,11 +99,7 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     ours.length > 0
       ? writeProxy(context, { name: PROXY, ...built }, settings)
       : removeProxy(context, PROXY)
-  notices.push(
-    ...built.warnings,
-    ...ours.flatMap(foreignFeaturesOf),
-    ...simulationNotices(context, ours),
-  )
+  notices.push(...built.warnings, ...simulationNotices(context, ours))
   const refused = context.refused && { reason: 'ProxyNotUpdated', message: context.refused.message }
   for (const problem of [refused, missingImageOf(context, PROXY)]) {
     if (problem === undefined) continue
@@ -111,7 +116,7 @@ function build(
   served: readonly Ingress[],
   lastGood: LastGood,
   settings: Settings,
-): Built & { readonly served: readonly Ingress[]; readonly ports: readonly number[] } {
+): Built & Omit<WantedProxy, 'name'> & { readonly served: readonly Ingress[] } {
   const { source, sharesHosts } = settings
   const headerKiB = headerLimitOf(settings, lastGood)
   const isSharing = source !== undefined && lastGood.keep(source, sharesHosts) === true
@@ -123,7 +128,8 @@ function build(
     ...renderProxy({ listeners, statusPort: STATUS_PORT, headerKiB }),
     ...lastGood.files(),
   }
-  return { files, warnings: translation.warnings, served, ports: listeners.map(({ port }) => port) }
+  const { warnings, checksSources } = translation
+  return { files, warnings, served, ports: listeners.map(({ port }) => port), checksSources }
 }
 
 /** An Ingress that is not served loses our address, but keeps that of another controller. */

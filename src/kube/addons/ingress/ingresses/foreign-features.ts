@@ -1,29 +1,31 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
 import { warning, type Notice } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
+import { isCarriedOut } from './annotations.ts'
 
 /** The annotations of ingress-nginx, Traefik, AWS and others. Some demand a password. */
 const FOREIGN_ANNOTATION =
   /^(([\w-]+\.)?ingress\.kubernetes\.io|nginx\.org|haproxy\.org|konghq\.com)\//
 /** Other controllers read such a path as a glob or a regular expression. */
 const PATTERN = /[*(|$]/
-const NAMES_SHOWN = 5
+/** The message of an Event has room for about this many. */
+const NAMES_PER_EVENT = 8
 
 /** Warns of what an Ingress asks of other controllers, as those of Helm charts often do. */
-export function foreignFeaturesOf(about: Ingress): readonly Notice[] {
+export function foreignFeaturesOf(about: Ingress, hasPatterns: boolean): readonly Notice[] {
   const names = Object.keys(about.metadata.annotations ?? {})
-    .filter((name) => FOREIGN_ANNOTATION.test(name))
+    .filter((name) => FOREIGN_ANNOTATION.test(name) && !isCarriedOut(name))
     .toSorted()
-  const shown = [...names.slice(0, NAMES_SHOWN), ...(names.length > NAMES_SHOWN ? ['...'] : [])]
   const pattern = about.spec.rules
     ?.flatMap(({ http }) => http?.paths ?? [])
     .find(({ path = '', pathType }) => pathType === 'ImplementationSpecific' && PATTERN.test(path))
   const notices: Notice[] = []
-  if (names.length > 0) {
-    const message = `annotations of other controllers have no effect: ${shown.join(', ')}`
+  for (let at = 0; at < names.length; at += NAMES_PER_EVENT) {
+    const shown = names.slice(at, at + NAMES_PER_EVENT).join(', ')
+    const message = `these annotations of other controllers have no effect: ${shown}`
     notices.push({ ...warning('IgnoredAnnotations', message), about })
   }
-  if (pattern?.path !== undefined) {
+  if (pattern?.path !== undefined && !hasPatterns) {
     const message = `${quoted(pattern.path)} is matched as a literal prefix, not as a pattern`
     notices.push({ ...warning('LiteralPath', message), about })
   }

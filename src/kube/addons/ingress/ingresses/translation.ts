@@ -6,29 +6,35 @@ import type {
 } from '../../../api/generated/networking.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { warning, type Notice } from '../../../client/events.ts'
-import { byPrecedence } from '../../gateway-api/matches.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
-import type { Forward, HostMatch, Listener, Route, ServerCertificate } from '../../haproxy/model.ts'
+import type { Listener, Rewrite, ServerCertificate } from '../../haproxy/model.ts'
 import { poolOf, UNAVAILABLE } from '../../haproxy/pools.ts'
-import { isHostPattern, isPath } from '../../haproxy/syntax.ts'
+import { isHostPattern, isPath, isPattern } from '../../haproxy/syntax.ts'
 import type { LastGood } from '../last-good.ts'
+import { readAnnotations, type Annotated } from './annotations.ts'
+import { routesOf, type Entry, type Handling } from './entries.ts'
+import { foreignFeaturesOf } from './foreign-features.ts'
 
-const NOT_FOUND = { type: 'respond', status: 404 } as const
+const NOT_FOUND: Handling = { action: { type: 'respond', status: 404 } }
+const CLOSED: Handling = { action: { type: 'respond', status: 503 }, isGuarded: true }
 
 /** Turns Ingresses into the listeners of one proxy. Add the oldest first: it wins each conflict. */
 export class IngressTranslation {
   readonly warnings: Notice[] = []
+  /** Whether a guard needs the addresses of clients. */
+  checksSources = false
+  #hasStreams = false
   readonly #view: View
   readonly #lastGood: LastGood
   readonly #sharesHosts: boolean
-  readonly #routes: Route[] = []
+  readonly #entries: Entry[] = []
   readonly #certificates: ServerCertificate[] = []
   /** The namespace that named each host first. */
   readonly #owners = new Map<string, string>()
   /** The hosts of rules. One that only has a certificate is served by wildcards and defaults. */
   readonly #routed = new Set<string>()
   /** Default backends by host, by `/NAMESPACE`, and for all other hosts under ''. */
-  readonly #defaults = new Map<string, Forward>()
+  readonly #defaults = new Map<string, Handling>()
 
   constructor(view: View, lastGood: LastGood, sharesHosts: boolean) {
     this.#view = view
@@ -52,17 +58,25 @@ export class IngressTranslation {
   /** Returns the hosts that the Ingress was given. */
   add(ingress: Ingress): readonly string[] {
     const { rules = [], tls = [], defaultBackend } = ingress.spec
+    const annotated = readAnnotations(this.#view, ingress)
+    const { problems, appRoot, usesPatterns, rewriteTarget } = annotated
+    for (const problem of problems) this.#warn(ingress, 'InvalidAnnotation', problem)
+    this.warnings.push(...foreignFeaturesOf(ingress, usesPatterns || rewriteTarget !== undefined))
     const hosts: string[] = []
     for (const { host = '', http } of rules) {
       if (host !== '' && !this.#claim(ingress, host)) continue
       hosts.push(host)
       if (host !== '') this.#routed.add(host)
-      for (const path of http?.paths ?? []) this.#addPath(ingress, host, path)
+      if (appRoot !== undefined) {
+        const action = { type: 'relocate', status: 302, url: appRoot, addsRequest: false } as const
+        this.#entries.push({ host, path: { type: 'exact', value: '/' }, action })
+      }
+      for (const path of http?.paths ?? []) this.#addPath(ingress, annotated, host, path)
     }
     if (defaultBackend !== undefined) {
-      const action = this.#forward(ingress, defaultBackend)
+      const handling = this.#handling(ingress, annotated, defaultBackend)
       for (const key of [...hosts, `/${ingress.metadata.namespace}`, '']) {
-        if (!this.#defaults.has(key)) this.#defaults.set(key, action)
+        if (!this.#defaults.has(key)) this.#defaults.set(key, handling)
       }
     }
     const secured = tls.flatMap((one) =>
@@ -73,17 +87,24 @@ export class IngressTranslation {
 
   listeners(): readonly Listener[] {
     // A named host never falls through to rules without a host, which any namespace may write.
-    const ends = [...this.#routed].map((host): Route => {
+    const ends = [...this.#routed].map((host): Entry => {
       const namespace = this.#owners.get(host)
-      const action = this.#defaults.get(host) ?? this.#defaults.get(`/${namespace}`) ?? NOT_FOUND
-      return { match: { host: hostMatchOf(host) }, action }
+      const handling = this.#defaults.get(host) ?? this.#defaults.get(`/${namespace}`) ?? NOT_FOUND
+      return { host, ...handling }
     })
-    const last = { match: {}, action: this.#defaults.get('') ?? NOT_FOUND }
-    const routes = [...this.#routes, ...ends, last].toSorted(byPrecedence)
-    const plain = { protocol: 'http', port: 80, routes, isEdge: true } as const
+    const entries = [
+      ...this.#entries,
+      ...ends,
+      { host: '', ...(this.#defaults.get('') ?? NOT_FOUND) },
+    ]
     const certificates = this.#certificates
+    const secured = new Set(certificates.flatMap(({ hosts = [''] }) => hosts))
+    const hasCertificate = (host: string): boolean =>
+      [host, host.replace(/^[^.]+/, '*'), ''].some((name) => secured.has(name))
+    const edge = { protocol: 'http', isEdge: true, hasStreams: this.#hasStreams } as const
+    const plain = { ...edge, port: 80, routes: routesOf(entries, hasCertificate) }
     return certificates.length > 0
-      ? [plain, { ...plain, port: 443, tls: { certificates } }]
+      ? [plain, { ...edge, port: 443, routes: routesOf(entries), tls: { certificates } }]
       : [plain]
   }
 
@@ -104,22 +125,39 @@ export class IngressTranslation {
     return false
   }
 
-  #addPath(ingress: Ingress, host: string, { path, pathType, backend }: HTTPIngressPath): void {
-    const value = path || '/'
-    if (!isPath(value)) {
-      const advice = 'percent-encode spaces, ?, # and other than ASCII'
-      return this.#warn(ingress, 'InvalidPath', `${quoted(value)} is not a path: ${advice}`)
+  #addPath(ingress: Ingress, annotated: Annotated, host: string, rule: HTTPIngressPath): void {
+    const value = rule.path || '/'
+    const { usesPatterns, rewriteTarget: target = value } = annotated
+    const isRewritten = target !== value
+    const isExact = rule.pathType === 'Exact'
+    const type = isExact ? 'exact' : usesPatterns || isRewritten ? 'pattern' : 'prefix'
+    const pattern = isExact ? '/' : value
+    const rewrite = isRewritten ? { pattern, target } : undefined
+    const handling = this.#handling(ingress, annotated, rule.backend, rewrite)
+    if (type === 'pattern' ? isPattern(value) : isPath(value)) {
+      this.#entries.push({ host, path: { type, value }, ...handling })
+      return
     }
-    const type = pathType === 'Exact' ? 'exact' : 'prefix'
-    const match = {
-      host: host === '' ? undefined : hostMatchOf(host),
-      path: { type, value },
-    } as const
-    this.#routes.push({ match, action: this.#forward(ingress, backend) })
+    const problem =
+      type === 'pattern'
+        ? 'is not a regular expression of the supported kind'
+        : 'is not a path: percent-encode spaces, ?, # and other than ASCII'
+    this.#warn(ingress, 'InvalidPath', `${quoted(value)} ${problem}`)
+    if (handling.isGuarded !== true) return
+    // Its requests must not fall to a shorter path that has no guard.
+    const start = /^\/[\w/~-]{0,300}/.exec(value)?.[0] ?? '/'
+    this.#entries.push({ host, path: { type: 'pattern', value: start }, ...CLOSED })
   }
 
   /** A backend that cannot be found answers 503, as one without pods does. */
-  #forward(ingress: Ingress, { service }: IngressBackend): Forward {
+  #handling(
+    ingress: Ingress,
+    { isClosed, redirect, toHttps, forward, protocol }: Annotated,
+    { service }: IngressBackend,
+    rewrite?: Rewrite,
+  ): Handling {
+    if (isClosed) return CLOSED
+    if (redirect !== undefined) return { action: redirect }
     const { namespace } = ingress.metadata
     const found =
       service === undefined
@@ -130,8 +168,15 @@ export class IngressTranslation {
             service.port.name || (service.port.number ?? 0),
           )
     if (typeof found === 'string') this.#warn(ingress, 'BackendNotFound', found)
-    const pool = typeof found === 'string' ? UNAVAILABLE : found
-    return { type: 'forward', backends: [{ weight: 1, pool }] }
+    const pool = typeof found === 'string' ? UNAVAILABLE : { ...found, ...protocol }
+    const { allowedRanges, deniedRanges, login } = forward.guard ?? {}
+    this.checksSources ||= (allowedRanges ?? deniedRanges) !== undefined
+    this.#hasStreams ||= protocol?.isHttp2 === true
+    return {
+      action: { type: 'forward', backends: [{ weight: 1, pool }], rewrite, ...forward },
+      toHttps,
+      isGuarded: (allowedRanges ?? deniedRanges ?? login) !== undefined,
+    }
   }
 
   /** Without hosts of its own, a certificate serves those of the rules, where '' is any other. */
@@ -152,11 +197,4 @@ export class IngressTranslation {
   #warn(about: Ingress, reason: string, message: string): void {
     this.warnings.push({ ...warning(reason, message), about })
   }
-}
-
-/** The wildcard of an Ingress stands for exactly one label. */
-function hostMatchOf(host: string): HostMatch {
-  return host.startsWith('*.')
-    ? { type: 'child', name: host.slice(2) }
-    : { type: 'exact', name: host }
 }
