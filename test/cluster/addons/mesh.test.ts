@@ -3,12 +3,21 @@ import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import type { ConsoleLink } from '../../../src/run/console/links.ts'
 import { ask as askUp } from '../../../src/run/json-socket.ts'
-import { HTTPRoute } from '../../../src/kube/addons/gateway-api/types.ts'
+import {
+  Gateway,
+  GRPCRoute,
+  HTTPRoute,
+  TLSRoute,
+  BackendTLSPolicy,
+} from '../../../src/kube/addons/gateway-api/types.ts'
 import { AccessPolicy } from '../../../src/kube/addons/mesh/access-policy.ts'
 import * as core from '../../../src/kube/api/generated/core.ts'
+import { Ingress } from '../../../src/kube/api/generated/networking.ts'
 import { hasMeshSidecar, MESH_SIDECAR } from '../../../src/kube/api/objects/mesh.ts'
 import type { LocalImage, PodCluster } from '../../../src/verify/bench/index.ts'
 import { launchBrowser } from '../../console/browser/rig.ts'
+import { ask as request, outcomeOf } from '../../kube/addons/proxy/running-proxy.ts'
+import { makeCertificates } from '../../rpc/certificates.ts'
 import { EXAMPLE_IMAGES } from '../pods/images.ts'
 import { ask, IDLE, shell, type PodBox } from '../pods/pod-box.ts'
 import { openBox } from '../pods/run-scenarios.ts'
@@ -29,14 +38,22 @@ const PORTS = [
   { name: 'h2c', port: 81, appProtocol: 'kubernetes.io/h2c' },
   { name: 'greeting', port: 82 },
   { name: 'http-silent', port: 83 },
+  { name: 'tls', port: 84 },
 ]
+const { ca: OWN_CA, server: OWN_PAIR } = await makeCertificates()
 
 /** Serves {@link PORTS}. On port 82 the server speaks first. `/mood` has the given status. */
 function serve(mood = 200): string {
   const site = `location / { return 200 "$hostname"; } location /mood { return ${mood}; }`
-  const servers = `server { listen 80; ${site} } server { listen 81 http2; ${site} }`
+  const listens = [
+    '80',
+    '81 http2',
+    '84 ssl; ssl_certificate /tmp/pem; ssl_certificate_key /tmp/pem',
+  ]
+  const servers = listens.map((listen) => `server { listen ${listen}; ${site} }`).join(' ')
   const http = `access_log off; keepalive_requests 1000000; ${servers}`
   return `echo 'user nobody nogroup; pid /tmp/pid; events {} http { ${http} }' >/tmp/conf
+    printf '%s\\n' '${OWN_PAIR.cert}' '${OWN_PAIR.key}' >/tmp/pem
     socat TCP-LISTEN:82,fork,reuseaddr SYSTEM:hostname &
     socat TCP-LISTEN:83,fork,reuseaddr SYSTEM:'sleep 20' &
     nginx -e stderr -c /tmp/conf; ${IDLE}`
@@ -169,6 +186,64 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await box.delete(AccessPolicy, 'back')
     await box.patch(core.Namespace, 'shop', { metadata: { labels: { [MODE]: 'strict' } } })
     await box.prints('the port is open again', 'front', ask('back', 82), 'back')
+  },
+
+  async 'an Ingress and the routes of a Gateway reach strict pods'(t, box) {
+    const rules = ['back', 'web'].map((name) => {
+      const backend = { service: { name, port: { number: 80 } } }
+      return { host: name, http: { paths: [{ path: '/', pathType: 'Prefix', backend } as const] } }
+    })
+    const metadata = { name: 'edge' }
+    await box.create(Ingress, { metadata, spec: { rules } })
+    const listeners = [
+      { name: 'http', protocol: 'HTTP', port: 80 },
+      { name: 'grpc', protocol: 'HTTP', port: 81 },
+      { name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } },
+    ]
+    await box.create(Gateway, { metadata, spec: { gatewayClassName: 'keelson', listeners } })
+    const route = (sectionName: string, port: number, ...hostnames: string[]) => {
+      const parentRefs = [{ name: 'edge', sectionName }]
+      const rules = [{ backendRefs: [{ name: 'back', port }] }]
+      return { metadata, spec: { parentRefs, hostnames, rules } }
+    }
+    await box.create(HTTPRoute, route('http', 84))
+    await box.create(GRPCRoute, route('grpc', 81))
+    await box.create(TLSRoute, route('tls', 84, 'other.test'))
+    await box.create(core.ConfigMap, { metadata, data: { 'ca.crt': OWN_CA } })
+    const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'edge' }]
+    const targetRefs = [{ group: '', kind: 'Service', name: 'back', sectionName: 'tls' }]
+    const validation = { hostname: 'other.test', caCertificateRefs }
+    await box.create(BackendTLSPolicy, { metadata, spec: { targetRefs, validation } })
+
+    const answers = (what: string, body: string, port: number, options: object) =>
+      box.until(what, async () => (await outcomeOf(request(port, '/', options))).trim() === body)
+    const ingress = await box.until('the Ingress has an address', () => {
+      return box.get(Ingress, 'edge')?.status.loadBalancer.ingress?.[0]?.ip
+    })
+    const named = (host: string) => ({ host: ingress, headers: { host } })
+    await answers('the Ingress reaches a strict pod', 'back', 80, named('back'))
+    await answers('a policy keeps it out', '403', 80, named('web'))
+    const allow = [{ namespace: 'kube-system', serviceAccount: 'keelson-ingress' }]
+    await box.create(AccessPolicy, { metadata, spec: { serviceAccount: 'web', allow } })
+    await answers('another lets it in', 'v1', 80, named('web'))
+
+    const host = await box.until('the Gateway has an address', () => {
+      return box.get(Gateway, 'edge')?.status?.addresses?.[0]?.value
+    })
+    await answers("a policy's TLS passes inside that of the mesh", 'back', 80, { host })
+    await answers("so does a client's", 'back', 443, { host, ca: OWN_CA, servername: 'other.test' })
+    await box.until('HTTP/2 passes', async () => {
+      return (
+        (await load(box, 'outsider', `-n4 http://${host}:81/`)).each.join() === '200,200,200,200'
+      )
+    })
+    await box.until('the policy is accepted', () => {
+      return (
+        box.get(BackendTLSPolicy, 'edge')?.status?.ancestors?.[0]?.conditions[0]?.status === 'True'
+      )
+    })
+    t.pass('all kinds of routes are served')
+    for (const kind of [Ingress, Gateway, AccessPolicy] as const) await box.delete(kind, 'edge')
   },
 
   async 'a route retries, and ends a slow request'(t, box) {

@@ -11,6 +11,7 @@ import type {
   Relocate,
   Rewrite,
   Route,
+  Server,
 } from './model.ts'
 import { isChangeable, isHeaderValue, isHostName, isPath, isRewriteTarget } from './syntax.ts'
 import { serverTlsOptions } from './tls.ts'
@@ -123,13 +124,29 @@ function timingLines({ timeoutMs, connectTimeoutMs, retry }: Forward): readonly 
 }
 
 function serverLines(config: Configuration, pool: Pool): readonly string[] {
-  const servers = pool.servers.map(({ address, port, tls = pool.tls }) => {
-    const options = tls === undefined ? [] : serverTlsOptions(config, tls)
-    const protocol = pool.isHttp2 === true ? [tls === undefined ? 'proto h2' : 'alpn h2'] : []
-    const name = identifier(`${address}:${port}`)
-    return ['server', name, socketAddress(address, port), ...options, ...protocol].join(' ')
+  const servers = pool.servers.map((server) => {
+    const { address, port, tls = pool.tls } = server
+    const isNested = server.tls !== undefined && pool.tls !== undefined
+    const own = isNested ? pool.tls : tls
+    const options = own === undefined ? [] : serverTlsOptions(config, own)
+    const protocol = pool.isHttp2 === true ? [own === undefined ? 'proto h2' : 'alpn h2'] : []
+    const target = isNested ? tunnelTo(config, server) : socketAddress(address, port)
+    return ['server', identifier(`${address}:${port}`), target, ...options, ...protocol].join(' ')
   })
   return pool.isSticky === true ? ['balance source', 'hash-type consistent', ...servers] : servers
+}
+
+/** A server line has one layer of TLS, so an inner frontend adds the second. Returns its address. */
+function tunnelTo(config: Configuration, server: Server): string {
+  const name = identifier(`tunnel-${server.address}-${server.port}`).replaceAll(':', '_')
+  const socket = `abns@keelson-${name}`
+  const backend = forwardTcp(config, { name, servers: [server] })
+  config.sectionOnce(`frontend to-${name}`, [
+    'mode tcp',
+    `bind ${socket}`,
+    `default_backend ${backend}`,
+  ])
+  return socket
 }
 
 function headerLines(of: Route | Backend | undefined): readonly string[] {

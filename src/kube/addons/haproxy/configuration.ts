@@ -56,7 +56,7 @@ export class Configuration {
   readonly #global = [...GLOBAL]
   readonly #sections: string[] = []
   readonly #files: Record<string, string> = {}
-  readonly #userLists = new Set<string>()
+  readonly #headings = new Set<string>()
   /** For each wanted name, the given names by the text of their sections. */
   readonly #backends = new Map<string, Map<string, string>>()
 
@@ -88,11 +88,16 @@ export class Configuration {
     return name
   }
 
+  /** Adds a section unless one with this heading was added in this way. */
+  sectionOnce(heading: string, lines: readonly string[]): void {
+    if (!this.#headings.has(heading)) this.section(heading, lines)
+    this.#headings.add(heading)
+  }
+
   /** Adds a list of users unless an equal one exists, and returns its name. */
   userList(lines: readonly string[]): string {
     const name = fileNameOf(lines.join('\n'), 'list')
-    if (!this.#userLists.has(name)) this.section(`userlist ${name}`, lines)
-    this.#userLists.add(name)
+    this.sectionOnce(`userlist ${name}`, lines)
     return name
   }
 

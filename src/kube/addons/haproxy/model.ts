@@ -221,7 +221,7 @@ export interface Pool {
 export interface Server {
   readonly address: string
   readonly port: number
-  /** Replaces that of the pool. */
+  /** The TLS of a sidecar in front of the server. That of the pool travels inside it. */
   readonly tls?: ClientTls | undefined
 }
 

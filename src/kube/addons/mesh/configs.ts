@@ -1,12 +1,6 @@
 import { Namespace, Pod, Service, ServiceAccount } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
-import {
-  isDeleting,
-  keyOf,
-  oldestFirst,
-  type KubeObject,
-  type Resource,
-} from '../../api/objects/resource.ts'
+import { keyOf, oldestFirst, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import type { View } from '../../client/cache/view.ts'
 import { warning } from '../../client/events.ts'
@@ -24,7 +18,7 @@ import { HTTPRoute, ReferenceGrant } from '../gateway-api/types.ts'
 import { AccessPolicy } from './access-policy.ts'
 import { outboundOf } from './destinations.ts'
 import { fitSidecar } from './fit.ts'
-import { accountKeys, isInMesh, isMember, keysOfMembers, type Account } from './members.ts'
+import { accountKeys, isInMesh, keysOfMembers, traitsOf, type Account } from './members.ts'
 import { accessTo } from './policies.ts'
 import { MESH_ROUTES, serviceParents } from './routes.ts'
 import { CONFIGS, credentialsIn, IDENTITIES } from './secrets.ts'
@@ -58,11 +52,6 @@ export const configs: Controller = defineController<ServiceAccount, GoodRoutes>(
   plan: ({ metadata }, context) => planFor(metadata, context),
   planAbsent: ({ namespace = '', name }, context) => planFor({ namespace, name }, context),
 })
-
-/** What other sidecars know of a pod. */
-function traitsOf(pod: Pod | undefined): string {
-  return isMember(pod) ? `${pod.metadata.uid} ${pod.status.podIP} ${isDeleting(pod)}` : ''
-}
 
 function wakingAll(resource: Resource): Watch {
   return watch<KubeObject>(resource, (now, before, view) => {

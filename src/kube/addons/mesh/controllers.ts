@@ -1,7 +1,7 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { authority } from './authority.ts'
 import { configs } from './configs.ts'
-import { identities } from './identities.ts'
+import { edgeIdentity, identities } from './identities.ts'
 import { modes, policies } from './policies.ts'
 import { routeStatus } from './routes.ts'
 
@@ -9,6 +9,7 @@ import { routeStatus } from './routes.ts'
 export const MESH_CONTROLLERS: readonly Controller[] = [
   authority,
   identities,
+  edgeIdentity,
   configs,
   policies,
   modes,

@@ -1,14 +1,15 @@
 // What the pods of a namespace can call in the mesh, in the proxy's terms.
-import { Service, type Pod, type ServicePort } from '../../api/generated/core.ts'
-import { compareText, isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
+import { Service, type ServicePort } from '../../api/generated/core.ts'
+import { compareText, keyOf } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
 import { isProblem } from '../gateway-api/conditions.ts'
 import { resolveServices, translateRoute, type Resolve } from '../gateway-api/routes.ts'
 import { byPrecedence } from '../gateway-api/matches.ts'
 import type { HTTPRoute } from '../gateway-api/types.ts'
-import type { ClientTls, Pool, Route, Server } from '../haproxy/model.ts'
+import type { Pool, Route, Server } from '../haproxy/model.ts'
 import { poolOf } from '../haproxy/pools.ts'
-import { accountOf, isInMesh, MEMBERS, serverName } from './members.ts'
+import { throughSidecars } from './calls.ts'
+import { isInMesh, podNames } from './members.ts'
 import { attach, callablePorts, isHttp, serviceParents } from './routes.ts'
 import type { Credentials } from './secrets.ts'
 
@@ -37,16 +38,8 @@ export interface Client {
 export function outboundOf(client: Client, view: View): Outbound {
   const pods = podNames(view)
   const attached = attachedRoutes(client, view)
-  const secured = (pool: Pool, isOverHttp: boolean): Pool => {
-    // The protocol tells the other sidecar to read requests. The renderer names HTTP/2 itself.
-    const alpn = isOverHttp && pool.isHttp2 !== true ? 'http/1.1' : undefined
-    const servers = pool.servers.map((server) => {
-      const name = pods.get(server.address)
-      const tls: ClientTls = { ...client.credentials, serverName: name, alpn }
-      return name === undefined ? server : { ...server, tls }
-    })
-    return { ...pool, servers }
-  }
+  const secured = (pool: Pool, isOverHttp: boolean): Pool =>
+    throughSidecars(pool, pods, client.credentials, isOverHttp)
   const resolver =
     (route: HTTPRoute): Resolve =>
     (ref) => {
@@ -76,20 +69,6 @@ export function outboundOf(client: Client, view: View): Outbound {
     .toSorted((a, b) => compareText(keyOf(a.metadata), keyOf(b.metadata)))
     .flatMap((service) => callablePorts(service).flatMap((port) => destinationOf(service, port)))
   return { services, pods }
-}
-
-/** A pod's status may still show an address that a newer pod has taken. */
-function podNames(view: View): ReadonlyMap<string, string> {
-  const rank = (a: Pod, b: Pod): number =>
-    Number(isDeleting(b)) - Number(isDeleting(a)) || oldestFirst(a, b)
-  const entries = view
-    .find(MEMBERS, '')
-    .toSorted(rank)
-    .flatMap((pod) => {
-      const address = pod.status.podIP ?? ''
-      return /^[\d.]+$/.test(address) ? [[address, serverName(accountOf(pod))] as const] : []
-    })
-  return new Map(entries)
 }
 
 /**

@@ -2,6 +2,8 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { Pod, ServiceAccount } from '../../api/generated/core.ts'
 import {
   defineController,
+  defineSingleton,
+  SINGLETON_KEY,
   watch,
   type Context,
   type Controller,
@@ -11,8 +13,23 @@ import { task } from '../../client/runner/writes.ts'
 import type { KeyPair } from '../haproxy/model.ts'
 import { AUTHORITY, authorityOf, DEFAULT_LIFETIME_MS, lifetimeOf, SETTINGS } from './authority.ts'
 import { certifyIdentity } from '../../pki/mesh.ts'
-import { accountKeys, keysOfMembers, serverName, spiffeId, type Account } from './members.ts'
-import { credentialsIn, filesOf, IDENTITIES } from './secrets.ts'
+import { EDGE } from './calls.ts'
+import {
+  accountKeys,
+  isMember,
+  keysOfMembers,
+  MEMBERS,
+  serverName,
+  spiffeId,
+  type Account,
+} from './members.ts'
+import {
+  credentialsIn,
+  EDGE_IDENTITY,
+  filesOf,
+  IDENTITIES,
+  type AccountSecrets,
+} from './secrets.ts'
 
 /**
  * Keeps a certificate for each service account that has pods in the mesh, and renews it at half its
@@ -31,17 +48,36 @@ export const identities: Controller = defineController<ServiceAccount, number>({
     watch(SETTINGS, (_now, _before, view) => accountKeys(view)),
   ],
   plan: ({ metadata }, context) =>
-    IDENTITIES.cleanUp(metadata, context) ?? renew(metadata, context),
+    IDENTITIES.cleanUp(metadata, context) ?? renew(IDENTITIES, metadata, context),
   planAbsent: ({ namespace = '', name }, context) =>
     IDENTITIES.cleanUp({ namespace, name }, context) ?? {},
 })
 
-function renew(account: Account, context: Context<number>): Plan<number, never> {
+/** Keeps the certificate of the proxies of Ingresses and Gateways while the mesh has pods. */
+export const edgeIdentity: Controller = defineSingleton<number>({
+  name: 'mesh-edge-identity-controller',
+  watches: [
+    watch(EDGE_IDENTITY.resource, () => [SINGLETON_KEY]),
+    watch(Pod, (now, before) => (isMember(now) === isMember(before) ? [] : [SINGLETON_KEY])),
+    watch(AUTHORITY, () => [SINGLETON_KEY]),
+    watch(SETTINGS, () => [SINGLETON_KEY]),
+  ],
+  plan: (context) =>
+    context.find(MEMBERS, '').length > 0
+      ? renew(EDGE_IDENTITY, EDGE, context)
+      : EDGE_IDENTITY.removal(EDGE, context),
+})
+
+function renew(
+  secrets: AccountSecrets,
+  account: Account,
+  context: Context<number>,
+): Plan<number, never> {
   const { now } = context
   const lifetimeMs = lifetimeOf(context) ?? context.memory ?? DEFAULT_LIFETIME_MS
   const authority = authorityOf(context)
   if (authority === undefined) return { memory: lifetimeMs }
-  const secret = IDENTITIES.get(account, context)
+  const secret = secrets.get(account, context)
   const held = credentialsIn(secret)
   const endsAt = held?.ca === authority.certificate ? endOf(held.identity, account) : 0
   const dueAt = endsAt - lifetimeMs / 2
@@ -49,9 +85,9 @@ function renew(account: Account, context: Context<number>): Plan<number, never> 
   if (now < dueAt && endsAt <= now + lifetimeMs) return { wakeAt: dueAt, memory: lifetimeMs }
   const issue = task(`issue a certificate for ${spiffeId(account)}`, async (client) => {
     const pair = await issueIdentity(authority, account, { now, lifetimeMs })
-    const draft = IDENTITIES.draft(account, { ...filesOf(pair), 'ca.crt': authority.certificate })
-    if (secret === undefined) await client.create(IDENTITIES.resource, draft)
-    else await client.update(IDENTITIES.resource, { ...secret, data: draft.data })
+    const draft = secrets.draft(account, { ...filesOf(pair), 'ca.crt': authority.certificate })
+    if (secret === undefined) await client.create(secrets.resource, draft)
+    else await client.update(secrets.resource, { ...secret, data: draft.data })
   })
   return { writes: [issue], memory: lifetimeMs }
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { Namespace, Pod } from '../../api/generated/core.ts'
 import { hasMeshSidecar, MESH_MODE_LABEL } from '../../api/objects/mesh.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
-import { keyOf } from '../../api/objects/resource.ts'
+import { isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
 import type { Index } from '../../client/cache/cache.ts'
 import type { View } from '../../client/cache/view.ts'
 
@@ -70,4 +70,26 @@ export function accountKeys(view: View, namespace = ''): ReadonlySet<string> {
 /** The keys of the accounts of those of these pods that are in the mesh. */
 export function keysOfMembers(pods: readonly (Pod | undefined)[]): readonly string[] {
   return pods.filter(isMember).map((pod) => keyOf(accountOf(pod)))
+}
+
+/**
+ * The name in the certificate of each pod of the mesh, by its address; by default in any namespace.
+ * A pod's status may still show an address that a newer pod has taken.
+ */
+export function podNames(view: View, namespace = ''): ReadonlyMap<string, string> {
+  const rank = (a: Pod, b: Pod): number =>
+    Number(isDeleting(b)) - Number(isDeleting(a)) || oldestFirst(a, b)
+  const entries = view
+    .find(MEMBERS, namespace)
+    .toSorted(rank)
+    .flatMap((pod) => {
+      const address = pod.status.podIP ?? ''
+      return /^[\d.]+$/.test(address) ? [[address, serverName(accountOf(pod))] as const] : []
+    })
+  return new Map(entries)
+}
+
+/** What callers know of a pod. It is empty for one outside the mesh. */
+export function traitsOf(pod: Pod | undefined): string {
+  return isMember(pod) ? `${pod.metadata.uid} ${pod.status.podIP} ${isDeleting(pod)}` : ''
 }

@@ -51,7 +51,11 @@ export class AccountSecrets {
 
   /** The plan for an account without pods in the mesh. Undefined if it has some. */
   cleanUp(account: Account, view: View): Plan<never, never> | undefined {
-    if (view.find(MEMBERS, keyOf(account)).length > 0) return undefined
+    return view.find(MEMBERS, keyOf(account)).length > 0 ? undefined : this.removal(account, view)
+  }
+
+  /** The plan that deletes an account's Secret. */
+  removal(account: Account, view: View): Plan<never, never> {
     const secret = this.get(account, view)
     return { writes: secret ? [remove(this.resource, secret)] : [] }
   }
@@ -69,6 +73,9 @@ export class AccountSecrets {
 
 /** The key and certificate of an account, and the CA's certificate. */
 export const IDENTITIES: AccountSecrets = new AccountSecrets('identity')
+
+/** The same for the proxies of Ingresses and Gateways, which have no sidecar. */
+export const EDGE_IDENTITY: AccountSecrets = new AccountSecrets('edge')
 
 /** What the sidecars mount: HAProxy's configuration, with a copy of the identity. */
 export const CONFIGS: AccountSecrets = new AccountSecrets('config')

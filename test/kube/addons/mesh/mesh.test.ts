@@ -7,13 +7,14 @@ import { HTTPRoute } from '../../../../src/kube/addons/gateway-api/types.ts'
 import { AccessPolicy } from '../../../../src/kube/addons/mesh/access-policy.ts'
 import { createAuthority } from '../../../../src/kube/pki/mesh.ts'
 import { issueIdentity } from '../../../../src/kube/addons/mesh/identities.ts'
+import { EDGE, fromEdge } from '../../../../src/kube/addons/mesh/calls.ts'
 import { configs } from '../../../../src/kube/addons/mesh/configs.ts'
 import { outboundOf } from '../../../../src/kube/addons/mesh/destinations.ts'
-import { identities } from '../../../../src/kube/addons/mesh/identities.ts'
+import { edgeIdentity, identities } from '../../../../src/kube/addons/mesh/identities.ts'
 import { injectSidecar } from '../../../../src/kube/addons/mesh/injection.ts'
 import { accessTo, policies } from '../../../../src/kube/addons/mesh/policies.ts'
 import { routeStatus } from '../../../../src/kube/addons/mesh/routes.ts'
-import { filesOf, IDENTITIES } from '../../../../src/kube/addons/mesh/secrets.ts'
+import { EDGE_IDENTITY, filesOf, IDENTITIES } from '../../../../src/kube/addons/mesh/secrets.ts'
 import { secretData } from '../../../../src/kube/addons/haproxy/container.ts'
 import { renderProxy } from '../../../../src/kube/addons/haproxy/render.ts'
 import {
@@ -315,4 +316,16 @@ void t.test('a client refuses a server of another account or CA', NEEDS_PROXY, a
     server.setSecureContext({ ca: ca.certificate, cert, key })
     t.equal(await outcomeOf(ask(port, '/')), outcome)
   }
+})
+
+void t.test("the edge shows its identity only to pods of a Service's namespace", async (t) => {
+  const files = { ...filesOf(identity), 'ca.crt': credentials.ca }
+  const edge = stored(Secret, EDGE_IDENTITY.draft(EDGE, files))
+  const view = viewWith([edge, member('web', '10.0.0.1')])
+  const servers = ['10.0.0.1', '10.0.0.2'].map((address) => ({ address, port: 80 }))
+  const namesFrom = (at: string) =>
+    fromEdge(view, at, { name: 'p', servers }, true).servers.map(({ tls }) => tls?.serverName)
+  t.same(namesFrom('default'), ['web.default.mesh.keelson.internal', undefined])
+  t.same(namesFrom('other'), [undefined, undefined])
+  t.match(actionsOf(planOf(edgeIdentity, [edge])), [/^delete secrets/], 'it goes with the last pod')
 })

@@ -12,7 +12,8 @@ import {
   type GatewayListener,
 } from '../../gateway-api/types.ts'
 import type { HttpListener, Listener, Route, SniListener } from '../../haproxy/model.ts'
-import { poolOf } from '../../haproxy/pools.ts'
+import { poolOf, type FindPool } from '../../haproxy/pools.ts'
+import { fromEdge } from '../../mesh/calls.ts'
 import type { LastGood } from '../last-good.ts'
 import { attachmentsOf } from './attachment.ts'
 import { certificatesOf } from './certificates.ts'
@@ -45,12 +46,7 @@ export class GatewayTranslation {
     if (attachmentsOf(this.#view, anyHost, this.#gateway).length === 0) return
     const route = this.#inForce(current)
     if (route === undefined) return
-    // A TLSRoute carries the client's own TLS.
-    const resolve = resolveServices(
-      this.#view,
-      route,
-      route.kind === TLSRoute.kind ? poolOf : poolWithPolicy,
-    )
+    const resolve = resolveServices(this.#view, route, finderOf(route))
     for (const { listener, hostnames } of attachmentsOf(this.#view, route, this.#gateway)) {
       if (this.#hasLost(route, listener.name)) continue
       this.attached.set(listener.name, (this.attached.get(listener.name) ?? 0) + 1)
@@ -92,6 +88,17 @@ export class GatewayTranslation {
       this.warnings.push({ ...warning('LastGoodRules', message), about: route })
     }
     return good && { ...route, spec: { parentRefs, ...good } }
+  }
+}
+
+function finderOf({ kind }: AnyRoute): FindPool {
+  // A TLSRoute carries the client's own TLS.
+  const isHttp = kind !== TLSRoute.kind
+  return (view, at, port) => {
+    const pool = (isHttp ? poolWithPolicy : poolOf)(view, at, port)
+    if (typeof pool === 'string') return pool
+    const isHttp2 = kind === GRPCRoute.kind || pool.isHttp2
+    return fromEdge(view, at.namespace ?? '', { ...pool, isHttp2 }, isHttp)
   }
 }
 

@@ -14,6 +14,7 @@ import {
   ROUTE_RESOURCES,
 } from '../../gateway-api/types.ts'
 import { serviceKeyOf } from '../../haproxy/pools.ts'
+import { edgeWatches } from '../../mesh/calls.ts'
 import { proxyAt, proxyNameOf } from '../proxy-objects.ts'
 import { isSettings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
@@ -44,6 +45,7 @@ export const GATEWAY_WATCHES: readonly Watch[] = [
   watchEach(Namespace, ({ metadata }, view) =>
     ROUTE_RESOURCES.flatMap((kind) => view.list(kind, metadata.name)).flatMap(gatewayKeysOf),
   ),
+  ...edgeWatches((view) => keysOf(view.list(Gateway))),
   watchEach(Deployment, ownerOf),
   watchEach(Pod, (pod, view) => {
     const name = proxyNameOf(pod)

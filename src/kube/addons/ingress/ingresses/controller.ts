@@ -24,6 +24,7 @@ import {
 import { update, type Write } from '../../../client/runner/writes.ts'
 import { serviceKeyOf } from '../../haproxy/pools.ts'
 import { renderProxy } from '../../haproxy/render.ts'
+import { edgeWatches } from '../../mesh/calls.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
@@ -78,6 +79,7 @@ export const ingresses: Controller = defineSingleton<Reported>({
     wakeIf(Secret, (one, view) => isProxy(one) || isIn(view, BY_SECRET, keyOf(one.metadata))),
     wakeIf(Service, (one, view) => isProxy(one) || isIn(view, BY_SERVICE, keyOf(one.metadata))),
     wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
+    ...edgeWatches(() => [SINGLETON_KEY]),
     watch(Node),
   ],
   plan,

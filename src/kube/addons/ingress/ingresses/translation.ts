@@ -10,6 +10,7 @@ import { quoted } from '../../gateway-api/unsupported.ts'
 import type { Listener, Rewrite, ServerCertificate } from '../../haproxy/model.ts'
 import { poolOf, UNAVAILABLE } from '../../haproxy/pools.ts'
 import { isHostPattern, isPath, isPattern } from '../../haproxy/syntax.ts'
+import { fromEdge } from '../../mesh/calls.ts'
 import type { LastGood } from '../last-good.ts'
 import { readAnnotations, type Annotated } from './annotations.ts'
 import { routesOf, type Entry, type Handling } from './entries.ts'
@@ -168,7 +169,10 @@ export class IngressTranslation {
             service.port.name || (service.port.number ?? 0),
           )
     if (typeof found === 'string') this.#warn(ingress, 'BackendNotFound', found)
-    const pool = typeof found === 'string' ? UNAVAILABLE : { ...found, ...protocol }
+    const pool =
+      typeof found === 'string'
+        ? UNAVAILABLE
+        : fromEdge(this.#view, namespace, { ...found, ...protocol }, true)
     const { allowedRanges, deniedRanges, login } = forward.guard ?? {}
     this.checksSources ||= (allowedRanges ?? deniedRanges) !== undefined
     this.#hasStreams ||= protocol?.isHttp2 === true
