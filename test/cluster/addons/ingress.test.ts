@@ -121,7 +121,12 @@ async function checkTls(t: Test, box: PodBox, host: string): Promise<void> {
 }
 
 async function checkAnnotations(t: Test, box: PodBox, host: string): Promise<void> {
-  const values = { 'auth-type': 'basic', 'auth-secret': 'users', 'rewrite-target': '/$1' }
+  const values = {
+    'auth-type': 'basic',
+    'auth-secret': 'users',
+    'rewrite-target': '/$1',
+    'denylist-source-range': '203.0.113.0/24',
+  }
   const annotations = Object.fromEntries(
     Object.entries(values).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
   )

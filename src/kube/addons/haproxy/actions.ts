@@ -136,7 +136,7 @@ function serverLines(config: Configuration, pool: Pool): readonly string[] {
   return pool.isSticky === true ? ['balance source', 'hash-type consistent', ...servers] : servers
 }
 
-/** A server line has one layer of TLS, so an inner frontend adds the second. Returns its address. */
+/** A server line has one layer of TLS, so a frontend at this address adds the second. */
 function tunnelTo(config: Configuration, server: Server): string {
   const name = identifier(`tunnel-${server.address}-${server.port}`).replaceAll(':', '_')
   const socket = `abns@keelson-${name}`

@@ -9,8 +9,8 @@ const SHA1 = '{SHA}'
 const UNAUTHORIZED = 'content-type text/plain string Unauthorized'
 
 /**
- * Checks the request's password against the hash in `txn.hash`. It is Apache's variant of MD5 crypt,
- * the default of htpasswd, which no C library has. A right password is computed only once.
+ * Checks the request's password against the hash in `txn.hash`. It is Apache's variant of MD5
+ * crypt, the default of htpasswd, which no C library has. A right password is computed only once.
  */
 const APR1_SCRIPT = `local DIGITS = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 local ORDER = { 1, 7, 13, 2, 8, 14, 3, 9, 15, 4, 10, 16, 5, 11, 6 }

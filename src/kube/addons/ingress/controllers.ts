@@ -1,7 +1,7 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { gatewayClasses } from './gateways/class-controller.ts'
 import { gateways } from './gateways/gateway-controller.ts'
-import { backendTlsPolicies } from './gateways/policy-controller.ts'
+import { tlsPolicies } from './gateways/policy-controller.ts'
 import { grpcRoutes, httpRoutes, tlsRoutes } from './gateways/route-controller.ts'
 import { ingresses } from './ingresses/controller.ts'
 
@@ -13,5 +13,5 @@ export const CONTROLLERS: readonly Controller[] = [
   httpRoutes,
   grpcRoutes,
   tlsRoutes,
-  backendTlsPolicies,
+  tlsPolicies,
 ]

@@ -15,7 +15,7 @@ import {
   type GatewayStatus,
 } from '../../../../src/kube/addons/gateway-api/types.ts'
 import { gateways } from '../../../../src/kube/addons/ingress/gateways/gateway-controller.ts'
-import { backendTlsPolicies } from '../../../../src/kube/addons/ingress/gateways/policy-controller.ts'
+import { tlsPolicies } from '../../../../src/kube/addons/ingress/gateways/policy-controller.ts'
 import {
   grpcRoutes,
   httpRoutes,
@@ -239,12 +239,12 @@ void t.test('a BackendTLSPolicy checks the server, or closes it', NEEDS_PROXY, a
   const { port } = await serve(t, world)
   for (const [one, reasons, answer] of table) {
     const { name } = one.metadata
-    const plan = planOf(backendTlsPolicies, [one, CLASS, ...world])
+    const plan = planOf(tlsPolicies, [one, CLASS, ...world])
     const [updated = one] = written(plan, BackendTLSPolicy)
     const [ancestor] = updated.status?.ancestors ?? []
     t.same([ancestor?.ancestorRef.name, reasonsIn(ancestor?.conditions)], ['site', reasons], name)
     t.equal(eventsOf(plan).length > 0, reasons !== accepted)
-    t.same(planOf(backendTlsPolicies, [CLASS, ...world, updated], { key: `default/${name}` }), {})
+    t.same(planOf(tlsPolicies, [CLASS, ...world, updated], { key: `default/${name}` }), {})
     if (answer !== undefined) t.equal(await outcomeOf(ask(port, `/${name}`)), answer, name)
   }
   t.same([...new Set(wokenBy(gateways, undefined, map('ca', ''), world))], ['default/site'])

@@ -29,7 +29,7 @@ import { isForeign } from './class-controller.ts'
 const ANCESTORS_MAX = 16
 
 /** Writes the conditions of each BackendTLSPolicy for our Gateways that call its Services. */
-export const backendTlsPolicies: Controller = defineController({
+export const tlsPolicies: Controller = defineController({
   name: 'backendtlspolicy-controller',
   for: BackendTLSPolicy,
   watches: [
