@@ -31,6 +31,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['pvc-protection', 'persistentvolumeclaim-protection-controller'],
   ['replicaset', 'replicaset-controller'],
   ['replicationcontroller', 'replicationcontroller-controller'],
+  ['resource-claim-controller', 'resourceclaim-controller'],
   ['resourcequota', 'resourcequota-controller'],
   ['root-ca-cert-publisher', 'root-ca-certificate-publisher-controller'],
   ['serviceaccount', 'serviceaccount-controller'],

@@ -10,6 +10,7 @@ import { autoscalerController } from './autoscaling/controller.ts'
 import { BATCH_CONTROLLERS } from './batch/index.ts'
 import { CERTIFICATES_CONTROLLERS } from './certificates/index.ts'
 import { CLUSTER_CONTROLLERS } from './cluster/index.ts'
+import { DEVICE_CONTROLLERS } from './devices/index.ts'
 import { DISRUPTION_CONTROLLERS } from './disruption/index.ts'
 import { NETWORK_CONTROLLERS } from './network/index.ts'
 import { NODES_CONTROLLERS } from './nodes/index.ts'
@@ -24,6 +25,7 @@ export const CONTROLLERS: readonly Controller[] = [
   ...BATCH_CONTROLLERS,
   ...CERTIFICATES_CONTROLLERS,
   ...CLUSTER_CONTROLLERS,
+  ...DEVICE_CONTROLLERS,
   ...DISRUPTION_CONTROLLERS,
   ...NETWORK_CONTROLLERS,
   ...NODES_CONTROLLERS,

@@ -3,6 +3,7 @@
  * pods that are bound to it.
  *
  * - csi/: the CSI drivers of a real node, and their volumes.
+ * - devices/: device plugins, DRA drivers and the pod resources API.
  * - pods/: the pure state machine of a pod, and admission.
  * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.

@@ -1,8 +1,14 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { ContainerImage } from '../api/generated/core.ts'
 import { isSame } from '../api/objects/same.ts'
 
 /** The node conditions that eviction sets. */
 export type Pressure = 'MemoryPressure' | 'DiskPressure'
+
+/** How many devices each resource of a device plugin has, and how many of them are healthy. */
+export type DeviceCounts = Readonly<
+  Record<string, { readonly capacity: number; readonly allocatable: number }>
+>
 
 /** What changes in the status of a real node. */
 export interface Health {
@@ -10,6 +16,7 @@ export interface Health {
   readonly runtimeProblem?: string | undefined
   readonly networkProblem?: string | undefined
   readonly pressures?: readonly Pressure[] | undefined
+  readonly devices?: DeviceCounts | undefined
   readonly images?: readonly ContainerImage[] | undefined
   /** The attachable volumes that are or may be mounted. Undefined until that is known. */
   readonly volumesInUse?: readonly string[] | undefined
@@ -28,7 +35,9 @@ export class NodeHealth {
   update(changes: Health): void {
     const next = { ...this.#current, ...changes }
     const isKnownNow = next.volumesInUse !== undefined && this.#current.volumesInUse === undefined
-    if (isSame(next, this.#current) && !isKnownNow) return
+    // `isSame` takes a count of 0 for none.
+    const hasSameCounts = isDeepStrictEqual(next.devices, this.#current.devices)
+    if (isSame(next, this.#current) && hasSameCounts && !isKnownNow) return
     this.#current = next
     for (const onChange of this.#subscribers) onChange()
   }

@@ -46,14 +46,22 @@ export function nodeStatus(
     if (old?.status === next.status && old.message === next.message) return all
     return withCondition(all, { ...next, lastHeartbeatTime: timeText(now) }, now)
   }, status?.conditions ?? [])
-  const all = { ...status?.capacity, ...capacity }
+  const devices = Object.entries(health?.current.devices ?? {})
+  const counts = (field: 'capacity' | 'allocatable'): Quantities =>
+    Object.fromEntries(
+      devices.map(([resource, count]) => [
+        resource,
+        formatQuantity({ nano: BigInt(count[field]) * NANO, form: 'decimal' }),
+      ]),
+    )
+  const all = { ...status?.capacity, ...capacity, ...counts('capacity') }
   // The agent's addresses stand until a provider sets others, so pods with hostNetwork work.
   const provided = machine?.hasProvider === true ? status?.addresses : undefined
   const { images, volumesInUse } = health?.current ?? {}
   return {
     ...status,
     capacity: all,
-    allocatable: without(all, machine?.reserved ?? {}),
+    allocatable: { ...without(all, machine?.reserved ?? {}), ...counts('allocatable') },
     conditions,
     features,
     runtimeHandlers,

@@ -17,6 +17,12 @@ import {
 import { PodDisruptionBudget } from '../api/generated/policy.ts'
 import { CSIDriver, CSINode, StorageClass } from '../api/generated/storage.ts'
 import type { Resource } from '../api/objects/resource.ts'
+import {
+  DEVICE_CLASSES,
+  RESOURCE_CLAIMS,
+  RESOURCE_SLICES,
+  TAINT_RULES,
+} from '../client/cache/devices.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { EventRecorder } from '../client/events.ts'
 import { whileLeading } from '../client/leader-election.ts'
@@ -58,6 +64,10 @@ const READS: readonly Resource[] = [
   CSIDriver,
   CSINode,
   PodDisruptionBudget,
+  DEVICE_CLASSES,
+  RESOURCE_CLAIMS,
+  RESOURCE_SLICES,
+  TAINT_RULES,
 ]
 
 /**

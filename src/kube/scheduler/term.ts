@@ -8,7 +8,9 @@ import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
 import { isTransientError } from '../client/runner/execution.ts'
 import type { Attempt } from './core/attempt.ts'
 import { decide, type Unschedulable } from './core/decide.ts'
-import { volumeChoices, type VolumeChoice } from './core/volume-rules.ts'
+import { deviceChoice } from './core/devices/device-rules.ts'
+import { volumeChoices } from './core/volume-rules.ts'
+import { DeviceWriter } from './device-writes.ts'
 import { fence } from './fence.ts'
 import { bind, evict, writeVerdict } from './pod-writes.ts'
 import { SchedulingQueue, type PendingPods, type Ticket } from './queue.ts'
@@ -28,6 +30,7 @@ export class Term {
   readonly #queue: SchedulingQueue
   readonly #tracker: Tracker
   readonly #volumes: VolumeWriter
+  readonly #devices: DeviceWriter
 
   constructor(
     world: KubeWorld,
@@ -42,6 +45,7 @@ export class Term {
     this.#view = viewOf((resource) => world.informers.of(resource).cache)
     this.#queue = new SchedulingQueue(world, (ticket) => this.#handle(ticket))
     this.#volumes = new VolumeWriter(world)
+    this.#devices = new DeviceWriter(world)
     this.#tracker = new Tracker(this.#queue, schedulerName, (pod, nodeName) => {
       const message = `Successfully assigned ${keyOf(pod.metadata)} to ${nodeName}`
       events.record(pod, normal('Scheduled', message))
@@ -51,7 +55,10 @@ export class Term {
   /** The informers must have synced. */
   async start(): Promise<void> {
     this.#tracker.follow(this.#world.informers, this.#world.signal)
-    await fence(this.#world, this.#tracker.cluster, this.#queue.pods())
+    await Promise.all([
+      fence(this.#world, this.#tracker.cluster, this.#queue.pods()),
+      this.#devices.fence(),
+    ])
     this.#queue.start()
   }
 
@@ -96,26 +103,32 @@ export class Term {
       return this.#refuse(pod, decision)
     }
     const choices = volumeChoices(attempt, decision)
+    const devices = deviceChoice(attempt, decision)
     this.#tracker.place(pod, decision.name)
-    if (choices.length === 0) return this.#bind(pod, decision.name)
-    waitFor(['nodes', 'storage'])
-    return this.#chooseVolumes(pod, choices, decision.name)
+    if (choices.length === 0 && devices === undefined) return this.#bind(pod, decision.name)
+    waitFor(['nodes', 'storage', 'devices'])
+    const writes = [
+      this.#volumes.write(choices, decision.name),
+      devices && this.#devices.write(pod, devices),
+    ]
+    return this.#awaitClaims(pod, writes, devices !== undefined)
   }
 
   /** The pod keeps its room while it waits. The attempt that finds its claims bound binds it. */
-  async #chooseVolumes(
+  async #awaitClaims(
     pod: Pod,
-    choices: readonly VolumeChoice[],
-    nodeName: string,
+    writes: readonly (Promise<void> | undefined)[],
+    hasDevices: boolean,
   ): Promise<void> {
-    try {
-      await this.#volumes.write(choices, nodeName)
-    } catch (error) {
-      const isCurrent = this.#view.get(Pod, pod.metadata) === pod
-      if (isCurrent) this.#tracker.nominate(pod, pod.status.nominatedNodeName)
-      this.#queue.wake('storage')
-      throw error
-    }
+    const outcomes = await Promise.allSettled(writes.filter((one) => one !== undefined))
+    // Other pods may wait for a claim that was being allocated, or for devices that it did not get.
+    if (hasDevices) this.#queue.wake('devices')
+    const failure = outcomes.find((one) => one.status === 'rejected')
+    if (failure === undefined) return
+    const isCurrent = this.#view.get(Pod, pod.metadata) === pod
+    if (isCurrent) this.#tracker.nominate(pod, pod.status.nominatedNodeName)
+    this.#queue.wake('storage')
+    throw failure.reason
   }
 
   #attemptFor(pod: Pod, expectedNode: string | undefined): Attempt {
@@ -126,6 +139,7 @@ export class Term {
       cluster,
       expectedNode,
       reservations: this.#volumes.reservations,
+      allocating: this.#devices.allocating,
       view: this.#view,
     }
   }
@@ -148,7 +162,11 @@ export class Term {
   }
 
   /** The nomination is stored first, so that no pod dies for one that is gone or bound. */
-  async #refuse(pod: Pod, { message, nominatedNode, victims }: Unschedulable): Promise<void> {
+  async #refuse(
+    pod: Pod,
+    { message, nominatedNode, victims, stranded }: Unschedulable,
+  ): Promise<void> {
+    if (stranded !== undefined) await this.#devices.deallocate(stranded)
     const verdict = { reason: 'Unschedulable', message, nominatedNode } as const
     const isNew = await writeVerdict(this.#world, pod, verdict)
     this.#attempts.unschedulable++

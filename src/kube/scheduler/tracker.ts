@@ -10,6 +10,12 @@ import { isTerminal } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { hasSameLabels } from '../api/objects/selectors.ts'
+import {
+  DEVICE_CLASSES,
+  RESOURCE_CLAIMS,
+  RESOURCE_SLICES,
+  TAINT_RULES,
+} from '../client/cache/devices.ts'
 import type { Informers } from '../client/cache/informers.ts'
 import { Cluster } from './core/cluster.ts'
 import type { SchedulingQueue } from './queue.ts'
@@ -38,7 +44,13 @@ export class Tracker {
   /** Follows the informers until the signal aborts. */
   follow(informers: Informers, signal: AbortSignal): void {
     const onStorage = (): void => this.#queue.wake('storage')
+    const onDevices = (): void => this.#queue.wake('devices')
     const subscriptions = [
+      informers.of(RESOURCE_CLAIMS).subscribe(onDevices),
+      informers.of(RESOURCE_SLICES).subscribe(onDevices),
+      informers.of(TAINT_RULES).subscribe(onDevices),
+      // A class may provide a resource that nodes lack, and every pod waits for nodes.
+      informers.of(DEVICE_CLASSES).subscribe(() => this.#queue.wake('nodes')),
       informers.of(Node).subscribe((now, before) => this.#onNode(now, before)),
       informers.of(Pod).subscribe((now, before) => this.#onPod(now, before)),
       informers.of(Namespace).subscribe((now, before) => {
@@ -107,7 +119,10 @@ export class Tracker {
     if (spec.schedulerName === this.#schedulerName && !spec.schedulingGates?.length) {
       this.#queue.set(now)
       const wasPlaced = this.cluster.placementOf(metadata.uid) !== undefined
-      const isEdited = !hasSameLabels(now, before) || !isSame(spec, before?.spec)
+      const isEdited =
+        !hasSameLabels(now, before) ||
+        !isSame(spec, before?.spec) ||
+        !isSame(status.resourceClaimStatuses, before?.status.resourceClaimStatuses)
       if (wasPlaced || isEdited) this.#queue.retry(metadata.uid)
     }
     this.nominate(now, status.nominatedNodeName)

@@ -11,7 +11,7 @@ import { typeNames } from './type-names.ts'
 
 const style = { parser: 'typescript', semi: false, singleQuote: true, printWidth: 100 } as const
 
-/** Generates the store's, CRI's and CSI's files. Returns their texts by path below `src/`. */
+/** Generates the files of all protocols. Returns their texts by path below `src/`. */
 export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
   const root = loadRoot()
   const messages = collect(root, protobuf.Type).map(describeMessage)
@@ -25,6 +25,7 @@ export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
     ['proto/generated/encoders.ts', encodersText(messages, names)],
     ...tableTexts('cri', 'kube/node/cri/generated'),
     ...tableTexts('csi', 'kube/csi-protocol/generated'),
+    ...tableTexts('devices', 'kube/node/devices/generated'),
   ] as const
   const formatted = texts.map(async ([file, text]) => [file, await format(text, style)] as const)
   return new Map(await Promise.all(formatted))

@@ -1,6 +1,6 @@
 import { relative } from 'node:path'
 import protobuf from 'protobufjs'
-import { protoFiles } from '../proto-files.ts'
+import { protoFiles, type TablePart } from '../proto-files.ts'
 import type { FieldSchema, MessageSchema, MethodSchema } from '../schema.ts'
 import { collect, describeEnum, describeMessage, describeService } from './describe.ts'
 import { loadRoot } from './root.ts'
@@ -13,7 +13,7 @@ const SCALARS: Readonly<Record<string, string>> = {
 
 /** A protocol's types and the tables for proto/tables, as texts by their paths in `folder`. */
 export function tableTexts(
-  part: 'cri' | 'csi',
+  part: TablePart,
   folder: string,
 ): readonly (readonly [string, string])[] {
   const head = `// Generated from proto/${part} by \`npm run proto\`. Do not edit.`

@@ -10,6 +10,7 @@ import { CriClient } from '../../kube/node/cri/client.ts'
 import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { NodeCsi } from '../../kube/node/csi/node-csi.ts'
+import { NodeDevices } from '../../kube/node/devices/node-devices.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
@@ -52,6 +53,7 @@ export class RealNode {
   readonly #sources: PodSources
   readonly #csi: NodeCsi
   readonly #volumes: PodVolumes
+  readonly #devices: NodeDevices
   readonly #health = new NodeHealth()
   readonly #listeners = new Set<(podUid: string) => void>()
   #check: RuntimeCheck | undefined
@@ -72,6 +74,12 @@ export class RealNode {
       setInUse: (volumesInUse) => this.#health.update({ volumesInUse }),
     })
     this.#volumes = new PodVolumes(world, { ...place, sources: this.#sources, csi: this.#csi })
+    this.#devices = new NodeDevices(world, {
+      nodeName: setup.name,
+      rootDir,
+      pods: () => this.#pods?.pods() ?? [],
+      onCounts: (devices) => this.#health.update({ devices }),
+    })
   }
 
   /** Resolves when the world's signal aborts. */
@@ -81,7 +89,7 @@ export class RealNode {
     const port = await this.#serve(runtime)
     this.#check = new RuntimeCheck(this.#world, () => runtime.problem(), this.#health)
     runtime.onConnection(() => void this.#check?.check())
-    await this.#check.check()
+    await Promise.all([this.#check.check(), this.#devices.start()])
     await runNodeAgent(this.#world, {
       name,
       runtime,
@@ -96,7 +104,7 @@ export class RealNode {
         for (const listener of this.#listeners) pods.subscribe(listener)
       },
       onRegistered: (pods) => {
-        this.#csi.start()
+        this.#csi.start(this.#devices.kinds)
         serveShutdown(this.#world.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
       },
@@ -161,6 +169,7 @@ export class RealNode {
       ...shared,
       cri: this.#cri,
       config,
+      devices: this.#devices,
       admit,
       share: podsShare(flags),
       localRegistry: flags.localRegistry,

@@ -42,7 +42,8 @@ export function configText(config: ContainerdConfig): string {
   return [
     table('', { version: 2, ...folders, disabled_plugins: DISABLED_PLUGINS }),
     table('grpc', { address: paths?.socket }),
-    table(CRI, { sandbox_image: config.sandboxImage, ...config.cri }),
+    // CDI is off by default in 1.7.
+    table(CRI, { sandbox_image: config.sandboxImage, enable_cdi: true, ...config.cri }),
     table(`${CRI}.cni`, { bin_dir: config.cniBinDir, conf_dir: config.cniConfDir }),
     table(`${CRI}.registry`, { config_path: config.hostsDir }),
     // Deprecated, but `hosts.toml` has no credentials.

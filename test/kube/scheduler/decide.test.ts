@@ -23,6 +23,7 @@ function decisionOn(objects: readonly KubeObject[], incoming: Pod, seed = 1) {
     cluster,
     expectedNode: incoming.status.nominatedNodeName,
     reservations: new Map(),
+    allocating: new Map(),
     view,
   }
   return decide(attempt, seededRandom(seed))

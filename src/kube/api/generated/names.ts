@@ -17,6 +17,7 @@ import type * as networking from './networking.ts'
 import type * as node from './node.ts'
 import type * as policy from './policy.ts'
 import type * as rbac from './rbac.ts'
+import type * as resource from './resource.ts'
 import type * as scheduling from './scheduling.ts'
 import type * as storage from './storage.ts'
 
@@ -438,6 +439,52 @@ export interface Types {
   'rbac.RoleBinding': rbac.RoleBinding
   'rbac.RoleRef': rbac.RoleRef
   'rbac.Subject': rbac.Subject
+  'resource.AllocatedDeviceStatus': resource.AllocatedDeviceStatus
+  'resource.AllocationResult': resource.AllocationResult
+  'resource.CELDeviceSelector': resource.CELDeviceSelector
+  'resource.CapacityRequestPolicy': resource.CapacityRequestPolicy
+  'resource.CapacityRequestPolicyRange': resource.CapacityRequestPolicyRange
+  'resource.CapacityRequirements': resource.CapacityRequirements
+  'resource.Counter': resource.Counter
+  'resource.CounterSet': resource.CounterSet
+  'resource.Device': resource.Device
+  'resource.DeviceAllocationConfiguration': resource.DeviceAllocationConfiguration
+  'resource.DeviceAllocationResult': resource.DeviceAllocationResult
+  'resource.DeviceAttribute': resource.DeviceAttribute
+  'resource.DeviceCapacity': resource.DeviceCapacity
+  'resource.DeviceClaim': resource.DeviceClaim
+  'resource.DeviceClaimConfiguration': resource.DeviceClaimConfiguration
+  'resource.DeviceClass': resource.DeviceClass
+  'resource.DeviceClassConfiguration': resource.DeviceClassConfiguration
+  'resource.DeviceClassSpec': resource.DeviceClassSpec
+  'resource.DeviceConstraint': resource.DeviceConstraint
+  'resource.DeviceCounterConsumption': resource.DeviceCounterConsumption
+  'resource.DeviceDerivedAttribute': resource.DeviceDerivedAttribute
+  'resource.DeviceRequest': resource.DeviceRequest
+  'resource.DeviceRequestAllocationResult': resource.DeviceRequestAllocationResult
+  'resource.DeviceSelector': resource.DeviceSelector
+  'resource.DeviceSubRequest': resource.DeviceSubRequest
+  'resource.DeviceTaint': resource.DeviceTaint
+  'resource.DeviceTaintRule': resource.DeviceTaintRule
+  'resource.DeviceTaintRuleSpec': resource.DeviceTaintRuleSpec
+  'resource.DeviceTaintRuleStatus': resource.DeviceTaintRuleStatus
+  'resource.DeviceTaintSelector': resource.DeviceTaintSelector
+  'resource.DeviceToleration': resource.DeviceToleration
+  'resource.ExactDeviceRequest': resource.ExactDeviceRequest
+  'resource.NetworkDeviceData': resource.NetworkDeviceData
+  'resource.NodeAllocatableMapping': resource.NodeAllocatableMapping
+  'resource.NodeAllocatableOverhead': resource.NodeAllocatableOverhead
+  'resource.NodeAllocatableResource': resource.NodeAllocatableResource
+  'resource.OpaqueDeviceConfiguration': resource.OpaqueDeviceConfiguration
+  'resource.ResourceClaim': resource.ResourceClaim
+  'resource.ResourceClaimConsumerReference': resource.ResourceClaimConsumerReference
+  'resource.ResourceClaimSpec': resource.ResourceClaimSpec
+  'resource.ResourceClaimStatus': resource.ResourceClaimStatus
+  'resource.ResourceClaimTemplate': resource.ResourceClaimTemplate
+  'resource.ResourceClaimTemplateSpec': resource.ResourceClaimTemplateSpec
+  'resource.ResourcePool': resource.ResourcePool
+  'resource.ResourceSlice': resource.ResourceSlice
+  'resource.ResourceSliceSpec': resource.ResourceSliceSpec
   'scheduling.PriorityClass': scheduling.PriorityClass
   'scheduling.TopologyConstraint': scheduling.TopologyConstraint
   'scheduling.WorkloadPodGroupAllDisruptionMode': scheduling.WorkloadPodGroupAllDisruptionMode
@@ -519,6 +566,11 @@ export interface Kinds {
   'rbac.authorization.k8s.io/ClusterRole': rbac.ClusterRole
   'rbac.authorization.k8s.io/RoleBinding': rbac.RoleBinding
   'rbac.authorization.k8s.io/Role': rbac.Role
+  'resource.k8s.io/DeviceClass': resource.DeviceClass
+  'resource.k8s.io/DeviceTaintRule': resource.DeviceTaintRule
+  'resource.k8s.io/ResourceClaim': resource.ResourceClaim
+  'resource.k8s.io/ResourceClaimTemplate': resource.ResourceClaimTemplate
+  'resource.k8s.io/ResourceSlice': resource.ResourceSlice
   'scheduling.k8s.io/PriorityClass': scheduling.PriorityClass
   'storage.k8s.io/CSIDriver': storage.CSIDriver
   'storage.k8s.io/CSINode': storage.CSINode

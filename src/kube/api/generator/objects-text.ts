@@ -21,6 +21,7 @@ const API_VERSIONS = new Set([
   'node.k8s.io/v1',
   'policy/v1',
   'rbac.authorization.k8s.io/v1',
+  'resource.k8s.io/v1',
   'scheduling.k8s.io/v1',
   'storage.k8s.io/v1',
 ])

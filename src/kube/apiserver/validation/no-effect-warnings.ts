@@ -4,7 +4,6 @@ import type { Kind } from '../../api/kinds.ts'
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   'admissionregistration.k8s.io': ['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding'],
   'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
-  'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],
   'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
   'storagemigration.k8s.io': ['StorageVersionMigration'],
 }

@@ -132,7 +132,9 @@ export class Informer<Type extends KubeObject> {
       .list(this.#resource, this.#options)
       .catch((error: unknown) => {
         this.#needsList = true
-        if (this.#resource.isOptional === true && hasStatus(error, 404)) this.#release(satisfied)
+        // An older server's roles do not name the resource either, and it authorizes first.
+        const isAbsent = hasStatus(error, 404) || (this.#version === '' && hasStatus(error, 403))
+        if (this.#resource.isOptional === true && isAbsent) this.#release(satisfied)
         throw error
       })
     const listed = new Set(items.map(({ metadata }) => metadata.uid))

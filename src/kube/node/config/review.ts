@@ -24,7 +24,7 @@ const POD_FIELDS = wordsOf(`
   activeDeadlineSeconds affinity automountServiceAccountToken containers dnsConfig dnsPolicy
   enableServiceLinks ephemeralContainers hostAliases hostIPC hostNetwork hostPID hostUsers hostname
   hostnameOverride imagePullSecrets initContainers nodeName nodeSelector os overhead
-  preemptionPolicy priority priorityClassName readinessGates resources restartPolicy
+  preemptionPolicy priority priorityClassName readinessGates resourceClaims resources restartPolicy
   runtimeClassName schedulerName schedulingGates securityContext serviceAccount serviceAccountName
   setHostnameAsFQDN shareProcessNamespace subdomain terminationGracePeriodSeconds tolerations
   topologySpreadConstraints volumes`)
@@ -86,9 +86,8 @@ export function requireSupport(
 }
 
 function containerFindings(container: Container, features: NodeFeatures): readonly Finding[] {
-  const { lifecycle, resources } = container
+  const { lifecycle } = container
   const found = commonFindings(container, CONTAINER_FIELDS, features)
-  if (resources.claims?.length) found.push(['resources.claims', UNSUPPORTED])
   if (lifecycle?.stopSignal) found.push(['lifecycle.stopSignal', "the image's signal is sent"])
   return found
 }

@@ -34,7 +34,7 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     await joinMesh(parts, podSandboxId, podIps)
   }
   const targetId = run.targetId && bareId(run.targetId)
-  const own = await parts.config.container(pod, container, {
+  const plain = await parts.config.container(pod, container, {
     attempt,
     image,
     podIps,
@@ -42,6 +42,11 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     volumeImages: run.volumeImages,
     runtime: parts.features,
   })
+  const own = (await parts.devices?.configure(pod, container, plain)) ?? plain
+  if (own.cdiDevices?.length && parts.features.hasCdi !== true) {
+    const needs = 'they need containerd 2, or 1.7 with enable_cdi'
+    throw new StartError('CreateContainerConfigError', `this node cannot add CDI devices: ${needs}`)
+  }
   const sandboxConfig = parts.config.sandboxConfig(pod, {
     attempt: sandbox.metadata?.attempt ?? 0,
     cgroupParent: parts.cgroups?.parentOf(pod),

@@ -86,8 +86,10 @@ export class CriRuntime implements Runtime {
   }
 
   watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void {
-    const unsubscribe = this.#parts.sources.subscribe((uid) => onChange(uid, 'inputs'))
-    signal.addEventListener('abort', unsubscribe)
+    for (const inputs of [this.#parts.sources, this.#parts.devices]) {
+      const unsubscribe = inputs?.subscribe((uid) => onChange(uid, 'inputs'))
+      signal.addEventListener('abort', () => unsubscribe?.())
+    }
     void new RuntimeWatch({
       ...this.#parts,
       signal,
@@ -118,8 +120,9 @@ export class CriRuntime implements Runtime {
     return this.#parts.config.review(pod)
   }
 
-  releaseVolumes(podUid: string): Promise<void> {
-    return this.#parts.volumes.release(podUid)
+  async releaseVolumes(podUid: string): Promise<void> {
+    const { volumes, devices } = this.#parts
+    await Promise.all([volumes.release(podUid), devices?.release(podUid)])
   }
 
   /** The pod's directory goes last, so that an interrupted release is found and repeated. */
@@ -127,6 +130,7 @@ export class CriRuntime implements Runtime {
     const { cache, images, cgroups, volumes, shims, logsDir } = this.#parts
     images.abandon(podUid)
     await Promise.all([cgroups?.remove(podUid), removePodLogs(logsDir, podUid)])
+    await this.#parts.devices?.release(podUid)
     await volumes.tearDown(podUid)
     cache.forget(podUid)
     shims.schedule()

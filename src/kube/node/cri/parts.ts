@@ -4,6 +4,7 @@ import type { ClientWorld } from '../../client/world.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { PodConfigurer } from '../config/pod-configurer.ts'
 import type { RuntimeFeatures } from '../config/review.ts'
+import type { NodeDevices } from '../devices/node-devices.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
@@ -32,6 +33,7 @@ export interface CriRuntimeOptions extends ImageOptions {
     'podDir' | 'setUp' | 'update' | 'release' | 'tearDown' | 'listPods'
   >
   readonly sources: Pick<PodSources, 'get' | 'subscribe'>
+  readonly devices?: Pick<NodeDevices, 'prepare' | 'configure' | 'release' | 'subscribe'>
   readonly node: () => Node
   readonly hostIps: readonly string[]
   /** Holds a directory `NAMESPACE_NAME_UID` for each pod. */

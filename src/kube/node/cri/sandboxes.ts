@@ -11,13 +11,14 @@ import { readProblem } from './runtime-facts.ts'
 /** A node's first pods may come just before the runtime has read its CNI configuration. */
 const NETWORK_DELAYS_MS = [10, 20, 50, 100, 200, 500, 1000, 1000, 1000]
 
-/** Prepares the pod's volumes and cgroup, and starts a sandbox. */
+/** Prepares the pod's volumes, devices and cgroup, and starts a sandbox. */
 export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promise<void> {
   const { call, cache, volumes, cgroups } = parts
   const { uid } = pod.metadata
   // The directory comes first, because a later agent finds all that follows by it.
   mkdirSync(volumes.podDir(uid), { recursive: true, mode: 0o750 })
   await volumes.setUp(pod)
+  await parts.devices?.prepare(pod)
   const [{ config, runtimeHandler }] = await Promise.all([
     parts.config.sandbox(pod, {
       attempt,

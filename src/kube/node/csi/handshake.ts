@@ -4,30 +4,42 @@ import type { Drivers } from './drivers.ts'
 
 const TIMEOUT_MS = 10_000
 
-/** A driver that has registered. */
+/** A plugin that has registered. */
 export interface Plugin {
+  readonly type: string
   readonly name: string
   readonly remove: () => void
 }
 
-/** Registers the driver behind a registration socket by the kubelet's protocol. */
-export async function register(socketPath: string, drivers: Drivers): Promise<Plugin> {
+/** How each type of plugin is added, given the path of its socket. Each resolves with its removal. */
+export type PluginKinds = Readonly<
+  Record<string, (name: string, path: string, versions: readonly string[]) => Promise<() => void>>
+>
+
+/** Registers the plugin behind a registration socket by the kubelet's protocol. */
+export async function register(
+  socketPath: string,
+  drivers: Drivers,
+  others: PluginKinds,
+): Promise<Plugin> {
+  const kinds: PluginKinds = { ...others, CSIPlugin: (...args) => addCsiDriver(drivers, ...args) }
   const registrar = new CsiSocket(socketPath, TIMEOUT_MS)
-  let csi: CsiSocket | undefined
   let remove: (() => void) | undefined
-  const close = (): void => {
-    remove?.()
-    csi?.close()
-  }
   try {
-    const { type, name, endpoint, supportedVersions = [] } = await registrar.call('GetInfo', {})
+    const {
+      type = '',
+      name,
+      endpoint,
+      supportedVersions = [],
+    } = await registrar.call('GetInfo', {})
     try {
-      if (type !== 'CSIPlugin' || !name) throw new Error('only named CSI plugins are supported')
-      if (!supportedVersions.some((version) => /^v?1(\.|$)/.test(version))) {
-        throw new Error(`the driver ${name} does not support version 1 of CSI`)
+      const add = Object.hasOwn(kinds, type) ? kinds[type] : undefined
+      if (add === undefined || !name) {
+        throw new Error(
+          `only named plugins of these types are supported: ${Object.keys(kinds).join(', ')}`,
+        )
       }
-      csi = new CsiSocket(endpoint || socketPath)
-      remove = await drivers.add(name, csi, await csi.call('NodeGetInfo', {}))
+      remove = await add(name, endpoint || socketPath, supportedVersions)
     } catch (error) {
       const refusal = { pluginRegistered: false, error: csiErrorText(error) }
       // A registrar exits when it reads this, and may not answer.
@@ -35,11 +47,33 @@ export async function register(socketPath: string, drivers: Drivers): Promise<Pl
       throw error
     }
     await registrar.call('NotifyRegistrationStatus', { pluginRegistered: true })
-    return { name, remove: close }
+    return { type, name, remove }
   } catch (error) {
-    close()
+    remove?.()
     throw error
   } finally {
     registrar.close()
+  }
+}
+
+async function addCsiDriver(
+  drivers: Drivers,
+  name: string,
+  path: string,
+  versions: readonly string[],
+): Promise<() => void> {
+  if (!versions.some((version) => /^v?1(\.|$)/.test(version))) {
+    throw new Error(`the driver ${name} does not support version 1 of CSI`)
+  }
+  const csi = new CsiSocket(path)
+  try {
+    const remove = await drivers.add(name, csi, await csi.call('NodeGetInfo', {}))
+    return () => {
+      remove()
+      csi.close()
+    }
+  } catch (error) {
+    csi.close()
+    throw error
   }
 }

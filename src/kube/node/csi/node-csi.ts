@@ -9,6 +9,7 @@ import { errorText } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { isKubeletDir, KUBELET_DIR } from '../volumes/paths.ts'
 import { Drivers, type DriversOptions } from './drivers.ts'
+import type { PluginKinds } from './handshake.ts'
 import {
   CSI_VOLUMES_DIR,
   type CsiUse,
@@ -39,12 +40,12 @@ export class NodeCsi implements CsiVolumes {
     world.signal.addEventListener('abort', () => this.onChange())
   }
 
-  /** Call it once the Node is registered. */
-  start(): void {
+  /** Call it once the Node is registered. `others` register in the same directory as CSI drivers. */
+  start(others: PluginKinds = {}): void {
     const { rootDir, node } = this.#options
     // The manifests of drivers mount it as a directory that must exist.
     mkdirSync(join(rootDir, 'plugins'), { recursive: true, mode: 0o750 })
-    new PluginWatcher(this.#world, join(rootDir, 'plugins_registry'), this.#drivers).start()
+    new PluginWatcher(this.#world, join(rootDir, 'plugins_registry'), this.#drivers, others).start()
     if (!node().status.volumesInUse?.length) return
     // An earlier agent may have ended between an unmount and its report.
     this.#load().catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { errorText, ThrottledLog } from '../../../base/index.ts'
 import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import type { Drivers } from './drivers.ts'
-import type { Plugin } from './handshake.ts'
+import type { Plugin, PluginKinds } from './handshake.ts'
 
 /** The key that brings the CSINode up to date. No file has this name. */
 const PUBLISH = '/'
@@ -19,21 +19,23 @@ interface Socket {
   failures: number
 }
 
-/** Registers the drivers whose sockets appear in a directory, and removes those that vanish. */
+/** Registers the plugins whose sockets appear in a directory, and removes those that vanish. */
 export class PluginWatcher {
   readonly #world: ClientWorld
   readonly #dir: string
   readonly #drivers: Drivers
+  readonly #others: PluginKinds
   readonly #queue: WorkQueue
   readonly #warnings: ThrottledLog
   readonly #sockets = new Map<string, Socket>()
   /** The files of an earlier run that have had no turn yet. Their drivers stay in the CSINode. */
   readonly #untried = new Set<string>()
 
-  constructor(world: ClientWorld, dir: string, drivers: Drivers) {
+  constructor(world: ClientWorld, dir: string, drivers: Drivers, others: PluginKinds) {
     this.#world = world
     this.#dir = dir
     this.#drivers = drivers
+    this.#others = others
     this.#queue = new WorkQueue((key) => this.#turn(key), world, CONCURRENCY)
     this.#warnings = new ThrottledLog(world.clock, world.log)
   }
@@ -42,7 +44,7 @@ export class PluginWatcher {
   start(): void {
     const { signal, log } = this.#world
     const complain = (error: unknown): void =>
-      log.warn('cannot watch for CSI drivers', { error: errorText(error) })
+      log.warn('cannot watch for plugins', { error: errorText(error) })
     mkdirSync(this.#dir, { recursive: true, mode: 0o750 })
     try {
       watch(this.#dir, { signal }, (_, name) => name && this.#queue.add(name)).on('error', complain)
@@ -64,7 +66,7 @@ export class PluginWatcher {
       const socket = this.#sockets.get(key)
       if (!this.#world.signal.aborted && (!socket || ++socket.failures > QUIET_FAILURES)) {
         const fields = { socket: socket && key, error: errorText(error) }
-        this.#warnings.warn('cannot register a CSI driver; retrying', fields)
+        this.#warnings.warn('cannot register a plugin; retrying', fields)
       }
       return { hasFailed: true }
     } finally {
@@ -87,7 +89,10 @@ export class PluginWatcher {
     this.#sockets.set(name, socket)
     if (socket.plugin !== undefined) return
     const { register } = await import('./handshake.ts')
-    socket.plugin = await register(path, this.#drivers)
-    this.#world.log.info('registered a CSI driver', { driver: socket.plugin.name })
+    socket.plugin = await register(path, this.#drivers, this.#others)
+    this.#world.log.info('registered a plugin', {
+      type: socket.plugin.type,
+      name: socket.plugin.name,
+    })
   }
 }

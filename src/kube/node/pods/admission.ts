@@ -1,5 +1,6 @@
 import type { Node, Pod, PodSpec, Taint } from '../../api/generated/core.ts'
 import { isTrue } from '../../api/objects/conditions.ts'
+import { nodeRequests } from '../../api/objects/devices.ts'
 import { CRITICAL_PRIORITY } from '../../api/objects/pods.ts'
 import {
   addAmounts,
@@ -69,7 +70,9 @@ function pressureOn(pod: Pod, { status }: Node): Cause | undefined {
   return { reason: EVICTED, message: `The node had condition: [${types.join(' ')}]. ` }
 }
 
-function requestsOf({ spec }: Pod): Amounts {
+function requestsOf(pod: Pod): Amounts {
+  const { spec, status } = pod
+  if (status.extendedResourceClaimStatus !== undefined) return nodeRequests(pod)
   const requests = parsed.get(spec) ?? podRequests(spec)
   parsed.set(spec, requests)
   return requests

@@ -12,7 +12,9 @@ export interface Attempt {
   readonly expectedNode: string | undefined
   /** The uid of the claim for which a volume was chosen, while the cache does not show that yet. */
   readonly reservations: ReadonlyMap<string, string>
-  /** Namespaces, workloads, storage and disruption budgets. */
+  /** The devices that are promised to claims, by their uids, while the cache does not show that. */
+  readonly allocating: ReadonlyMap<string, readonly string[]>
+  /** Namespaces, workloads, storage, devices and disruption budgets. */
   readonly view: View
 }
 
@@ -20,7 +22,7 @@ export interface Attempt {
  * A kind of change that may let a pod fit. `room` is a pod leaving a node or shrinking, and
  * `neighbours` is a pod arriving, leaving or changing its labels or those of its namespace.
  */
-export type Change = 'nodes' | 'room' | 'neighbours' | 'storage'
+export type Change = 'nodes' | 'room' | 'neighbours' | 'storage' | 'devices'
 
 /** Why a pod cannot run on a node. */
 export interface Rejection {

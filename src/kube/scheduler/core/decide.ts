@@ -1,4 +1,5 @@
 import type { Random } from '../../../base/index.ts'
+import type { ResourceClaim } from '../../api/generated/resource.ts'
 import {
   affinityFilter,
   affinityScore,
@@ -6,6 +7,12 @@ import {
   existingAntiAffinityFilter,
 } from './affinity-rules.ts'
 import type { Attempt, Change, Filter, FilterRule, Rejection, ScoreRule } from './attempt.ts'
+import {
+  CLAIM_ELSEWHERE,
+  deviceFilter,
+  deviceScore,
+  strandedClaim,
+} from './devices/device-rules.ts'
 import { unavailableText } from './explain.ts'
 import { namedNodeFilter, nodeAffinityScore, nodeFilter, taintScore } from './node-rules.ts'
 import type { NodeState } from './node-state.ts'
@@ -27,6 +34,8 @@ export interface Unschedulable {
   readonly waitsFor: readonly Change[]
   readonly nominatedNode?: string | undefined
   readonly victims: readonly PodInfo[]
+  /** A claim to deallocate, because its devices keep the pod from a node that fits otherwise. */
+  readonly stranded?: ResourceClaim | undefined
 }
 
 /** In kube-scheduler's order, since a node is reported with the first rule that it fails. */
@@ -40,6 +49,7 @@ const FILTERS: readonly FilterRule[] = [
   affinityFilter,
   antiAffinityFilter,
   existingAntiAffinityFilter,
+  deviceFilter,
 ]
 
 /** With kube-scheduler's default weights. */
@@ -48,6 +58,7 @@ const SCORES: readonly (readonly [ScoreRule, number])[] = [
   [nodeAffinityScore, 2],
   [spreadScore, 2],
   [affinityScore, 2],
+  [deviceScore, 2],
   [leastAllocatedScore, 1],
   [balanceScore, 1],
 ]
@@ -132,10 +143,18 @@ function unschedulable(
     if (rejection !== undefined) waitsFor.add(rejection.waitsFor)
     return rejection
   }
-  const { nominatedNode, victims, obstacle } = preempt(attempt, noting, rejections)
   for (const rejection of rejections.values()) waitsFor.add(rejection.waitsFor)
   const reasons = [...rejections.values()].flatMap((rejection) => rejection.reasons)
   const why = unavailableText(rejections.size, reasons)
-  const message = obstacle === undefined ? why : `${why} ${NO_DEVICES}, preemption: ${obstacle}`
+  const stranded = [...rejections.values()].includes(CLAIM_ELSEWHERE)
+    ? strandedClaim(attempt)
+    : undefined
+  if (stranded !== undefined) {
+    const message = `${why} deallocation of ResourceClaim completed`
+    return { message, waitsFor: [...waitsFor], victims: [], stranded }
+  }
+  const { nominatedNode, victims, obstacle } = preempt(attempt, noting, rejections)
+  const devices = attempt.info.pod.spec.resourceClaims ? 'still not schedulable' : NO_DEVICES
+  const message = obstacle === undefined ? why : `${why} ${devices}, preemption: ${obstacle}`
   return { message, waitsFor: [...waitsFor], nominatedNode, victims }
 }

@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/generated/core.ts'
+import { nodeRequests } from '../../api/objects/devices.ts'
 import {
   hostPortsOf,
   podRequests,
@@ -29,13 +30,13 @@ export function describePod(pod: Pod, known?: PodInfo): PodInfo {
     pod,
     uid: metadata.uid,
     priority: spec.priority ?? 0,
-    requests: podRequests(spec),
+    requests: nodeRequests(pod),
     weight: podRequests(spec, DEFAULT_WEIGHT),
     hostPorts: hostPortsOf(spec),
   }
 }
 
-function sizesOf({ spec }: Pod): readonly unknown[] {
+function sizesOf({ spec, status }: Pod): readonly unknown[] {
   const parts = [spec, ...spec.containers, ...(spec.initContainers ?? [])]
-  return parts.map(({ resources }) => resources?.requests)
+  return [...parts.map(({ resources }) => resources?.requests), status.extendedResourceClaimStatus]
 }

@@ -1,5 +1,6 @@
 import { hostPortsClash, lackingResources } from '../../api/objects/requests.ts'
 import { crowded, type FilterRule, type ScoreRule } from './attempt.ts'
+import { providersOf } from './devices/extended.ts'
 import { computeOf } from './node-state.ts'
 
 const PORTS_TAKEN = crowded("node(s) didn't have free ports for the requested pod ports", 'room')
@@ -15,10 +16,14 @@ export const hostPortFilter: FilterRule = ({ info: { hostPorts } }) => {
   }
 }
 
-/** The node has room for the pod's requests. */
-export const resourceFilter: FilterRule = ({ info: { requests } }) => {
+/** The node has room for the pod's requests. A DeviceClass may provide what it does not offer. */
+export const resourceFilter: FilterRule = (attempt) => {
+  const { requests } = attempt.info
+  const providers = providersOf(attempt)
   return ({ used, allocatable }) => {
-    const lacking = lackingResources(requests, used, allocatable)
+    const short = lackingResources(requests, used, allocatable)
+    if (short.length === 0) return undefined
+    const lacking = short.filter((name) => !providers.has(name) || allocatable.get(name))
     if (lacking.length === 0) return undefined
     const fitsAlone = (name: string): boolean =>
       name === 'pods' || (requests.get(name) ?? 0) <= (allocatable.get(name) ?? 0)

@@ -1,8 +1,17 @@
 /**
- * rpc/grpc-js/unix: a client of another program's gRPC service on a unix socket. It carries bytes,
- * and has an entry of its own so that the node agent loads neither the server nor etcd's codecs.
+ * rpc/grpc-js/unix: gRPC with other programs on unix sockets. It carries bytes, and has an entry of
+ * its own so that the node agent loads neither the store's server nor etcd's codecs.
  */
-import { Client, credentials, Metadata } from '@grpc/grpc-js'
+import {
+  Client,
+  credentials,
+  Metadata,
+  Server,
+  ServerCredentials,
+  status,
+  type handleUnaryCall,
+} from '@grpc/grpc-js'
+import { errorText } from '../../../base/index.ts'
 import { RpcError } from '../../status.ts'
 import { sameBytes } from '../bytes.ts'
 import { rpcErrorOf } from '../incoming-status.ts'
@@ -90,4 +99,27 @@ export class UnixClient {
   close(): void {
     this.#client.close()
   }
+}
+
+/** Serves methods with one reply, by their paths, until the signal aborts. Resolves when it listens. */
+export function serveUnix(
+  socketPath: string,
+  methods: ReadonlyMap<string, (request: Buffer) => Promise<Buffer>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const server = new Server({ 'grpc.enable_channelz': 0 })
+  for (const [path, answer] of methods) {
+    const handle: handleUnaryCall<Buffer, Buffer> = ({ request }, done) => {
+      answer(request).then(
+        (reply) => done(null, reply),
+        (error: unknown) => done({ code: status.UNKNOWN, details: errorText(error) }),
+      )
+    }
+    server.register(path, handle, sameBytes, sameBytes, 'unary')
+  }
+  signal.addEventListener('abort', () => server.forceShutdown(), { once: true })
+  return new Promise((resolve, reject) => {
+    const plain = ServerCredentials.createInsecure()
+    server.bindAsync(`unix:${socketPath}`, plain, (error) => (error ? reject(error) : resolve()))
+  })
 }

@@ -26,6 +26,8 @@ const IN_ROOT_DIR = [
   'memory',
   'plugins',
   'plugins_registry',
+  'device-plugins',
+  'pod-resources',
   'api-servers',
   'network-policies',
 ]

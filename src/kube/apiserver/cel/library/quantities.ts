@@ -36,7 +36,8 @@ export function quantities(): Library {
   })
 }
 
-function quantity(nano: bigint): Quantity {
+/** A quantity as a value. */
+export function quantity(nano: bigint): Quantity {
   return new Opaque(TYPE, String(nano), nano)
 }
 

@@ -39,7 +39,8 @@ function whole(text: string): string {
   return plain.length === 3 ? plain.join('.') : [...plain, '0', '0'].slice(0, 3).join('.')
 }
 
-function version(text: string, isLoose = false): Semver {
+/** A version as a value. Throws `CelError` if the text is none. */
+export function version(text: string, isLoose = false): Semver {
   const found = readVersion(text, isLoose)
   if (found === undefined) fail(`${JSON.stringify(text)} is not a semantic version`)
   return new Opaque(TYPE, [...found.numbers, ...found.parts].join('.'), found)

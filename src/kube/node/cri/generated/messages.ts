@@ -418,6 +418,12 @@ export type ContainerConfig = {
   readonly stdinOnce?: boolean | undefined
   readonly tty?: boolean | undefined
   readonly linux?: LinuxContainerConfig | undefined
+  readonly cdiDevices?: readonly CDIDevice[] | undefined
+}
+
+/** runtime.v1.CDIDevice */
+export type CDIDevice = {
+  readonly name?: string | undefined
 }
 
 /** runtime.v1.KeyValue */

@@ -258,7 +258,9 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
     [13, 'stdinOnce', 'bool'],
     [14, 'tty', 'bool'],
     [15, 'linux', 'LinuxContainerConfig'],
+    [17, 'cdiDevices', 'CDIDevice', 'repeated'],
   ],
+  CDIDevice: [[1, 'name', 'string']],
   KeyValue: [
     [1, 'key', 'string'],
     [2, 'value', 'string'],

@@ -1,0 +1,79 @@
+// The expressions by which a DeviceClass or a ResourceClaim selects devices.
+import type { Device, DeviceAttribute } from '../../api/generated/resource.ts'
+import { splitAttributeName } from '../../api/objects/devices.ts'
+import { nanoOf } from '../../api/quantity.ts'
+import { BOOL, DYN, STRING, typeOf, typeText, type Type } from './check/types.ts'
+import { compiledOnce } from './compiled.ts'
+import { CostBudget, metered } from './cost/meter.ts'
+import { fail } from './errors.ts'
+import { quantity } from './library/quantities.ts'
+import { version } from './library/semver.ts'
+import { compile } from './program.ts'
+import { LazyMap } from './run/maps.ts'
+import { kindOf, type Value } from './run/values.ts'
+
+/** Whether a driver's device is selected. Throws `CelError`. */
+export type DeviceSelector = (driver: string, device: Device) => boolean
+
+const byDomain = (value: Type): Type => typeOf('map', STRING, typeOf('map', STRING, value))
+const FIELDS = new Map([
+  ['driver', STRING],
+  ['allowMultipleAllocations', BOOL],
+  ['attributes', byDomain(DYN)],
+  ['capacity', byDomain(typeOf('kubernetes.Quantity'))],
+])
+const DEVICE: Type = { ...typeOf('kubernetes.DRADevice'), field: (name) => FIELDS.get(name) }
+const NO_ENTRIES = new LazyMap({}, () => null)
+
+/** An unknown domain is an empty map, so that `has()` can ask about any attribute. */
+class Domains extends LazyMap {
+  override get(key: Value): Value {
+    return this.compared(key) ?? NO_ENTRIES
+  }
+}
+
+/** Compiles a selector, or finds it in the cache. Throws `CelError`. */
+export const compileDeviceSelector: (text: string) => DeviceSelector = compiledOnce((text) => {
+  const program = compile(text, new Map([['device', DEVICE]]))
+  if (program.problem !== undefined) fail(`compilation failed: ${program.problem}`)
+  if (![BOOL.name, DYN.name].includes(program.type.name)) {
+    fail(`must evaluate to bool or the unknown type, not ${typeText(program.type)}`)
+  }
+  return (driver, device) => {
+    const result = metered(new CostBudget(Infinity), () => program.run([valueOf(driver, device)]))
+    if (typeof result === 'boolean') return result
+    return fail(`CEL result of type ${kindOf(result)} could not be converted to bool`)
+  }
+})
+
+function valueOf(driver: string, device: Device): Value {
+  const fields: Readonly<Record<string, () => Value>> = {
+    driver: () => driver,
+    allowMultipleAllocations: () => device.allowMultipleAllocations === true,
+    attributes: () => domainsOf(driver, device.attributes, attributeValue),
+    capacity: () => domainsOf(driver, device.capacity, ({ value }) => quantity(nanoOf(value))),
+  }
+  return new LazyMap(fields, (name) => fields[name]?.() ?? null)
+}
+
+function domainsOf<Entry>(
+  driver: string,
+  entries: Readonly<Record<string, Entry>> = {},
+  convert: (entry: Entry) => Value,
+): Value {
+  const domains = new Map<string, Record<string, Entry>>()
+  for (const [name, entry] of Object.entries(entries)) {
+    const [domain, id] = splitAttributeName(name, driver)
+    domains.set(domain, { ...domains.get(domain), [id]: entry })
+  }
+  return new Domains(Object.fromEntries(domains), (domain) => {
+    const own = domains.get(domain) ?? {}
+    return new LazyMap(own, (id) => convert(own[id] as Entry))
+  })
+}
+
+function attributeValue(attribute: DeviceAttribute): Value {
+  if (attribute.int !== undefined) return BigInt(attribute.int)
+  if (attribute.version !== undefined) return version(attribute.version)
+  return attribute.bool ?? attribute.string ?? fail('unsupported attribute value')
+}
