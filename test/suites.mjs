@@ -104,6 +104,7 @@ export const ON_HOST_NETWORK = [
   'cluster/kube/sample-apiserver',
   'cluster/kube/workloads',
   'cluster/machines/host-checks',
+  'cluster/pods/devices/',
   'cluster/pods/extension-server',
   'cluster/pods/operator',
   'cluster/python-client',

@@ -4,6 +4,7 @@ import * as batch from '../../../src/kube/api/generated/batch.ts'
 import * as core from '../../../src/kube/api/generated/core.ts'
 import * as discovery from '../../../src/kube/api/generated/discovery.ts'
 import * as policy from '../../../src/kube/api/generated/policy.ts'
+import { ResourceClaim } from '../../../src/kube/api/generated/resource.ts'
 import * as scheduling from '../../../src/kube/api/generated/scheduling.ts'
 import type { Resource } from '../../../src/kube/api/objects/resource.ts'
 import { UP_NODES } from '../../../src/kube/api/rbac/default-roles/keelson.ts'
@@ -12,6 +13,7 @@ import { exitOnSignals } from '../../../src/os/index.ts'
 import { etcd, Stack, upstreamVersion, type Parts } from '../../../src/verify/bench/index.ts'
 import { DAEMON_SETS } from './daemon-sets.ts'
 import { DEPLOYMENTS } from './deployments.ts'
+import { DEVICES } from './devices.ts'
 import { DISRUPTIONS } from './disruptions.ts'
 import { JOBS } from './jobs.ts'
 import { expectNoRefusals } from './refusals.ts'
@@ -34,11 +36,18 @@ const SCENARIOS = [
   ...DAEMON_SETS,
   ...SCHEDULING,
   ...SERVICES,
+  ...DEVICES,
 ]
 const AT_ONCE = 24
-const WATCHED: readonly Resource[] = [apps, batch, core, discovery, policy, scheduling].flatMap(
-  Object.values,
-)
+const WATCHED: readonly Resource[] = [
+  apps,
+  batch,
+  core,
+  discovery,
+  policy,
+  scheduling,
+  { ResourceClaim },
+].flatMap(Object.values)
 
 type Whose = Parts['controllers']
 

@@ -141,6 +141,16 @@ export const CONTROLLERS: readonly Mutant[] = [
     seedsMax: 20,
   },
   {
+    name: 'runs a scheduler that forgets the devices that it is allocating',
+    patch: {
+      file: 'kube/scheduler/core/devices/device-rules',
+      find: 'promised.has(key) ||',
+      instead: '',
+    },
+    world: cluster(['deployments', 'devices']),
+    seedsMax: 10,
+  },
+  {
     name: 'runs a scheduler that gives away the room of a pod that is still stopping',
     patch: {
       file: 'kube/scheduler/tracker',

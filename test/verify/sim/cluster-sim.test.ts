@@ -14,6 +14,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'surge',
     'ordinal',
     'overcommit',
+    'device',
     'jobRun',
     'jobCount',
     'quota',

@@ -11,6 +11,7 @@ import { version } from './library/semver.ts'
 import { compile } from './program.ts'
 import { LazyMap } from './run/maps.ts'
 import { kindOf, type Value } from './run/values.ts'
+import { BIND } from './syntax/macros.ts'
 
 /** Whether a driver's device is selected. Throws `CelError`. */
 export type DeviceSelector = (driver: string, device: Device) => boolean
@@ -34,13 +35,21 @@ class Domains extends LazyMap {
 
 /** Compiles a selector, or finds it in the cache. Throws `CelError`. */
 export const compileDeviceSelector: (text: string) => DeviceSelector = compiledOnce((text) => {
-  const program = compile(text, new Map([['device', DEVICE]]))
+  const program = compile(
+    text,
+    new Map([
+      ['device', DEVICE],
+      [BIND, DYN],
+    ]),
+  )
   if (program.problem !== undefined) fail(`compilation failed: ${program.problem}`)
   if (![BOOL.name, DYN.name].includes(program.type.name)) {
     fail(`must evaluate to bool or the unknown type, not ${typeText(program.type)}`)
   }
   return (driver, device) => {
-    const result = metered(new CostBudget(Infinity), () => program.run([valueOf(driver, device)]))
+    const result = metered(new CostBudget(Infinity), () =>
+      program.run([valueOf(driver, device), null]),
+    )
     if (typeof result === 'boolean') return result
     return fail(`CEL result of type ${kindOf(result)} could not be converted to bool`)
   }

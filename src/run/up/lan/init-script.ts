@@ -76,7 +76,9 @@ ${RESOLV_CONF}
 mount --make-rshared /
 # No pod outlives the machine, so no address is in use. /var/lib/cni/bin may be the host's.
 rm -rf /var/lib/cni/networks /var/lib/cni/results
-mkdir -p /run/keelson ${CNI_CONF_DIR}
+mkdir -p /run/keelson/proc ${CNI_CONF_DIR}
+# The kernel gives a pod's user namespace a /proc only if the node has one with no mounts inside.
+mount -t proc proc /run/keelson/proc
 ln -s "$dir/hosts" /run/keelson/hosts
 cd /var/lib
 ${CHOOSE_SNAPSHOTTER}

@@ -8,6 +8,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `ordinal`: two pods of one StatefulSet ordinal may run at once.
  * - `order`: a StatefulSet created or deleted its pods out of order.
  * - `overcommit`: the pods bound to a node request more than it has.
+ * - `device`: two claims have one device, or a pod may run without the devices of its claim.
  * - `budget`: an eviction left fewer healthy pods than a PodDisruptionBudget demands.
  * - `toleration`: a pod was evicted for a taint that it still tolerated.
  * - `jobCount`: a Job counted a pod or an index twice, or one that did not finish.
@@ -24,6 +25,7 @@ export type ClusterRule =
   | 'ordinal'
   | 'order'
   | 'overcommit'
+  | 'device'
   | 'budget'
   | 'toleration'
   | 'jobCount'

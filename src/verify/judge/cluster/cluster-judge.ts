@@ -1,11 +1,13 @@
 import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
+import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
 import { judgeEviction } from './budget-rules.ts'
 import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.ts'
 import { judgeDaemons } from './daemon-set-rules.ts'
 import { judgeReplicas, judgeResize } from './deployment-rules.ts'
+import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
 import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
 import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
@@ -24,6 +26,8 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeJobPods),
   judgeOf(Job, judgeSchedule),
   judgeOf(Pod, judgeBinding),
+  judgeOf(ResourceClaim, judgeAllocation),
+  judgeOf(Pod, judgeClaimedBinding),
   judgeOf(Pod, judgeTaintEviction),
   judgeOf(Pod, judgeEviction),
   judgeOf(Deployment, judgeAutoscaling),

@@ -2,11 +2,13 @@ import { HorizontalPodAutoscaler } from '../../../kube/api/generated/autoscaling
 import { Endpoints, Node, Pod, ResourceQuota, Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
 import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
+import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isDeleting, keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { hasLabels, selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { settledAutoscaler } from './autoscaler-rules.ts'
 import { expectations, type Check, type Expected } from './check.ts'
+import { settledClaim } from './device-rules.ts'
 import { exists, type ClusterHistory } from './history.ts'
 import { isHealthy } from './pod-facts.ts'
 import { settledQuota } from './quota-rules.ts'
@@ -24,6 +26,7 @@ export function judgeSettled(history: ClusterHistory): readonly Check[] {
     ...expectations(history, Service, service),
     ...expectations(history, PodDisruptionBudget, budget),
     ...expectations(history, ResourceQuota, settledQuota),
+    ...expectations(history, ResourceClaim, settledClaim),
     ...expectations(history, HorizontalPodAutoscaler, settledAutoscaler),
     ...history.all().flatMap((object) => leftover(object, history)),
   ]

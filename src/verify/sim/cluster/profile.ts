@@ -23,6 +23,7 @@ const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets',
 
 /** An autoscaler takes several of its periods to settle, so only every such seed has one. */
 const AUTOSCALING_EVERY = 20
+const DEVICES_EVERY = 3
 
 /** Draws a seed's options. Each seed enables only some activities and faults (swarm testing). */
 export function drawClusterRun(seed: number): ClusterRunOptions {
@@ -30,6 +31,7 @@ export function drawClusterRun(seed: number): ClusterRunOptions {
   const main = pick(random, MAIN)
   const activities = ACTIVITIES.filter((activity) => {
     if (activity === 'autoscaling') return seed % AUTOSCALING_EVERY === 0
+    if (activity === 'devices') return seed % DEVICES_EVERY === 0
     return activity === main || chance(random, 0.4)
   })
   const certain = pick(random, ['crashBetweenWrites', 'lagWatch', 'expireWatch'] as const)

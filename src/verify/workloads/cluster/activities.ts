@@ -5,6 +5,7 @@ import { ConfigMap, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from './apps.ts'
 import { AUTOSCALING } from './autoscaling.ts'
+import { DEVICES } from './devices.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
@@ -24,6 +25,7 @@ export const ACTIVITIES = [
   'scarcity',
   'quotas',
   'autoscaling',
+  'devices',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -78,4 +80,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   scarcity: SCARCITY,
   quotas: QUOTAS_IN_USE,
   autoscaling: AUTOSCALING,
+  devices: DEVICES,
 }

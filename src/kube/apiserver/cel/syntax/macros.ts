@@ -17,6 +17,9 @@ export interface Macro {
   readonly expand: (use: Use) => Node
 }
 
+/** The macro that names a value. It exists only in a scope that declares this name. */
+export const BIND = 'cel.bind'
+
 /** By name and number of arguments. The expansions are cel-go's, because costs depend on them. */
 const MACROS = new Map<string, Macro>([
   ['all/2', { variables: 1, expand: all }],
@@ -36,6 +39,7 @@ const MACROS = new Map<string, Macro>([
   ['transformMapEntry/3', { variables: 2, expand: (use) => toMap(use, use.body) }],
   ['transformMapEntry/4', { variables: 2, expand: (use) => toMap(use, use.body) }],
   ['sortBy/2', { variables: 1, expand: sortBy }],
+  [`${BIND}/3`, { variables: 1, expand: named }],
   ['optMap/2', { variables: 1, expand: (use) => ifPresent(use, true) }],
   ['optFlatMap/2', { variables: 1, expand: (use) => ifPresent(use, false) }],
 ])
@@ -116,6 +120,10 @@ function toMap(use: Use, ...entry: readonly Node[]): Node {
 function bind(at: number, name: string, start: Node, result: Node): Node {
   const parts = { range: list(at), condition: literal(at, false), step: ident(at, name) }
   return { kind: 'loop', at, variables: ['#unused'], accumulator: name, start, result, ...parts }
+}
+
+function named({ at, variables: [name = ''], filter: value, body }: Use): Node {
+  return bind(at, name, value ?? body, body)
 }
 
 function sortBy(use: Use): Node {

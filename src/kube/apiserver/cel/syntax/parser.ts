@@ -1,6 +1,6 @@
 import { CelError } from '../errors.ts'
 import { Uint, type Value } from '../run/values.ts'
-import { macroOf } from './macros.ts'
+import { BIND, macroOf } from './macros.ts'
 import { TokenReader } from './token-reader.ts'
 import { unquoted, type Token } from './tokens.ts'
 import { call, type Item, type Node } from './tree.ts'
@@ -144,6 +144,7 @@ class Parser {
       return name === undefined ? node : { kind: 'ident', at, name }
     }
     const args = tokens.separated(')', () => this.expression())
+    if (name === BIND && args.length === 3) return this.#memberCall(open, BIND, operand, args)
     if (name !== undefined) return { ...call(open, name), args }
     return this.#memberCall(open, field, operand, args)
   }

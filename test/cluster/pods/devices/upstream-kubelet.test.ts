@@ -1,0 +1,4 @@
+import t from 'tap'
+import { runDeviceSuite } from './suite.ts'
+
+await runDeviceSuite(t, 'upstream')
