@@ -6,6 +6,7 @@ import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { doctorCommand } from './commands/doctor.ts'
 import { downCommand } from './commands/down.ts'
+import { envtestCommand } from './commands/envtest.ts'
 import { explain } from './explain.ts'
 import { federationCommand } from './commands/federation.ts'
 import { OUTPUT_FORMS } from './printer.ts'
@@ -51,6 +52,7 @@ function commands(): readonly Command[] {
     downCommand(),
     clusterCommand(),
     runWithClusterCommand(),
+    envtestCommand(),
     consoleCommand(),
     doctorCommand(),
     initCommand(),

@@ -3,6 +3,7 @@ import { BACKUP_JOB_COMMAND } from '../run/backups/jobs.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
+import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
 
 const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
@@ -28,6 +29,9 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   }
   if (first === TEST_CLUSTER_COMMAND) {
     return (await import('../run/test-cluster-child.ts')).runTestClusterChild()
+  }
+  if (first === KUBE_APISERVER_COMMAND) {
+    return (await import('./commands/envtest.ts')).runKubeApiserver(args.slice(1))
   }
   if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
   if (first === BACKUP_JOB_COMMAND)

@@ -8,7 +8,7 @@ import { bearerReader } from './authn/bearer.ts'
 import { bootstrapTokens } from './authn/bootstrap-tokens.ts'
 import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
-import { unionOf } from './authz/authorize.ts'
+import { allowEverything, unionOf } from './authz/authorize.ts'
 import { nodeAuthorizer } from './authz/node/node-authorizer.ts'
 import { Policy } from './authz/policy.ts'
 import { rbacAuthorizer } from './authz/rbac.ts'
@@ -43,6 +43,8 @@ export interface ApiServerOptions extends ObjectApiOptions, StorageOptions {
   readonly dial?: Dialer | undefined
   /** Serves metrics.k8s.io, unless an APIService gives that group to another server. */
   readonly servesMetrics?: boolean | undefined
+  /** Turns authorization off, as kube-apiserver's `AlwaysAllow` does. */
+  readonly allowsEverything?: boolean | undefined
   /** The admission chain; the built-in one by default. */
   readonly admission?: readonly AdmissionPlugin[] | undefined
 }
@@ -81,7 +83,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     dial,
     servesMetrics,
     policy,
-    authorize: unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
+    authorize: options.allowsEverything ? allowEverything : unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
     kinds: new KindTable(main.registry),
     webhooks: new WebhookClient({ registry: main.registry, clock, random, dial }),
     admission,

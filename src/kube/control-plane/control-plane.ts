@@ -16,14 +16,14 @@ import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
 import { assembleControlPlane, type Assembly } from './assembly.ts'
 import type { ComponentOptions } from './components.ts'
-import { issueIdentities } from './identities.ts'
+import { issueIdentities, type OutsideTls } from './identities.ts'
 import type { ApiPort } from './listener.ts'
 
 /** The audit log, encryption at rest and OIDC logins. Each is off by default. */
 export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | 'oidc'>
 
 /** Options of {@link startControlPlane}. */
-export interface ControlPlaneOptions extends ApiSecurity {
+export interface ControlPlaneOptions extends ApiSecurity, OutsideTls, Pick<ApiServerOptions, 'admission' | 'allowsEverything'> {
   /** The first is the endpoint of the Service `kubernetes`. */
   readonly listeners: readonly [ApiPort, ...ApiPort[]]
   /** The CAs and the token key, or their folder. All API servers of a store need the same. */
@@ -66,7 +66,7 @@ export async function startControlPlane(
   const loadKeys = async (): Promise<ApiKeys> =>
     typeof keys === 'string' ? ApiAuthority.openAll(keys) : keys
   const firstKeys = await loadKeys()
-  let identities = await issueIdentities(firstKeys, hosts)
+  let identities = await issueIdentities(firstKeys, hosts, options)
   const addresses = clusterAddresses(listeners[0].boundUrl, ranges, advertiseAddress)
   const { authorities } = identities
   const { api, places, ready, close } = assembleControlPlane({
@@ -96,7 +96,7 @@ export async function startControlPlane(
     servers.push(server)
   }
   const renew = async (): Promise<void> => {
-    identities = await issueIdentities(await loadKeys(), hosts)
+    identities = await issueIdentities(await loadKeys(), hosts, options)
     for (const server of servers) server.replaceTls(identities.serving)
   }
   void keepRenewed('Kubernetes API server', renew, world)

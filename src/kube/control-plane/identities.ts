@@ -17,19 +17,29 @@ export interface Identities {
   readonly sign: Sign
 }
 
+/** Certificates from outside the cluster's own CA, as PEM. */
+export interface OutsideTls {
+  /** Presented instead of an issued certificate. */
+  readonly serving?: KeyPair | undefined
+  /** A further CA whose client certificates are accepted. */
+  readonly clientCa?: string | undefined
+}
+
 /** Issues fresh certificates from the CAs. `hosts` go into the serving certificate. */
 export async function issueIdentities(
   { main, frontProxy: proxy }: ApiKeys,
   hosts: readonly string[],
+  outside: OutsideTls = {},
 ): Promise<Identities> {
   const [serving, frontProxy, nodeClient] = await Promise.all([
-    main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
+    outside.serving ?? main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
     proxy.issue({ name: FRONT_PROXY }),
     main.issue({ name: KUBELET_CLIENT }),
   ])
+  const clients = outside.clientCa === undefined ? main.cert : `${main.cert}\n${outside.clientCa}`
   return {
-    authorities: { clients: main.cert, frontProxy: proxy.cert },
-    serving: { ...serving, ca: main.cert },
+    authorities: { clients, frontProxy: proxy.cert },
+    serving: { ...serving, ca: clients },
     frontProxy,
     nodeClient: { ...nodeClient, ca: main.cert },
     sign: (grant) => main.sign(grant),

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { UsageError } from '../../base/index.ts'
 import { connect, type Client } from '../../client/index.ts'
 import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconfig.ts'
-import { startControlPlane } from '../../kube/control-plane/control-plane.ts'
+import { startControlPlane, type ControlPlaneOptions } from '../../kube/control-plane/control-plane.ts'
 import { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../os/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
@@ -19,13 +19,16 @@ import { abortOnSignals, kubeLog, uniqueHolder } from './remote-world.ts'
 const TIMEOUT_MS = 10_000
 const KEEPALIVE = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 6000 }
 
-/** `keelson object serve`: runs a control plane over a separate store, until SIGINT or SIGTERM. */
-export async function serveAlone(settings: ObjectServeSettings): Promise<void> {
+/**
+ * `keelson object serve`: runs a control plane over a separate store, until SIGINT or SIGTERM.
+ * `chosen` overrides what the settings say.
+ */
+export async function serveAlone(settings: ObjectServeSettings, chosen: Partial<ControlPlaneOptions> = {}): Promise<void> {
   const { kubeconfig: file, objectKeysDir: keysDir } = settings
   await checkChoices(settings)
   tuneEngineForObjects()
   const log = kubeLog()
-  const options = controlPlaneOptions(settings, uniqueHolder(), log)
+  const options = { ...controlPlaneOptions(settings, uniqueHolder(), log), ...chosen }
   const main = await openStore(settings.etcdServers, settings)
   const overrides = new Map<string, Client>()
   for (const [resource, urls] of settings.etcdServersOverrides ?? []) {

@@ -5,9 +5,8 @@ import { declare, grouped, type Settings } from './setting.ts'
 const stores = declare({ form: '<urls>', parse: (given) => readUrls(given) })
 const overrides = declare({ form: '<list>', parse: (given) => readOverrides(given) })
 
-/** The flags of `keelson object serve`. Those of the store are kube-apiserver's. */
-export const OBJECT_SERVE_SETTINGS = {
-  ...grouped('The store:', {
+/** kube-apiserver's flags for its store. */
+export const ETCD_SETTINGS = grouped('The store:', {
     'etcd-servers': stores('http://127.0.0.1:2379', 'comma-separated client URLs of the store'),
     'etcd-servers-overrides': overrides(
       undefined,
@@ -18,7 +17,11 @@ export const OBJECT_SERVE_SETTINGS = {
     'etcd-certfile': file('', 'client certificate for the store'),
     'etcd-keyfile': file('', 'key of the client certificate'),
     'etcd-compaction-interval': duration('5m', 'time between compactions; 0 turns them off'),
-  }),
+  })
+
+/** The flags of `keelson object serve`. */
+export const OBJECT_SERVE_SETTINGS = {
+  ...ETCD_SETTINGS,
   kubeconfig: file(undefined, "write an administrator's kubeconfig to this file"),
   'no-controllers': toggle(
     'false',

@@ -24,6 +24,9 @@ export function unionOf(authorizers: readonly Authorizer[]): Authorizer {
   }
 }
 
+/** Allows every user everything. */
+export const allowEverything: Authorizer = () => PRIVILEGED
+
 /** Throws the 403 of {@link refusalOf} unless the user may perform the action. */
 export function permit(authorize: Authorizer, user: User, action: Action): void {
   const { isAllowed, reason } = authorize(user, action)
