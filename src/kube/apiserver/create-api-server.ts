@@ -83,7 +83,9 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     dial,
     servesMetrics,
     policy,
-    authorize: options.allowsEverything ? allowEverything : unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
+    authorize: options.allowsEverything
+      ? allowEverything
+      : unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
     kinds: new KindTable(main.registry),
     webhooks: new WebhookClient({ registry: main.registry, clock, random, dial }),
     admission,

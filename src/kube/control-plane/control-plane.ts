@@ -23,7 +23,8 @@ import type { ApiPort } from './listener.ts'
 export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | 'oidc'>
 
 /** Options of {@link startControlPlane}. */
-export interface ControlPlaneOptions extends ApiSecurity, OutsideTls, Pick<ApiServerOptions, 'admission' | 'allowsEverything'> {
+export interface ControlPlaneOptions
+  extends ApiSecurity, OutsideTls, Pick<ApiServerOptions, 'admission' | 'allowsEverything'> {
   /** The first is the endpoint of the Service `kubernetes`. */
   readonly listeners: readonly [ApiPort, ...ApiPort[]]
   /** The CAs and the token key, or their folder. All API servers of a store need the same. */

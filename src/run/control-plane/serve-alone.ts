@@ -2,7 +2,10 @@ import { once } from 'node:events'
 import { UsageError } from '../../base/index.ts'
 import { connect, type Client } from '../../client/index.ts'
 import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconfig.ts'
-import { startControlPlane, type ControlPlaneOptions } from '../../kube/control-plane/control-plane.ts'
+import {
+  startControlPlane,
+  type ControlPlaneOptions,
+} from '../../kube/control-plane/control-plane.ts'
 import { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../os/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
@@ -23,7 +26,10 @@ const KEEPALIVE = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 6000 }
  * `keelson object serve`: runs a control plane over a separate store, until SIGINT or SIGTERM.
  * `chosen` overrides what the settings say.
  */
-export async function serveAlone(settings: ObjectServeSettings, chosen: Partial<ControlPlaneOptions> = {}): Promise<void> {
+export async function serveAlone(
+  settings: ObjectServeSettings,
+  chosen: Partial<ControlPlaneOptions> = {},
+): Promise<void> {
   const { kubeconfig: file, objectKeysDir: keysDir } = settings
   await checkChoices(settings)
   tuneEngineForObjects()

@@ -7,17 +7,17 @@ const overrides = declare({ form: '<list>', parse: (given) => readOverrides(give
 
 /** kube-apiserver's flags for its store. */
 export const ETCD_SETTINGS = grouped('The store:', {
-    'etcd-servers': stores('http://127.0.0.1:2379', 'comma-separated client URLs of the store'),
-    'etcd-servers-overrides': overrides(
-      undefined,
-      'separate stores for single resources: group/resource#URL;URL,...',
-    ),
-    'etcd-prefix': named('<prefix>')('/registry', 'prefix of all keys in the store'),
-    'etcd-cafile': file('', "CA certificate that verifies the store's certificates"),
-    'etcd-certfile': file('', 'client certificate for the store'),
-    'etcd-keyfile': file('', 'key of the client certificate'),
-    'etcd-compaction-interval': duration('5m', 'time between compactions; 0 turns them off'),
-  })
+  'etcd-servers': stores('http://127.0.0.1:2379', 'comma-separated client URLs of the store'),
+  'etcd-servers-overrides': overrides(
+    undefined,
+    'separate stores for single resources: group/resource#URL;URL,...',
+  ),
+  'etcd-prefix': named('<prefix>')('/registry', 'prefix of all keys in the store'),
+  'etcd-cafile': file('', "CA certificate that verifies the store's certificates"),
+  'etcd-certfile': file('', 'client certificate for the store'),
+  'etcd-keyfile': file('', 'key of the client certificate'),
+  'etcd-compaction-interval': duration('5m', 'time between compactions; 0 turns them off'),
+})
 
 /** The flags of `keelson object serve`. */
 export const OBJECT_SERVE_SETTINGS = {

@@ -63,6 +63,20 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   IngressClass: { spec: { controller: 'example.com/x' } },
   Ingress: { spec: { defaultBackend: { service: { name: 'x', port: { number: 80 } } } } },
   Job: { spec: job },
+  MutatingAdmissionPolicy: {
+    spec: {
+      matchConstraints: {
+        resourceRules: [
+          { apiGroups: ['x'], apiVersions: ['v1'], resources: ['xs'], operations: ['CREATE'] },
+        ],
+      },
+      mutations: [
+        { patchType: 'ApplyConfiguration', applyConfiguration: { expression: 'Object{}' } },
+      ],
+      reinvocationPolicy: 'Never',
+    },
+  },
+  MutatingAdmissionPolicyBinding: { spec: { policyName: 'x' } },
   PersistentVolume: {
     spec: {
       capacity: { storage: '1Gi' },

@@ -1,7 +1,7 @@
 // Records kube-apiserver's answers to the cases: `npm run record -- differential [FILE...]`.
 import { setTimeout as wait } from 'node:timers/promises'
 import { Deltas } from './deltas.ts'
-import { startOracle } from './oracle.ts'
+import { MUTATING_POLICY_FLAGS, startOracle } from './oracle.ts'
 import { writeRecording } from './recording.ts'
 import { runCase, setUp } from './run-case.ts'
 import { loadSuites } from './suites.ts'
@@ -14,6 +14,7 @@ const oracle = await startOracle([
   // These are on by default in the release that Keelson reports.
   '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true,HPAScaleToZero=true',
   '--feature-gates=RelaxedServiceNameValidation=true,StrictIPCIDRValidation=true',
+  ...MUTATING_POLICY_FLAGS,
 ])
 const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }
 for (const { recording, setup, cases } of await loadSuites(process.argv.slice(2))) {

@@ -9,6 +9,12 @@ import { ADMIN, Caller } from './caller.ts'
 const READY_MS = 60_000
 const POLL_MS = 50
 
+/** With these, 1.34 serves MutatingAdmissionPolicy, as v1beta1. */
+export const MUTATING_POLICY_FLAGS = [
+  '--feature-gates=MutatingAdmissionPolicy=true',
+  '--runtime-config=admissionregistration.k8s.io/v1beta1=true',
+]
+
 /** A real kube-apiserver on etcd, without controllers, whose answers tests record. */
 export interface Oracle {
   /** Calls as {@link ADMIN}. */

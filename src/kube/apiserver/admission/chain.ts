@@ -1,19 +1,32 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import type { AdmissionPlugin, Attributes, Lookup } from './plugin.ts'
+import type { AdmissionPlugin, Attributes, Lookup, SecondRound } from './plugin.ts'
 
-/** Runs the mutating plugins in order; each sees the result of the one before. */
+/**
+ * Runs the mutating plugins in order; each sees the result of the one before. If a webhook or a
+ * policy asks for it, the built-in plugins run once more, and the dynamic ones as they have said.
+ */
 export async function runMutating(
   plugins: readonly AdmissionPlugin[],
   given: Attributes,
   lookup: Lookup,
 ): Promise<JsonObject> {
   let attributes = given
+  let rounds: Map<AdmissionPlugin, SecondRound> | undefined
   for (const plugin of plugins) {
     if (plugin.mutate === undefined || !plugin.handles(attributes)) continue
-    const runEarlier = (object: JsonObject): Promise<JsonObject> =>
-      runMutating(plugins.slice(0, plugins.indexOf(plugin)), { ...given, object }, lookup)
-    const object = await plugin.mutate(attributes, lookup, runEarlier)
+    const again = (round: SecondRound): void => void (rounds ??= new Map()).set(plugin, round)
+    const object = await plugin.mutate(attributes, lookup, again)
     if (object !== attributes.object) attributes = { ...attributes, object }
+  }
+  if (rounds === undefined || ![...rounds.values()].some(({ isNeeded }) => isNeeded)) {
+    return attributes.object
+  }
+  for (const plugin of plugins) {
+    if (plugin.mutate === undefined || !plugin.handles(attributes)) continue
+    const object = plugin.isDynamic
+      ? await rounds.get(plugin)?.run(attributes.object)
+      : await plugin.mutate(attributes, lookup, () => {})
+    if (object !== undefined) attributes = { ...attributes, object }
   }
   return attributes.object
 }

@@ -81,6 +81,13 @@ export interface Lookup {
   storeThrough(hook: StoreHook): void
 }
 
+/** The part of a dynamic plugin in a second round of mutating admission. */
+export interface SecondRound {
+  /** Whether there must be one. If not, it takes place only if another plugin needs it. */
+  readonly isNeeded: boolean
+  readonly run: (object: JsonObject) => Promise<JsonObject>
+}
+
 /**
  * One step of the admission chain. Both methods refuse a write by rejecting with `ApiError`, and
  * are called again if the write loses its compare-and-swap.
@@ -97,13 +104,13 @@ export interface AdmissionPlugin {
   /** Whether the plugin takes part in a write. */
   handles(attributes: Attributes): boolean
   /**
-   * Runs before validation. Resolves with a changed copy, or with the same object. `runEarlier`
-   * takes an object through the preceding plugins again.
+   * Runs before validation. Resolves with a changed copy, or with the same object. A dynamic
+   * plugin takes part in a second round only through `again`.
    */
   mutate?(
     attributes: Attributes,
     lookup: Lookup,
-    runEarlier: (object: JsonObject) => Promise<JsonObject>,
+    again: (round: SecondRound) => void,
   ): Promise<JsonObject>
   /** Runs after validation, on the object as it will be stored. */
   validate?(attributes: Attributes, lookup: Lookup): Promise<void>

@@ -25,6 +25,9 @@ export class CostLimitError extends CelError {
   }
 }
 
+/** An object in the result of a mutation has the type of another place. */
+export class TypeNameError extends CelError {}
+
 /** Throws an evaluation error, for use inside an expression. */
 export function fail(message: string): never {
   throw new CelError(message)

@@ -6,11 +6,12 @@ import { CelError, fail } from './errors.ts'
 import { AUTHORIZER, RESOURCE_CHECK } from './library/authorizer.ts'
 import { compile, type Program } from './program.ts'
 import { LazyMap } from './run/maps.ts'
+import { checkTypeNames } from './run/typed-objects.ts'
 import { kindOf, type Value } from './run/values.ts'
 import { fromJson, toJson } from './schema/json-values.ts'
 
 export { CostBudget } from './cost/meter.ts'
-export { CelError, CostLimitError } from './errors.ts'
+export { CelError, CostLimitError, TypeNameError } from './errors.ts'
 export { celAuthorizer } from './library/authorizer.ts'
 
 /** What an expression of an admission policy or a webhook may use and must return. */
@@ -33,7 +34,14 @@ export interface Expression {
   evaluateRaw(values: Readonly<Record<string, unknown>>, budget: CostBudget): unknown
 }
 
-const RESULTS = { bool: ['bool'], string: ['string'], 'string-or-null': ['string', 'null_type'] }
+const RESULTS = {
+  bool: ['bool'],
+  string: ['string'],
+  'string-or-null': ['string', 'null_type'],
+  // Only these two may construct objects.
+  object: ['Object'],
+  'json-patch': ['list(JSONPatch)'],
+}
 
 /** A CEL value on its way from one expression to another. */
 class Raw {
@@ -70,28 +78,37 @@ function build(text: string, { variables, fields, returns }: ExpressionOptions):
     scope.set('authorizer', typeOf(AUTHORIZER))
     scope.set('authorizer.requestResource', typeOf(RESOURCE_CHECK))
   }
-  const program = wellTyped(text, scope)
+  const isMutation = returns === 'object' || returns === 'json-patch'
+  const program = wellTyped(text, scope, isMutation)
   const expect = (type: Type): void => {
-    if (returns === undefined || RESULTS[returns].includes(type.name)) return
-    const wanted = returns === 'string-or-null' ? 'one of [string null_type]' : returns
+    if (returns === undefined) return
+    const all = RESULTS[returns]
+    if (all.includes(isMutation ? typeText(type) : type.name)) return
+    const wanted = all.length > 1 ? `one of [${all.join(' ')}]` : all.join()
     fail(`must evaluate to ${wanted} but got ${typeText(type)}`)
   }
-  if (program.type.name !== DYN.name) expect(program.type)
+  if (isMutation || program.type.name !== DYN.name) expect(program.type)
   const run = (values: Readonly<Record<string, unknown>>): Value => {
     const result = program.run(Array.from(scope.keys(), (name) => valueOf(values[name])))
-    expect(typeOf(kindOf(result)))
+    if (!isMutation) expect(typeOf(kindOf(result)))
     return result
   }
+  const json = (result: Value): JsonValue => {
+    // First, because its cost bounds the size of what the names are checked in.
+    const converted = toJson(result)
+    if (isMutation) checkTypeNames(result)
+    return converted
+  }
   return {
-    evaluate: (values, budget) => metered(budget, () => toJson(run(values))),
+    evaluate: (values, budget) => metered(budget, () => json(run(values))),
     evaluateRaw: (values, budget) => new Raw(metered(budget, () => run(values))),
   }
 }
 
-function wellTyped(text: string, scope: ReadonlyMap<string, Type>): Program {
+function wellTyped(text: string, scope: ReadonlyMap<string, Type>, isMutation: boolean): Program {
   try {
     // Kubernetes knows the types of `request` and `variables`, and accepts `[request.name, 'a']`.
-    const program = compile(text, scope, true)
+    const program = compile(text, scope, { mixesDyn: true, isMutation })
     return program.problem === undefined ? program : fail(program.problem)
   } catch (error) {
     throw error instanceof CelError ? new CelError(`compilation failed: ${error.message}`) : error

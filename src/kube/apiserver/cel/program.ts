@@ -17,14 +17,23 @@ export interface Program {
   readonly run: (values: List) => Value
 }
 
-/**
- * Compiles an expression. Throws `CelError` if it does not parse, or is too deep to check. With
- * `mixesDyn`, a list or map literal may hold dynamic values beside those of one other type.
- */
-export function compile(text: string, scope: Scope, mixesDyn = false): Program {
+/** What an expression may do beyond plain CEL. */
+export interface Dialect {
+  /** A list or map literal may hold dynamic values beside those of one other type. */
+  readonly mixesDyn?: boolean
+  /** It may construct `Object` and `JSONPatch`. */
+  readonly isMutation?: boolean
+}
+
+/** Compiles an expression. Throws `CelError` if it does not parse, or is too deep to check. */
+export function compile(
+  text: string,
+  scope: Scope,
+  { mixesDyn = false, isMutation = false }: Dialect = {},
+): Program {
   const isDeclared = (name: string): boolean =>
     scope.has(name) || TYPE_NAMES.has(name) || overloadsOf(name).length > 0
-  const checked = check(text, parse(text, isDeclared), scope)
+  const checked = check(text, parse(text, isDeclared), scope, isMutation)
   const issues = checked.issues.length > 0 ? checked.issues : literalIssues(checked, mixesDyn)
   return {
     checked,

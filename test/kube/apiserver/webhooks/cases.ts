@@ -1,5 +1,6 @@
 import { CONFIGURATION_CASES } from './configuration-cases.ts'
 import { MUTATING_CASES } from './mutating-cases.ts'
+import { MUTATING_POLICY_CASES } from './mutating-policy-cases.ts'
 import { POLICY_CASES } from './policy-cases.ts'
 import type { Cases } from './scene.ts'
 import { VALIDATING_CASES } from './validating-cases.ts'
@@ -10,4 +11,5 @@ export const CASES: Cases = {
   ...MUTATING_CASES,
   ...POLICY_CASES,
   ...CONFIGURATION_CASES,
+  ...MUTATING_POLICY_CASES,
 }

@@ -9,11 +9,15 @@ export const REGISTRATION = '/apis/admissionregistration.k8s.io/v1'
 export const POLICIES = `${REGISTRATION}/validatingadmissionpolicies`
 export const BINDINGS = `${REGISTRATION}/validatingadmissionpolicybindings`
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+export const MUTATING_POLICIES = `${REGISTRATION}beta1/mutatingadmissionpolicies`
+export const MUTATING_BINDINGS = `${REGISTRATION}beta1/mutatingadmissionpolicybindings`
 const CONFIGURATIONS = [
-  'mutatingwebhookconfigurations',
-  'validatingwebhookconfigurations',
-  'validatingadmissionpolicybindings',
-  'validatingadmissionpolicies',
+  `${REGISTRATION}/mutatingwebhookconfigurations`,
+  `${REGISTRATION}/validatingwebhookconfigurations`,
+  BINDINGS,
+  POLICIES,
+  MUTATING_BINDINGS,
+  MUTATING_POLICIES,
 ]
 
 /** kube-apiserver or Keelson, and the webhook server that it calls. */
@@ -67,9 +71,7 @@ export class Scene {
   }
 
   async reset(): Promise<void> {
-    for (const plural of CONFIGURATIONS) {
-      await this.stage.admin.must('DELETE', `${REGISTRATION}/${plural}`)
-    }
+    for (const path of CONFIGURATIONS) await this.stage.admin.must('DELETE', path)
     await this.stage.settle()
   }
 

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os'
 import { setTimeout as wait } from 'node:timers/promises'
 import { partOf } from '../../../../src/kube/api/json.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
-import { startOracle } from '../../differential/oracle.ts'
+import { MUTATING_POLICY_FLAGS, startOracle } from '../../differential/oracle.ts'
 import { writeRecording } from '../../differential/recording.ts'
 import { CASES } from './cases.ts'
 import { HookServer } from './hook-server.ts'
+import { MUTATING_POLICY_CASES } from './mutating-policy-cases.ts'
 import { POLICY_CASES } from './policy-cases.ts'
 import { AUDIT_POLICY, namespaceFor, RECORDING, Scene, type Observation } from './scene.ts'
 
@@ -18,6 +19,7 @@ writeFileSync(`${directory}/policy.json`, JSON.stringify(AUDIT_POLICY))
 const oracle = await startOracle([
   `--audit-policy-file=${directory}/policy.json`,
   `--audit-log-path=${directory}/log`,
+  ...MUTATING_POLICY_FLAGS,
 ])
 const hooks = await HookServer.start()
 
@@ -32,7 +34,8 @@ async function annotationsOf(auditId: string): Promise<JsonObject> {
 
 const observations: Observation[] = []
 for (const [title, run] of Object.entries(CASES)) {
-  const settleMs = title in POLICY_CASES ? SETTLE_MS.policies : SETTLE_MS.informers
+  const hasPolicies = title in POLICY_CASES || title in MUTATING_POLICY_CASES
+  const settleMs = hasPolicies ? SETTLE_MS.policies : SETTLE_MS.informers
   const stage = { ...oracle, hooks, annotationsOf, settle: () => wait(settleMs) }
   observations.push(...(await new Scene(stage, title, namespaceFor(title)).play(run)))
 }

@@ -8,6 +8,7 @@ import {
   CostBudget,
   CostLimitError,
   lazyFields,
+  TypeNameError,
   type Expression,
   type ExpressionOptions,
 } from '../../cel/expression.ts'
@@ -18,7 +19,9 @@ import type { VersionedRequest } from './versions.ts'
 
 // This file loads CEL. Import it dynamically, once a configuration has an expression.
 
-/** kube-apiserver's cost budget for all match conditions of a webhook or a binding. */
+/** kube-apiserver's cost budget for one mutation, or for all validations with one parameter. */
+export const COST_MAX = 10_000_000
+/** Its budget for all match conditions of a webhook or a binding. */
 const CONDITIONS_COST_MAX = 2_500_000
 
 /** Validation has refused an expression that uses one of these where it may not. */
@@ -86,6 +89,7 @@ export class Evaluator {
       return { value: expression.evaluate(this.#values, this.#budget) }
     } catch (error) {
       if (!(error instanceof CelError)) throw error
+      if (error instanceof TypeNameError) return { error: error.message }
       if (error instanceof CostLimitError && error.isBudget) this.#exhaustion = error.message
       const subject =
         expression === undefined ? 'compilation error' : `expression '${text}' resulted in error`

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../../proto/index.ts'
-import { objectsOf, partOf, textIn } from '../../../api/json.ts'
+import { objectsOf, partOf, textIn, textOf, valueAt } from '../../../api/json.ts'
 import type { ExpressionOptions } from '../../cel/expression.ts'
 import { invalidValue, type Problem } from '../../validation/problem.ts'
 import type { Attributes, Lookup } from '../plugin.ts'
@@ -46,7 +46,8 @@ async function compileProblems(sources: readonly Source[]): Promise<readonly Pro
 }
 
 function sourcesOf(object: JsonObject): readonly Source[] {
-  if (object['kind'] === 'ValidatingAdmissionPolicy') return policySources(partOf(object, 'spec'))
+  if (textIn(object, 'kind').endsWith('AdmissionPolicy'))
+    return policySources(partOf(object, 'spec'))
   const options = { variables: [...OF_REQUEST, 'authorizer'], returns: 'bool' } as const
   return objectsOf(object['webhooks']).flatMap((webhook, index) =>
     sourcesIn(webhook, `webhooks[${index}]`, 'matchConditions.expression', () => options),
@@ -71,6 +72,14 @@ function policySources(spec: JsonObject): readonly Source[] {
     ...among('auditAnnotations.valueExpression', () => {
       return { variables, fields, returns: 'string-or-null' }
     }),
+    ...among('mutations.applyConfiguration.expression', () => {
+      return { variables, fields, returns: 'object' }
+    }),
+    ...among('mutations.jsonPatch.expression', () => ({
+      variables,
+      fields,
+      returns: 'json-patch',
+    })),
   ]
 }
 
@@ -81,9 +90,10 @@ function sourcesIn(
   path: string,
   options: (index: number) => ExpressionOptions,
 ): readonly Source[] {
-  const [list = '', name = ''] = path.split('.')
+  const [list = '', ...steps] = path.split('.')
+  const name = steps.join('.')
   return objectsOf(parent[list]).flatMap((item, index) => {
-    const text = textIn(item, name)
+    const text = textOf(valueAt(item, name))
     const field = `${at}.${list}[${index}].${name}`
     return text.trim() === '' ? [] : [{ field, text, options: options(index) }]
   })

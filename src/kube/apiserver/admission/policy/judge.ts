@@ -3,12 +3,10 @@ import type {
   ValidatingAdmissionPolicySpec,
   Validation,
 } from '../../../api/generated/admissionregistration.ts'
-import { Evaluator, meetsConditions, type PolicyInputs } from '../matching/evaluator.ts'
+import { COST_MAX, Evaluator, meetsConditions, type PolicyInputs } from '../matching/evaluator.ts'
 import type { VersionedRequest } from '../matching/versions.ts'
 import type { AdmissionServices } from '../plugin.ts'
 
-/** kube-apiserver's cost budget for the validations of one binding and one parameter. */
-const COST_MAX = 10_000_000
 const MESSAGE_BYTES_MAX = 5 * 1024
 const ANNOTATION_CHARACTERS_MAX = 10 * 1024
 

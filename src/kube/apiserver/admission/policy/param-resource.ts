@@ -1,8 +1,11 @@
 import type { ParamKind } from '../../../api/generated/admissionregistration.ts'
 import type { KindTable, Served } from '../../kind-table.ts'
 
-/** The storage path of ValidatingAdmissionPolicies. */
-export const POLICIES = 'validatingadmissionpolicies/'
+/** The storage paths of the two kinds of policies. */
+export const POLICIES = {
+  validating: 'validatingadmissionpolicies/',
+  mutating: 'mutatingadmissionpolicies/',
+}
 
 /** The resource of a policy's parameters; undefined if it is not served. */
 export function paramResource(wanted: ParamKind, kinds: KindTable): Served | undefined {

@@ -13,7 +13,7 @@ import { paramResource, POLICIES } from './param-resource.ts'
  * must be allowed to read them.
  */
 export async function paramRightProblems(
-  { object, oldObject = {}, user }: Attributes,
+  { kind, object, oldObject = {}, user }: Attributes,
   lookup: Lookup,
 ): Promise<readonly Problem[]> {
   const spec = partOf(object, 'spec')
@@ -28,18 +28,20 @@ export async function paramRightProblems(
     return [forbidden('spec.paramKind', `user ${userText(user)} ${why}`)]
   }
   if (!('paramRef' in spec) || !(isNew('paramRef') || isNew('policyName'))) return []
-  const why = await referenceProblem(spec, user, lookup)
+  const home = kind.kind.startsWith('Mutating') ? POLICIES.mutating : POLICIES.validating
+  const why = await referenceProblem(spec, home, user, lookup)
   return why === undefined ? [] : [forbidden('spec.paramRef', why)]
 }
 
 async function referenceProblem(
   binding: JsonObject,
+  home: string,
   user: User,
   lookup: Lookup,
 ): Promise<string | undefined> {
   const policyName = textIn(binding, 'policyName')
   // Read from the store: the policy may just have been changed to a more sensitive kind.
-  const policy = (await lookup.services.main.store.read(POLICIES + policyName))?.read()
+  const policy = (await lookup.services.main.store.read(home + policyName))?.read()
   const paramKind = policy && (partOf(policy, 'spec')['paramKind'] as ParamKind | undefined)
   const { name = '', namespace = '' }: ParamRef = partOf(binding, 'paramRef')
   const verb = name === '' ? 'list' : 'get'

@@ -23,15 +23,20 @@ export const mutatingWebhooks: AdmissionPlugin = {
   handles: ({ kind }) => !isConfiguration(kind),
   callsOut: (kind, lookup) => hooks.names(kind, lookup),
 
-  async mutate(attributes, lookup, runEarlier) {
+  async mutate(attributes, lookup, again) {
     const matched = hooks.matching(attributes, lookup)
     if (matched.length === 0) return attributes.object
     const rounds = new Rounds(matched, attributes, lookup)
     const first = await rounds.run(0, attributes.object)
-    if (first === attributes.object) return first
-    const again = normalized(attributes, await runEarlier(first))
-    if (!isSameJson(again, first)) rounds.noteChange()
-    return rounds.run(1, again)
+    again({
+      isNeeded: first !== attributes.object,
+      run(later) {
+        const object = normalized(attributes, later)
+        if (!isSameJson(object, normalized(attributes, first))) rounds.noteChange()
+        return rounds.run(1, object)
+      },
+    })
+    return first
   },
 }
 

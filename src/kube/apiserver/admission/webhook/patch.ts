@@ -4,11 +4,21 @@ import { canonicalObject } from '../../../api/canonical.ts'
 import { withDefaults } from '../../../api/defaults.ts'
 import { isObject } from '../../../api/json.ts'
 import { kindSchema } from '../../../api/kind-schema.ts'
+import type { TypeSchema } from '../../../api/schema.ts'
 import { internalError } from '../../api-error.ts'
 import { applyJsonPatch } from '../../merge/patch/json-patch.ts'
 import { objectTypeOf } from '../matching/admission-request.ts'
 import type { Attributes } from '../plugin.ts'
 import type { Invocation } from './review.ts'
+
+/** The type of a request's objects. */
+export function objectSchemaOf({
+  kind,
+  subresource,
+}: Pick<Attributes, 'kind' | 'subresource'>): TypeSchema {
+  const type = objectTypeOf(kind, subresource)
+  return kindSchema(type.apiVersion, type.kind) ?? kind.schema()
+}
 
 /** An object as decoding would leave it: canonical, without unknown fields, with defaults. */
 export function normalized(
@@ -16,7 +26,7 @@ export function normalized(
   object: JsonObject,
 ): JsonObject {
   const type = objectTypeOf(kind, subresource)
-  const schema = kindSchema(type.apiVersion, type.kind) ?? kind.schema()
+  const schema = objectSchemaOf({ kind, subresource })
   const typed = { ...object, apiVersion: type.apiVersion, kind: type.kind }
   const pruned = canonicalObject(schema, typed)
   return canonicalObject(schema, withDefaults(schema, pruned), { known: pruned })

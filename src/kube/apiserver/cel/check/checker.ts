@@ -3,7 +3,8 @@ import { overloadsOf, TYPE_NAMES } from '../library/index.ts'
 import type { Overload } from '../library/overload.ts'
 import { kindOf } from '../run/values.ts'
 import { DEPTH_MAX } from '../syntax/parser.ts'
-import type { Call, Ident, Item, Loop, Node, Select } from '../syntax/tree.ts'
+import type { Call, Ident, Item, Loop, MapNode, Node, Select } from '../syntax/tree.ts'
+import { ESCAPE_KEY, patchType } from './patch-types.ts'
 import {
   BOOL,
   DYN,
@@ -33,9 +34,12 @@ export interface Checked {
   readonly issues: readonly Issue[]
 }
 
-/** Infers the types of an expression. Throws `CelError` only if it is too deep or complex. */
-export function check(source: string, tree: Node, scope: Scope): Checked {
-  const checker = new Checker(source)
+/**
+ * Infers the types of an expression. Only a mutation may construct objects. Throws `CelError` only
+ * if it is too deep or complex.
+ */
+export function check(source: string, tree: Node, scope: Scope, isMutation: boolean): Checked {
+  const checker = new Checker(source, isMutation)
   checker.check(tree, scope)
   const { types, overloads, issues, unifier } = checker
   for (const [node, type] of types) types.set(node, unifier.resolve(type, DYN))
@@ -48,9 +52,11 @@ class Checker {
   readonly issues: Issue[] = []
   readonly unifier = new Unifier()
   readonly #source: string
+  readonly #isMutation: boolean
   #depth = 0
 
-  constructor(source: string) {
+  constructor(source: string, isMutation: boolean) {
+    this.#isMutation = isMutation
     this.#source = source
   }
 
@@ -78,6 +84,7 @@ class Checker {
       case 'list':
         return typeOf('list', this.#items(node.items, scope))
       case 'map': {
+        if (node.typeName !== undefined) return this.#object(node, node.typeName, scope)
         const keys = node.items.map(({ key }) => ({ value: key, isOptional: false }))
         return typeOf('map', this.#items(keys, scope), this.#items(node.items, scope))
       }
@@ -91,8 +98,8 @@ class Checker {
     return ERROR
   }
 
-  #undeclared(node: Ident | Call): Type {
-    return this.#report(node, `undeclared reference to '${node.name}' (in container '')`)
+  #undeclared(node: Node, name: string): Type {
+    return this.#report(node, `undeclared reference to '${name}' (in container '')`)
   }
 
   #expect(node: Node, given: Type, wanted: Type): void {
@@ -102,7 +109,9 @@ class Checker {
 
   #ident(node: Ident, scope: Scope): Type {
     const named = TYPE_NAMES.get(node.name)
-    return scope.get(node.name) ?? (named ? typeOf('type', named) : this.#undeclared(node))
+    return (
+      scope.get(node.name) ?? (named ? typeOf('type', named) : this.#undeclared(node, node.name))
+    )
   }
 
   #select(node: Select, scope: Scope): Type {
@@ -133,7 +142,8 @@ class Checker {
       return this.issues.length === before ? BOOL : ERROR
     }
     const declared = overloadsOf(node.name)
-    if (declared.length === 0) return this.#undeclared(node)
+    const isHidden = node.name === ESCAPE_KEY && !this.#isMutation
+    if (declared.length === 0 || isHidden) return this.#undeclared(node, node.name)
     const matches: Overload[] = []
     let result: Type | undefined
     for (const overload of declared.filter(({ isMember }) => isMember === node.isMember)) {
@@ -159,6 +169,20 @@ class Checker {
       node,
       `found no matching overload for '${node.name}' applied to '${applied}'`,
     )
+  }
+
+  #object(node: MapNode, name: string, scope: Scope): Type {
+    const type = this.#isMutation ? patchType(name) : undefined
+    if (type === undefined) return this.#undeclared(node, name)
+    for (const item of node.items) {
+      const field = item.key.kind === 'literal' ? (item.key.value as string) : ''
+      const given = this.#items([item], scope)
+      const wanted = type.field?.(field) ?? this.#report(item.key, `undefined field '${field}'`)
+      if (this.unifier.unify([wanted], [given])) continue
+      const types = `is '${typeText(wanted)}' but provided type is '${typeText(given)}'`
+      this.#report(item.key, `expected type of field '${field}' ${types}`)
+    }
+    return type
   }
 
   #items(items: readonly Item[], scope: Scope): Type {

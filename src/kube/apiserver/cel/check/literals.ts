@@ -17,6 +17,7 @@ export function literalIssues({ types }: Checked, mixesDyn: boolean): readonly I
       if (node.name === 'format' || exempt.has(node)) for (const arg of node.args) exempt.add(arg)
     }
     if (node.kind !== 'list' && node.kind !== 'map') continue
+    if (node.kind === 'map' && node.typeName !== undefined) continue
     if (exempt.has(node)) for (const { value } of node.items) exempt.add(value)
     else issues.push(...mixedItems(node.items, types, mixesDyn))
     if (node.kind === 'map') {

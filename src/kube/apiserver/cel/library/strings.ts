@@ -27,6 +27,8 @@ export function strings(): Library {
       text.replaceAll(/[A-Z]+/g, (part) => part.toLowerCase()),
     'string.upperAscii(): string': (text: string) =>
       text.replaceAll(/[a-z]+/g, (part) => part.toUpperCase()),
+    'jsonpatch::escapeKey(string): string': (key: string) =>
+      key.replaceAll('~', '~0').replaceAll('/', '~1'),
     'string.replace(string, string): string': replace,
     'string.replace(string, string, int): string': replace,
     'string.split(string): list<string>': split,

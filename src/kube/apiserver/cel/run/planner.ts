@@ -2,11 +2,20 @@ import type { Checked } from '../check/checker.ts'
 import { spend } from '../cost/meter.ts'
 import { fail } from '../errors.ts'
 import { overloadsOf, TYPE_NAMES } from '../library/index.ts'
-import { RESULT, type Call, type Item, type Loop, type Node, type Select } from '../syntax/tree.ts'
+import {
+  RESULT,
+  type Call,
+  type Item,
+  type Loop,
+  type MapNode,
+  type Node,
+  type Select,
+} from '../syntax/tree.ts'
 import { entry, optionalEntry } from './access.ts'
 import { controlStep, foldStep, read, type Frame, type Step } from './control.ts'
 import { dispatcher } from './dispatch.ts'
 import { BuiltMap } from './maps.ts'
+import { TypedObject } from './typed-objects.ts'
 import { kindOf, Optional, typeValue, type List, type Value } from './values.ts'
 
 const LIST_COST = 10
@@ -40,7 +49,7 @@ function stepOf(node: Node, context: Context): Step {
     case 'list':
       return listStep(node.items, context)
     case 'map':
-      return mapStep(node.items, context)
+      return mapStep(node, context)
     default:
       return loopStep(node, context)
   }
@@ -104,11 +113,11 @@ function listStep(items: readonly Item[], context: Context): Step {
   }
 }
 
-function mapStep(items: readonly (Item & { readonly key: Node })[], context: Context): Step {
+function mapStep({ items, typeName }: MapNode, context: Context): Step {
   const steps = items.map((item) => [stepOf(item.key, context), itemStep(item, context)] as const)
   return (frame) => {
     spend(steps.length === 0 ? 0 : MAP_COST)
-    const map = new BuiltMap()
+    const map = typeName === undefined ? new BuiltMap() : new TypedObject(typeName)
     for (const [keyStep, valueStep] of steps) {
       const key = keyStep(frame)
       const value = valueStep(frame)

@@ -124,8 +124,23 @@ class Parser {
       else if (tokens.accept('[')) {
         node = call(at, tokens.accept('?') ? '_[?_]' : '_[_]', node, this.expression())
         tokens.expect(']')
-      } else return node
+      } else {
+        const typeName = tokens.peek().text === '{' ? dottedName(node, DEPTH_MAX) : undefined
+        if (typeName === undefined) return node
+        tokens.take()
+        node = { kind: 'map', at, typeName, items: tokens.separated('}', () => this.#field()) }
+      }
     }
+  }
+
+  #field(): Item & { readonly key: Node } {
+    const tokens = this.#tokens
+    const isOptional = tokens.accept('?')
+    const name = tokens.take()
+    if (name.kind !== 'word') tokens.mismatch(name, 'IDENTIFIER')
+    const { at } = tokens.peek()
+    tokens.expect(':')
+    return { isOptional, key: { kind: 'literal', at, value: name.text }, value: this.expression() }
   }
 
   #selection(at: number, operand: Node): Node {

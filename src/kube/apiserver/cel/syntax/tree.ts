@@ -48,10 +48,11 @@ export interface ListNode {
   readonly items: readonly Item[]
 }
 
-/** A map literal. */
+/** A map literal, or with a type's name an object, whose keys are the names of its fields. */
 export interface MapNode {
   readonly kind: 'map'
   readonly at: number
+  readonly typeName?: string
   readonly items: readonly (Item & { readonly key: Node })[]
 }
 

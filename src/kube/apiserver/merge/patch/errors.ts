@@ -5,3 +5,6 @@ import { KeelsonError } from '../../../../base/index.ts'
  * it exceeds a limit.
  */
 export class PatchError extends KeelsonError<'malformed' | 'unfit' | 'tooLarge'> {}
+
+/** The `test` operation of a JSON patch has found another value. */
+export class FailedTestError extends PatchError {}

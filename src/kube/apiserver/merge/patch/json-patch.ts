@@ -2,7 +2,7 @@ import jsonPatch, { type Operation } from 'fast-json-patch'
 import { errorText } from '../../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { entryOf, isObject, textIn } from '../../../api/json.ts'
-import { PatchError } from './errors.ts'
+import { FailedTestError, PatchError } from './errors.ts'
 
 const OPERATIONS_MAX = 10_000
 /** Limits the bytes that a JSON patch copies or moves: repeated copies grow exponentially. */
@@ -55,7 +55,11 @@ function applyOperation(document: JsonObject, operation: JsonObject): JsonObject
     return jsonPatch.applyOperation(document, done as unknown as Operation, true, true).newDocument
   } catch (error) {
     const why = failureText(textIn(operation, 'op'), path, parent)
-    throw new PatchError('unfit', why ?? errorText(error).split('\n', 1)[0] ?? '')
+    const isTested = op === 'test' && typeof parent === 'object' && parent !== null
+    throw new (isTested ? FailedTestError : PatchError)(
+      'unfit',
+      why ?? errorText(error).split('\n', 1)[0] ?? '',
+    )
   }
 }
 

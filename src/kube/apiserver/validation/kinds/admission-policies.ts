@@ -8,6 +8,7 @@ import { repeats } from '../repeated-names.ts'
 import { conditionListProblems, ruleProblems } from './webhooks.ts'
 
 const ANNOTATIONS_MAX = 20
+const MUTATED = ['*', 'CONNECT', 'CREATE', 'UPDATE']
 const REASONS = ['Forbidden', 'Invalid', 'RequestEntityTooLarge']
 const RESERVED_WORDS = [
   'true false null in as break const continue else for function if import let loop package',
@@ -18,17 +19,83 @@ function when(isWrong: boolean, ...problems: Problems): Problems {
   return isWrong ? problems : []
 }
 
+function constraintProblems(
+  spec: Fields<'admissionregistration.MutatingAdmissionPolicySpec'>,
+): Problems {
+  const hasRules = partOf(spec, 'matchConstraints').resourceRules !== undefined
+  const rules = spec.matchConstraints === undefined ? '' : '.resourceRules'
+  return [
+    ...when(!hasRules, required(`spec.matchConstraints${rules}`)),
+    ...conditionListProblems(spec, 'spec'),
+  ]
+}
+
+function mutatingPolicyProblems(
+  policy: Fields<'admissionregistration.MutatingAdmissionPolicy'>,
+): Problems {
+  const spec = partOf(policy, 'spec')
+  const why = 'mutations must contain at least one item'
+  return [
+    ...constraintProblems(spec),
+    ...deletionProblems(partOf(spec, 'matchConstraints'), 'spec.matchConstraints'),
+    ...when(spec.mutations === undefined, required('spec.mutations', why)),
+    ...when(spec.reinvocationPolicy === undefined, required('spec.reinvocationPolicy')),
+  ]
+}
+
+/** A delete has no object to mutate. */
+function deletionProblems(
+  match: Fields<'admissionregistration.MatchResources'>,
+  at: string,
+): Problems {
+  return objectsOf(match.resourceRules)
+    .flatMap((rule) => textsOf(rule.operations))
+    .filter((operation) => !MUTATED.includes(operation))
+    .map((operation) => unsupported(`${at}.resourceRules.operations`, operation, MUTATED))
+}
+
+function mutationProblems(
+  mutation: Fields<'admissionregistration.Mutation'>,
+  at: string,
+): Problems {
+  const type = textIn(mutation, 'patchType')
+  if (type !== 'JSONPatch' && type !== 'ApplyConfiguration') return []
+  const own = type === 'JSONPatch' ? 'jsonPatch' : 'applyConfiguration'
+  const other = type === 'JSONPatch' ? 'applyConfiguration' : 'jsonPatch'
+  const because = `be specified when patchType is ${type}`
+  const isBlank = textIn(partOf(mutation, own), 'expression').trim() === ''
+  return [
+    ...(own in mutation
+      ? when(isBlank, required(`${at}.${own}.expression`))
+      : [required(`${at}.${own}`, `must ${because}`)]),
+    ...invalidIf(
+      `${at}.${other}`,
+      `{${other}}`,
+      other in mutation ? `must not ${because}` : undefined,
+    ),
+  ]
+}
+
+function mutatingBindingProblems(
+  binding: Fields<'admissionregistration.MutatingAdmissionPolicyBinding'>,
+): Problems {
+  const spec = partOf(binding, 'spec')
+  const name = textIn(spec, 'policyName')
+  const at = 'spec.policyName'
+  return [
+    ...(name === '' ? [required(at)] : invalidIf(at, name, subdomainProblem(name))),
+    ...deletionProblems(partOf(spec, 'matchResources'), 'spec.matchResources'),
+  ]
+}
+
 function policyProblems(
   policy: Fields<'admissionregistration.ValidatingAdmissionPolicy'>,
 ): Problems {
   const spec = partOf(policy, 'spec')
-  const { matchConstraints, validations, auditAnnotations } = spec
-  const hasRules = partOf(spec, 'matchConstraints').resourceRules !== undefined
-  const rules = matchConstraints === undefined ? '' : '.resourceRules'
+  const { validations, auditAnnotations } = spec
   const why = 'validations or auditAnnotations must contain at least one item'
   return [
-    ...when(!hasRules, required(`spec.matchConstraints${rules}`)),
-    ...conditionListProblems(spec, 'spec'),
+    ...constraintProblems(spec),
     ...when(
       validations === undefined && auditAnnotations === undefined,
       required('spec.validations', why),
@@ -156,9 +223,12 @@ const paramKindProblems: TypeRule<Fields<'admissionregistration.ParamKind'>> = (
     when(paramKind[field] === undefined, required(`${at}.${field}`)),
   )
 
-/** The rules of ValidatingAdmissionPolicies and their bindings. Admission compiles their CEL. */
+/** The rules of admission policies and their bindings. Admission compiles their CEL. */
 export const admissionPolicyRules: TypeRules = {
   'admissionregistration.AuditAnnotation': (one, at) => specified(one, at, 'valueExpression'),
+  'admissionregistration.MutatingAdmissionPolicy': mutatingPolicyProblems,
+  'admissionregistration.MutatingAdmissionPolicyBinding': mutatingBindingProblems,
+  'admissionregistration.Mutation': mutationProblems,
   'admissionregistration.NamedRuleWithOperations': namedRuleProblems,
   'admissionregistration.ParamKind': paramKindProblems,
   'admissionregistration.ParamRef': paramRefProblems,

@@ -1,0 +1,37 @@
+import { TypeNameError } from '../errors.ts'
+import { BuiltMap } from './maps.ts'
+import { isList, type Value } from './values.ts'
+
+/** What `Object.spec{...}` or `JSONPatch{...}` builds. */
+export class TypedObject extends BuiltMap {
+  readonly typeName: string
+
+  constructor(typeName: string) {
+    super()
+    this.typeName = typeName
+  }
+}
+
+/** Throws `TypeNameError` unless each object in the result of a mutation is named by its place. */
+export function checkTypeNames(result: Value): void {
+  const valueOf = (patch: Value): Value | undefined =>
+    patch instanceof TypedObject ? patch.get('value') : undefined
+  for (const root of isList(result) ? result.map(valueOf) : [result]) {
+    if (root instanceof TypedObject) checkAt(root, root.typeName)
+  }
+}
+
+function checkAt(value: Value | undefined, path: string): void {
+  if (isList(value)) for (const item of value) checkAt(item, path)
+  if (!(value instanceof BuiltMap)) return
+  const isTyped = value instanceof TypedObject
+  if (isTyped && value.typeName !== path) {
+    const names = `unexpected type name "${value.typeName}", expected "${path}"`
+    throw new TypeNameError(
+      `type mismatch: ${names}, which matches field name path from root Object type`,
+    )
+  }
+  for (const key of value.keys()) {
+    checkAt(value.get(key), isTyped && typeof key === 'string' ? `${path}.${key}` : path)
+  }
+}
