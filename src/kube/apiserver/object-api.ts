@@ -1,17 +1,20 @@
 import { errorText, type Log } from '../../base/index.ts'
 import { MalformedObjectError } from '../api/errors.ts'
 import type { Metric } from '../api/prometheus.ts'
+import { CacheLookup } from './admission/cache-lookup.ts'
+import { Configured } from './admission/matching/configurations.ts'
 import { ApiError } from './api-error.ts'
 import { AuditTrail, type AuditLog } from './audit/trail.ts'
 import { authenticate } from './authn/authenticate.ts'
 import { isRemovedNode } from './authn/removed-nodes.ts'
 import { ISSUER } from './authn/tokens.ts'
-import type { User } from './authn/user.ts'
+import { ANONYMOUS, type User } from './authn/user.ts'
 import { isPrivileged, refusalOf } from './authz/authorize.ts'
 import { componentOf, ComponentRefusals } from './authz/component-refusals.ts'
 import { impersonatedUser } from './authz/impersonation.ts'
 import type { ApiContext } from './context.ts'
 import { Dispatcher, loaded, type AcceptedRequest } from './dispatcher.ts'
+import { flowConfiguration } from './flow/classify.ts'
 import { Deadline } from './flow/deadline.ts'
 import { FLOW_LIMITS, FlowControl } from './flow/flow-control.ts'
 import type { FlowLimits } from './flow/seats.ts'
@@ -21,10 +24,12 @@ import { cacheMetrics, metricsAnswer } from './http/metrics.ts'
 import { RequestCounts } from './http/request-counts.ts'
 import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
-import { refuse, respond, whenSent, withWarnings } from './http/respond.ts'
+import { refuse, respond, whenSent, withHeaders, withWarnings } from './http/respond.ts'
 import { RequestNotes } from './request-notes.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { storeApiError } from './store-errors.ts'
+
+const flows = new Configured(['flowschemas/', 'prioritylevelconfigurations/'], flowConfiguration)
 
 /** Options of an {@link ObjectApi}. */
 export interface ObjectApiOptions {
@@ -65,7 +70,13 @@ export class ObjectApi implements RequestHandler {
     this.#configMaps = elsewhere.get('configmaps/') ?? context
     this.#options = options
     this.#health = new Health(this.#places, context.clock)
-    this.#flow = new FlowControl(options.limits ?? FLOW_LIMITS, context.clock, options.log)
+    const lookup = new CacheLookup(context, false)
+    this.#flow = new FlowControl(
+      options.limits ?? FLOW_LIMITS,
+      () => flows.get(lookup),
+      context.clock,
+      options.log,
+    )
     this.#dispatcher = new Dispatcher(context, elsewhere)
     this.#refusals = new ComponentRefusals(context, options.log)
   }
@@ -91,7 +102,7 @@ export class ObjectApi implements RequestHandler {
       response = refuse(request, this.#apiError(request, error))
     }
     this.#requests.note(request, info, response.status, clock.now() - arrivedAt)
-    response = withWarnings(response, notes.warnings)
+    response = withWarnings(withHeaders(response, notes.flowHeaders), notes.warnings)
     return trail?.finish(response) ?? response
   }
 
@@ -101,8 +112,10 @@ export class ObjectApi implements RequestHandler {
   ): Promise<ApiResponse> {
     const { url, query, target, action } = info
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
+    // Clients look for the headers on `/livez/ping`, and then drop their own rate limit.
+    const user = health === undefined ? await this.#userOf(request, trail) : ANONYMOUS
+    if (info.isWatch || !info.isLong) notes.flowHeaders = this.#flow.classify(user, action).headers
     if (health !== undefined) return health
-    const user = await this.#userOf(request, trail)
     let decision = this.#context.authorize(user, action)
     const isOwnRefusal = !decision.isAllowed && !('impersonate-user' in request.headers)
     const component = isOwnRefusal ? componentOf(user) : undefined
@@ -112,7 +125,7 @@ export class ObjectApi implements RequestHandler {
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
     else if (url.pathname === '/apis') await this.#options.prepareDiscovery?.(user)
-    return await this.#flow.run(user.name, action, deadline, async () => {
+    return await this.#flow.run(user, action, deadline, async () => {
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })
       }

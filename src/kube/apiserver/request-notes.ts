@@ -1,5 +1,7 @@
 /** What the steps of one request report beside its result. A retried step may repeat itself. */
 export class RequestNotes {
+  /** The response headers that name the request's FlowSchema and priority level. */
+  flowHeaders: Readonly<Record<string, string>> | undefined
   #warnings: Set<string> | undefined
   #annotations: Map<string, string> | undefined
 

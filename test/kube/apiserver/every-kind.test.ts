@@ -89,6 +89,9 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   },
   Pod: { spec: { containers } },
   PodTemplate: { template },
+  PriorityLevelConfiguration: {
+    spec: { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } },
+  },
   ReplicaSet: workload,
   ReplicationController: { spec: { selector: labels, template } },
   RoleBinding: { roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'x' } },

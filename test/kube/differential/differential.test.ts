@@ -4,11 +4,13 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
+import { FlowSchema } from '../../../src/kube/api/generated/flowcontrol.ts'
 import { isDeleting } from '../../../src/kube/api/objects/resource.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { bootstrapCluster } from '../../../src/kube/controllers/apiserver/bootstrap.ts'
 import { crdFinalizer } from '../../../src/kube/controllers/apiserver/crd-finalizer.ts'
+import { flowDefaults } from '../../../src/kube/controllers/apiserver/flow-defaults.ts'
 import { realClock, realRandom } from '../../../src/os/index.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import { startUnloaded } from '../apiserver/api-rig.ts'
@@ -42,8 +44,12 @@ async function startKeelson(t: Test): Promise<Server> {
     { serviceAddress: '10.0.0.1', networks: ['10.0.0.0/24'], address: undefined, port: 6443 },
   )
   const transport = inMemoryTransport(caller.server, ADMIN)
-  // kube-apiserver runs this controller itself.
+  // kube-apiserver runs these controllers itself.
   runEach(worldOf(t, caller.client('crd-finalizer')), crdFinalizer)
+  runEach(worldOf(t, caller.client('api-priority-and-fairness-config-producer-v1')), flowDefaults)
+  await eventually('the last FlowSchema exists', async () => {
+    return (await client.get(FlowSchema, { name: 'catch-all' }))?.status.conditions
+  })
   const settle = async (): Promise<void> => {
     await wait(SETTLE_MS)
     await eventually('deleted CRDs are gone', async () => {

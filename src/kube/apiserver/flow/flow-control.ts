@@ -1,8 +1,12 @@
-import { ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
+import { assert, ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
 import type { Metric } from '../../api/prometheus.ts'
 import { tooManyRequests } from '../api-error.ts'
+import type { User } from '../authn/user.ts'
 import type { Action } from '../authz/action.ts'
+import { componentOf } from '../authz/component-refusals.ts'
+import { classify, distinguisherOf, type FlowConfiguration, type Schema } from './classify.ts'
 import type { Deadline } from './deadline.ts'
+import { Levels, type Level } from './levels.ts'
 import { Pacer } from './pacer.ts'
 import { Seats, type Applicant, type FlowLimits } from './seats.ts'
 
@@ -10,57 +14,78 @@ import { Seats, type Applicant, type FlowLimits } from './seats.ts'
  * One thread serves all requests, so more seats would add no throughput. They would only put more
  * work ahead of each Lease renewal.
  */
-export const FLOW_LIMITS: FlowLimits = { seats: 96, seatsPerUser: 64, queueLength: 2000 }
+export const FLOW_LIMITS: FlowLimits = { seats: 96, seatsPerFlow: 64, queueLength: 2000 }
 
 /** As in kube-apiserver, a request waits for at most this part of its timeout. */
 const WAIT_SHARE = 1 / 4
 /** How many requests may wait for webhooks, as a multiple of the seats. */
 const SUSPENDED_PER_SEAT = 8
 
+/** The priority level of a request, and its flow there. */
+interface Place {
+  readonly schema: string
+  readonly level: Level
+  readonly flow: string
+  /** How many requests of the flow may wait. */
+  readonly queueLength: number
+}
+
+type Rejection = 'concurrency-limit' | 'queue-full' | 'time-out'
+
 /** Decides when each request runs, and counts the outcomes. */
 export class FlowControl {
   readonly #clock: Clock
   readonly #warnings: ThrottledLog
-  readonly #seats: Seats
+  readonly #read: () => FlowConfiguration
+  readonly #levels: Levels
   readonly #suspended: Seats
   readonly #pacer: Pacer
   readonly #unseated = { exempt: 0, long: 0 }
-  readonly #dispatched = { exempt: 0, limited: 0 }
-  readonly #rejected = { 'queue-full': 0, 'time-out': 0 }
+  readonly #dispatched = new Map<string, number>()
+  readonly #rejected = { 'concurrency-limit': 0, 'queue-full': 0, 'time-out': 0 }
   #timeouts = 0
+  #applied: FlowConfiguration | undefined
 
-  constructor(limits: FlowLimits, clock: Clock, log: Log) {
+  /** `read` returns the same object until a FlowSchema or a priority level changes. */
+  constructor(limits: FlowLimits, read: () => FlowConfiguration, clock: Clock, log: Log) {
     this.#clock = clock
     this.#warnings = new ThrottledLog(clock, log)
-    this.#seats = new Seats(limits)
+    this.#read = read
+    this.#levels = new Levels(limits)
     this.#suspended = new Seats({
       seats: limits.seats * SUSPENDED_PER_SEAT,
-      seatsPerUser: limits.seatsPerUser * SUSPENDED_PER_SEAT,
+      seatsPerFlow: limits.seatsPerFlow * SUSPENDED_PER_SEAT,
       queueLength: 0,
     })
     this.#pacer = new Pacer(clock)
+  }
+
+  /** The FlowSchema of a request. */
+  classify(user: User, action: Action): Schema {
+    return classify(this.#configuration(), user, action)
   }
 
   /**
    * Runs `work` when it is the request's turn, or rejects with a 429. The seat is held until the
    * work has settled and the request has ended: work that outlives its timeout is still load.
    */
-  async run<T>(
-    user: string,
-    action: Action,
-    deadline: Deadline,
-    work: () => Promise<T>,
-  ): Promise<T> {
+  async run<T>(user: User, action: Action, deadline: Deadline, work: () => Promise<T>): Promise<T> {
     deadline.check()
     const { timeoutMs } = deadline
-    let release = (): void => this.#seats.release(user)
+    let release: () => void
     if (timeoutMs === undefined) release = this.#runUnseated('long')
     else if (isExempt(action)) release = this.#runUnseated('exempt')
     else {
-      if (!this.#seats.tryTake(user)) await this.#wait(user, deadline, timeoutMs * WAIT_SHARE)
+      // Again, because the schemas may have changed while the request was authorized.
+      const schema = this.classify(user, action)
+      const place = this.#placeOf(schema, user, action)
+      const { level, flow } = place
+      if (!level.seats.tryTake(flow))
+        await this.#wait(place, user, deadline, timeoutMs * WAIT_SHARE)
+      release = () => this.#levels.release(level, flow)
       await this.#pacer.next()
-      this.#dispatched.limited++
-      deadline.onSuspend = () => (release = this.#suspend(user))
+      this.#count(schema.spec.priorityLevelConfiguration.name)
+      deadline.onSuspend = () => (release = this.#suspend(user.name, release))
     }
     deadline.onEnd(() => (this.#timeouts += Number(deadline.isExceeded)))
     try {
@@ -73,27 +98,36 @@ export class FlowControl {
 
   /** The state and the counts, under kube-apiserver's names. */
   metrics(): readonly Metric[] {
-    const { running, waiting } = this.#seats
     const { exempt, long } = this.#unseated
+    const byLevel = (figure: (seats: Seats, name: string) => number): Record<string, number> =>
+      Object.fromEntries(
+        [...this.#levels.all].map(([name, { seats }]) => [name, figure(seats, name)]),
+      )
     const level = 'priority_level'
     return [
       {
         name: 'apiserver_flowcontrol_current_executing_requests',
         help: 'Number of requests that are running, without long-running ones.',
         label: level,
-        values: { exempt, limited: running },
+        values: byLevel(({ running }, name) => running + (name === 'exempt' ? exempt : 0)),
       },
       {
         name: 'apiserver_flowcontrol_current_inqueue_requests',
         help: 'Number of requests that wait for a seat.',
         label: level,
-        values: { limited: waiting },
+        values: byLevel(({ waiting }) => waiting),
+      },
+      {
+        name: 'apiserver_flowcontrol_nominal_limit_seats',
+        help: 'Number of seats that a priority level has without borrowing.',
+        label: level,
+        values: byLevel(({ limits }) => limits.seats),
       },
       {
         name: 'apiserver_flowcontrol_dispatched_requests_total',
         help: 'Number of requests that have started, without long-running ones.',
         label: level,
-        values: this.#dispatched,
+        values: byLevel((_, name) => this.#dispatched.get(name) ?? 0),
       },
       {
         name: 'apiserver_flowcontrol_rejected_requests_total',
@@ -110,37 +144,73 @@ export class FlowControl {
     ]
   }
 
+  #configuration(): FlowConfiguration {
+    const configuration = this.#read()
+    if (configuration === this.#applied) return configuration
+    this.#applied = configuration
+    this.#levels.configure(configuration.levels)
+    for (const name of this.#dispatched.keys()) {
+      if (!this.#levels.all.has(name)) this.#dispatched.delete(name)
+    }
+    return configuration
+  }
+
+  /**
+   * The cluster's own components have no rate limit of their own, and rely on the queue. So each is
+   * a flow with no bound but that of its level, and so is each user of an exempt level.
+   */
+  #placeOf(schema: Schema, user: User, action: Action): Place {
+    const level = this.#levels.all.get(schema.spec.priorityLevelConfiguration.name)
+    assert(level !== undefined, 'the level of a schema exists')
+    const { flowQueueLength: length } = level
+    const flow = `${schema.name} ${distinguisherOf(schema, user, action)}`
+    const isOwnFlow = length === Infinity || (length > 0 && componentOf(user) !== undefined)
+    if (!isOwnFlow) return { schema: schema.name, level, flow, queueLength: length }
+    return { schema: schema.name, level, flow: `${flow} ${user.name}`, queueLength: Infinity }
+  }
+
+  #count(level: string): void {
+    this.#dispatched.set(level, (this.#dispatched.get(level) ?? 0) + 1)
+  }
+
   /** Moves a request from its seat to the suspended ones, and returns how to release it there. */
-  #suspend(user: string): () => void {
+  #suspend(user: string, releaseSeat: () => void): () => void {
     if (!this.#suspended.tryTake(user)) {
       this.#rejected['queue-full']++
       throw tooManyRequests()
     }
-    this.#seats.release(user)
+    releaseSeat()
     return () => this.#suspended.release(user)
   }
 
   #runUnseated(level: 'exempt' | 'long'): () => void {
-    if (level === 'exempt') this.#dispatched.exempt++
+    if (level === 'exempt') this.#count(level)
     this.#unseated[level]++
     return () => void this.#unseated[level]--
   }
 
-  #wait(user: string, deadline: Deadline, waitMs: number): Promise<void> {
+  #wait(place: Place, user: User, deadline: Deadline, waitMs: number): Promise<void> {
+    const { schema, level, flow, queueLength } = place
     return new Promise((resolve, reject) => {
-      const refuse = (reason: 'queue-full' | 'time-out'): void => {
+      const refuse = (reason: Rejection): void => {
         this.#rejected[reason]++
-        this.#warnings.warn('the Kubernetes API is overloaded; answering 429', { user, reason })
+        this.#warnings.warn('the Kubernetes API is overloaded; answering 429', {
+          user: user.name,
+          schema,
+          reason,
+        })
         reject(tooManyRequests())
       }
-      const applicant: Applicant = { user, seat: resolve, refuse: () => refuse('queue-full') }
+      if (queueLength === 0) return refuse('concurrency-limit')
+      if (level.seats.waitingIn(flow) >= queueLength) return refuse('queue-full')
+      const applicant: Applicant = { flow, seat: resolve, refuse: () => refuse('queue-full') }
       const timer = this.#clock.after(waitMs, () => {
-        if (this.#seats.withdraw(applicant)) refuse('time-out')
+        if (level.seats.withdraw(applicant)) refuse('time-out')
       })
-      this.#seats.enqueue(applicant)
+      this.#levels.enqueue(level, applicant)
       deadline.onEnd(() => {
         timer.cancel()
-        if (this.#seats.withdraw(applicant)) reject(tooManyRequests())
+        if (level.seats.withdraw(applicant)) reject(tooManyRequests())
       })
     })
   }

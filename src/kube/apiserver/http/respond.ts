@@ -43,6 +43,17 @@ export function withWarnings(response: ApiResponse, warnings: readonly string[])
   return { ...response, headers: { ...response.headers, warning: warningHeaders(warnings) } }
 }
 
+/** The same response with more headers. */
+export function withHeaders(
+  response: ApiResponse,
+  more: Readonly<Record<string, string>> | undefined,
+): ApiResponse {
+  if (more === undefined) return response
+  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
+  const headers = Object.assign({}, response.headers, more)
+  return { status: response.status, headers, body: response.body }
+}
+
 /** Calls `done` once the body of a response has been produced, which may be at once. */
 export function whenSent(response: ApiResponse, done: () => void): ApiResponse {
   const { body } = response

@@ -222,6 +222,12 @@ export const alsoRequired: { readonly [Name in FieldName]?: string } = {
   'networking.ServiceCIDRSpec.cidrs': 'at least one CIDR required',
   'apps.ControllerRevision.data': 'data is mandatory',
   'certificates.CertificateSigningRequestSpec.usages': '',
+  'flowcontrol.NonResourcePolicyRule.nonResourceURLs':
+    'nonResourceURLs must contain at least one value',
+  'flowcontrol.NonResourcePolicyRule.verbs': 'verbs must contain at least one value',
+  'flowcontrol.ResourcePolicyRule.apiGroups': 'resource rules must supply at least one api group',
+  'flowcontrol.ResourcePolicyRule.resources': 'resource rules must supply at least one resource',
+  'flowcontrol.ResourcePolicyRule.verbs': 'verbs must contain at least one value',
   'flowcontrol.PolicyRulesWithSubjects.subjects': 'subjects must contain at least one value',
   'flowcontrol.PriorityLevelConfigurationReference.name': 'must reference a priority level',
   'rbac.AggregationRule.clusterRoleSelectors':

@@ -2,7 +2,6 @@ import type { Kind } from '../../api/kinds.ts'
 
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
-  'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
   'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
   'storagemigration.k8s.io': ['StorageVersionMigration'],
 }

@@ -11,19 +11,6 @@ import { reconcileDefaultRoles } from './default-roles.ts'
 const RETRY = { firstMs: 500, maxMs: 30_000 }
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-const PRIORITY_LEVEL: Resource<KubeObject & { readonly spec: object }> = {
-  apiVersion: 'flowcontrol.apiserver.k8s.io/v1',
-  kind: 'PriorityLevelConfiguration',
-  plural: 'prioritylevelconfigurations',
-  isNamespaced: false,
-}
-const REJECTING = { nominalConcurrencyShares: 5, limitResponse: { type: 'Reject' } }
-/** Every Kubernetes cluster has these two, so FlowSchemas refer to them without creating them. */
-const MANDATORY_LEVELS = [
-  { metadata: { name: 'exempt' }, spec: { type: 'Exempt' } },
-  { metadata: { name: 'catch-all' }, spec: { type: 'Limited', limited: REJECTING } },
-]
-
 /** The addresses behind the Service `kubernetes`. */
 export interface ClusterAddresses {
   /** The Service's cluster IP: the first address of the service range. */
@@ -38,8 +25,8 @@ export interface ClusterAddresses {
 }
 
 /**
- * Creates the system namespaces, PriorityClasses and priority levels, the default roles and
- * ServiceCIDR, and the Service `kubernetes` where they are missing. Retries until done or aborted.
+ * Creates the system namespaces and PriorityClasses, the default roles and ServiceCIDR, and the
+ * Service `kubernetes` where they are missing. Retries until done or aborted.
  */
 export async function bootstrapCluster(
   world: ClientWorld,
@@ -62,10 +49,6 @@ export async function bootstrapCluster(
       }
     }
   }
-  // Nothing depends on a priority level, so a webhook that refuses one must not delay the start.
-  const skip = (error: unknown): void => {
-    if (!signal.aborted) log.warn('cannot create a priority level', { error: errorText(error) })
-  }
   // In parallel, because the first request waits for this.
   const namespaces = Promise.all(
     NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
@@ -74,7 +57,6 @@ export async function bootstrapCluster(
   await Promise.all([
     namespaces,
     ...SYSTEM_PRIORITY_CLASSES.map((priorityClass) => ensure(PriorityClass, priorityClass)),
-    ...MANDATORY_LEVELS.map((level) => createIfMissing(world, PRIORITY_LEVEL, level).catch(skip)),
     ensure(ServiceCIDR, { metadata: { name: 'kubernetes' }, spec: { cidrs: addresses.networks } }),
   ])
   await ensure(Service, kubernetesService(addresses))

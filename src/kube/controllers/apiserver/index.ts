@@ -3,11 +3,18 @@ import type { Controller } from '../../client/runner/controller.ts'
 import { authenticationTrust, type Authorities } from './authentication-trust.ts'
 import { crdEstablishing } from './crd-establishing.ts'
 import { crdFinalizer } from './crd-finalizer.ts'
+import { flowDefaults } from './flow-defaults.ts'
 import { kubernetesEndpoints } from './kubernetes-endpoints.ts'
 
 export type { Authorities }
 
 /** The controllers of this folder. `authorities` are published to extension API servers. */
 export function apiServerControllers(authorities: Authorities): readonly Controller[] {
-  return [authenticationTrust(authorities), crdEstablishing, crdFinalizer, kubernetesEndpoints]
+  return [
+    authenticationTrust(authorities),
+    crdEstablishing,
+    crdFinalizer,
+    flowDefaults,
+    kubernetesEndpoints,
+  ]
 }

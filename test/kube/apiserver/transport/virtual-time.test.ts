@@ -4,6 +4,7 @@ import { deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { valueAt } from '../../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../../src/kube/apiserver/authn/user.ts'
+import { uidOf } from '../../../../src/kube/api/metadata.ts'
 import { Seats, type FlowLimits } from '../../../../src/kube/apiserver/flow/seats.ts'
 import { createApiServer, inMemoryTransport } from '../../../../src/kube/apiserver/index.ts'
 import { ApiClient, type ApiEvent } from '../../../../src/kube/client/api-client.ts'
@@ -19,6 +20,7 @@ t.setTimeout(120_000)
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
+const FLOW = '/apis/flowcontrol.apiserver.k8s.io/v1'
 const NEVER = new AbortController().signal
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
@@ -43,8 +45,8 @@ async function start(seed: number, limits?: FlowLimits) {
   }
   const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, ...around })
   const { api, main } = createApiServer({ client, tokenKey, limits, ...around })
-  const transportOf = (name: string): Transport =>
-    inMemoryTransport(api, { name, groups: [MASTERS] })
+  const transportOf = (name: string, groups = [MASTERS]): Transport =>
+    inMemoryTransport(api, { name, groups })
   const clientOf = (name: string) => new ApiClient({ transport: transportOf(name), clock, name })
   const admin = clientOf('admin')
   await world.settle(main.registry.open())
@@ -119,7 +121,7 @@ void t.test('a watch sends bookmarks, from which the next one resumes', async (t
 })
 
 void t.test('an overload gets 429s, while Leases, nodes, health and watches pass', async (t) => {
-  const limits = { seats: 3, seatsPerUser: 2, queueLength: 2 }
+  const limits = { seats: 3, seatsPerFlow: 2, queueLength: 2 }
   const { world, admin, clientOf, once, release } = await start(4, limits)
   const events = collect(admin.watch(`${MAPS}?watch=true`, NEVER))
   const node = await world.settle(admin.call('POST', '/api/v1/nodes', named('n')))
@@ -137,8 +139,8 @@ void t.test('an overload gets 429s, while Leases, nodes, health and watches pass
   t.match(await world.settle(once('/readyz'), 200), { text: 'ok' })
   t.match(events, [{ object: named('bobs') }])
   const { text } = await world.settle(once('/metrics'))
-  t.match(text, 'current_executing_requests{priority_level="limited"} 2\n')
-  t.match(text, 'current_inqueue_requests{priority_level="limited"} 1\n')
+  t.match(text, 'current_executing_requests{priority_level="exempt"} 3\n', 'with the scrape')
+  t.match(text, 'current_inqueue_requests{priority_level="exempt"} 1\n')
   t.match(text, 'rejected_requests_total{reason="queue-full"} 1\n')
   t.match(text, 'rejected_requests_total{reason="time-out"} 1\n')
   t.match(text, 'apiserver_longrunning_requests 1\n')
@@ -149,8 +151,64 @@ void t.test('an overload gets 429s, while Leases, nodes, health and watches pass
   await world.settle(Promise.all([...writes, ...retried]))
   t.match(
     (await world.settle(once('/metrics'))).text,
-    'executing_requests{priority_level="limited"} 0\n',
+    'executing_requests{priority_level="exempt"} 1\n',
   )
+})
+
+void t.test('a FlowSchema gives a user the seats and the queue of its level', async (t) => {
+  const { world, admin, transportOf, once, release } = await start(9)
+  const create = async (path: string, name: string, rest: object): Promise<string> =>
+    uidOf(await world.settle(admin.call('POST', path, { ...named(name), ...rest })))
+  await create('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', 'all', {
+    roleRef: { kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: [{ kind: 'Group', name: 'system:authenticated' }],
+  })
+  const confine = async (name: string, limitResponse: object): Promise<readonly string[]> => {
+    const limited = { nominalConcurrencyShares: 5, borrowingLimitPercent: 0, limitResponse }
+    const level = await create(`${FLOW}/prioritylevelconfigurations`, name, {
+      spec: { type: 'Limited', limited },
+    })
+    const rule = { verbs: ['create'], apiGroups: [''], resources: ['*'], namespaces: ['default'] }
+    const rules = [{ subjects: [{ kind: 'User', user: { name } }], resourceRules: [rule] }]
+    const spec = { priorityLevelConfiguration: { name }, rules }
+    return [await create(`${FLOW}/flowschemas`, name, { spec }), level]
+  }
+  const uids = await confine('rejected', { type: 'Reject' })
+  await confine('queued', {
+    type: 'Queue',
+    queuing: { queues: 4, handSize: 1, queueLengthLimit: 3 },
+  })
+  await world.runFor(100)
+  const post = (user: string, name: string) => {
+    const body = Buffer.from(JSON.stringify(named(`${name}-${user}`)))
+    return transportOf(user, [])({ method: 'POST', path: MAPS, headers: {}, body, signal: NEVER })
+  }
+  const bursts = ['rejected', 'queued', 'other'].map((user) =>
+    Promise.all(Array.from({ length: 20 }, (_, at) => post(user, `slow-${at}`))),
+  )
+  await world.runFor(100)
+  const { text } = await world.settle(once('/metrics'))
+  t.match(text, 'nominal_limit_seats{priority_level="queued"} 2\n')
+  t.match(text, 'inqueue_requests{priority_level="queued"} 3\n')
+  t.match(text, 'nominal_limit_seats{priority_level="global-default"} 8\n')
+  t.match(text, 'executing_requests{priority_level="global-default"} 20\n', 'it borrows')
+  t.match(text, 'rejected_requests_total{reason="concurrency-limit"} 18\n')
+  release()
+  const answers = await world.settle(Promise.all(bursts))
+  t.same(
+    answers.map((all) => all.filter(({ status }) => status === 201).length),
+    [2, 5, 20],
+  )
+  const { status, headers = {} } = answers[0]?.at(-1) ?? {}
+  t.same(
+    [
+      status,
+      headers['x-kubernetes-pf-flowschema-uid'],
+      headers['x-kubernetes-pf-prioritylevel-uid'],
+    ],
+    [429, ...uids],
+  )
+  t.ok('x-kubernetes-pf-flowschema-uid' in (await world.settle(once('/livez/ping'))).headers)
 })
 
 void t.test('the timeout ends a write with a 504, and no write starts after it', async (t) => {
@@ -165,11 +223,7 @@ void t.test('the timeout ends a write with a 504, and no write starts after it',
   t.match(before.text, 'apiserver_request_total{code="504",verb="POST"} 1\n')
   t.match(before.text, 'duration_seconds_bucket{verb="POST",le="0.4"} 1\n', 'the namespace')
   t.match(before.text, 'duration_seconds_bucket{verb="POST",le="2"} 2\n')
-  t.match(
-    before.text,
-    'executing_requests{priority_level="limited"} 1\n',
-    'its work holds the seat',
-  )
+  t.match(before.text, 'executing_requests{priority_level="exempt"} 2\n', 'its work holds the seat')
   // This deletion must first read the object from the store, which answers too late.
   await t.rejects(world.settle(admin.call('DELETE', `${MAPS}/slow?timeout=1s`)), timeout)
   release()
@@ -178,7 +232,7 @@ void t.test('the timeout ends a write with a 504, and no write starts after it',
 })
 
 void t.test('a client that leaves frees its place in the queue, and its watch', async (t) => {
-  const limits = { seats: 2, seatsPerUser: 1, queueLength: 5 }
+  const limits = { seats: 2, seatsPerFlow: 1, queueLength: 5 }
   const { world, admin, transportOf, once, release } = await start(8, limits)
   const slow = admin.call('POST', MAPS, named('slow'))
   const leaving = new AbortController()
@@ -190,7 +244,7 @@ void t.test('a client that leaves frees its place in the queue, and its watch', 
   leaving.abort()
   await Promise.all([queued, watch].map((one) => t.rejects(one, { name: 'AbortError' })))
   const { text } = await world.settle(once('/metrics'))
-  t.match(text, 'current_inqueue_requests{priority_level="limited"} 0\n')
+  t.match(text, 'current_inqueue_requests{priority_level="exempt"} 0\n')
   t.match(text, 'apiserver_longrunning_requests 0\n')
   t.match(text, 'apiserver_request_total{code="499",verb="POST"} 1\n')
   release()
@@ -243,17 +297,20 @@ void t.test('a write whose response a wrapper drops is still applied', async (t)
 })
 
 t.test('seats and places in the queue are shared fairly between users', (t) => {
-  const seats = new Seats({ seats: 1, seatsPerUser: 1, queueLength: 5 })
+  const seats = new Seats({ seats: 1, seatsPerFlow: 1, queueLength: 5 })
   const seated: string[] = []
   const refused: string[] = []
   t.ok(seats.tryTake('a'))
   for (const name of ['a1', 'a2', 'a3', 'a4', 'a5', 'a6', 'b1', 'b2']) {
-    const user = name.charAt(0)
-    t.notOk(seats.tryTake(user))
-    seats.enqueue({ user, seat: () => seated.push(name), refuse: () => refused.push(name) })
+    const flow = name.charAt(0)
+    t.notOk(seats.tryTake(flow))
+    seats.enqueue({ flow, seat: () => seated.push(name), refuse: () => refused.push(name) })
   }
   t.same(refused, ['a6', 'a5', 'a4'])
-  while (seats.running > 0) seats.release(seated.at(-1)?.charAt(0) ?? 'a')
+  while (seats.running > 0) {
+    seats.release(seated.at(-1)?.charAt(0) ?? 'a')
+    seats.seatNext()
+  }
   t.same(seated, ['a1', 'b1', 'a2', 'b2', 'a3'])
   t.end()
 })

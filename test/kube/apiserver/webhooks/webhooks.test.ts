@@ -144,7 +144,7 @@ void t.test('validating webhooks run in parallel', async (t) => {
 void t.test(
   'a webhook that calls the API needs no free seat, and waiting is bounded',
   async (t) => {
-    const limits = { seats: 1, seatsPerUser: 1, queueLength: 100 }
+    const limits = { seats: 1, seatsPerFlow: 1, queueLength: 100 }
     const scene = await startScene(t, undefined, { limits })
     const { admin } = scene.stage
     const refused = deferred<void>()

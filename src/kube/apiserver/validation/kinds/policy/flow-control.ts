@@ -1,8 +1,34 @@
-import { entriesOf, entryOf, objectsOf, textIn, type FieldName, type Fields } from '../../fields.ts'
-import { forbidden, required, type Problems, type TypeRules } from '../../problem.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { nameOf } from '../../../../api/metadata.ts'
+import {
+  DEFAULT_LEVELS,
+  DEFAULT_SCHEMAS,
+  MANDATORY_FLOW_NAMES,
+} from '../../../../api/objects/flow-defaults.ts'
+import {
+  entriesOf,
+  entryOf,
+  isSameJson,
+  objectsOf,
+  partOf,
+  textIn,
+  textsOf,
+  type FieldName,
+  type Fields,
+} from '../../fields.ts'
+import { labelProblem } from '../../names.ts'
+import {
+  forbidden,
+  invalidIf,
+  required,
+  unsupported,
+  type Problems,
+  type TypeRules,
+} from '../../problem.ts'
 import { between, type ValueRule } from '../../value-rules.ts'
 
 const PRECEDENCE_MAX = 10_000
+const VERBS = 'create delete deletecollection get list patch proxy update watch'.split(' ')
 
 /** The field that describes a subject, by the subject's kind. */
 const SUBJECT_FIELDS = { ServiceAccount: 'serviceAccount', User: 'user', Group: 'group' } as const
@@ -85,9 +111,107 @@ function responseProblems(
     : []
 }
 
+function schemaProblems(schema: Fields<'flowcontrol.FlowSchema'>): Problems {
+  const name = nameOf(schema)
+  const spec = partOf(schema, 'spec')
+  const isFirst = spec.matchingPrecedence === 1 && name !== 'exempt'
+  const why = "only the schema named 'exempt' may have matchingPrecedence 1"
+  return [
+    ...invalidIf('spec.matchingPrecedence', 1, isFirst ? why : undefined),
+    ...fixedProblems(name, spec, DEFAULT_SCHEMAS),
+  ]
+}
+
+function namedLevelProblems(level: Fields<'flowcontrol.PriorityLevelConfiguration'>): Problems {
+  const name = nameOf(level)
+  const spec = partOf(level, 'spec')
+  const isOdd = (name === 'exempt') !== (spec.type === 'Exempt')
+  const why = "must be 'Exempt' if and only if `name` is 'exempt'"
+  return [
+    ...invalidIf('spec.type', textIn(spec, 'type'), isOdd ? why : undefined),
+    ...(name === 'exempt' ? [] : fixedProblems(name, spec, DEFAULT_LEVELS)),
+  ]
+}
+
+/** No change may leave an administrator, or any other request, without a level. */
+function fixedProblems(name: string, spec: JsonObject, all: ReadonlyMap<string, object>): Problems {
+  if (!MANDATORY_FLOW_NAMES.has(name) || isSameJson(spec, all.get(name) as JsonObject)) return []
+  return invalidIf('spec', spec, `spec of '${name}' must equal the fixed value`)
+}
+
+/** `noun` is what Kubernetes calls the items. */
+function wildcardProblems(items: readonly string[], at: string, noun: string): Problems {
+  const why = `if '*' is present, must not specify other ${noun}`
+  return invalidIf(at, items, items.length > 1 && items.includes('*') ? why : undefined)
+}
+
+function verbProblems(verbs: readonly string[], at: string): Problems {
+  if (verbs.includes('*')) return wildcardProblems(verbs, at, 'verbs')
+  return verbs.every((verb) => VERBS.includes(verb)) ? [] : [unsupported(at, verbs, VERBS)]
+}
+
+function resourceRuleProblems(
+  rule: Fields<'flowcontrol.ResourcePolicyRule'>,
+  at: string,
+): Problems {
+  const namespaces = textsOf(rule.namespaces)
+  const place = `${at}.namespaces`
+  const unscoped = 'resource rules that are not cluster scoped must supply at least one namespace'
+  const nameProblems = (name: string, index: number): Problems => {
+    const why = labelProblem(name)
+    const intro = "each member of this list must be '*' or a DNS-1123 label"
+    return invalidIf(`${place}[${index}]`, name, why && `${intro}; ${why}`)
+  }
+  return [
+    ...verbProblems(textsOf(rule.verbs), `${at}.verbs`),
+    ...wildcardProblems(textsOf(rule.apiGroups), `${at}.apiGroups`, 'api groups'),
+    ...wildcardProblems(textsOf(rule.resources), `${at}.resources`, 'resources'),
+    ...(namespaces.length === 0 && rule.clusterScope !== true ? [required(place, unscoped)] : []),
+    ...(namespaces.includes('*')
+      ? wildcardProblems(namespaces, place, 'namespaces')
+      : namespaces.flatMap(nameProblems)),
+  ]
+}
+
+function pathRuleProblems(rule: Fields<'flowcontrol.NonResourcePolicyRule'>, at: string): Problems {
+  const paths = textsOf(rule.nonResourceURLs)
+  const place = `${at}.nonResourceURLs`
+  return [
+    ...verbProblems(textsOf(rule.verbs), `${at}.verbs`),
+    ...(paths.includes('*')
+      ? wildcardProblems(paths, place, 'non-resource URLs')
+      : paths.flatMap((path, index) => invalidIf(`${place}[${index}]`, path, pathProblem(path)))),
+  ]
+}
+
+function pathProblem(path: string): string | undefined {
+  if (path === '') return 'must not be empty'
+  if (!path.startsWith('/')) return 'must start with slash'
+  if (path.includes(' ')) return 'must not contain white-space'
+  if (path.includes('//')) return 'must not contain double slash'
+  return path.replace(/\/\*$/, '').includes('*')
+    ? 'wildcard can only do suffix matching'
+    : undefined
+}
+
+function queuingProblems(
+  queuing: Fields<'flowcontrol.QueuingConfiguration'>,
+  at: string,
+): Problems {
+  const queues = Number(queuing.queues)
+  const handSize = Number(queuing.handSize)
+  const why = `should not be greater than queues (${queues})`
+  return invalidIf(`${at}.handSize`, handSize, handSize > Math.max(queues, 0) ? why : undefined)
+}
+
 /** By `package.Type`. */
 export const flowControlRules: TypeRules = {
+  'flowcontrol.FlowSchema': schemaProblems,
   'flowcontrol.LimitResponse': responseProblems,
+  'flowcontrol.NonResourcePolicyRule': pathRuleProblems,
+  'flowcontrol.PriorityLevelConfiguration': namedLevelProblems,
+  'flowcontrol.QueuingConfiguration': queuingProblems,
+  'flowcontrol.ResourcePolicyRule': resourceRuleProblems,
   'flowcontrol.PolicyRulesWithSubjects': ruleProblems,
   'flowcontrol.PriorityLevelConfigurationSpec': levelProblems,
   'flowcontrol.Subject': subjectProblems,

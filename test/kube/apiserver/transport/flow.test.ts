@@ -1,0 +1,119 @@
+import t from 'tap'
+import { FlowSchema } from '../../../../src/kube/api/generated/flowcontrol.ts'
+import { DEFAULT_LEVELS } from '../../../../src/kube/api/objects/flow-defaults.ts'
+import { authenticatedUser } from '../../../../src/kube/apiserver/authn/user.ts'
+import { resourceAction, type Action } from '../../../../src/kube/apiserver/authz/action.ts'
+import { classify, flowConfiguration } from '../../../../src/kube/apiserver/flow/classify.ts'
+import { FLOW_LIMITS } from '../../../../src/kube/apiserver/flow/flow-control.ts'
+import { Levels, type Level } from '../../../../src/kube/apiserver/flow/levels.ts'
+import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
+import { flowDefaults } from '../../../../src/kube/controllers/apiserver/flow-defaults.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
+import { eventually, runEach, worldOf } from '../../client/world-rig.ts'
+import { startApi } from '../api-rig.ts'
+
+const ACCOUNT = 'system:serviceaccount:'
+const PODS = resourceAction({ verb: 'list', resource: 'pods', namespace: 'a' })
+const LEASE = resourceAction({
+  verb: 'update',
+  group: 'coordination.k8s.io',
+  resource: 'leases',
+  namespace: 'a',
+})
+
+function path(text: string): Action {
+  return { type: 'path', verb: 'get', path: text }
+}
+
+function schema(name: string, level: string, rule: JsonObject): JsonObject {
+  const rules = [{ subjects: [{ kind: 'User', user: { name: 'ann' } }], ...rule }]
+  const spec = { matchingPrecedence: 50, priorityLevelConfiguration: { name: level }, rules }
+  return { metadata: { name }, spec }
+}
+
+t.test('the first schema that matches and has a level gets the request', (t) => {
+  const pods = { verbs: ['*'], apiGroups: [''], resources: ['pods'], namespaces: ['*'] }
+  const configuration = flowConfiguration(
+    [
+      schema('a-dangling', 'missing', { resourceRules: [pods] }),
+      schema('c-second', 'system', { resourceRules: [pods] }),
+      schema('b-first', 'system', { resourceRules: [pods] }),
+      schema('paths', 'system', {
+        nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/api'] }],
+      }),
+      schema('exempt', 'system', { resourceRules: [pods] }),
+    ],
+    [],
+  )
+  for (const [name, group, action, wanted] of [
+    ['ann', '', PODS, 'b-first'],
+    ['ann', '', resourceAction({ verb: 'list', resource: 'pods' }), 'global-default'],
+    [
+      'ann',
+      '',
+      resourceAction({ resource: 'pods', subresource: 'log', namespace: 'a' }),
+      'global-default',
+    ],
+    ['ann', '', path('/api/v1'), 'paths'],
+    ['ann', '', path('/apis'), 'global-default'],
+    ['ann', '', path('/readyz/etcd'), 'probes'],
+    ['ann', 'system:masters', PODS, 'exempt'],
+    ['system:node:a', 'system:nodes', LEASE, 'system-node-high'],
+    ['system:node:a', 'system:nodes', PODS, 'system-nodes'],
+    [`${ACCOUNT}kube-system:a`, '', LEASE, 'system-leader-election'],
+    [`${ACCOUNT}kube-system:a`, '', PODS, 'kube-system-service-accounts'],
+    [`${ACCOUNT}kube-system2:a`, 'system:serviceaccounts', PODS, 'service-accounts'],
+  ] as const) {
+    const user = authenticatedUser({ name, groups: [group] })
+    t.equal(classify(configuration, user, action).name, wanted, `${name}: ${wanted}`)
+  }
+  t.end()
+})
+
+t.test('levels borrow idle seats, give them back, and share one bounded queue', (t) => {
+  const levels = new Levels({ ...FLOW_LIMITS, seatsPerFlow: 1000, queueLength: 300 })
+  levels.configure(DEFAULT_LEVELS)
+  const names = ['global-default', 'workload-low', 'system']
+  const [guest, owner, third] = names.map((name) => levels.all.get(name)) as [Level, Level, Level]
+  let refused = 0
+  const send = (level: Level, count: number): void => {
+    for (let at = 0; at < count; at++) {
+      if (level.seats.tryTake('a')) continue
+      levels.enqueue(level, { flow: 'a', seat: () => {}, refuse: () => refused++ })
+    }
+  }
+  const running = (): number[] => [guest, owner, third].map(({ seats }) => seats.running)
+  send(guest, 360)
+  t.same(running(), [60, 0, 0], 'its own 8, and the 52 that the others lend')
+  send(owner, 140)
+  t.same(running(), [60, 40, 0], 'an owner does not wait for its own')
+  t.same([guest.seats.waiting, owner.seats.waiting, refused], [200, 100, 100])
+  for (let at = 0; at < 50; at++) levels.release(guest, 'a')
+  t.same(running(), [11, 53, 0], 'the 16 that are still lent go by the shares')
+  send(third, 1)
+  t.equal(third.seats.running, 1)
+
+  levels.configure(new Map([...DEFAULT_LEVELS].filter(([name]) => name !== 'workload-low')))
+  while (!owner.seats.isIdle) levels.release(owner, 'a')
+  t.equal(owner.seats.waiting, 0, 'a deleted level still serves its queue')
+  levels.configure(new Map([...DEFAULT_LEVELS].filter(([name]) => name !== 'workload-low')))
+  t.notOk(levels.all.has('workload-low'))
+  t.end()
+})
+
+void t.test('built-in schemas are put back, unless their annotation says no', async (t) => {
+  const api = await startApi(t)
+  const client = new KubeClient(api.client())
+  runEach(worldOf(t, api.client('producer')), flowDefaults)
+  const read = (name: string) => client.get(FlowSchema, { name })
+  await eventually('all exist', () => read('catch-all'))
+  const spec = { matchingPrecedence: 77 }
+  const metadata = { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }
+  await client.patch(FlowSchema, { name: 'probes' }, { metadata, spec })
+  await client.patch(FlowSchema, { name: 'system-nodes' }, { spec })
+  await client.delete(FlowSchema, { name: 'catch-all' })
+  await eventually('they are back', async () => {
+    return (await read('system-nodes'))?.spec.matchingPrecedence === 500 && read('catch-all')
+  })
+  t.match(await read('probes'), { spec })
+})
