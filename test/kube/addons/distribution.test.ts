@@ -193,3 +193,66 @@ void t.test('web pages and malformed names are refused', async (t) => {
   t.equal(await outcome(fetch(`${base}/a/manifests/1?ns=a/b`)), '400 NAME_INVALID')
   t.equal(await outcome(fetch(`${base}/a/blobs/sha256:..%2flock`)), '400 DIGEST_INVALID')
 })
+
+void t.test('an image is pushed, pulled and collected by SHA-512', async (t) => {
+  const store = await newStore(t)
+  const app = `${await serve(t, store)}/app`
+  const long = (bytes: Buffer): string => digestOf(bytes, 'sha512')
+  const upload = await openUpload(app)
+  await send('PATCH', upload, '01234')
+  t.equal(await outcome(send('PUT', `${upload}?digest=${long(one.layer)}`, '56789')), '201')
+  const post = (query: string) => outcome(send('POST', `${app}/blobs/uploads/?${query}`, 'other'))
+  t.equal(await post(`digest=${long(one.config)}`), '400 DIGEST_INVALID')
+  t.equal(await post('digest-algorithm=md5'), '400 DIGEST_INVALID')
+  await postBlob(app, one.config)
+  const layers = [{ ...describe(one.layer), digest: long(one.layer) }]
+  const { bytes } = buildManifest({ config: describe(one.config), layers })
+  t.equal(await putManifest(app, long(one.layer), bytes), '400 DIGEST_INVALID')
+  t.equal(await putManifest(app, long(bytes), bytes), '201')
+  await store.removeImages([])
+  t.equal(await digestAt(`${app}/manifests/${long(bytes)}`), long(bytes))
+  t.equal(await (await fetch(`${app}/blobs/${long(one.layer)}`)).text(), '0123456789')
+  await removeByName(store, [`app@${long(bytes)}`])
+  t.same(await store.blobs.list(), [])
+})
+
+void t.test('referrers are listed, and stay for as long as their image', async (t) => {
+  const store = await newStore(t)
+  const base = await serve(t, store)
+  const app = `${base}/app`
+  const about = (subject: Buffer, artifactType?: string): Buffer => {
+    const config = describe(two.config, 'a/config')
+    const parts = { config, layers: [describe(two.layer)], subject: describe(subject) }
+    const more = { artifactType, annotations: { a: 'b' } }
+    return Buffer.from(JSON.stringify({ schemaVersion: 2, ...parts, ...more }))
+  }
+  const signature = about(one.manifest.bytes, 'a/sig+json')
+  const bill = about(one.manifest.bytes)
+  const list = async (query = '', repository = app): Promise<unknown> => {
+    const answer = await fetch(`${repository}/referrers/${one.manifest.digest}${query}`)
+    t.equal(answer.headers.get('content-type'), MEDIA_TYPES.index)
+    return ((await answer.json()) as { manifests: unknown }).manifests
+  }
+  for (const blob of [two.layer, two.config]) await postBlob(app, blob)
+  const early = await send('PUT', `${app}/manifests/signed`, signature)
+  t.equal(early.headers.get('oci-subject'), one.manifest.digest, 'before its subject')
+  for (const tag of ['1', '2']) await push(app, tag, one)
+  for (const bytes of [bill, about(bill)]) await putManifest(app, digestOf(bytes), bytes)
+  await putManifest(app, 'all', buildManifest({ manifests: [describe(bill)] }).bytes)
+
+  await removeByName(store, ['app:1', 'app:signed', 'app:all'])
+  const entry = (bytes: Buffer, artifactType: string): object => {
+    return { ...describe(bytes), artifactType, annotations: { a: 'b' } }
+  }
+  t.same(await list('?artifactType=a/sig%2Bjson'), [entry(signature, 'a/sig+json')])
+  t.same(await list('?artifactType=a/config'), [entry(bill, 'a/config')])
+  t.match(await list(), { length: 2 })
+  t.equal(await outcome(fetch(`${app}/blobs/${digestOf(two.layer)}`)), '200')
+  t.same(await list('', `${base}/other`), [])
+  t.equal(await outcome(fetch(`${app}/referrers/latest`)), '400 DIGEST_INVALID')
+  const outside = `${app}/referrers/${one.manifest.digest}?ns=example.com`
+  t.equal(await outcome(fetch(outside)), '404 MANIFEST_UNKNOWN')
+
+  await removeByName(store, ['app:2'])
+  t.same(await store.blobs.list(), [], 'they go with the last name of their image')
+})

@@ -1,7 +1,7 @@
 import { open, readdir, readFile, rm, stat, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ifExists, syncPath } from '../../../os/index.ts'
-import { DIGEST_PREFIX, hexOf, isDigest } from './digest.ts'
+import { algorithmOf, digestFromHex, hexOf, isDigest } from './digest.ts'
 import type { Draft } from './draft.ts'
 import { ImageError } from './image-error.ts'
 import { MAX_MANIFEST_BYTES, parseManifest, type Manifest } from './manifest.ts'
@@ -28,7 +28,7 @@ export class Blobs {
     if (((await this.size(digest)) ?? Infinity) > MAX_MANIFEST_BYTES) return undefined
     const bytes = await ifExists(readFile(this.#path(digest)))
     try {
-      return bytes && parseManifest(bytes)
+      return bytes && parseManifest(bytes, algorithmOf(digest))
     } catch (error) {
       if (error instanceof ImageError) return undefined
       throw error
@@ -37,18 +37,26 @@ export class Blobs {
 
   /** The digests of these manifests and of all that they refer to, stored or not. */
   async reachableFrom(roots: readonly string[]): Promise<ReadonlySet<string>> {
-    const manifests = new Set(roots)
-    const blobs = new Set<string>()
-    for (const digest of manifests) {
-      const manifest = await this.manifest(digest)
-      for (const child of manifest?.children ?? []) manifests.add(child.digest)
-      for (const blob of manifest?.blobs ?? []) blobs.add(blob.digest)
+    const found = new Set(roots)
+    for await (const { children, blobs } of this.manifestsFrom(roots)) {
+      for (const { digest } of [...children, ...blobs]) found.add(digest)
     }
-    return new Set([...manifests, ...blobs])
+    return found
+  }
+
+  /** Yields these manifests and all that they list, each once, as far as they are stored. */
+  async *manifestsFrom(roots: readonly string[]): AsyncGenerator<Manifest> {
+    const digests = new Set(roots)
+    for (const digest of digests) {
+      const manifest = await this.manifest(digest)
+      if (manifest === undefined) continue
+      for (const child of manifest.children) digests.add(child.digest)
+      yield manifest
+    }
   }
 
   async list(): Promise<readonly string[]> {
-    return (await readdir(this.#dir)).map((hex) => DIGEST_PREFIX + hex).filter(isDigest)
+    return (await readdir(this.#dir)).map(digestFromHex).filter(isDigest)
   }
 
   /** Publishes synced drafts under the digests of their content. Needs the store's lock. */

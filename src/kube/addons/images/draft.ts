@@ -1,8 +1,9 @@
 import { createHash, randomUUID } from 'node:crypto'
+import { createReadStream } from 'node:fs'
 import { open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ifExists, syncPath } from '../../../os/index.ts'
-import { DIGEST_PREFIX } from './digest.ts'
+import { algorithmOf } from './digest.ts'
 
 /** A process in another PID namespace looks dead, so its recent files are spared. */
 const ORPHAN_AGE_MS = 60_000
@@ -13,7 +14,8 @@ const MAX_AGE_MS = 24 * 3_600_000
 export class Draft {
   readonly path: string
   readonly #file: FileHandle
-  readonly #hash = createHash('sha256')
+  #algorithm = 'sha256'
+  #hash = createHash(this.#algorithm)
   #size = 0
 
   private constructor(path: string, file: FileHandle) {
@@ -32,7 +34,17 @@ export class Draft {
   }
 
   get digest(): string {
-    return DIGEST_PREFIX + this.#hash.copy().digest('hex')
+    return `${this.#algorithm}:${this.#hash.copy().digest('hex')}`
+  }
+
+  /** Changes to the algorithm of `digest`, which reads what is written so far once more. */
+  async hashLike(digest: string): Promise<void> {
+    const algorithm = algorithmOf(digest)
+    if (algorithm === this.#algorithm) return
+    const hash = createHash(algorithm)
+    for await (const chunk of createReadStream(this.path)) hash.update(chunk as Buffer)
+    this.#algorithm = algorithm
+    this.#hash = hash
   }
 
   /** Appends `chunk`. After a failed write, the size and digest still describe the file. */

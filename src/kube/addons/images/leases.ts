@@ -1,6 +1,6 @@
 import { readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { DIGEST_PREFIX, digestOf, hexOf } from './digest.ts'
+import { digestFromHex, digestOf, hexOf } from './digest.ts'
 
 /** The time that a push has between sending a blob and sending its manifest. */
 const LEASE_MS = 3_600_000
@@ -31,7 +31,7 @@ export class Leases {
     for (const name of await readdir(this.#dir)) {
       const path = join(this.#dir, name)
       if (Date.now() - (await stat(path)).mtimeMs > LEASE_MS) await rm(path)
-      else leased.add(DIGEST_PREFIX + name.slice(0, name.indexOf('-')))
+      else leased.add(digestFromHex(name.slice(0, name.indexOf('-'))))
     }
     return leased
   }

@@ -1,5 +1,5 @@
 import { ImageError } from './image-error.ts'
-import { storedName } from './names.ts'
+import { repositoryOf, storedName, tagOf } from './names.ts'
 import type { ImageRecord } from './records.ts'
 import type { ImageStore } from './store.ts'
 
@@ -24,7 +24,10 @@ export async function listImages({ records, blobs }: ImageStore): Promise<readon
   return images
 }
 
-/** Removes images by the names that a user types. If one is unknown, it removes none. */
+/**
+ * Removes images by the names that a user types, with the referrers of what is then gone. If one is
+ * unknown, it removes none.
+ */
 export async function removeByName(
   store: ImageStore,
   texts: readonly string[],
@@ -42,6 +45,27 @@ export async function removeByName(
     }
     names.add(image.name)
   }
+  for (const repository of new Set([...names].map(repositoryOf))) {
+    await addReferrers(store, await store.imagesIn(repository), names)
+  }
   const removed = [...names]
   return { removed, freedBytes: await store.removeImages(removed) }
+}
+
+/** Adds to `removed` the untagged referrers whose subject it takes away, and theirs in turn. */
+async function addReferrers(
+  { blobs }: ImageStore,
+  images: readonly ImageRecord[],
+  removed: Set<string>,
+): Promise<void> {
+  const before = await blobs.reachableFrom(images.map(({ digest }) => digest))
+  for (let count = 0; count < removed.size;) {
+    count = removed.size
+    const kept = images.filter(({ name }) => !removed.has(name))
+    const after = await blobs.reachableFrom(kept.map(({ digest }) => digest))
+    for (const { name, digest } of kept.filter((one) => tagOf(one.name) === undefined)) {
+      const subject = (await blobs.manifest(digest))?.subject ?? ''
+      if (before.has(subject) && !after.has(subject)) removed.add(name)
+    }
+  }
 }

@@ -49,12 +49,17 @@ export interface Manifest {
   readonly children: readonly Descriptor[]
   /** The configuration and the layers of an image. */
   readonly blobs: readonly Descriptor[]
+  /** The digest of the manifest that this one is about, as a signature is. */
+  readonly subject: string | undefined
+  /** Its own, or else the type of its configuration. */
+  readonly artifactType: string | undefined
+  readonly annotations: unknown
 }
 
 /** Parses and checks a manifest or an index. */
-export function parseManifest(bytes: Buffer): Manifest {
+export function parseManifest(bytes: Buffer, algorithm?: string): Manifest {
   const json = (parseJson(bytes) ?? {}) as JsonRecord
-  const { schemaVersion, manifests, config, layers } = json
+  const { schemaVersion, manifests, config, layers, subject, artifactType, annotations } = json
   if (schemaVersion !== 2) throw invalid('it is not JSON with schemaVersion 2')
   const isIndex = manifests !== undefined
   if (isIndex && layers !== undefined) throw invalid('it has both manifests and layers')
@@ -65,12 +70,17 @@ export function parseManifest(bytes: Buffer): Manifest {
   if (typeof mediaType !== 'string' || !types.includes(mediaType)) {
     throw invalid('its mediaType is unknown or does not match its fields')
   }
+  const blobs = isIndex ? [] : [...descriptors([config]), ...descriptors(layers)]
   return {
-    digest: digestOf(bytes),
+    digest: digestOf(bytes, algorithm),
     bytes,
     mediaType,
     children: descriptors(manifests),
-    blobs: isIndex ? [] : [...descriptors([config]), ...descriptors(layers)],
+    blobs,
+    // A malformed subject counts as none, because earlier releases stored such manifests.
+    subject: isDescriptor(subject) ? subject.digest : undefined,
+    artifactType: (typeof artifactType === 'string' && artifactType) || blobs[0]?.mediaType,
+    annotations: annotations ?? undefined,
   }
 }
 
@@ -97,7 +107,7 @@ export function parseJson(bytes: Buffer): unknown {
 function descriptors(list: unknown): readonly Descriptor[] {
   if (list === undefined || list === null) return []
   if (Array.isArray(list) && list.every(isDescriptor)) return list
-  throw invalid('a descriptor lacks its size or its sha256 digest')
+  throw invalid('a descriptor lacks its size or its sha256 or sha512 digest')
 }
 
 function isDescriptor(value: unknown): value is Descriptor {

@@ -1,6 +1,6 @@
 import { readSmall, type ArchiveFiles } from './archive-files.ts'
 import type { ArchiveImage } from './archive-image.ts'
-import { hexOf } from './digest.ts'
+import { algorithmOf, hexOf } from './digest.ts'
 import type { Draft } from './draft.ts'
 import { ImageError } from './image-error.ts'
 import {
@@ -51,8 +51,8 @@ async function readImage(
 ): Promise<Omit<ArchiveImage, 'names'>> {
   const content: Draft[] = []
   const missing: string[] = []
-  const take = (descriptor: Descriptor): Draft | undefined => {
-    const file = findBlob(files, descriptor)
+  const take = async (descriptor: Descriptor): Promise<Draft | undefined> => {
+    const file = await findBlob(files, descriptor)
     if (file === undefined) missing.push(descriptor.digest)
     else content.push(file)
     return file
@@ -61,12 +61,13 @@ async function readImage(
   let hasImage = false
   const entries = new Map(roots.map((entry) => [entry.digest, entry]))
   for (const entry of entries.values()) {
-    const file = take(entry)
+    const file = await take(entry)
     if (file === undefined) continue
-    const parsed = parseManifest(await readSmall(file, entry.digest))
+    const parsed = parseManifest(await readSmall(file, entry.digest), algorithmOf(entry.digest))
     manifest ??= parsed
     for (const child of parsed.children) entries.set(child.digest, child)
-    const isComplete = requiredBlobs(parsed).map(take).every(Boolean)
+    let isComplete = true
+    for (const blob of requiredBlobs(parsed)) if (!(await take(blob))) isComplete = false
     // BuildKit lists its attestations as images for the platform unknown/unknown.
     hasImage ||= isComplete && parsed.blobs.length > 0 && entry.platform?.['os'] !== 'unknown'
   }
@@ -74,9 +75,13 @@ async function readImage(
   throw new ImageError('archive', `the archive is incomplete: it lacks ${missing[0] ?? 'an image'}`)
 }
 
-function findBlob(files: ArchiveFiles, { digest, size }: Descriptor): Draft | undefined {
-  const path = `blobs/sha256/${hexOf(digest)}`
+async function findBlob(
+  files: ArchiveFiles,
+  { digest, size }: Descriptor,
+): Promise<Draft | undefined> {
+  const path = `blobs/${algorithmOf(digest)}/${hexOf(digest)}`
   const file = files.find(path)
+  await file?.hashLike(digest)
   if (file === undefined || (file.digest === digest && file.size === size)) return file
   const what = file.digest === digest ? 'size' : 'digest'
   throw new ImageError('archive', `the archive is damaged: ${path} does not match its ${what}`)

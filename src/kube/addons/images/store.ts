@@ -6,7 +6,7 @@ import { ImageError } from './image-error.ts'
 import { Leases } from './leases.ts'
 import { withLock } from './lock.ts'
 import { requiredBlobs, type Manifest } from './manifest.ts'
-import { repositoryOf, tagOf } from './names.ts'
+import { nameIn, repositoryOf, tagOf } from './names.ts'
 import { Records, type ImageRecord, type ImageSource } from './records.ts'
 
 /** A manifest with the name to store it under. */
@@ -77,6 +77,7 @@ export class ImageStore {
       for (const { manifest } of images) {
         const draft = await this.draft()
         drafts.push(draft)
+        await draft.hashLike(manifest.digest)
         await draft.append(manifest.bytes)
       }
       for (const draft of drafts) await draft.sync()
@@ -134,7 +135,10 @@ export class ImageStore {
     }
   }
 
-  /** A manifest is listed by digest only while no other image of its repository contains it. */
+  /**
+   * A manifest is listed by digest only while no other image of its repository contains it. A
+   * pushed referrer always is, so that it outlives a tag or an index that names it.
+   */
   async #record({ name, manifest }: NamedImage, source: ImageSource): Promise<void> {
     const repository = repositoryOf(name)
     const all = await this.imagesIn(repository)
@@ -142,15 +146,22 @@ export class ImageStore {
     // What the user stored wins over the outside, and never depends on a cached tag.
     if (isCached && all.some((one) => one.name === name && one.source !== source)) return
     const peers = all.filter((one) => (one.source === 'cached') === isCached)
+    const isReferrer = source === 'pushed' && manifest.subject !== undefined
     const isContained =
+      !isReferrer &&
       tagOf(name) === undefined &&
       (await this.blobs.reachableFrom(peers.map(({ digest }) => digest))).has(manifest.digest)
     const parts = await this.blobs.reachableFrom([manifest.digest])
     if (!isContained) {
       const storedAt = new Date().toISOString()
-      await this.records.put({ name, digest: manifest.digest, source, storedAt })
+      const { digest } = manifest
+      const names = new Set(isReferrer ? [nameIn(repository, digest), name] : [name])
+      for (const one of names) await this.records.put({ name: one, digest, source, storedAt })
       const covered = peers.filter((one) => tagOf(one.name) === undefined && parts.has(one.digest))
-      for (const one of covered) await this.records.remove(one.name)
+      for (const one of covered) {
+        const isKept = (await this.blobs.manifest(one.digest))?.subject !== undefined
+        if (!isKept && !names.has(one.name)) await this.records.remove(one.name)
+      }
     }
     if (source === 'pushed') for (const part of parts) await this.#leases.release(repository, part)
   }

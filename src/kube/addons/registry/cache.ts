@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { errorText, type Log } from '../../../base/index.ts'
-import { isDigest } from '../images/digest.ts'
+import { algorithmOf, isDigest } from '../images/digest.ts'
 import { MAX_MANIFEST_BYTES, parseManifest, type Manifest } from '../images/manifest.ts'
 import { nameIn } from '../images/names.ts'
 import type { ImageStore } from '../images/store.ts'
@@ -116,8 +116,8 @@ export class PullThroughCache {
 async function readManifest(response: IncomingMessage, reference: string): Promise<Manifest> {
   const bytes = await readBody(response, MAX_MANIFEST_BYTES)
   if (bytes === undefined) throw new Error('the manifest is too large')
-  const manifest = parseManifest(bytes)
   const expected = [reference, response.headers['docker-content-digest']].find(isDigest)
+  const manifest = parseManifest(bytes, algorithmOf(expected ?? reference))
   if (expected === undefined || expected === manifest.digest) return manifest
   throw new Error('the manifest does not match its digest')
 }

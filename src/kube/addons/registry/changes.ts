@@ -1,4 +1,5 @@
 import { isImageTag } from '../../api/objects/image-reference.ts'
+import { algorithmOf } from '../images/digest.ts'
 import { MANIFEST_TYPES, MAX_MANIFEST_BYTES, parseManifest } from '../images/manifest.ts'
 import { nameIn } from '../images/names.ts'
 import type { ImageStore } from '../images/store.ts'
@@ -20,8 +21,8 @@ export async function pushManifest(
       413,
     )
   }
-  const manifest = parseManifest(bytes)
-  const { digest, mediaType } = manifest
+  const manifest = parseManifest(bytes, algorithmOf(reference))
+  const { digest, mediaType, subject } = manifest
   const [declared = ''] = (exchange.request.headers['content-type'] ?? '').split(';')
   if (MANIFEST_TYPES.includes(declared) && declared !== mediaType) {
     throw new RegistryError('MANIFEST_INVALID', `the manifest is of the type ${mediaType}`)
@@ -33,6 +34,7 @@ export async function pushManifest(
   }
   await store.addImages([{ name: nameIn(repository, reference), manifest }], 'pushed')
   const location = `/v2/${path}/manifests/${digest}`
+  if (subject !== undefined) exchange.response.setHeader('oci-subject', subject)
   sendStatus(exchange, 201, { location, 'docker-content-digest': digest })
 }
 

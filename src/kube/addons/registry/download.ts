@@ -52,6 +52,7 @@ export class Download {
     let draft: Draft | undefined
     try {
       draft = await store.draft()
+      await draft.hashLike(digest)
       this.#file = await open(draft.path)
       for await (const chunk of response as AsyncIterable<Buffer>) {
         await draft.append(chunk)

@@ -19,9 +19,14 @@ export function sendStatus(
 }
 
 /** Answers with JSON. */
-export function sendJson(response: ServerResponse, status: number, value: object): void {
+export function sendJson(
+  response: ServerResponse,
+  status: number,
+  value: object,
+  type = 'application/json',
+): void {
   const body = Buffer.from(JSON.stringify(value))
-  response.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length })
+  response.writeHead(status, { 'content-type': type, 'content-length': body.length })
   response.end(body)
 }
 
@@ -48,5 +53,8 @@ export async function readBody(
 /** Returns `text` if it is a digest. */
 export function checkedDigest(text: string | null): string {
   if (isDigest(text)) return text
-  throw new RegistryError('DIGEST_INVALID', 'a digest is sha256: and 64 hexadecimal digits')
+  throw new RegistryError(
+    'DIGEST_INVALID',
+    'a digest is sha256: and 64 hexadecimal digits, or sha512: and 128',
+  )
 }

@@ -8,6 +8,7 @@ import { listRepositories, listTags } from './listing.ts'
 import { assertLoopback, assertNotFromWeb } from './local-clients.ts'
 import { pullBlob, pullManifest } from './pull.ts'
 import { cancelUpload, continueUpload, finishUpload, showUpload, startUpload } from './push-blob.ts'
+import { listReferrers } from './referrers.ts'
 import { RegistryError, toRegistryError } from './registry-error.ts'
 import { parseRoute, type Route } from './route.ts'
 import { Uploads, type UploadLimits } from './uploads.ts'
@@ -74,6 +75,7 @@ function readOperations(store: ImageStore, options: RegistryOptions): Operations
         await store.keepBlob(checkedDigest(route.reference), route.repository)
       return pullBlob(sources, route, exchange)
     },
+    'GET referrers': (route, exchange) => listReferrers(store, route, exchange),
     'GET tags': (route, exchange) => listTags(store, route, exchange),
   }
 }

@@ -1,4 +1,4 @@
-import { isDigest } from '../images/digest.ts'
+import { ALGORITHMS, isDigest } from '../images/digest.ts'
 import type { Draft } from '../images/draft.ts'
 import type { ImageStore } from '../images/store.ts'
 import { bodyOf, checkedDigest, sendStatus, type Exchange } from './exchange.ts'
@@ -22,6 +22,9 @@ export async function startUpload(
   const mount = query.get('mount')
   if (isDigest(mount) && (await target.store.keepBlob(mount, route.repository))) {
     return sendCreated(exchange, route, mount)
+  }
+  if (!ALGORITHMS.includes(query.get('digest-algorithm') ?? 'sha256')) {
+    throw new RegistryError('DIGEST_INVALID', `digest-algorithm is ${ALGORITHMS.join(' or ')}`)
   }
   const upload = { ...route, reference: await target.uploads.start(route.repository) }
   if (!query.has('digest')) return sendStatus(exchange, 202, progressHeaders(upload, 0))
@@ -62,6 +65,7 @@ export async function finishUpload(
 ): Promise<void> {
   const digest = checkedDigest(exchange.url.searchParams.get('digest'))
   await uploads.write(route.repository, route.reference, async (draft, touch) => {
+    await draft.hashLike(digest)
     await receive(exchange, route, draft, touch)
     try {
       if (draft.digest !== digest) {

@@ -14,7 +14,7 @@ export interface Remote {
 
 /** A request for something in a repository. */
 export interface Route {
-  readonly kind: 'manifests' | 'blobs' | 'blobs/uploads' | 'tags'
+  readonly kind: 'manifests' | 'blobs' | 'blobs/uploads' | 'tags' | 'referrers'
   /** The repository as the URL spells it. */
   readonly path: string
   /** The `HOST/PATH` under which its images are stored. */
@@ -27,7 +27,7 @@ export interface Route {
   readonly reference: string
 }
 
-const ROUTE = /^\/v2\/(.+)\/(?:(manifests|blobs\/uploads|blobs)\/([^/]*)|(tags)\/list)$/
+const ROUTE = /^\/v2\/(.+)\/(?:(manifests|blobs\/uploads|blobs|referrers)\/([^/]*)|(tags)\/list)$/
 
 /** Parses the URL of a request. containerd names the registry that it wants in `ns`. */
 export function parseRoute(url: URL, ownHosts: readonly string[]): Route {
