@@ -9,4 +9,5 @@
  * base/index.ts does not export it, because loading the `yaml` library would slow every start.
  */
 export { readYaml, readYamlDocument } from './read.ts'
+export { sourceText } from './syntax.ts'
 export { YamlError, type YamlValue } from './types.ts'

@@ -1,9 +1,11 @@
 import type { Clock, Log } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { realRandom } from '../../os/index.ts'
+import { MASTERS } from '../apiserver/authn/user.ts'
 import { egressDialer } from '../apiserver/connect/dialer.ts'
 import {
   compactHistory,
+  inMemoryTransport,
   serveObjects,
   type ApiServerOptions,
   type ObjectServer,
@@ -11,6 +13,9 @@ import {
 } from '../apiserver/index.ts'
 import { ApiAuthority, type ApiKeys } from '../pki/authority.ts'
 import { keepRenewed } from '../pki/renewal.ts'
+import { ApiClient } from '../client/api-client.ts'
+import { withInformers } from '../client/cache/informers.ts'
+import { KubeClient } from '../client/kube-client.ts'
 import { processMetrics } from '../client/process-metrics.ts'
 import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
@@ -42,6 +47,8 @@ export interface ControlPlaneOptions
   readonly root?: string
   /** Without it only the API server runs. */
   readonly components: Omit<ComponentOptions, 'addresses' | 'authorities'> | undefined
+  /** A folder whose manifests are applied and pruned. It needs `components`. */
+  readonly manifests?: string | undefined
   readonly eventTtlMs?: number | undefined
   /** How long the stores keep history. With 0 or undefined, the API server does not compact. */
   readonly compactionMs?: number | undefined
@@ -104,11 +111,25 @@ export async function startControlPlane(
   if (compactionMs > 0) {
     for (const { client } of places) void compactHistory(client, compactionMs, world)
   }
+  const { manifests } = options
+  const following =
+    components &&
+    manifests !== undefined &&
+    ready.then(async (isReady) => {
+      if (!isReady) return
+      // Only now, because most clusters have no such folder.
+      const { followManifests, MANIFESTS_USER: name } = await import('./manifests/index.ts')
+      const transport = inMemoryTransport(api, { name, groups: [MASTERS] })
+      const client = new KubeClient(new ApiClient({ transport, clock, name }))
+      const own = withInformers({ ...world, client, random: realRandom() })
+      await followManifests(own, manifests, components.holder)
+    })
   return {
     api,
     ready,
     close: async () => {
       closing.abort()
+      await following
       await Promise.all([...servers.map((server) => server.close()), close()])
     },
   }

@@ -17,6 +17,7 @@ export function controlPlaneOptions(
     tlsSans: settings.tlsSan,
     advertiseAddress: settings.advertiseObjectAddress || undefined,
     egressSocket: settings.objectEgressSocket || undefined,
+    manifests: settings.manifests || undefined,
     eventTtlMs: settings.eventTtl,
     ranges: readRanges(settings.serviceClusterIpRange, settings.serviceNodePortRange),
     components: {

@@ -32,6 +32,11 @@ export async function serveAlone(
 ): Promise<void> {
   const { kubeconfig: file, objectKeysDir: keysDir } = settings
   await checkChoices(settings)
+  if (settings.noControllers && settings.manifests !== '') {
+    throw new UsageError(
+      '--manifests needs the system namespaces, which --no-controllers leaves out',
+    )
+  }
   tuneEngineForObjects()
   const log = kubeLog()
   const options = { ...controlPlaneOptions(settings, uniqueHolder(), log), ...chosen }

@@ -15,6 +15,9 @@ export function refuseFlags(flags: ServerSettings): string | undefined {
   if (flags.maxConcurrentStreams < 1) {
     return '--max-concurrent-streams must be at least 1'
   }
+  if (flags.manifests !== '' && flags.listenObjectUrls.length === 0) {
+    return '--manifests needs --listen-object-urls'
+  }
   if (heartbeat < 1) return '--heartbeat-interval must be at least 1 ms'
   if (election < 5 * heartbeat) {
     return '--election-timeout must be at least 5 times --heartbeat-interval'

@@ -30,6 +30,7 @@ export interface OwnMember {
 /**
  * Serves the Kubernetes API over a member's own store. The member binds the ports. The control
  * plane's process starts on the first connection, or once the API has been used on this store.
+ * With manifests to apply, it starts at once.
  */
 export function ownControlPlane(
   flags: ServerSettings,
@@ -63,6 +64,7 @@ async function serve(
   const openChannel = (): ReturnType<typeof localChannel> => localChannel(services, isTrusted)
   const store = connect({ endpoints: ['127.0.0.1:1'], openChannel, log })
   const supervised = Promise.race([
+    ...(flags.manifests === '' ? [] : [Promise.resolve()]),
     ...listeners.map(({ firstConnection }) => firstConnection),
     untilApiIsUsed(store, signal).then((isUsed) => {
       return isUsed ? sleep(realClock, LOAD_DELAY_MS, signal) : aborted(signal)

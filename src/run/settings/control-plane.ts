@@ -1,5 +1,6 @@
 import { checkTlsSans } from '../../kube/pki/tls-san.ts'
 import {
+  absolutePath,
   bool,
   count,
   duration,
@@ -9,6 +10,7 @@ import {
   named,
   podRange,
   readAddress,
+  readDirectory,
   splitList,
   text,
   urls,
@@ -16,6 +18,11 @@ import {
 import { declare, grouped, type Settings } from './setting.ts'
 
 const address = declare({ form: '<ip>', parse: (given) => given && readAddress(given) })
+const folder = declare({
+  form: '<dir>',
+  parse: (given) => given && readDirectory(given),
+  absolute: absolutePath,
+})
 const hosts = declare<readonly string[]>({
   form: '<names>',
   parse: (given, earlier) => checkTlsSans(splitList(given, earlier)),
@@ -75,6 +82,7 @@ export const CONTROL_PLANE_SETTINGS = {
       '',
       'serve the Kubernetes API on these URLs; http gives every client full access',
     ),
+    manifests: folder('', 'directory of Kubernetes manifests to apply, follow and prune'),
     'object-egress-socket': file(
       '',
       'unix socket through which the Kubernetes API reaches nodes and pods, by HTTP CONNECT',

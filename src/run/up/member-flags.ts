@@ -1,6 +1,7 @@
+import { statSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { errorText } from '../../base/index.ts'
+import { errorText, UsageError } from '../../base/index.ts'
 import { makeFolder, textOrEmpty } from '../../os/index.ts'
 import { checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { CONTROL_PLANE_SETTINGS } from '../settings/control-plane.ts'
@@ -17,6 +18,11 @@ export async function controlPlaneFlags(
   settings: UpSettings,
 ): Promise<readonly (readonly string[])[]> {
   const { encryptionProviderConfig: encryption, auditPolicyFile } = settings
+  const { manifests } = settings
+  // A member only warns, because its machine may get the folder later.
+  if (manifests !== '' && !statSync(manifests, { throwIfNoEntry: false })?.isDirectory()) {
+    throw new UsageError(`--manifests: ${manifests} is not a directory`)
+  }
   const dir = resolve(settings.dataDir)
   // A run without the keys could read no encrypted object, and would store new ones in plain text.
   const memo = join(dir, ENCRYPTION)

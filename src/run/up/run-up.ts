@@ -88,6 +88,9 @@ async function planCluster(
 ): Promise<Pick<Plan, 'cluster' | 'objects'>> {
   const { dataDir, members, json, backupTo, given } = settings
   const warn = (text: string): void => screen.warn(text)
+  if (!settings.objects && settings.manifests !== '') {
+    throw new UsageError('--manifests needs the Kubernetes API, which --no-objects turns off')
+  }
   await assertNotRunning(dataDir)
   const layout = { members, clientPorts: json ? [] : CLIENT_PORTS, onPortTaken: warn }
   const restored = await prepareUp(settings, layout, warn, signalled)

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { DgramSocket } from 'node-unix-socket'
@@ -145,4 +145,26 @@ void t.test('object serve offers add-ons, under the flags of server', async (t) 
   await api.says('objects are ready')
   const path = '/apis/storage.k8s.io/v1/storageclasses/standard'
   t.equal((await ask(placeOf(dir, kubeconfig), 'GET', path)).status, 200)
+})
+
+void t.test('a folder of manifests is applied without a client, followed and pruned', async (t) => {
+  const dir = temporaryDir(t)
+  const manifests = temporaryDir(t)
+  const write = (name: string): void => {
+    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }
+    writeFileSync(join(manifests, 'map.json'), JSON.stringify(map))
+  }
+  const flags = ['--runtime=simulated', '--members=2', `--data-dir=${dir}`, '--json']
+  const typo = startKeelson(t, ['up', ...flags, `--manifests=${manifests}/x`])
+  t.match([await typo.exited, typo.stderr], [{ code: 2 }, /x is not a directory/])
+  write('first')
+  const up = startKeelson(t, ['up', ...flags, `--manifests=${manifests}`])
+  await until('it serves', () => up.stdout.includes('\n'), 60_000)
+  const logs = (): string =>
+    ['m1', 'm2'].map((name) => readFileSync(join(dir, `${name}.log`), 'utf8')).join('')
+  await until('they are applied', () => logs().includes('"applied the manifests"'), 60_000)
+  write('second')
+  await until('the first is pruned', () => logs().includes('"pruned an object"'), 60_000)
+  const text = JSON.stringify(await ask(placeOf(dir, join(dir, 'kubeconfig')), 'GET', MAPS))
+  t.same(text.match(/"(first|second)"/g), ['"second"'])
 })

@@ -1,0 +1,99 @@
+import { hostname } from 'node:os'
+import { resolve } from 'node:path'
+import { backoffMs, errorText, sleep } from '../../../base/index.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { whileLeading } from '../../client/leader-election.ts'
+import { listFolder, readFolder, type Listing } from './folder.ts'
+import { inventoryName } from './inventory.ts'
+import { Sync } from './sync.ts'
+
+/** The user that applies the manifests. It is in `system:masters`. */
+export const MANIFESTS_USER = 'keelson-manifests'
+
+/** inotify misses a folder that appears later, a swapped link, and a network file system. */
+const LOOK_MS = 1000
+/** A file that is cut off between two objects is valid, so its writer gets time to finish. */
+const PRUNE_AFTER_MS = 5000
+const RETRY = { firstMs: 1000, maxMs: 60_000 }
+
+/**
+ * Applies a folder now and after each change, until the world's signal aborts. Control planes that
+ * share a folder, as those of `keelson up` do, take turns by a Lease.
+ */
+export function followManifests(world: KubeWorld, given: string, holder: string): Promise<void> {
+  const dir = resolve(given)
+  const source = `${hostname()}:${dir}`
+  const log = world.log.with({ manifests: dir })
+  return whileLeading(world, { name: inventoryName(source), holder }, async (signal) => {
+    const follower = new Follower({ ...world, log, signal }, dir, source)
+    while (!signal.aborted) {
+      await follower.look()
+      await sleep(world.clock, LOOK_MS, signal).catch(() => undefined)
+    }
+  })
+}
+
+/** What is known of one state of the folder. */
+interface State {
+  readonly listing: Listing
+  readonly since: number
+  next: 'apply' | 'prune' | 'nothing'
+  dueAt: number
+  failures: number
+  sync?: Sync
+  reported?: readonly string[]
+}
+
+class Follower {
+  readonly #world: KubeWorld
+  readonly #dir: string
+  readonly #source: string
+  #state: State | undefined
+
+  constructor(world: KubeWorld, dir: string, source: string) {
+    this.#world = world
+    this.#dir = dir
+    this.#source = source
+  }
+
+  /** Takes the next step, if the folder is as it was at the last look. Never rejects. */
+  async look(): Promise<void> {
+    const { clock, random, log, signal } = this.#world
+    const listing = await listFolder(this.#dir)
+    const state = this.#state
+    if (state?.listing.signature !== listing.signature) {
+      this.#state = { listing, since: clock.now(), next: 'apply', dueAt: 0, failures: 0 }
+      return
+    }
+    if (state.next === 'nothing' || clock.now() < state.dueAt) return
+    const step = state.next === 'apply' ? this.#apply(state) : this.#prune(state)
+    const problems = await step.catch((error: unknown) => [errorText(error)])
+    if (signal.aborted || problems.length === 0) return
+    state.dueAt = clock.now() + backoffMs(RETRY, ++state.failures, random)
+    for (const problem of problems.filter((one) => state.reported?.includes(one) !== true)) {
+      log.warn('the cluster differs from the manifests', { problem })
+    }
+    state.reported = problems
+  }
+
+  async #apply(state: State): Promise<readonly string[]> {
+    if (state.sync === undefined) {
+      const declared = await readFolder(this.#dir, state.listing)
+      if ((await listFolder(this.#dir)).signature !== state.listing.signature) return []
+      state.sync = new Sync(this.#world, this.#source, declared)
+    }
+    const problems = await state.sync.apply()
+    if (problems.length === 0) {
+      this.#world.log.info('applied the manifests', { files: state.listing.files.length })
+      state.next = 'prune'
+      state.dueAt = state.since + PRUNE_AFTER_MS
+    } else if (!state.sync.hasRefusals) state.next = 'nothing'
+    return problems
+  }
+
+  async #prune(state: State): Promise<readonly string[]> {
+    const problems = (await state.sync?.prune()) ?? []
+    if (problems.length === 0) state.next = 'nothing'
+    return problems
+  }
+}

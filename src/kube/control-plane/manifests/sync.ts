@@ -1,0 +1,175 @@
+import { errorText } from '../../../base/index.ts'
+import { partOf } from '../../api/json.ts'
+import { metadataOf, withMetadata } from '../../api/metadata.ts'
+import { isDeleting } from '../../api/objects/resource.ts'
+import { ApiRefusal } from '../../client/api-client.ts'
+import { hasStatus, type KubeClient } from '../../client/kube-client.ts'
+import { applyManifest, placeOf, rankOf, resourceFinder } from '../../client/manifests/apply.ts'
+import type { Manifest } from '../../client/manifests/parse.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { Declared } from './folder.ts'
+import { containersOf, Inventory, keyOf, type Entry } from './inventory.ts'
+
+const FIELD_MANAGER = 'keelson-manifests'
+/** Marks an object that is pruned when it leaves the folder. A manifest may set it to `false`. */
+const PRUNE = 'keelson.io/prune'
+/** They must fit into the inventory. */
+const PROBLEMS_MAX = 50
+const PROBLEM_LENGTH_MAX = 1000
+
+/** Brings the cluster to one state of a folder. Each method may be called again after a failure. */
+export class Sync {
+  readonly #world: Pick<ClientWorld, 'client' | 'log' | 'signal'>
+  readonly #inventory: Inventory
+  readonly #folder: Declared
+  readonly #applied = new Set<Manifest>()
+  #declared = new Map<string, Entry>()
+  #isComplete = false
+
+  /** `source` names the folder in the cluster, as `host:/srv/manifests`. */
+  constructor(
+    world: Pick<ClientWorld, 'client' | 'log' | 'signal'>,
+    source: string,
+    folder: Declared,
+  ) {
+    this.#world = world
+    this.#inventory = new Inventory(world.client, source)
+    this.#folder = folder
+  }
+
+  /** Whether another `apply` could mend a problem, without a change of a file. */
+  get hasRefusals(): boolean {
+    return this.#applied.size < this.#folder.manifests.length
+  }
+
+  /** Applies what is not applied yet, and resolves with all problems. */
+  async apply(): Promise<readonly string[]> {
+    const { manifests } = this.#folder
+    const before = await this.#inventory.read()
+    const problems = [...this.#folder.problems]
+    const declared = new Map<string, Entry>()
+    const record = (): Promise<void> =>
+      this.#inventory.write({
+        declared: new Map([...before.declared, ...declared]),
+        leaving: new Map([...before.leaving].filter(([key]) => !declared.has(key))),
+        problems: shortened(problems),
+      })
+    for (const rank of new Set(manifests.map(rankOf).toSorted((a, b) => a - b))) {
+      const ofRank = manifests.filter((one) => rankOf(one) === rank)
+      const placed = await this.#place(ofRank, declared, problems)
+      // First, so that no crash can leave an object that nothing remembers.
+      await record()
+      for (const [manifest, entry] of placed) {
+        this.#world.signal.throwIfAborted()
+        if (this.#applied.has(manifest)) continue
+        await applyManifest(
+          this.#world.client,
+          entry.resource,
+          marked(manifest),
+          FIELD_MANAGER,
+        ).then(
+          () => this.#applied.add(manifest),
+          (error: unknown) => problems.push(problemOf(manifest, error)),
+        )
+      }
+    }
+    await record()
+    this.#declared = declared
+    this.#isComplete = problems.length === 0
+    return shortened(problems)
+  }
+
+  /** Deletes what the folder no longer declares, unless the last `apply` had a problem. */
+  async prune(): Promise<readonly string[]> {
+    if (!this.#isComplete) return []
+    const { client, log, signal } = this.#world
+    const declared = this.#declared
+    const before = await this.#inventory.read()
+    const leaving = new Map(
+      [...before.leaving, ...before.declared].filter(([key]) => !declared.has(key)),
+    )
+    // First, so that of two machines that drop an object at once, at least one sees both drops.
+    await this.#inventory.write({ declared, leaving, problems: [] })
+    const wanted = leaving.size === 0 ? [] : await this.#inventory.declaredByAny()
+    const keys = new Set(wanted.map(keyOf))
+    const containers = new Set(wanted.flatMap(containersOf))
+    const problems: string[] = []
+    const ordered = [...leaving].toSorted(([, a], [, b]) => rankOf(b.resource) - rankOf(a.resource))
+    for (const [key, entry] of ordered) {
+      signal.throwIfAborted()
+      if (containers.has(key)) continue
+      const {
+        resource: { kind },
+        namespace,
+        name,
+      } = entry
+      try {
+        if (!keys.has(key) && (await remove(client, entry)))
+          log.info('pruned an object', { kind, namespace, name })
+        leaving.delete(key)
+      } catch (error) {
+        problems.push(`cannot prune ${kind} ${name}: ${errorText(error)}`)
+      }
+    }
+    await this.#inventory.write({ declared, leaving, problems: shortened(problems) })
+    return shortened(problems)
+  }
+
+  /** Finds where each manifest goes, and adds that to `declared`. */
+  async #place(
+    manifests: readonly Manifest[],
+    declared: Map<string, Entry>,
+    problems: string[],
+  ): Promise<ReadonlyMap<Manifest, Entry>> {
+    const resourceOf = resourceFinder(this.#world.client)
+    const placed = new Map<Manifest, Entry>()
+    for (const manifest of manifests) {
+      try {
+        const resource = await resourceOf(manifest)
+        const entry = { resource, ...placeOf(resource, manifest) }
+        if (declared.has(keyOf(entry))) throw new Error('it is declared twice')
+        declared.set(keyOf(entry), entry)
+        placed.set(manifest, entry)
+      } catch (error) {
+        problems.push(problemOf(manifest, error))
+      }
+    }
+    return placed
+  }
+}
+
+/** What `kubectl get` prints of an object's identity would refuse it in any other cluster. */
+function marked(manifest: Manifest): Manifest {
+  const annotations = { [PRUNE]: 'true', ...partOf(metadataOf(manifest.object), 'annotations') }
+  const exported = { uid: undefined, resourceVersion: undefined, managedFields: undefined }
+  return { ...manifest, object: withMetadata(manifest.object, { annotations, ...exported }) }
+}
+
+/** False for an object that is gone or kept, or that another of its name has replaced. */
+async function remove(client: KubeClient, entry: Entry): Promise<boolean> {
+  const object = await client.get(entry.resource, entry)
+  if (object?.metadata.annotations?.[PRUNE] !== 'true' || isDeleting(object)) return false
+  const preconditions = { uid: object.metadata.uid }
+  try {
+    await client.delete(entry.resource, entry, { preconditions, propagationPolicy: 'Background' })
+  } catch (error) {
+    if (!hasStatus(error, 404)) throw error
+  }
+  return true
+}
+
+/** The refusal of a Secret may quote its values, which must reach neither log nor inventory. */
+function problemOf({ origin, kind, name }: Manifest, error: unknown): string {
+  const isSecret = kind === 'Secret' && error instanceof ApiRefusal && error.status !== 404
+  const why = isSecret
+    ? `${error.code}; kubectl apply --dry-run=server tells why`
+    : errorText(error)
+  return `${origin}cannot apply ${kind} ${name}: ${why}`
+}
+
+function shortened(problems: readonly string[]): readonly string[] {
+  const shown = problems.slice(0, PROBLEMS_MAX).map((text) => text.slice(0, PROBLEM_LENGTH_MAX))
+  return problems.length > PROBLEMS_MAX
+    ? [...shown, `and ${problems.length - PROBLEMS_MAX} more`]
+    : shown
+}

@@ -1,0 +1,142 @@
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import t, { type Test } from 'tap'
+import { ConfigMap, Namespace } from '../../../src/kube/api/generated/core.ts'
+import { isDeleting } from '../../../src/kube/api/objects/resource.ts'
+import { parseManifestFile } from '../../../src/kube/client/manifests/parse.ts'
+import { listFolder, readFolder } from '../../../src/kube/control-plane/manifests/folder.ts'
+import { inventoryName } from '../../../src/kube/control-plane/manifests/inventory.ts'
+import { Sync } from '../../../src/kube/control-plane/manifests/sync.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+import { startApi } from '../apiserver/api-rig.ts'
+import { definition } from '../apiserver/webhooks/objects.ts'
+import { worldOf } from '../client/world-rig.ts'
+
+type Files = Readonly<Record<string, string>>
+
+const TEAM = 'apiVersion: v1\nkind: Namespace\nmetadata: {name: team}\n'
+
+function map(name: string, more = ''): string {
+  return `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}, ${more}}\n`
+}
+
+async function start(t: Test) {
+  const api = await startApi(t)
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'kube-system' } })
+  const world = worldOf(t, api.client())
+  const { client } = world
+  const dir = join(temporaryDir(t), 'manifests')
+  /** Makes the folder hold just these files, and syncs it as a new process would. */
+  const sync = async (files: Files | undefined, source = 'a'): Promise<readonly string[]> => {
+    rmSync(dir, { recursive: true, force: true })
+    if (files !== undefined) mkdirSync(dir)
+    for (const [name, text] of Object.entries(files ?? {})) {
+      mkdirSync(dirname(join(dir, name)), { recursive: true })
+      writeFileSync(join(dir, name), text)
+    }
+    const one = new Sync(world, source, await readFolder(dir, await listFolder(dir)))
+    return [...(await one.apply()), ...(await one.prune())]
+  }
+  const maps = async (namespace = 'default'): Promise<readonly string[]> =>
+    (await client.list(ConfigMap, { namespace })).items.map(({ metadata }) => metadata.name)
+  return { api, client, sync, maps }
+}
+
+void t.test('CRDs and namespaces come first, and stay while their objects do', async (t) => {
+  const { api, client, sync } = await start(t)
+  const type = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' }
+  const pot = 'apiVersion: example.com/v1\nkind: Pot\nmetadata: {name: a, namespace: team}\n'
+  const crd = JSON.stringify({ ...type, ...definition('pots') })
+  const readPot = () => api.call('GET', '/apis/example.com/v1/namespaces/team/pots/a')
+  const isTeamGoing = async (): Promise<boolean> => {
+    const team = await client.get(Namespace, { name: 'team' })
+    return team === undefined || isDeleting(team)
+  }
+  t.same(
+    await sync({ 'a.yaml': pot, 'x/crd.json': crd, 'z.YML': TEAM, '.a.yaml': '{', README: '{' }),
+    [],
+  )
+  t.same(await sync({ 'a.yaml': pot }), [])
+  t.match(await readPot(), { kind: 'Pot' })
+  t.notOk(await isTeamGoing())
+  t.notMatch(
+    await api.call('GET', `/apis/${type.apiVersion}/customresourcedefinitions/pots.example.com`),
+    {
+      metadata: { deletionTimestamp: String },
+    },
+  )
+  t.same(await sync({ 'a.yaml': '# nothing\n' }), [])
+  t.match(await readPot(), { code: 404 })
+  t.ok(await isTeamGoing())
+})
+
+void t.test('nothing is pruned while anything is wrong', async (t) => {
+  const { client, sync, maps } = await start(t)
+  await sync({ 'a.yaml': map('a'), 'b.yaml': map('b') })
+  const secret = 'apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {a: 4711}\n'
+  const withB = (text: string): Files => ({ 'a.yaml': map('a'), 'b.yaml': text })
+  for (const [files, problem] of [
+    [undefined, /manifests: ENOENT/],
+    [{}, /has no .yaml, .yml or .json file/],
+    [withB(''), /^b.yaml: it is empty/],
+    [withB(map('b').slice(0, -5)), /^b.yaml: yaml: line 3/],
+    [withB(map('b').slice(0, 30)), /^b.yaml: ConfigMap has no metadata.name/],
+    [withB(map('b') + map('c')), /^b.yaml: the key apiVersion is repeated; is a --- missing/],
+    [withB(map('a')), /^b.yaml: cannot apply ConfigMap a: it is declared twice/],
+    [withB(map('B')), /^b.yaml: cannot apply ConfigMap B: .*RFC 1123/],
+    [withB(map('b').replace('Map', 'Nap')), /there is no kind ConfigNap in v1/],
+    [withB(secret), /^b.yaml: cannot apply Secret s: \w+; kubectl apply [^\d]+$/],
+  ] as const) {
+    t.match(await sync(files), [problem])
+    t.same(await maps(), ['a', 'b'])
+  }
+  t.match(await sync({ 'b.yaml': '{', 'c.yaml': map('c') }), [/^b.yaml/])
+  t.same(await maps(), ['a', 'b', 'c'], 'the other files are applied')
+  const inventory = () =>
+    client.get(ConfigMap, { namespace: 'kube-system', name: inventoryName('a') })
+  t.match((await inventory())?.data, { problems: /^b.yaml: yaml/ })
+  t.same(await sync({ 'd.yaml': map('a') }), [])
+  t.same(await maps(), ['a'])
+  t.same((await inventory())?.data, {
+    source: 'a',
+    problems: '',
+    declared: 'v1 ConfigMap configmaps default/a\n',
+    leaving: '',
+  })
+})
+
+void t.test('what another machine declares, or a user has claimed, is not pruned', async (t) => {
+  const { client, sync, maps } = await start(t)
+  const kept = map('kept', 'annotations: {keelson.io/prune: "false"}')
+  await sync({ 'a.yaml': [map('both'), map('own'), map('replaced'), kept].join('---\n') }, 'a')
+  await sync({ 'a.yaml': map('both') }, 'b')
+  const metadata = { namespace: 'default', name: 'replaced' }
+  await client.delete(ConfigMap, metadata)
+  await client.create(ConfigMap, { metadata })
+  await sync({ 'a.yaml': '#' }, 'a')
+  t.same(await maps(), ['both', 'kept', 'replaced'])
+  await sync({ 'a.yaml': '#' }, 'b')
+  t.same(await maps(), ['kept', 'replaced'])
+})
+
+void t.test('links are followed, also in a circle, and a broken one is a problem', async (t) => {
+  const dir = t.testdir({ '..data': { 'a.yaml': map('a') } })
+  symlinkSync('..data/a.yaml', join(dir, 'a.yaml'))
+  symlinkSync('.', join(dir, 'loop'))
+  symlinkSync('missing', join(dir, 'b.yaml'))
+  t.match(await listFolder(dir), {
+    files: { 0: 'a.yaml', length: 1 },
+    problems: [/^b.yaml: ENOENT/],
+  })
+})
+
+t.test('a file may come from Windows, or be joined from others', (t) => {
+  const text = `\uFEFF${map('a')}---\n\uFEFF${map('b')}...\n${map('c')}`.replaceAll('\n', '\r\n')
+  for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le')]) {
+    t.same(
+      parseManifestFile(bytes, 'a').map(({ name }) => name),
+      ['a', 'b', 'c'],
+    )
+  }
+  t.end()
+})
