@@ -9,6 +9,11 @@ export interface Condition {
   readonly message: string
 }
 
+export interface GroupResource {
+  readonly group: string
+  readonly resource: string
+}
+
 export interface LabelSelector {
   readonly matchLabels?: { readonly [key: string]: string } | undefined
   readonly matchExpressions?: readonly LabelSelectorRequirement[] | undefined

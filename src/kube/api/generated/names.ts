@@ -20,6 +20,7 @@ import type * as rbac from './rbac.ts'
 import type * as resource from './resource.ts'
 import type * as scheduling from './scheduling.ts'
 import type * as storage from './storage.ts'
+import type * as storagemigration from './storagemigration.ts'
 
 export interface Types {
   'admissionregistration.ApplyConfiguration': admissionregistration.ApplyConfiguration
@@ -391,6 +392,7 @@ export interface Types {
   'flowcontrol.Subject': flowcontrol.Subject
   'flowcontrol.UserSubject': flowcontrol.UserSubject
   'meta.Condition': meta.Condition
+  'meta.GroupResource': meta.GroupResource
   'meta.LabelSelector': meta.LabelSelector
   'meta.LabelSelectorRequirement': meta.LabelSelectorRequirement
   'meta.ManagedFieldsEntry': meta.ManagedFieldsEntry
@@ -513,6 +515,9 @@ export interface Types {
   'storage.VolumeAttributesClass': storage.VolumeAttributesClass
   'storage.VolumeError': storage.VolumeError
   'storage.VolumeNodeResources': storage.VolumeNodeResources
+  'storagemigration.StorageVersionMigration': storagemigration.StorageVersionMigration
+  'storagemigration.StorageVersionMigrationSpec': storagemigration.StorageVersionMigrationSpec
+  'storagemigration.StorageVersionMigrationStatus': storagemigration.StorageVersionMigrationStatus
 }
 
 export interface Kinds {
@@ -578,4 +583,5 @@ export interface Kinds {
   'storage.k8s.io/StorageClass': storage.StorageClass
   'storage.k8s.io/VolumeAttachment': storage.VolumeAttachment
   'storage.k8s.io/VolumeAttributesClass': storage.VolumeAttributesClass
+  'storagemigration.k8s.io/StorageVersionMigration': storagemigration.StorageVersionMigration
 }

@@ -24,6 +24,7 @@ const API_VERSIONS = new Set([
   'resource.k8s.io/v1',
   'scheduling.k8s.io/v1',
   'storage.k8s.io/v1',
+  'storagemigration.k8s.io/v1',
 ])
 
 const SCALARS: Partial<Record<Scalar, string>> = {

@@ -3,7 +3,6 @@ import type { Kind } from '../../api/kinds.ts'
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
-  'storagemigration.k8s.io': ['StorageVersionMigration'],
 }
 
 /** Warns of a new object that nothing acts on, so that users do not rely on it. */

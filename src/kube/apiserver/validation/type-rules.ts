@@ -24,6 +24,7 @@ import { quotaRules } from './kinds/policy/quotas.ts'
 import { rbacRules } from './kinds/policy/rbac.ts'
 import { claimRules } from './kinds/storage/claims.ts'
 import { classRules } from './kinds/storage/classes.ts'
+import { migrationRules } from './kinds/storage/migrations.ts'
 import { sourceRules } from './kinds/storage/sources.ts'
 import { volumeRules } from './kinds/storage/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
@@ -51,6 +52,7 @@ export const typeRules: TypeRules = {
   ...jobRules,
   ...labelRules,
   ...limitRangeRules,
+  ...migrationRules,
   ...networkPolicyRules,
   ...nodeRules,
   ...placementRules,

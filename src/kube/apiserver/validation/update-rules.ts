@@ -59,6 +59,7 @@ const IMMUTABLE: { readonly [Name in keyof Kinds]?: readonly Path<Whole<Name>>[]
     'volumeBindingMode',
   ],
   'storage.k8s.io/VolumeAttachment': ['spec'],
+  'storagemigration.k8s.io/StorageVersionMigration': ['spec'],
 }
 
 const RULES: { readonly [Name in keyof Kinds]?: UpdateRule<Whole<Name>> } = {

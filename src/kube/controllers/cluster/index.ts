@@ -7,6 +7,7 @@ import { roleAggregation } from './role-aggregation.ts'
 import { rootCaPublisher } from './root-ca-publisher.ts'
 import { serviceAccountController } from './service-account.ts'
 import { serviceCidrController } from './service-cidr.ts'
+import { storageMigration } from './storage-migration.ts'
 import { tokenSecrets } from './token-secrets.ts'
 
 /** The controllers of this folder. */
@@ -18,5 +19,6 @@ export const CLUSTER_CONTROLLERS: readonly Controller[] = [
   rootCaPublisher,
   serviceAccountController,
   serviceCidrController,
+  storageMigration,
   tokenSecrets,
 ]

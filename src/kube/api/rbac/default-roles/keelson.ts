@@ -21,6 +21,10 @@ const CONTROLLER_ROLES: RoleTable = {
     update on certificatesigningrequests/approval in certificates.k8s.io;
     approve on signers in certificates.k8s.io named kubernetes.io/kubelet-serving`,
   'pod-garbage-collector': EVENTS,
+  // Upstream has this role only since the migrator became stable.
+  'storage-version-migrator-controller': `list patch on * in *;
+    get on customresourcedefinitions in apiextensions.k8s.io;
+    update on storageversionmigrations/status in storagemigration.k8s.io`,
 }
 
 /** Keelson's own roles, by name; a Role's is `namespace/name`. */
