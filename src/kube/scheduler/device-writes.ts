@@ -28,7 +28,7 @@ export class DeviceWriter {
     this.#world = world
   }
 
-  /** Voids an earlier leader's allocations in flight, and waits until the cache shows the others. */
+  /** Voids an earlier leader's allocations in flight, and waits until the cache has the rest. */
   async fence(): Promise<void> {
     const { client } = this.#world
     const claims = await this.#untilDone('list the claims of devices', async () => {
@@ -77,7 +77,7 @@ export class DeviceWriter {
     }
   }
 
-  /** Resolves when the cache shows a version of the claim after which no allocation is in flight. */
+  /** Resolves when no allocation of the claim is in flight, and the cache shows any stored one. */
   async #settle({ metadata }: ResourceClaim, known?: ResourceClaim): Promise<void> {
     const { client, informers } = this.#world
     let guess = known

@@ -9,7 +9,7 @@ const PORTS = [
   { name: 'dns-tcp', port: 53, protocol: 'TCP' },
 ] as const
 
-/** The Service `kube-dns`, which charts name as a resolver. Each node's proxy leads it to itself. */
+/** The Service `kube-dns`, which charts name as a resolver. Each node leads it to itself. */
 export const dns: Addon = {
   name: 'dns',
   async objects(client) {

@@ -27,7 +27,7 @@ export interface Resource<Type extends KubeObject = KubeObject> {
   readonly kind: string
   readonly plural: string
   readonly isNamespaced: boolean
-  /** The server may lack this resource or version. Until it has it, an informer holds no objects. */
+  /** The server may lack this resource or version. Until it has it, an informer is empty. */
   readonly isOptional?: boolean
   /** Never set. It lets the compiler infer `Type`. */
   readonly type?: Type

@@ -20,7 +20,7 @@ export const CLAIMS_BY_POD: Index<ResourceClaim> = {
     [...(claim.status.reservedFor ?? []), controllerOf(claim) ?? []].flat().map(({ uid }) => uid),
 }
 
-/** Takes pods that have ended off a claim. Without users it loses its devices, and then its finalizer. */
+/** Takes pods that have ended off a claim. Without users it loses its devices and its finalizer. */
 export const claimRelease: Controller = defineController({
   ...CLAIM_CONTROLLER,
   for: RESOURCE_CLAIMS,

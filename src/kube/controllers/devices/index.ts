@@ -1,6 +1,6 @@
 /**
  * The controllers of dynamic resource allocation: they make claims from templates, free the claims
- * of pods that have ended, and evict pods from tainted devices. Allocating is left to the scheduler.
+ * of pods that have ended, and evict pods from tainted devices. The scheduler allocates.
  */
 import type { Controller } from '../../client/runner/controller.ts'
 import { claimRelease } from './claim-release.ts'

@@ -14,7 +14,7 @@ interface Entry {
   readonly seconds: number
 }
 
-/** Remembers upstream servers' responses, also that a name does not exist. Failures are not kept. */
+/** Remembers upstream servers' responses, also that a name does not exist, but no failures. */
 export class ResponseCache {
   readonly #clock: Clock
   /** Oldest first. */

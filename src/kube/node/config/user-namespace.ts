@@ -10,8 +10,8 @@ const FILE = 'userns'
 const LENGTH = 65_536
 
 /**
- * The pod's range, which no other pod of the node has. It is kept in the kubelet's file in the pod's
- * directory, and is free again when that is gone. The calls are synchronous, so two pods cannot race.
+ * The pod's range, which no other pod of the node has. The kubelet's file in the pod's directory
+ * holds it until that is gone. The calls are synchronous, so that two pods cannot race.
  */
 export function idMappingOf(podDir: string): IDMapping {
   const known = storedStart(podDir)

@@ -11,7 +11,7 @@ export interface Plugin {
   readonly remove: () => void
 }
 
-/** How each type of plugin is added, given the path of its socket. Each resolves with its removal. */
+/** How each type of plugin is added, given its socket. Each resolves with how to remove it. */
 export type PluginKinds = Readonly<
   Record<string, (name: string, path: string, versions: readonly string[]) => Promise<() => void>>
 >

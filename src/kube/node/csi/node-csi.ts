@@ -40,7 +40,7 @@ export class NodeCsi implements CsiVolumes {
     world.signal.addEventListener('abort', () => this.onChange())
   }
 
-  /** Call it once the Node is registered. `others` register in the same directory as CSI drivers. */
+  /** Call it once the Node is registered. `others` register where CSI drivers do. */
   start(others: PluginKinds = {}): void {
     const { rootDir, node } = this.#options
     // The manifests of drivers mount it as a directory that must exist.

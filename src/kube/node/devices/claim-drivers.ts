@@ -16,7 +16,7 @@ const SERVICE = 'v1.DRAPlugin'
 /** As under the kubelet, a driver that restarts within this time keeps its ResourceSlices. */
 const RETURN_MS = 30_000
 
-/** The DRA drivers of a node. They prepare the devices that the scheduler has allocated to claims. */
+/** The DRA drivers of a node. They prepare the devices that the scheduler has allocated. */
 export class ClaimDrivers {
   readonly #world: ClientWorld
   readonly #nodeName: string
@@ -130,7 +130,7 @@ export class ClaimDrivers {
     return driver.socket
   }
 
-  /** Deletes the node's slices of a driver, or of any, that stays away. Its devices are of no use. */
+  /** Deletes the node's slices of a driver that stays away. Without a name, of any such driver. */
   async #withdraw(name: string | undefined): Promise<void> {
     const { client, clock, log, signal } = this.#world
     try {

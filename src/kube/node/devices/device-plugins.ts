@@ -81,7 +81,7 @@ export class DevicePlugins {
     return [...this.#plugins]
   }
 
-  /** Connects to a plugin, in place of any other of its resource. Resolves with how to disconnect. */
+  /** Connects to a plugin, which replaces any of its resource. Resolves with how to disconnect. */
   async add(resource: string, path: string, versions: readonly string[]): Promise<() => void> {
     assertUsable(resource, versions)
     const socket = new PluginSocket(path)

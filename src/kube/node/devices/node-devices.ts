@@ -88,7 +88,7 @@ export class NodeDevices {
     return () => void this.#subscribers.delete(onChange)
   }
 
-  /** Call it before each sandbox, since a reboot undoes what drivers did. Rejects with `StartError`. */
+  /** Call it before each sandbox: a reboot undoes what drivers did. Rejects with `StartError`. */
   prepare(pod: Pod): Promise<void> {
     return this.#attempt(
       pod,

@@ -106,7 +106,7 @@ export interface Runtime {
   podState(podUid: string): Promise<PodState>
   /** Takes note of a pod's current version, and returns what the user should be told about it. */
   review(pod: Pod): readonly Notice[]
-  /** Frees a finished pod's volumes, devices and watches. Logs stay. Absent if nothing is mounted. */
+  /** Frees a finished pod's volumes, devices and watches. Absent if nothing is mounted. */
   releaseVolumes?(podUid: string): Promise<void>
   /** Removes the volumes, directories, logs and cgroup of a pod that has no sandbox. */
   releasePod(podUid: string): Promise<void>

@@ -8,7 +8,7 @@ import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import type { StaticPods } from './static-pods.ts'
 
-/** Keeps a copy of each static pod in the API, so that users see it. Deleting a copy ends nothing. */
+/** Keeps a copy of each static pod in the API, for users to see. Deleting a copy ends nothing. */
 export class MirrorPods {
   readonly #world: ClientWorld
   readonly #statics: StaticPods

@@ -101,7 +101,7 @@ export class UnixClient {
   }
 }
 
-/** Serves methods with one reply, by their paths, until the signal aborts. Resolves when it listens. */
+/** Serves methods with one reply, by path, until the signal aborts. Resolves when it listens. */
 export function serveUnix(
   socketPath: string,
   methods: ReadonlyMap<string, (request: Buffer) => Promise<Buffer>>,

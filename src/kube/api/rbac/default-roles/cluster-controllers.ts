@@ -23,13 +23,6 @@ export const CLUSTER_CONTROLLER_ROLES: RoleTable = {
     ${EVENTS}`,
   'clusterrole-aggregation-controller': `
     escalate get list patch update watch on clusterroles in rbac.authorization.k8s.io`,
-  'device-taint-eviction-controller': `
-    delete get list watch on pods;
-    patch update on pods/status;
-    get list watch on deviceclasses devicetaintrules resourceclaims resourceslices in
-      resource.k8s.io;
-    patch update on devicetaintrules/status in resource.k8s.io;
-    ${EVENTS}`,
   'ephemeral-volume-controller': `
     get list watch on pods;
     update on pods/finalizers;
@@ -80,7 +73,6 @@ export const CLUSTER_CONTROLLER_ROLES: RoleTable = {
     update on pods/finalizers;
     create delete get list watch on resourceclaims in resource.k8s.io;
     patch update on resourceclaims resourceclaims/status in resource.k8s.io;
-    patch update on resourceclaims/binding in resource.k8s.io;
     patch update on pods/status;
     ${EVENTS}`,
   'resourcequota-controller': `

@@ -60,10 +60,7 @@ export const COMPONENT_ROLES: RoleTable = {
     get list patch update watch on resourceclaims in resource.k8s.io;
     get list patch update watch on resourceclaims/status in resource.k8s.io;
     update on pods/finalizers;
-    get list watch on resourceslices in resource.k8s.io;
-    create delete on resourceclaims in resource.k8s.io;
-    get list watch on devicetaintrules in resource.k8s.io;
-    patch update on resourceclaims/binding in resource.k8s.io`,
+    get list watch on resourceslices in resource.k8s.io`,
   'system:kubelet-api-admin': `
     get list watch on nodes;
     proxy on nodes;

@@ -15,6 +15,9 @@ const CONTROLLER = 'keelson:controller:'
 const CONTROLLER_ROLES: RoleTable = {
   // It records a run even if the CronJob has changed meanwhile.
   'cronjob-controller': 'patch on cronjobs/status in batch',
+  'device-taint-eviction-controller': `${EVENTS};
+    delete get on pods;
+    update on pods/status`,
   // It reads the pods afresh before it allows more disruptions.
   'disruption-controller': 'list on pods',
   'kubelet-serving-approving-controller': `${EVENTS};
@@ -34,6 +37,8 @@ export const KEELSON_ROLES: RoleTable = {
     get list watch on endpointslices in discovery.k8s.io;
     get list watch on networkpolicies in networking.k8s.io`,
   'kube-system/keelson:node-network': `get list watch on configmaps named ${KUBE_DNS.name}`,
+  'keelson:scheduler': `create on resourceclaims in resource.k8s.io;
+    list watch on devicetaintrules in resource.k8s.io`,
   'keelson:up-nodes': `${EVENTS};
     create delete get list patch watch on nodes;
     delete list watch on pods;
@@ -52,6 +57,7 @@ export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
   'kube-system/keelson:node-network': [group('system:nodes')],
+  'keelson:scheduler': [user('system:kube-scheduler')],
   'keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-system/keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-node-lease/keelson:up-nodes': UP_NODES.groups.map(group),

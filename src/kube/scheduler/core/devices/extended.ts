@@ -1,4 +1,4 @@
-// Extended resources, such as example.com/gpu, that a DeviceClass provides where no node offers them.
+// Extended resources, such as example.com/gpu, that a DeviceClass provides in a node's place.
 import type { ContainerExtendedResourceRequest, Pod } from '../../../api/generated/core.ts'
 import { ResourceClaim, type DeviceRequest } from '../../../api/generated/resource.ts'
 import { EXTENDED_CLAIM } from '../../../api/objects/devices.ts'
@@ -19,7 +19,7 @@ export interface ExtendedClaim {
   readonly requestMappings: readonly ContainerExtendedResourceRequest[]
 }
 
-/** The names of the classes that provide what a pod requests, by resource. The newest one counts. */
+/** The names of the classes that provide what a pod requests, by resource. The newest counts. */
 export function providersOf({ info, view }: Attempt): ReadonlyMap<string, string> {
   const classes = view.list(DEVICE_CLASSES)
   if (classes.length === 0 || info.pod.status.extendedResourceClaimStatus !== undefined) return NONE

@@ -86,7 +86,7 @@ export function isAvailable({ asked }: Wish, { isTaken, taints }: Offer): boolea
   )
 }
 
-/** An attribute or a capacity of a driver's device. Either name may leave out the driver's domain. */
+/** An attribute or a capacity of a device. Either name may leave out the driver's domain. */
 export function entryOf<Entry>(
   entries: Readonly<Record<string, Entry>> = {},
   name: string,
