@@ -43,8 +43,10 @@ spec:
       containers:
         - name: main
           image: ${IMAGE}
-          command: [sh, -c, 'mkdir /www; echo served >/www/index.html; exec httpd -f -h /www']
+          command: [sh, -c, 'echo served >/www/index.html; exec httpd -f -h /www']
           readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 1}
+          volumeMounts: [{name: www, mountPath: /www}]
+      volumes: [{name: www, emptyDir: {}}]
 ---
 apiVersion: v1
 kind: Service
@@ -147,6 +149,11 @@ void t.test('three machines', { skip }, async (t) => {
       t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
       cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
       t.equal(await kubectl(containers), before, 'the same containers run')
+      const files = 'cat /var/lib/keelson/pods/*/volumes/kubernetes.io~empty-dir/www/index.html'
+      const links = 'ls -L /var/log/containers/web-*_default_main-*.log | wc -l'
+      await soon("their volumes and logs are at the kubelet's paths", async () => {
+        return (await b.shell(`echo $(${files}; ${links})`)).trim() === 'served 1'
+      })
       const lines = (await kubectl('logs load')).split('\n')
       t.same(
         lines.filter((line) => line !== 'served'),

@@ -9,7 +9,7 @@ import { findProgram, readMountTable, runProgram } from '../../../os/index.ts'
 const MOUNT_TIMEOUT_MS = 150_000
 
 /** The command that mounts an export. Throws if the server's name would be read as an option. */
-export function nfsMountCommand(
+function nfsMountCommand(
   dir: string,
   { server, path, readOnly }: NFSVolumeSource,
   mountOptions: readonly string[],

@@ -35,7 +35,11 @@ export async function runMatrix(
     await admin.must('PATCH', `${RBAC}/clusterroles/${metadata.name}`, { rules }, MERGE)
   }
   await settle()
-  const generator = new RandomCases(random, [...defaultPolicy(), ...policy])
+  // kube-apiserver lacks Keelson's own roles, and a new one must not change the cases.
+  const shared = defaultPolicy().filter(
+    ({ object }) => !object.metadata.name.startsWith('keelson:'),
+  )
+  const generator = new RandomCases(random, [...shared, ...policy])
   const cases = [
     ...times(2000, () => generator.review()),
     ...times(500, () => generator.request()),

@@ -14,8 +14,7 @@ import type { ClientWorld } from '../../../../src/kube/client/world.ts'
 import { findProgram } from '../../../../src/os/index.ts'
 import { keepsLabels, mountPointsIn } from '../../../../src/kube/node/volumes/mount-table.ts'
 import { bindSubPath } from '../../../../src/kube/node/volumes/sub-path.ts'
-import { nfsMountCommand } from '../../../../src/kube/node/volumes/nfs.ts'
-import { startWorld } from '../../client/world-rig.ts'
+import { eventually, startWorld } from '../../client/world-rig.ts'
 import {
   accessOf,
   createPod,
@@ -128,16 +127,42 @@ inMountNamespace(() => {
     t.strictSame([await volumes.listPods(), mountsIn(root)], [[], []])
   })
 
-  void t.test('the command for an NFS export has its options, and no others', async (t) => {
-    const source = { server: 'fd00::1', path: '/a b', readOnly: true }
-    t.equal(
-      nfsMountCommand('/dir', source, ['vers=4.2']).join('|'),
-      'mount|-t|nfs|-o|vers=4.2,ro|[fd00::1]:/a b|/dir',
-    )
-    t.throws(
-      () => nfsMountCommand('/dir', { server: '--bind', path: '/' }, []),
-      /no name of an NFS/,
-    )
+  // The kernel may lack NFS, so a script in place of `mount` binds the export's path.
+  void t.test('an NFS export is mounted once, and outlasts its pod', async (t) => {
+    const world = await startWorld(t)
+    const [root, bin, exported] = [scratchDir(t), scratchDir(t), scratchDir(t)]
+    const script = `#!/bin/sh
+[ "$2" = nfs ] || exec ${findProgram('mount')} "$@"
+echo "$@" >>"${bin}/calls"
+case $* in *silent*) exec sleep 100 ;; esac
+for target; do :; done
+exec mount --bind "${exported}" "$target"`
+    for (const name of ['mount', 'mount.nfs'])
+      writeFileSync(join(bin, name), script, { mode: 0o755 })
+    t.intercept(process, 'env', {
+      value: { ...process.env, PATH: `${bin}:${process.env['PATH']}` },
+    })
+    writeFileSync(join(exported, 'f'), 'kept')
+    await bind(world, 'files', {
+      nfs: { server: 'fd00::1', path: '/a' },
+      mountOptions: ['vers=4.2'],
+    })
+    const claim = { persistentVolumeClaim: { claimName: 'files', readOnly: true } }
+    const pod = await createPod(world, [claim])
+    const [path = ''] = await startVolumes(t, world, root).start(pod)
+    const { volumes, start } = startVolumes(t, world, root)
+    await start(pod)
+    t.match(path, /volumes\/kubernetes\.io~nfs\/files$/)
+    t.equal(read(bin, 'calls'), `-t nfs -o vers=4.2,ro [fd00::1]:/a ${path}\n`)
+    await volumes.tearDown(pod.metadata.uid)
+    t.strictSame([mountsIn(root), read(exported, 'f')], [[], 'kept'])
+
+    const from = (server: string) => createPod(world, [{ nfs: { server, path: '/' } }])
+    await t.rejects(start(await from('--bind')), /is no name of an NFS server/)
+    const waiting = await from('silent.test')
+    const attempt = t.rejects(start(waiting), /aborted/, 'a silent server does not hold a deletion')
+    await eventually('the mount has begun', () => read(bin, 'calls').includes('silent'))
+    await Promise.all([volumes.tearDown(waiting.metadata.uid), attempt])
   })
 
   void t.test('a claim leads to its volume, and fsGroup follows no link', async (t) => {
