@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { autoscalerAsV1, autoscalerAsV2 } from './autoscaling/versions.ts'
 import { canonicalObject } from './canonical.ts'
+import { deviceConversion } from './devices/versions.ts'
 import type { Kind } from './kinds.ts'
 import { textOf } from './json.ts'
 
@@ -32,7 +33,9 @@ export function convertObject(given: JsonObject, kind: Kind): JsonObject {
   const { apiVersion } = object
   if (apiVersion === kind.apiVersion) return object
   const name = `${textOf(apiVersion)}/${kind.kind} ${kind.apiVersion}/${kind.kind}`
-  const converted = CONVERSIONS[name]?.(object) ?? object
+  const convert =
+    CONVERSIONS[name] ?? deviceConversion(kind.kind, textOf(apiVersion), kind.apiVersion)
+  const converted = convert?.(object) ?? object
   return canonicalObject(kind.schema(), { ...converted, apiVersion: kind.apiVersion })
 }
 

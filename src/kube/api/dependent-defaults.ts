@@ -65,6 +65,12 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'rbac.v1.RoleRef': ({ apiGroup = '' }) => (apiGroup === '' ? { apiGroup: RBAC } : {}),
   'rbac.v1.Subject': ({ apiGroup, kind }) =>
     apiGroup === undefined && kind !== 'ServiceAccount' ? { apiGroup: RBAC } : {},
+  'resource.v1.DeviceSubRequest': deviceCount,
+  'resource.v1.ExactDeviceRequest': deviceCount,
+  'resource.v1beta1.DeviceRequest': inlineDeviceRequest,
+  'resource.v1beta1.DeviceSubRequest': deviceCount,
+  'resource.v1beta2.DeviceSubRequest': deviceCount,
+  'resource.v1beta2.ExactDeviceRequest': deviceCount,
   'scheduling.v1alpha3.CompositePodGroupSpec': disruption,
   'scheduling.v1alpha3.PodGroupSpec': disruption,
   'scheduling.v1beta1.PodGroupSpec': disruption,
@@ -91,6 +97,20 @@ function isLatest(image: JsonValue | undefined): boolean {
   if (parts === null) return false
   const [, tag, digest] = parts
   return tag === 'latest' || (tag === undefined && digest === undefined)
+}
+
+/**
+ * A request for all devices has no count: 0 keeps the default away, and is not written. A count of
+ * 1 is dropped too, because earlier releases stored it in templates from which claims are made.
+ */
+function deviceCount({ allocationMode, count = 1 }: JsonObject): JsonObject {
+  return allocationMode === 'All' && count === 1 ? { count: 0 } : {}
+}
+
+function inlineDeviceRequest(request: JsonObject): JsonObject {
+  const { deviceClassName, allocationMode = 'ExactCount', count = 1 } = request
+  if (textOf(deviceClassName) === '') return {}
+  return allocationMode === 'ExactCount' ? { allocationMode, count } : deviceCount(request)
 }
 
 function podSpec({ serviceAccountName, serviceAccount }: JsonObject): JsonObject {

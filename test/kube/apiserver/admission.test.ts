@@ -221,11 +221,11 @@ void t.test('what every cluster has stays, and what nothing acts on says so', as
   const api = await startApi(t)
   const kept = await api.call('DELETE', '/api/v1/namespaces/default')
   t.match(kept, { code: 403, message: /this namespace may not be deleted$/ })
-  const place = '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims'
-  const claim = { metadata: { name: 'a' }, spec: {} }
+  const place = '/apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups'
+  const group = { metadata: { name: 'a' }, spec: { schedulingPolicy: { basic: {} } } }
   const type = { 'content-type': 'application/json' }
-  const told = await api.send('POST', place, JSON.stringify(claim), type)
-  t.match(told.headers.get('warning'), /ResourceClaim has no effect yet/)
+  const told = await api.send('POST', place, JSON.stringify(group), type)
+  t.match(told.headers.get('warning'), /PodGroup has no effect yet/)
   const map = JSON.stringify({ metadata: { name: 'a' } })
   const quiet = await api.send('POST', '/api/v1/namespaces/default/configmaps', map, type)
   t.equal(quiet.headers.get('warning'), null)

@@ -94,6 +94,9 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   },
   ReplicaSet: workload,
   ReplicationController: { spec: { selector: labels, template } },
+  ResourceSlice: {
+    spec: { driver: 'x', allNodes: true, pool: { name: 'x', resourceSliceCount: 1 } },
+  },
   RoleBinding: { roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'x' } },
   Service: { spec: { ports: [{ port: 80 }] } },
   ServiceCIDR: { spec: { cidrs: ['10.1.0.0/16'] } },

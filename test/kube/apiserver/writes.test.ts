@@ -121,8 +121,8 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
   const balanced = { spec: { ports, type: 'LoadBalancer' } }
   t.equal(await told(`${HOME}/services`, { spec: { ports } }), null)
   t.equal(await told(`${HOME}/services`, balanced), null)
-  const claims = '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims'
-  t.match(await told(claims, { spec: {} }), /no effect yet/)
+  const groups = '/apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups'
+  t.match(await told(groups, { spec: { schedulingPolicy: { basic: {} } } }), /no effect yet/)
   t.equal(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), null)
 })
 

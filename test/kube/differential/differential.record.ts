@@ -14,6 +14,11 @@ const oracle = await startOracle([
   // These are on by default in the release that Keelson reports.
   '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true,HPAScaleToZero=true',
   '--feature-gates=RelaxedServiceNameValidation=true,StrictIPCIDRValidation=true',
+  '--feature-gates=DRADeviceTaints=true,DRAPartitionableDevices=true,DRAExtendedResource=true',
+  '--feature-gates=DRAConsumableCapacity=true,DRADeviceBindingConditions=true',
+  '--feature-gates=ClusterTrustBundle=true,ClusterTrustBundleProjection=true',
+  '--runtime-config=certificates.k8s.io/v1beta1=true,resource.k8s.io/v1alpha3=true',
+  '--runtime-config=resource.k8s.io/v1beta1=true,resource.k8s.io/v1beta2=true',
   ...MUTATING_POLICY_FLAGS,
 ])
 const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }

@@ -5,10 +5,10 @@ import { nanoOf } from '../../api/quantity.ts'
 import { BOOL, DYN, STRING, typeOf, typeText, type Type } from './check/types.ts'
 import { compiledOnce } from './compiled.ts'
 import { CostBudget, metered } from './cost/meter.ts'
-import { fail } from './errors.ts'
+import { CelError, fail } from './errors.ts'
 import { quantity } from './library/quantities.ts'
 import { version } from './library/semver.ts'
-import { compile } from './program.ts'
+import { compile, type Program } from './program.ts'
 import { LazyMap } from './run/maps.ts'
 import { kindOf, type Value } from './run/values.ts'
 import { BIND } from './syntax/macros.ts'
@@ -24,6 +24,10 @@ const FIELDS = new Map([
   ['capacity', byDomain(typeOf('kubernetes.Quantity'))],
 ])
 const DEVICE: Type = { ...typeOf('kubernetes.DRADevice'), field: (name) => FIELDS.get(name) }
+const SCOPE = new Map([
+  ['device', DEVICE],
+  [BIND, DYN],
+])
 const NO_ENTRIES = new LazyMap({}, () => null)
 
 /** An unknown domain is an empty map, so that `has()` can ask about any attribute. */
@@ -35,13 +39,7 @@ class Domains extends LazyMap {
 
 /** Compiles a selector, or finds it in the cache. Throws `CelError`. */
 export const compileDeviceSelector: (text: string) => DeviceSelector = compiledOnce((text) => {
-  const program = compile(
-    text,
-    new Map([
-      ['device', DEVICE],
-      [BIND, DYN],
-    ]),
-  )
+  const program = programOf(text)
   if (program.problem !== undefined) fail(`compilation failed: ${program.problem}`)
   if (![BOOL.name, DYN.name].includes(program.type.name)) {
     fail(`must evaluate to bool or the unknown type, not ${typeText(program.type)}`)
@@ -54,6 +52,15 @@ export const compileDeviceSelector: (text: string) => DeviceSelector = compiledO
     return fail(`CEL result of type ${kindOf(result)} could not be converted to bool`)
   }
 })
+
+function programOf(text: string): Program {
+  try {
+    return compile(text, SCOPE)
+  } catch (error) {
+    if (!(error instanceof CelError)) throw error
+    return fail(`compilation failed: ${error.message}`)
+  }
+}
 
 function valueOf(driver: string, device: Device): Value {
   const fields: Readonly<Record<string, () => Value>> = {

@@ -2,6 +2,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { withLastSources } from './claim-sources.ts'
+import { withoutStaleReports } from './devices.ts'
 import { newTemplateGeneration, nextTemplateGeneration } from './template-generation.ts'
 import { withCarried } from './autoscaler-annotations.ts'
 
@@ -32,6 +33,9 @@ export const onStatusUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/Deployment': (next, live) => withMetadata(next, { labels: metadataOf(live)['labels'] }),
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastDecision,
   'autoscaling/v1/HorizontalPodAutoscaler': (next, live) => withCarried('spec', next, live),
+  'resource.k8s.io/v1/ResourceClaim': withoutStaleReports,
+  'resource.k8s.io/v1beta1/ResourceClaim': withoutStaleReports,
+  'resource.k8s.io/v1beta2/ResourceClaim': withoutStaleReports,
   'v1/Pod': (pod, live) => {
     // A kubelet's stale copy must not undo an adoption or an orphaning.
     const owned = withMetadata(pod, { ownerReferences: metadataOf(live)['ownerReferences'] })

@@ -15,12 +15,19 @@ const REASON_RULE =
 export function conditionProblems({
   conditions,
 }: Fields<'policy.PodDisruptionBudgetStatus'>): Problems {
-  const all = objectsOf(conditions)
+  return conditionListProblems(objectsOf(conditions), 'status.conditions')
+}
+
+/** The same for conditions at the path `listAt`. */
+export function conditionListProblems(
+  all: readonly Fields<'meta.Condition'>[],
+  listAt: string,
+): Problems {
   const repeated = repeats(all.map(({ type }) => textOf(type)))
   return [
-    ...repeated.map(([index, type]) => duplicate(`status.conditions[${index}].type`, type)),
+    ...repeated.map(([index, type]) => duplicate(`${listAt}[${index}].type`, type)),
     ...all.flatMap((condition, index) => {
-      const at = `status.conditions[${index}]`
+      const at = `${listAt}[${index}]`
       const status = textIn(condition, 'status')
       const reason = textIn(condition, 'reason')
       const isWorded = reason === '' || REASON.test(reason)

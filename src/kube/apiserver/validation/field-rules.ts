@@ -2,6 +2,7 @@ import { textOf, type FieldName } from './fields.ts'
 import { addressProblem, networkProblem } from './kinds/addresses.ts'
 import { labelKeyProblem, labelProblem, labelValueProblem, subdomainProblem } from './names.ts'
 import { flowControlFieldRules } from './kinds/policy/flow-control.ts'
+import { deviceFieldRules } from './kinds/devices/field-rules.ts'
 import { scheduleProblem } from './cron-schedule.ts'
 import { signingRequestProblem } from './kinds/signing-request.ts'
 import {
@@ -182,6 +183,7 @@ export const fieldRules: { readonly [Name in FieldName | Ungenerated]?: ValueRul
     Number(value) > 0 ? undefined : 'must be greater than 0',
   'coordination.LeaseSpec.leaseTransitions': count,
   ...flowControlFieldRules,
+  ...deviceFieldRules,
   'core.PersistentVolumeClaimSpec.storageClassName': text(subdomainProblem),
   'core.PersistentVolumeClaimSpec.volumeAttributesClassName': text(subdomainProblem),
   'core.PersistentVolumeSpec.storageClassName': text(subdomainProblem),
@@ -266,6 +268,9 @@ export const checkedWhenEmpty: ReadonlySet<string> = new Set<FieldName>([
   'core.TopologySpreadConstraint.whenUnsatisfiable',
   'meta.LabelSelectorRequirement.operator',
   'node.RuntimeClass.handler',
+  'resource.Device.name',
+  'resource.DeviceRequest.name',
+  'resource.DeviceSubRequest.name',
 ])
 
 /** Fields that a type rule checks, because Kubernetes reports them at another path or otherwise. */

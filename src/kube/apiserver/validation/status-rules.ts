@@ -6,6 +6,7 @@ import type { Kind } from '../../api/kinds.ts'
 import { familyProblems } from './kinds/addresses.ts'
 import { conditionProblems } from './conditions.ts'
 import { nodeStatusProblems } from './kinds/core/nodes.ts'
+import { deviceClaimStatusProblems, deviceConditionProblems } from './kinds/devices/status.ts'
 import { balancerStatusProblems, serviceStatusProblems } from './kinds/network/load-balancers.ts'
 import { csrStatusProblems } from './kinds/certificates.ts'
 import { claimStatusProblems } from './kinds/storage/claims.ts'
@@ -42,6 +43,8 @@ const RULES: {
   'certificates.k8s.io/CertificateSigningRequest': [csrStatusProblems],
   'networking.k8s.io/Ingress': [balancerStatusProblems],
   'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/), conditionProblems],
+  'resource.k8s.io/DeviceTaintRule': [(status) => deviceConditionProblems(status, 'status')],
+  'resource.k8s.io/ResourceClaim': [deviceClaimStatusProblems],
 }
 
 /** Validates a status, unless the write leaves it unchanged. */

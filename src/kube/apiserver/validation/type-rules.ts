@@ -6,6 +6,8 @@ import { autoscalerRules } from './kinds/core/autoscalers.ts'
 import { configDataRules } from './kinds/core/config-data.ts'
 import { eventRules } from './kinds/core/events.ts'
 import { nodeRules } from './kinds/core/nodes.ts'
+import { deviceClaimRules } from './kinds/devices/claims.ts'
+import { deviceSliceRules } from './kinds/devices/slices.ts'
 import { endpointRules } from './kinds/network/endpoints.ts'
 import { ingressClassRules } from './kinds/network/ingress-classes.ts'
 import { ingressRules } from './kinds/network/ingresses.ts'
@@ -43,6 +45,8 @@ export const typeRules: TypeRules = {
   ...classRules,
   ...configDataRules,
   ...containerRules,
+  ...deviceClaimRules,
+  ...deviceSliceRules,
   ...downwardApiRules,
   ...endpointRules,
   ...eventRules,

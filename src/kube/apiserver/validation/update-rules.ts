@@ -50,6 +50,9 @@ const IMMUTABLE: { readonly [Name in keyof Kinds]?: readonly Path<Whole<Name>>[]
   'node.k8s.io/RuntimeClass': ['handler'],
   'rbac.authorization.k8s.io/ClusterRoleBinding': ['roleRef'],
   'rbac.authorization.k8s.io/RoleBinding': ['roleRef'],
+  'resource.k8s.io/ResourceClaim': ['spec'],
+  'resource.k8s.io/ResourceClaimTemplate': ['spec'],
+  'resource.k8s.io/ResourceSlice': ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
   'scheduling.k8s.io/PriorityClass': ['preemptionPolicy'],
   'storage.k8s.io/CSIDriver': ['spec.attachRequired', 'spec.volumeLifecycleModes'],
   'storage.k8s.io/StorageClass': [

@@ -1,7 +1,9 @@
 import { standardFinalizerProblems } from './kinds/core/namespaces.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { objectsOf, textIn } from '../../api/json.ts'
-import type { Kind } from '../../api/kinds.ts'
+import { convertObject } from '../../api/convert.ts'
+import { OLD_DEVICE_VERSION } from '../../api/devices/versions.ts'
+import { builtInKinds, type Kind } from '../../api/kinds.ts'
 import { typeSchema } from '../../api/types.ts'
 import { createProblems } from './create-rules.ts'
 import { updateProblems } from './update-rules.ts'
@@ -26,6 +28,11 @@ export function validate(
   live: JsonObject | undefined,
   subresource = '',
 ): Problems {
+  const current = currentVersionOf(kind)
+  if (current !== undefined) {
+    const before = live && convertObject(live, current)
+    return validate(current, convertObject(object, current), before, subresource)
+  }
   const type = kind.schema()
   const isSpecKept = live?.['spec'] !== undefined && live['spec'] === object['spec']
   // A Binding sets only the node name, and was validated itself.
@@ -50,6 +57,12 @@ export function validate(
     ...(inChange.length === 0 ? [] : updateProblems(kind, object, stored, subresource)),
     ...lateFinalizerProblems(object, live),
   ]
+}
+
+/** The rules of devices know only the shape of v1. Kubernetes, too, reports the paths of v1. */
+function currentVersionOf({ apiVersion, kind }: Kind): Kind | undefined {
+  if (apiVersion !== OLD_DEVICE_VERSION) return undefined
+  return builtInKinds().find((one) => one.apiVersion === 'resource.k8s.io/v1' && one.kind === kind)
 }
 
 /** No finalizer may be added once deletion has begun. */

@@ -2,6 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
 import { nameOf, withMetadata } from '../../api/metadata.ts'
+import { adminAccessProblems } from '../admission/admin-access.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
 import { isConfiguration } from '../admission/matching/configurations.ts'
@@ -12,6 +13,7 @@ import type { CustomKind } from '../crd/custom-kinds.ts'
 import { finalizerWarnings, formatWarnings } from '../crd/custom-warnings.ts'
 import { definitionChangeProblems } from '../crd/definition-changes.ts'
 import { customProblems } from '../crd/validate-custom.ts'
+import { withTaintTimes } from '../registry/devices.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { withPhaseTime } from '../registry/volume-phase.ts'
@@ -48,11 +50,14 @@ export async function admitVersion(
   if (live !== undefined && subresource === 'status') {
     prepared = withPhaseTime(kind, prepared, live, target.writer.time)
   }
+  prepared = withTaintTimes(kind, prepared, live, target.writer.time)
   if (target.checkRights !== undefined) await target.checkRights(prepared, live)
   const planned = target.allocator?.plan(prepared, live) ?? prepared
   const name = live === undefined ? nameOf(planned) : target.name
   const final = { ...attributes, name, object: shown(planned) }
-  const found = isConfiguration(kind) ? await configurationProblems(final, lookup) : []
+  let found: readonly Cause[] = []
+  if (isConfiguration(kind)) found = await configurationProblems(final, lookup)
+  else if (kind.group === 'resource.k8s.io') found = await adminAccessProblems(final, lookup)
   check({ ...target, name }, planned, live, found)
   await runValidating(plugins, final, lookup)
   return planned

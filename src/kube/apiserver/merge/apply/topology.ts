@@ -133,7 +133,7 @@ export function allPartsOf(
   }
 }
 
-/** The `k:` path element of a list item. An absent key takes its default. */
+/** The `k:` path element of a list item. An absent key takes its default, if it has one. */
 export function keyStep(
   { keys, items }: Extract<Topology, { type: 'keyed' }>,
   item: JsonObject,
@@ -141,7 +141,9 @@ export function keyStep(
   let named = ''
   for (const key of keys.length > 1 ? keys.toSorted() : keys) {
     const field = items.byName.get(key)
-    const value = item[key] ?? field?.filled ?? (field?.scalar === 'string' ? '' : null)
+    const given = item[key] ?? field?.filled
+    if (given === undefined && field?.isPointer === true && keys.length > 1) continue
+    const value = given ?? (field?.scalar === 'string' ? '' : null)
     named += `${named === '' ? '' : ','}${JSON.stringify(key)}:${JSON.stringify(value)}`
   }
   return `k:{${named}}`

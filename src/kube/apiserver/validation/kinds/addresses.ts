@@ -83,6 +83,12 @@ export function networkProblem(text: string): string | undefined {
     : 'must not have leading 0s in IP or prefix length'
 }
 
+/** Validates an interface's address with its prefix length, such as `10.9.8.7/24`. */
+export function interfaceAddressProblem(text: string): string | undefined {
+  if (parseNetwork(text) !== undefined) return undefined
+  return 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)'
+}
+
 function withoutLeadingZeros(text: string): string {
   return text.replace(/(?<=^|[./])0+(?=\d)/g, '')
 }

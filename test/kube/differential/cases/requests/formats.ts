@@ -72,7 +72,7 @@ export const suite: Suite = {
       'discovery of policy/v1': '/apis/policy/v1',
       'discovery of the core group': '/api/v1',
       'discovery of a group with a beta version': '/apis/networking.k8s.io',
-      'list of a beta version': '/apis/resource.k8s.io/v1beta2/deviceclasses',
+      'list of a beta version': '/apis/coordination.k8s.io/v1beta1/leasecandidates',
       'list of an alpha version': '/apis/internal.apiserver.k8s.io/v1alpha1/storageversions',
       'health check': '/healthz',
     }),

@@ -3,6 +3,7 @@ import { labelProblems } from '../../label-rules.ts'
 import { forbidden, invalidValue, unknownName } from '../../problem.ts'
 import type { Problem, Problems, TypeRules } from '../../problem.ts'
 import { repeatedNames } from '../../repeated-names.ts'
+import { podClaimProblems } from './device-claims.ts'
 import { networkProblems } from './network.ts'
 import { placed, placedContainers } from './placed.ts'
 import { repeatedSpreadProblems } from './placement.ts'
@@ -43,17 +44,16 @@ function podProblems(spec: Fields<'core.PodSpec'>, at: string, found: Problems =
   const valid = volumes.filter((_, index) => {
     return !found.some(({ field }) => field.startsWith(`${at}.volumes[${index}]`))
   })
-  const claims = objectsOf(spec.resourceClaims).map((one) => textIn(one, 'name'))
   return [
     ...repeatedNames(volumes, `${at}.volumes`),
     ...repeatedNames(containers, `${at}.containers`),
     ...repeatedNames(objectsOf(spec.initContainers), `${at}.initContainers`, names),
     ...placedContainers(spec, at).flatMap(([container, place]) => [
       ...mountProblems(container, valid, place),
-      ...claimProblems(partOf(container, 'resources'), claims, `${place}.resources`),
       ...sleepProblems(container, Number(spec.terminationGracePeriodSeconds), place),
     ]),
     ...repeatedNames(objectsOf(spec.schedulingGates), `${at}.schedulingGates`),
+    ...podClaimProblems(spec, at),
     ...initContainerProblems(spec, at),
     ...ephemeralNameProblems(spec, at),
     ...networkProblems(spec, at),
@@ -61,18 +61,6 @@ function podProblems(spec: Fields<'core.PodSpec'>, at: string, found: Problems =
     ...repeatedSpreadProblems(spec, at),
     ...labelProblems(`${at}.nodeSelector`, spec.nodeSelector),
   ]
-}
-
-function claimProblems(
-  resources: Fields<'core.ResourceRequirements'>,
-  known: readonly string[],
-  at: string,
-): Problems {
-  const listed = known.length === 0 ? ' which is empty' : `: ${known.toSorted().join(', ')}`
-  const why = `must be one of the names in pod.spec.resourceClaims${listed}`
-  return placed(resources, 'claims', at)
-    .filter(([{ name }]) => !known.includes(textOf(name)))
-    .map(([{ name }, place]) => unknownName(place, textOf(name), why))
 }
 
 /** A hook may not sleep for longer than the grace period. */
@@ -119,6 +107,9 @@ function annotationProblems(pod: Fields<'core.Pod'>): Problems {
   if (mirror !== undefined && partOf(pod, 'spec').nodeName === undefined) {
     const why = 'must set spec.nodeName if mirror pod annotation is set'
     found.push(invalidValue(`metadata.annotations[${MIRROR}]`, mirror, why))
+  }
+  if (mirror !== undefined && partOf(pod, 'spec').resourceClaims !== undefined) {
+    found.push(forbidden('spec.resourceClaims', 'static pods do not support resource claims'))
   }
   if (!/^(0|-\d+|[1-9]\d*)$/.test(textOf(cost)) || (Number(cost) | 0) !== Number(cost)) {
     const why = 'must be a 32bit integer'
