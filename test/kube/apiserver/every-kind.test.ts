@@ -6,6 +6,7 @@ import { builtInKinds, versionPath, type Kind } from '../../../src/kube/api/kind
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
 import { leastObject, SIGNING_REQUEST } from '../api/sample-object.ts'
+import { CA_A } from '../differential/cases/core/anchors.ts'
 
 t.setTimeout(300_000)
 
@@ -33,6 +34,7 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   ClusterRoleBinding: {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'x' },
   },
+  ClusterTrustBundle: { spec: { trustBundle: CA_A } },
   ControllerRevision: { data: { a: 1 } },
   CronJob: { spec: { schedule: '* * * * *', jobTemplate: { spec: job } } },
   CustomResourceDefinition: {

@@ -1,11 +1,13 @@
 import { isSameJson, partOf, textIn } from '../../api/json.ts'
 import { parseCertificateRequest } from '../../pki/certificate-request.ts'
 import { SIGNERS } from '../../api/objects/signing-requests.ts'
-import { MASTERS } from '../authn/user.ts'
+import { MASTERS, type User } from '../authn/user.ts'
+import { withoutOwners } from '../authz/escalation.ts'
 import { isWriteOf, refusal, type AdmissionPlugin, type Attributes, type Lookup } from './plugin.ts'
 
 const GROUP = 'certificates.k8s.io'
 const REQUESTS = `${GROUP}/certificatesigningrequests`
+const BUNDLES = `${GROUP}/clustertrustbundles`
 
 /** Lets a user approve or deny a signing request only with the verb `approve` on its signer. */
 export const certificateApproval: AdmissionPlugin = {
@@ -23,6 +25,21 @@ export const certificateSigning: AdmissionPlugin = {
     const { object, oldObject = {} } = attributes
     if (isSameJson(partOf(object, 'status'), partOf(oldObject, 'status'))) return
     requireOnSigner('sign', attributes, lookup)
+  },
+}
+
+/** Lets a user write a signer's ClusterTrustBundle only with the verb `attest` on that signer. */
+export const trustBundleAttest: AdmissionPlugin = {
+  name: 'ClusterTrustBundleAttest',
+  handles: (attributes) => isWriteOf(attributes, BUNDLES, 'CREATE', 'UPDATE'),
+
+  async validate(attributes, lookup) {
+    const { object, oldObject, user } = attributes
+    const signer = textIn(partOf(object, 'spec'), 'signerName')
+    if (signer === '' || isAllowedOn(signer, 'attest', user, lookup)) return
+    // The garbage collector must be able to release any bundle.
+    if (oldObject && isSameJson(withoutOwners(object), withoutOwners(oldObject))) return
+    throw refusal(attributes, `user not permitted to attest for signerName "${signer}"`)
   },
 }
 
@@ -45,14 +62,16 @@ function isUpdateOf({ kind, subresource, operation }: Attributes, wanted: string
   return `${kind.group}/${kind.plural}` === REQUESTS
 }
 
-/** A rule may name the signer, or all signers of its domain as `example.com/*`. */
-function requireOnSigner(verb: string, attributes: Attributes, { services }: Lookup): void {
+function requireOnSigner(verb: string, attributes: Attributes, lookup: Lookup): void {
   const signer = textIn(partOf(attributes.oldObject ?? {}, 'spec'), 'signerName')
-  const signers = { group: GROUP, resource: 'signers', subresource: '', namespace: '' }
-  const isAllowed = [signer, signer.replace(/\/.*/, '/*')].some((name) => {
-    const action = { type: 'resource', verb, ...signers, name } as const
-    return services.authorize(attributes.user, action).isAllowed
-  })
-  if (isAllowed) return
+  if (isAllowedOn(signer, verb, attributes.user, lookup)) return
   throw refusal(attributes, `user not permitted to ${verb} requests with signerName "${signer}"`)
+}
+
+/** A rule may name the signer, or all signers of its domain as `example.com/*`. */
+function isAllowedOn(signer: string, verb: string, user: User, { services }: Lookup): boolean {
+  const signers = { group: GROUP, resource: 'signers', subresource: '', namespace: '' }
+  return [signer, signer.replace(/\/.*/, '/*')].some((name) => {
+    return services.authorize(user, { type: 'resource', verb, ...signers, name }).isAllowed
+  })
 }

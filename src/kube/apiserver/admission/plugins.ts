@@ -2,6 +2,7 @@ import {
   certificateApproval,
   certificateSigning,
   certificateSubjectRestriction,
+  trustBundleAttest,
 } from './certificates.ts'
 import { claimResize } from './claim-resize.ts'
 import { defaultIngressClass } from './default-ingress-class.ts'
@@ -43,6 +44,7 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   runtimeClass,
   certificateApproval,
   certificateSigning,
+  trustBundleAttest,
   certificateSubjectRestriction,
   defaultIngressClass,
   mutatingPolicies,

@@ -65,7 +65,8 @@ export async function checkEscalation(
   if (why !== '') throw forbiddenResource({ group: RBAC_GROUP, resource, name }, why)
 }
 
-function withoutOwners(object: JsonObject): JsonObject {
+/** An object without what the garbage collector changes. */
+export function withoutOwners(object: JsonObject): JsonObject {
   const ignored = ['ownerReferences', 'finalizers', 'managedFields', 'resourceVersion']
   return withMetadata(object, Object.fromEntries(ignored.map((field) => [field, undefined])))
 }

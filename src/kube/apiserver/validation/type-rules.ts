@@ -29,6 +29,7 @@ import { classRules } from './kinds/storage/classes.ts'
 import { migrationRules } from './kinds/storage/migrations.ts'
 import { sourceRules } from './kinds/storage/sources.ts'
 import { volumeRules } from './kinds/storage/volumes.ts'
+import { trustBundleRules } from './kinds/trust-bundles.ts'
 import { webhookRules } from './kinds/webhooks.ts'
 import { jobRules } from './kinds/workloads/jobs.ts'
 import { workloadRules } from './kinds/workloads/workloads.ts'
@@ -68,6 +69,7 @@ export const typeRules: TypeRules = {
   ...securityRules,
   ...serviceRules,
   ...sourceRules,
+  ...trustBundleRules,
   ...volumeRules,
   ...webhookRules,
   ...workloadRules,

@@ -44,6 +44,7 @@ const IMMUTABLE: { readonly [Name in keyof Kinds]?: readonly Path<Whole<Name>>[]
     'spec.managedBy',
     'spec.successPolicy',
   ],
+  'certificates.k8s.io/ClusterTrustBundle': ['spec.signerName'],
   'discovery.k8s.io/EndpointSlice': ['addressType'],
   'networking.k8s.io/IngressClass': ['spec.controller'],
   'networking.k8s.io/IPAddress': ['spec.parentRef'],

@@ -1,8 +1,13 @@
 import { sleep } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
-import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
+import {
+  keyOf,
+  type KubeObject,
+  type ObjectName,
+  type Resource,
+} from '../../api/objects/resource.ts'
 import { Informer } from '../../client/cache/informer.ts'
-import { selectionByName } from '../../client/kube-client.ts'
+import { selectionByName, type Selection } from '../../client/kube-client.ts'
 import type { ClientWorld } from '../../client/world.ts'
 
 /** How long a read waits for the first list of an object. */
@@ -18,7 +23,7 @@ interface Source {
 }
 
 /**
- * The ConfigMaps and Secrets that the pods of a node read. Each has one watch, which lasts until
+ * The ConfigMaps, Secrets and ClusterTrustBundles that the pods of a node read. A watch lasts until
  * its last pod is released, so a container restarts also while the API server is unreachable.
  */
 export class PodSources {
@@ -40,15 +45,17 @@ export class PodSources {
     name: string,
   ): Promise<Type | undefined> {
     const key = keyOf({ namespace, name })
-    const id = `${resource.plural}/${key}`
-    const source = this.#sources.get(id) ?? this.#watch(resource, namespace, name)
-    this.#sources.set(id, source)
-    source.podUids.add(uid)
-    if (!source.isSynced) await this.#waitForList(source)
-    if (source.isSynced) return source.informer.cache.get(key) as Type | undefined
-    source.isOverdue = true
-    const kind = resource.kind.toLowerCase()
-    throw new Error(`failed to sync ${kind} cache: the API server has not answered for "${name}"`)
+    const { cache } = await this.#synced(resource, uid, { namespace, name })
+    return cache.get(key) as Type | undefined
+  }
+
+  /** All objects of a kind without namespaces. Rejects if the API server has not said yet. */
+  async list<Type extends KubeObject>(
+    resource: Resource<Type>,
+    pod: Pod,
+  ): Promise<readonly Type[]> {
+    const { cache } = await this.#synced(resource, pod.metadata.uid)
+    return cache.list() as readonly Type[]
   }
 
   /** Reports each pod that has asked for an object that appears, changes or vanishes. */
@@ -66,11 +73,29 @@ export class PodSources {
     }
   }
 
-  #watch(resource: Resource, namespace: string, name: string): Source {
+  /** The informer of one object, or of all, once it has listed. */
+  async #synced(
+    resource: Resource,
+    podUid: string,
+    only?: ObjectName,
+  ): Promise<Informer<KubeObject>> {
+    const id = `${resource.plural}/${only ? keyOf(only) : ''}`
+    const source = this.#sources.get(id) ?? this.#watch(resource, only ? selectionByName(only) : {})
+    this.#sources.set(id, source)
+    source.podUids.add(podUid)
+    if (!source.isSynced) await this.#waitForList(source)
+    if (source.isSynced) return source.informer
+    source.isOverdue = true
+    const kind = resource.kind.toLowerCase()
+    const about = only ? ` for "${only.name}"` : ''
+    throw new Error(`failed to sync ${kind} cache: the API server has not answered${about}`)
+  }
+
+  #watch(resource: Resource, selection: Selection): Source {
     this.#world.signal.throwIfAborted()
     const ending = new AbortController()
     const world = { ...this.#world, signal: ending.signal }
-    const informer = new Informer(resource, world, selectionByName({ namespace, name }))
+    const informer = new Informer(resource, world, selection)
     const podUids = new Set<string>()
     const source: Source = { informer, podUids, ending, isSynced: false, isOverdue: false }
     informer.subscribe(() => source.isSynced && this.#announce(source))

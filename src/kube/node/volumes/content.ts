@@ -1,16 +1,19 @@
 import { posix } from 'node:path'
+import type { ClusterTrustBundle } from '../../api/generated/certificates.ts'
 import type {
+  ClusterTrustBundleProjection,
   ConfigMap,
   DownwardAPIVolumeFile,
   KeyToPath,
   Pod,
   ProjectedVolumeSource,
   Secret,
-  ServiceAccountTokenProjection,
   Volume,
   VolumeProjection,
 } from '../../api/generated/core.ts'
 import type { Amounts } from '../../api/objects/requests.ts'
+import { selectorMatches } from '../../api/objects/selectors.ts'
+import { mergedAnchors } from '../../api/objects/trust-bundles.ts'
 import { fieldValue, resourceValue } from '../config/downward.ts'
 
 /** One file of a volume. Without a `user` or a `group`, it has the agent's. */
@@ -32,6 +35,7 @@ export interface Inputs {
   readonly secrets: ReadonlyMap<string, Secret | undefined>
   /** By the path of their file. */
   readonly tokens: ReadonlyMap<string, string>
+  readonly trustBundles: readonly ClusterTrustBundle[]
 }
 
 /** A file before the volume's defaults apply. */
@@ -67,7 +71,8 @@ export function contentOf(volume: ProjectedVolumeSource, inputs: Inputs): Conten
 }
 
 function entriesOf(source: VolumeProjection, inputs: Inputs): readonly Entry[] {
-  const { configMap, secret, downwardAPI, serviceAccountToken, ...others } = source
+  const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, ...others } =
+    source
   if (configMap) {
     const object = inputs.configMaps.get(configMap.name ?? '')
     if (object === undefined) return absent('configmap', configMap)
@@ -80,7 +85,14 @@ function entriesOf(source: VolumeProjection, inputs: Inputs): readonly Entry[] {
     return selected(decoded(object.data, 'base64'), secret, 'references non-existent secret key')
   }
   if (downwardAPI) return (downwardAPI.items ?? []).map((item) => downwardEntry(item, inputs))
-  if (serviceAccountToken) return [tokenEntry(serviceAccountToken, inputs)]
+  if (serviceAccountToken) {
+    const token = inputs.tokens.get(serviceAccountToken.path) ?? ''
+    return [privateEntry(serviceAccountToken, token, inputs.pod)]
+  }
+  if (clusterTrustBundle) {
+    const anchors = anchorsOf(clusterTrustBundle, inputs.trustBundles)
+    return [privateEntry(clusterTrustBundle, anchors, inputs.pod)]
+  }
   const [type] = Object.keys(others)
   if (type !== undefined) throw new Error(`projected sources of type ${type} are not supported`)
   return []
@@ -125,12 +137,28 @@ function downwardEntry(item: DownwardAPIVolumeFile, { pod, allocatable }: Inputs
   return { path, data: Buffer.from(text), mode, user }
 }
 
-/** A token is private to its owner or its group, if the pod's spec tells who that is. */
-function tokenEntry(source: ServiceAccountTokenProjection, { pod, tokens }: Inputs): Entry {
+/** A signer without a label selector selects no bundle, and one with an empty selector all. */
+function anchorsOf(
+  source: ClusterTrustBundleProjection,
+  all: readonly ClusterTrustBundle[],
+): string {
+  const { name, signerName, labelSelector, optional } = source
+  const bundles = all.filter(({ metadata, spec }) => {
+    if (name !== undefined) return metadata.name === name
+    return spec.signerName === signerName && selectorMatches(labelSelector, metadata.labels)
+  })
+  if (bundles.length > 0 || optional === true) {
+    return mergedAnchors(bundles.map(({ spec }) => spec.trustBundle))
+  }
+  if (name !== undefined) throw new Error(`clustertrustbundle "${name}" not found`)
+  throw new Error('combination of signerName and labelSelector matched zero ClusterTrustBundles')
+}
+
+/** A file that is private to its owner or its group, if the pod's spec tells who that is. */
+function privateEntry(source: Pick<Entry, 'path' | 'user'>, text: string, pod: Pod): Entry {
   const { path, user = commonUserOf(pod) } = source
   const isPrivate = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
-  const data = Buffer.from(tokens.get(path) ?? '')
-  return { path, data, mode: isPrivate ? 0o600 : undefined, user }
+  return { path, data: Buffer.from(text), mode: isPrivate ? 0o600 : undefined, user }
 }
 
 function commonUserOf({ spec }: Pod): number | undefined {

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { backoffMs, errorText, type Backoff, type Timer } from '../../../base/index.ts'
+import { ClusterTrustBundle } from '../../api/generated/certificates.ts'
 import {
   ConfigMap,
   Secret,
@@ -97,12 +98,26 @@ export class FileVolume {
       settledMap(
         [...this.#tokens].map(async ([path, token]) => [path, await token.get()] as const),
       ),
+      this.#trustBundles(),
     ] as const
     // A token request must not outlast this read, or the next one would repeat it.
     await Promise.allSettled(reads)
-    const [configMaps, secrets, tokens] = await Promise.all(reads)
+    const [configMaps, secrets, tokens, trustBundles] = await Promise.all(reads)
     const allocatable = allocatableOf(node())
-    return contentOf(this.#spec, { pod: pod(), allocatable, configMaps, secrets, tokens })
+    return contentOf(this.#spec, {
+      pod: pod(),
+      allocatable,
+      configMaps,
+      secrets,
+      tokens,
+      trustBundles,
+    })
+  }
+
+  async #trustBundles(): Promise<readonly ClusterTrustBundle[]> {
+    const { sources, pod } = this.#world
+    const isNeeded = this.#spec.sources?.some((source) => source.clusterTrustBundle !== undefined)
+    return isNeeded === true ? sources.list(ClusterTrustBundle, pod()) : []
   }
 
   #objects<Type extends KubeObject>(

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { Namespace } from '../../../../src/kube/api/generated/core.ts'
+import { ClusterRoleBinding } from '../../../../src/kube/api/generated/rbac.ts'
 import { inMemoryTransport } from '../../../../src/kube/apiserver/index.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { reconcileDefaultRoles } from '../../../../src/kube/controllers/apiserver/default-roles.ts'
@@ -34,6 +35,10 @@ void t.test(`each case of seed ${SEED} gets kube-apiserver's answer`, async (t) 
   await reconcileDefaultRoles(client, Promise.all(namespaces))
   const callerFor = async (name: string, groups: readonly string[] = []): Promise<Caller> =>
     new Caller(inMemoryTransport(api.server, { name, groups }))
+  const account = await callerFor('system:serviceaccount:a:b', ['system:serviceaccounts'])
+  await account.must('GET', '/apis/certificates.k8s.io/v1/clustertrustbundles')
+  // The recorded release does not grant that yet.
+  await client.delete(ClusterRoleBinding, { name: 'keelson:cluster-trust-bundle-discovery' })
   const lines = await runMatrix({ admin: await callerFor(ADMIN.name, ADMIN.groups), callerFor })
   t.equal(lines.length, recorded.length)
   const different = lines.flatMap((ours, at) => {

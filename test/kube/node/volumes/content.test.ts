@@ -28,6 +28,7 @@ function filesOf(volume: Draft<Volume>, spec?: Spec): readonly string[] {
     configMaps: new Map([['cm', configMap]]),
     secrets: new Map([['sec', secret]]),
     tokens: new Map([['t', 'jwt']]),
+    trustBundles: [],
   })
   return [...content].map(
     ([path, { mode, user = '', group = '', data }]) =>

@@ -11,9 +11,11 @@ import {
 import { join } from 'node:path'
 import t from 'tap'
 import { SILENT_LOG, type Clock } from '../../../../src/base/index.ts'
+import { ClusterTrustBundle } from '../../../../src/kube/api/generated/certificates.ts'
 import { ConfigMap, Namespace, Pod, Secret } from '../../../../src/kube/api/generated/core.ts'
 import { ManualClock } from '../../../base/manual-clock.ts'
 import { eventually, startWorld } from '../../client/world-rig.ts'
+import { CA_A, CA_B } from '../../differential/cases/core/anchors.ts'
 import {
   accessOf,
   createPod,
@@ -29,6 +31,50 @@ const visibleIn = (dir: string) => readdirSync(dir).filter((name) => !name.start
 const token = { projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }
 
 inMountNamespace(() => {
+  void t.test('trust anchors come by name or by signer, and follow their bundles', async (t) => {
+    const world = await startWorld(t)
+    const { client } = world
+    const { volumes, sources, start } = startVolumes(t, world, scratchDir(t))
+    const signerName = 'example.com/ca'
+    const live = { matchLabels: { state: 'live' } }
+    const add = (name: string, trustBundle: string, signer = signerName) =>
+      client.create(ClusterTrustBundle, {
+        metadata: { name: `${signer.replace('/', ':')}:${name}`, labels: live.matchLabels },
+        spec: { signerName: signer, trustBundle },
+      })
+    const projections = [
+      { path: 'live', signerName, labelSelector: live },
+      { path: 'named', name: 'example.com:ca:a', user: 7 },
+      { path: 'unselected', signerName, optional: true },
+      { path: 'late', name: 'example.com:ca:b', optional: true },
+    ]
+    const pod = await createPod(world, [
+      { projected: { sources: projections.map((clusterTrustBundle) => ({ clusterTrustBundle })) } },
+    ])
+    await add('a', CA_B, 'example.com/other')
+    await t.rejects(volumes.setUp(pod), /matched zero ClusterTrustBundles/)
+    const announced = new Promise((resolve) => sources.subscribe(resolve))
+    await add('a', `A comment.\n${CA_A}`)
+    t.equal(await announced, pod.metadata.uid)
+    const [dir = ''] = await start(pod)
+    t.strictSame(
+      projections.map(({ path }) => read(dir, path)),
+      [CA_A, CA_A, '', ''],
+    )
+    t.strictSame([accessOf(dir, 'live'), accessOf(dir, 'named')], ['644 0:0', '600 7:0'])
+
+    await add('b', CA_B + CA_A)
+    await eventually('the second bundle arrives', () => read(dir, 'late') !== '')
+    t.equal(read(dir, 'live'), [CA_A, CA_B].toSorted().join(''), 'each anchor is there once')
+    const retired = { metadata: { labels: { state: 'old' } } }
+    await client.patch(ClusterTrustBundle, { name: 'example.com:ca:b' }, retired)
+    await eventually('the retired anchor is gone', () => read(dir, 'live') === CA_A)
+    const lost = await createPod(world, [
+      { projected: { sources: [{ clusterTrustBundle: { path: 'a', name: 'none' } }] } },
+    ])
+    await t.rejects(volumes.setUp(lost), /clustertrustbundle "none" not found/)
+  })
+
   void t.test('files wait for their source, follow it, and outlast it', async (t) => {
     const warnings: string[] = []
     const log = { ...SILENT_LOG, warn: (text: string) => void warnings.push(text) }

@@ -32,6 +32,9 @@ const CONTROLLER_ROLES: RoleTable = {
 
 /** Keelson's own roles, by name; a Role's is `namespace/name`. */
 export const KEELSON_ROLES: RoleTable = {
+  // Upstream has this role only since ClusterTrustBundles became stable.
+  'keelson:cluster-trust-bundle-discovery': `
+    get list watch on clustertrustbundles in certificates.k8s.io`,
   // An agent is also its node's service proxy, DNS server, router and firewall.
   'keelson:node-network': `get list watch on namespaces nodes pods services;
     get list watch on endpointslices in discovery.k8s.io;
@@ -54,6 +57,7 @@ export const KEELSON_ROLES: RoleTable = {
 
 /** The subjects of Keelson's own bindings, by name. */
 export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
+  'keelson:cluster-trust-bundle-discovery': [group('system:serviceaccounts')],
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
   'kube-system/keelson:node-network': [group('system:nodes')],

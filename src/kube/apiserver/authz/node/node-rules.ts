@@ -119,6 +119,7 @@ export const NODE_RULES: ReadonlyMap<string, Rule> = new Map([
   ['authorization.k8s.io/localsubjectaccessreviews', always('create')],
   ['authorization.k8s.io/subjectaccessreviews', always('create')],
   ['certificates.k8s.io/certificatesigningrequests', always('create', ...READ)],
+  ['certificates.k8s.io/clustertrustbundles', always(...READ)],
   ['coordination.k8s.io/leases', leases],
   ['node.k8s.io/runtimeclasses', always(...READ)],
   ['resource.k8s.io/resourceclaims', getRelated],

@@ -44,15 +44,18 @@ function requestProblems(
       return USAGES.includes(usage) ? [] : [unsupported(`${at}.usages[${index}]`, usage, USAGES)]
     }),
     ...repeats(usages).map(([index, usage]) => duplicate(`${at}.usages[${index}]`, usage)),
-    ...(signer === '' ? [] : invalidIf(`${at}.signerName`, signer, signerProblem(signer))),
+    ...(signer === '' ? [] : invalidIf(`${at}.signerName`, signer, requestSignerProblem(signer))),
     ...(Number(seconds) < 600 ? [invalidValue(`${at}.expirationSeconds`, seconds, why)] : []),
   ]
 }
 
-function signerProblem(name: string): string | undefined {
-  if (name === 'kubernetes.io/legacy-unknown') {
-    return 'the legacy signerName is not allowed via this API version'
-  }
+function requestSignerProblem(name: string): string | undefined {
+  if (name !== 'kubernetes.io/legacy-unknown') return signerProblem(name)
+  return 'the legacy signerName is not allowed via this API version'
+}
+
+/** Validates the name of a signer, such as `example.com/ca`. */
+export function signerProblem(name: string): string | undefined {
   const [domain = '', path, ...more] = name.split('/')
   if (path === undefined || more.length > 0) {
     return "must be a fully qualified domain and path of the form 'example.com/signer-name'"

@@ -83,6 +83,9 @@ function projectedProblems(
         if (path !== '') paths.add(path)
       }
     }
+    const { path = '' } = partOf(source, 'clusterTrustBundle')
+    if (paths.has(path)) found.push(invalidValue(at, path, 'conflicting duplicate paths'))
+    if (path !== '') paths.add(path)
     if (Object.keys(source).length > 1) {
       found.push(forbidden(place, 'may not specify more than 1 volume type per source'))
     }
