@@ -18,8 +18,12 @@ const X520 = /^(CN|O|OU|C|L|ST|G|I|SN|T|2\.5\.4\.\d+)$/
  */
 export function parseCertificateRequest(base64: string): CertificateRequest | undefined {
   const [, body] = PEM.exec(Buffer.from(base64, 'base64').toString()) ?? []
-  if (body === undefined) return undefined
-  const request = new Pkcs10CertificateRequest(Buffer.from(body, 'base64'))
+  return body === undefined ? undefined : parseRequestBytes(Buffer.from(body, 'base64'))
+}
+
+/** Parses a request in DER. Throws if it is malformed. */
+export function parseRequestBytes(der: Uint8Array): CertificateRequest {
+  const request = new Pkcs10CertificateRequest(new Uint8Array(der))
   const subject = subjectOf(request.subjectName)
   const publicKey = Buffer.from(request.publicKey.rawData)
   const names = request.extensions.flatMap((extension) => {

@@ -3,6 +3,7 @@ import { canonicalObject } from '../../../src/kube/api/canonical.ts'
 import { decodeObject, openEnvelope } from '../../../src/kube/api/protobuf/protobuf.ts'
 import { parseYaml } from '../../../src/kube/apiserver/http/parse-body.ts'
 import { builtInKinds, versionPath, type Kind } from '../../../src/kube/api/kinds.ts'
+import { newPodKey } from '../../../src/kube/node/volumes/pod-key.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
 import { leastObject, SIGNING_REQUEST } from '../api/sample-object.ts'
@@ -90,6 +91,18 @@ const MORE: Readonly<Record<string, JsonObject>> = {
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   },
   Pod: { spec: { containers } },
+  PodCertificateRequest: {
+    spec: {
+      signerName: 'example.com/x',
+      podName: 'x',
+      podUID: 'x',
+      serviceAccountName: 'x',
+      serviceAccountUID: 'x',
+      nodeName: 'x',
+      nodeUID: 'x',
+      stubPKCS10Request: (await newPodKey('ED25519')).stubRequest,
+    },
+  },
   PodTemplate: { template },
   PriorityLevelConfiguration: {
     spec: { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } },

@@ -17,6 +17,8 @@ const oracle = await startOracle([
   '--feature-gates=DRADeviceTaints=true,DRAPartitionableDevices=true,DRAExtendedResource=true',
   '--feature-gates=DRAConsumableCapacity=true,DRADeviceBindingConditions=true',
   '--feature-gates=ClusterTrustBundle=true,ClusterTrustBundleProjection=true',
+  '--feature-gates=PodCertificateRequest=true',
+  '--runtime-config=certificates.k8s.io/v1alpha1=true',
   '--runtime-config=certificates.k8s.io/v1beta1=true,resource.k8s.io/v1alpha3=true',
   '--runtime-config=resource.k8s.io/v1beta1=true,resource.k8s.io/v1beta2=true',
   ...MUTATING_POLICY_FLAGS,

@@ -1,4 +1,4 @@
-// The PEM text of ClusterTrustBundles.
+// The PEM text of ClusterTrustBundles and of certificate chains.
 
 /** One block of a PEM text. */
 export interface PemBlock {
@@ -32,8 +32,12 @@ export function pemBlocksOf(text: string): readonly PemBlock[] {
 /** The certificates of several bundles, each once, and in an order that theirs does not affect. */
 export function mergedAnchors(texts: readonly string[]): string {
   const anchors = new Set(texts.flatMap(pemBlocksOf).map(({ base64 }) => base64))
-  return [...anchors]
-    .toSorted()
+  return certificatesText([...anchors].toSorted())
+}
+
+/** The PEM text of certificates, each given as base64. */
+export function certificatesText(certificates: readonly string[]): string {
+  return certificates
     .map((base64) => base64.replace(/.{1,64}/g, '$&\n'))
     .map((lines) => `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`)
     .join('')

@@ -3,11 +3,13 @@ import { parseCertificateRequest } from '../../pki/certificate-request.ts'
 import { SIGNERS } from '../../api/objects/signing-requests.ts'
 import { MASTERS, type User } from '../authn/user.ts'
 import { withoutOwners } from '../authz/escalation.ts'
+import { forbidden, invalidValue, type Problems } from '../validation/problem.ts'
 import { isWriteOf, refusal, type AdmissionPlugin, type Attributes, type Lookup } from './plugin.ts'
 
 const GROUP = 'certificates.k8s.io'
 const REQUESTS = `${GROUP}/certificatesigningrequests`
 const BUNDLES = `${GROUP}/clustertrustbundles`
+const CLOCK_SKEW_MS = 5 * 60_000
 
 /** Lets a user approve or deny a signing request only with the verb `approve` on its signer. */
 export const certificateApproval: AdmissionPlugin = {
@@ -55,6 +57,27 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     const why = `use of ${SIGNERS.client} signer with ${MASTERS} group is not allowed`
     throw refusal(attributes, why)
   },
+}
+
+/**
+ * Only a user with the verb `sign` on its signer answers a PodCertificateRequest, and only with a
+ * certificate that starts now. Kubernetes reports both as invalid input.
+ */
+export function podSigningProblems(
+  { object, oldObject, user }: Attributes,
+  lookup: Lookup,
+): Problems {
+  const status = partOf(object, 'status')
+  if (oldObject === undefined || isSameJson(status, partOf(oldObject, 'status'))) return []
+  const signer = textIn(partOf(oldObject, 'spec'), 'signerName')
+  if (!isAllowedOn(signer, 'sign', user, lookup)) {
+    const why = `User "${user.name}" is not permitted to "sign" for signer "${signer}"`
+    return [forbidden('spec.signerName', why)]
+  }
+  const start = textIn(status, 'notBefore')
+  const isFar = Math.abs(Date.parse(start) - lookup.services.clock.wallTime()) >= CLOCK_SKEW_MS
+  const why = "must be set to within 5 minutes of kube-apiserver's current time"
+  return isFar ? [invalidValue('status.notBefore', start, why)] : []
 }
 
 function isUpdateOf({ kind, subresource, operation }: Attributes, wanted: string): boolean {

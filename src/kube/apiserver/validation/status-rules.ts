@@ -9,6 +9,7 @@ import { nodeStatusProblems } from './kinds/core/nodes.ts'
 import { deviceClaimStatusProblems, deviceConditionProblems } from './kinds/devices/status.ts'
 import { balancerStatusProblems, serviceStatusProblems } from './kinds/network/load-balancers.ts'
 import { csrStatusProblems } from './kinds/certificates.ts'
+import { issueProblems } from './kinds/pod-certificates.ts'
 import { claimStatusProblems } from './kinds/storage/claims.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
 import { invalidIf, invalidValue, type Problems } from './problem.ts'
@@ -41,6 +42,7 @@ const RULES: {
   'autoscaling/HorizontalPodAutoscaler': [counts(/Replicas$/)],
   'batch/Job': [counts(), jobStatusProblems],
   'certificates.k8s.io/CertificateSigningRequest': [csrStatusProblems],
+  'certificates.k8s.io/PodCertificateRequest': [issueProblems],
   'networking.k8s.io/Ingress': [balancerStatusProblems],
   'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/), conditionProblems],
   'resource.k8s.io/DeviceTaintRule': [(status) => deviceConditionProblems(status, 'status')],

@@ -13,6 +13,7 @@ import { ingressClassRules } from './kinds/network/ingress-classes.ts'
 import { ingressRules } from './kinds/network/ingresses.ts'
 import { networkPolicyRules } from './kinds/network/network-policies.ts'
 import { serviceRules } from './kinds/network/services.ts'
+import { podCertificateRules } from './kinds/pod-certificates.ts'
 import { containerRules } from './kinds/pods/containers.ts'
 import { downwardApiRules } from './kinds/pods/downward-api.ts'
 import { placementRules } from './kinds/pods/placement.ts'
@@ -61,6 +62,7 @@ export const typeRules: TypeRules = {
   ...networkPolicyRules,
   ...nodeRules,
   ...placementRules,
+  ...podCertificateRules,
   ...podClassRules,
   ...podRules,
   ...podVolumeRules,

@@ -45,6 +45,7 @@ const IMMUTABLE: { readonly [Name in keyof Kinds]?: readonly Path<Whole<Name>>[]
     'spec.successPolicy',
   ],
   'certificates.k8s.io/ClusterTrustBundle': ['spec.signerName'],
+  'certificates.k8s.io/PodCertificateRequest': ['spec'],
   'discovery.k8s.io/EndpointSlice': ['addressType'],
   'networking.k8s.io/IngressClass': ['spec.controller'],
   'networking.k8s.io/IPAddress': ['spec.parentRef'],

@@ -4,6 +4,7 @@ import { convertObject } from '../../api/convert.ts'
 import { nameOf, withMetadata } from '../../api/metadata.ts'
 import { adminAccessProblems } from '../admission/admin-access.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
+import { podSigningProblems } from '../admission/certificates.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
 import { isConfiguration } from '../admission/matching/configurations.ts'
 import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
@@ -58,6 +59,9 @@ export async function admitVersion(
   let found: readonly Cause[] = []
   if (isConfiguration(kind)) found = await configurationProblems(final, lookup)
   else if (kind.group === 'resource.k8s.io') found = await adminAccessProblems(final, lookup)
+  else if (kind.group === 'certificates.k8s.io' && kind.kind === 'PodCertificateRequest') {
+    found = podSigningProblems(final, lookup)
+  }
   check({ ...target, name }, planned, live, found)
   await runValidating(plugins, final, lookup)
   return planned

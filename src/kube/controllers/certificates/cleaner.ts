@@ -1,11 +1,15 @@
 import { X509Certificate } from 'node:crypto'
 import { unlessThrown } from '../../../base/index.ts'
-import { CertificateSigningRequest } from '../../api/generated/certificates.ts'
+import {
+  CertificateSigningRequest,
+  PodCertificateRequest,
+} from '../../api/generated/certificates.ts'
 import { verdictOf } from '../../api/objects/signing-requests.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { remove } from '../../client/runner/writes.ts'
 
 const HOUR_MS = 3_600_000
+const POD_REQUEST_MS = 15 * 60_000
 
 /** Deletes a signing request an hour after it was settled, and any other after a day. */
 export const requestCleaner: Controller = defineController({
@@ -14,6 +18,16 @@ export const requestCleaner: Controller = defineController({
   plan(csr, { now }) {
     const wakeAt = deletionTime(csr)
     return wakeAt > now ? { wakeAt } : { writes: [remove(CertificateSigningRequest, csr)] }
+  },
+})
+
+/** Deletes a pod's request after 15 minutes. Its node asks again if it had no answer by then. */
+export const podRequestCleaner: Controller = defineController({
+  name: 'podcertificaterequest-cleaner-controller',
+  for: PodCertificateRequest,
+  plan(request, { now }) {
+    const wakeAt = Date.parse(request.metadata.creationTimestamp) + POD_REQUEST_MS
+    return wakeAt > now ? { wakeAt } : { writes: [remove(PodCertificateRequest, request)] }
   },
 })
 

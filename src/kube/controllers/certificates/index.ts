@@ -3,7 +3,7 @@ import type { Sign } from '../../api/objects/signing-requests.ts'
 import type { Controller } from '../../client/runner/controller.ts'
 import { approvingController } from './approver.ts'
 import { bootstrapSigner, tokenCleaner } from './bootstrap-tokens.ts'
-import { requestCleaner } from './cleaner.ts'
+import { podRequestCleaner, requestCleaner } from './cleaner.ts'
 import { servingApprover } from './serving-approver.ts'
 import { signingController } from './signer.ts'
 
@@ -15,6 +15,7 @@ export const CERTIFICATES_CONTROLLERS: readonly Controller[] = [
   bootstrapSigner,
   keylessSigner,
   requestCleaner,
+  podRequestCleaner,
   servingApprover,
   tokenCleaner,
 ]

@@ -64,6 +64,11 @@ export class PodSources {
     return () => void this.#subscribers.delete(onChange)
   }
 
+  /** Reports a pod whose input has changed elsewhere, such as its certificate. */
+  announce(podUid: string): void {
+    for (const onChange of this.#subscribers) onChange(podUid)
+  }
+
   /** Ends the watches that only this pod needs. */
   release(podUid: string): void {
     for (const [id, { podUids, ending }] of this.#sources) {
@@ -113,6 +118,6 @@ export class PodSources {
   }
 
   #announce({ podUids }: Source): void {
-    for (const podUid of podUids) for (const onChange of this.#subscribers) onChange(podUid)
+    for (const podUid of podUids) this.announce(podUid)
   }
 }

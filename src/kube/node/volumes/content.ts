@@ -15,6 +15,7 @@ import type { Amounts } from '../../api/objects/requests.ts'
 import { selectorMatches } from '../../api/objects/selectors.ts'
 import { mergedAnchors } from '../../api/objects/trust-bundles.ts'
 import { fieldValue, resourceValue } from '../config/downward.ts'
+import { credentialPathsOf } from './pod-certificate.ts'
 
 /** One file of a volume. Without a `user` or a `group`, it has the agent's. */
 export interface VolumeFile {
@@ -35,6 +36,8 @@ export interface Inputs {
   readonly secrets: ReadonlyMap<string, Secret | undefined>
   /** By the path of their file. */
   readonly tokens: ReadonlyMap<string, string>
+  /** Keys and certificates, by the path of their file. */
+  readonly credentials: ReadonlyMap<string, string>
   readonly trustBundles: readonly ClusterTrustBundle[]
 }
 
@@ -71,8 +74,14 @@ export function contentOf(volume: ProjectedVolumeSource, inputs: Inputs): Conten
 }
 
 function entriesOf(source: VolumeProjection, inputs: Inputs): readonly Entry[] {
-  const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, ...others } =
-    source
+  const {
+    configMap,
+    secret,
+    downwardAPI,
+    serviceAccountToken,
+    clusterTrustBundle,
+    podCertificate,
+  } = source
   if (configMap) {
     const object = inputs.configMaps.get(configMap.name ?? '')
     if (object === undefined) return absent('configmap', configMap)
@@ -93,7 +102,13 @@ function entriesOf(source: VolumeProjection, inputs: Inputs): readonly Entry[] {
     const anchors = anchorsOf(clusterTrustBundle, inputs.trustBundles)
     return [privateEntry(clusterTrustBundle, anchors, inputs.pod)]
   }
-  const [type] = Object.keys(others)
+  if (podCertificate) {
+    return credentialPathsOf(podCertificate).map((path) => {
+      const text = inputs.credentials.get(path) ?? ''
+      return privateEntry({ path, user: podCertificate.user }, text, inputs.pod)
+    })
+  }
+  const [type] = Object.keys(source)
   if (type !== undefined) throw new Error(`projected sources of type ${type} are not supported`)
   return []
 }

@@ -16,6 +16,7 @@ import type { PodSources } from '../sources/pod-sources.ts'
 import { hasContent, writeContent } from './atomic-writer.ts'
 import { contentOf, type Content } from './content.ts'
 import { makeDirectory } from './ownership.ts'
+import { PodCertificate } from './pod-certificate.ts'
 import { ProjectedToken } from './token.ts'
 
 /** What the volumes of one pod need. The signal aborts when they are torn down. */
@@ -34,6 +35,7 @@ export class FileVolume {
   readonly #dir: string
   readonly #spec: ProjectedVolumeSource
   readonly #tokens = new Map<string, ProjectedToken>()
+  readonly #certificates: PodCertificate[] = []
   #running: Promise<unknown> = Promise.resolve()
   /** The write that waits for the running one. All who ask in the meantime share it. */
   #queued: Promise<void> | undefined
@@ -45,10 +47,17 @@ export class FileVolume {
     this.#dir = dir
     this.#spec = spec
     world.signal.addEventListener('abort', () => this.#retry?.cancel())
+    const adopt = (path: string): string | undefined =>
+      existsSync(join(dir, path)) ? readFileSync(join(dir, path), 'utf8') : undefined
+    const onChange = (): void => world.sources.announce(world.pod().metadata.uid)
+    for (const { podCertificate: source } of spec.sources ?? []) {
+      if (source === undefined) continue
+      const options = { pod: world.pod(), node: world.node, source, adopt, onChange }
+      this.#certificates.push(new PodCertificate(world, options))
+    }
     for (const { serviceAccountToken: source } of spec.sources ?? []) {
       if (source === undefined) continue
-      const file = join(dir, source.path)
-      const adopted = existsSync(file) ? readFileSync(file, 'utf8') : undefined
+      const adopted = adopt(source.path)
       const options = { pod: world.pod(), source, adopted, onRenewed: () => this.refresh() }
       this.#tokens.set(source.path, new ProjectedToken(world, options))
     }
@@ -99,10 +108,12 @@ export class FileVolume {
         [...this.#tokens].map(async ([path, token]) => [path, await token.get()] as const),
       ),
       this.#trustBundles(),
+      Promise.all(this.#certificates.map((certificate) => certificate.get())),
     ] as const
     // A token request must not outlast this read, or the next one would repeat it.
     await Promise.allSettled(reads)
-    const [configMaps, secrets, tokens, trustBundles] = await Promise.all(reads)
+    const [configMaps, secrets, tokens, trustBundles, issued] = await Promise.all(reads)
+    const credentials = new Map(issued.flatMap((files) => [...files]))
     const allocatable = allocatableOf(node())
     return contentOf(this.#spec, {
       pod: pod(),
@@ -111,6 +122,7 @@ export class FileVolume {
       secrets,
       tokens,
       trustBundles,
+      credentials,
     })
   }
 

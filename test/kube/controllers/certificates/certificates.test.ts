@@ -19,7 +19,10 @@ import {
 } from '../../../../src/kube/api/objects/signing-requests.ts'
 import * as pki from '../../../../src/kube/pki/certificates.ts'
 import { collectionPath, type KubeClient } from '../../../../src/kube/client/kube-client.ts'
-import { requestCleaner } from '../../../../src/kube/controllers/certificates/cleaner.ts'
+import {
+  podRequestCleaner,
+  requestCleaner,
+} from '../../../../src/kube/controllers/certificates/cleaner.ts'
 import { eventually } from '../../client/world-rig.ts'
 import { startSecure } from '../../control-plane/secure-rig.ts'
 import { actionsOf, ago, NOW, planOf, stored } from '../plan-rig.ts'
@@ -325,4 +328,13 @@ await t.test('a settled request is deleted after an hour, and any other after a 
   t.same([hoursLeft(undefined, 3600), hoursLeft(undefined, 86_400)], [23, deleted])
   t.same([hoursLeft('Denied', 1800), hoursLeft('Failed', 3600)], [0.5, deleted])
   t.same([hoursLeft('Approved', 3600), hoursLeft('Approved', 3600, { certificate })], [23, deleted])
+})
+
+void t.test("a pod's request is deleted after 15 minutes", async (t) => {
+  const planAt = (seconds: number) => {
+    const metadata = { namespace: 'default', name: 'a', creationTimestamp: ago(seconds) }
+    return planOf(podRequestCleaner, [stored(certificates.PodCertificateRequest, { metadata })])
+  }
+  t.equal(planAt(600).wakeAt, NOW + 300_000)
+  t.match(actionsOf(planAt(900)), [/^delete podcertificaterequests /])
 })

@@ -29,6 +29,7 @@ function filesOf(volume: Draft<Volume>, spec?: Spec): readonly string[] {
     secrets: new Map([['sec', secret]]),
     tokens: new Map([['t', 'jwt']]),
     trustBundles: [],
+    credentials: new Map(),
   })
   return [...content].map(
     ([path, { mode, user = '', group = '', data }]) =>
@@ -82,7 +83,7 @@ void t.test('a missing source, a missing key and a bad path are errors', async (
     [{ configMap: item('a', '../p') }, 'invalid path: ../p'],
     [{ configMap: item('a', './..data') }, 'invalid path: ./..data'],
     [{ configMap: item('a', '/p') }, 'invalid path: /p'],
-    [{ projected: { sources: [{ podCertificate: {} }] } }, 'type podCertificate are not supported'],
+    [{ projected: { sources: [{ future: {} } as never] } }, 'type future are not supported'],
   ]
   for (const [volume, message] of table) t.throws(() => filesOf(volume), { message })
 })

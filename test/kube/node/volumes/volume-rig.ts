@@ -42,13 +42,13 @@ export function scratchDir(t: Test): string {
 }
 
 /** The volumes of one run of an agent. */
-export function startVolumes(t: Test, shared: ClientWorld, rootDir: string) {
+export function startVolumes(t: Test, shared: ClientWorld, rootDir: string, node: object = NODE) {
   const ending = new AbortController()
   const stop = (): void => ending.abort()
   t.teardown(stop)
   const world = { ...shared, signal: ending.signal }
   const sources = new PodSources(world)
-  const place = { rootDir, node: () => NODE as unknown as Node }
+  const place = { rootDir, node: () => node as Node }
   const csi = new NodeCsi(world, { ...place, nodeName: 'n1', builtIn: [], setInUse: () => {} })
   const volumes = new PodVolumes(world, { ...place, sources, csi })
   const mountsOf = (pod: Pod) =>

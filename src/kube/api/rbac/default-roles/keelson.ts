@@ -24,6 +24,8 @@ const CONTROLLER_ROLES: RoleTable = {
     update on certificatesigningrequests/approval in certificates.k8s.io;
     approve on signers in certificates.k8s.io named kubernetes.io/kubelet-serving`,
   'pod-garbage-collector': EVENTS,
+  'podcertificaterequest-cleaner-controller': `${EVENTS};
+    delete get list watch on podcertificaterequests in certificates.k8s.io`,
   // Upstream has this role only since the migrator became stable.
   'storage-version-migrator-controller': `list patch on * in *;
     get on customresourcedefinitions in apiextensions.k8s.io;

@@ -9,6 +9,7 @@ import { signingRequestProblem } from '../../validation/kinds/signing-request.ts
 import { refusal, type AdmissionPlugin } from '../plugin.ts'
 import type { Check } from './check.ts'
 import { checkNode } from './nodes.ts'
+import { checkPodCertificateRequest } from './pod-certificates.ts'
 import { checkPod } from './pods.ts'
 import { checkTokenRequest } from './tokens.ts'
 
@@ -65,6 +66,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map([
   ['/pods', checkPod],
   ['/serviceaccounts', checkTokenRequest],
   ['certificates.k8s.io/certificatesigningrequests', checkSigningRequest],
+  ['certificates.k8s.io/podcertificaterequests', checkPodCertificateRequest],
   ['coordination.k8s.io/leases', checkLease],
   ['resource.k8s.io/resourceslices', checkResourceSlice],
   ['storage.k8s.io/csinodes', checkCsiNode],

@@ -71,6 +71,17 @@ const resourceSlices: Rule = (action, node) => {
   return 'can only list/watch/deletecollection resourceslices with nodeName field selector'
 }
 
+const podCertificateRequests: Rule = (action, node) => {
+  const { verb, subresource } = action
+  if (subresource !== '')
+    return 'nodes may not access the status subresource of PodCertificateRequests'
+  if (verb === 'create') return ALLOWED
+  if (verb === 'get') return IF_RELATED
+  if (!READ.includes(verb)) return `nodes may not ${verb} podcertificaterequests`
+  if (selectsNode(action, node)) return ALLOWED
+  return 'can only list/watch podcertificaterequests with nodeName field selector'
+}
+
 const nodes: Rule = ({ verb, subresource, name }, node) => {
   if (subresource !== '') return subresource === 'status' && CHANGE.includes(verb) ? ALLOWED : ''
   if (!READ.includes(verb)) return verb === 'create' || CHANGE.includes(verb) ? ALLOWED : ''
@@ -120,6 +131,7 @@ export const NODE_RULES: ReadonlyMap<string, Rule> = new Map([
   ['authorization.k8s.io/subjectaccessreviews', always('create')],
   ['certificates.k8s.io/certificatesigningrequests', always('create', ...READ)],
   ['certificates.k8s.io/clustertrustbundles', always(...READ)],
+  ['certificates.k8s.io/podcertificaterequests', podCertificateRequests],
   ['coordination.k8s.io/leases', leases],
   ['node.k8s.io/runtimeclasses', always(...READ)],
   ['resource.k8s.io/resourceclaims', getRelated],

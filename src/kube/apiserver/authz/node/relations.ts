@@ -39,6 +39,7 @@ export class NodeRelations {
         const pod = this.#cache.index.get(path)
         return pod !== undefined && indexedField(pod, NODE_NAME) === node
       }
+      case 'podcertificaterequests':
       case 'volumeattachments':
       case 'resourceslices':
         return valueAt(this.#cache.index.get(path)?.stored.read() ?? {}, NODE_NAME) === node

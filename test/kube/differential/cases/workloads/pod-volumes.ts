@@ -7,12 +7,28 @@ const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage
 const mounted = (source: Edits, mounts: readonly Edits[] = [MOUNT]) =>
   create({ 'spec.volumes': [{ name: 'v', ...source }], 'spec.containers.0.volumeMounts': mounts })
 const token = (fields: Edits) => ({ projected: { sources: [{ serviceAccountToken: fields }] } })
+const certificate = (fields: Edits) => {
+  const podCertificate = { signerName: 'a.io/b', keyType: 'ED25519', keyPath: 'key', ...fields }
+  return { projected: { sources: [{ podCertificate }] } }
+}
 const file = (path: string) => ({ name: 'a', items: [{ key: 'k', path }] })
 
 export const suite: Suite = {
   cases: {
     ...each(mounted, {
       'no source': {},
+      certificate: certificate({}),
+      'certificate without a file': certificate({ keyPath: undefined }),
+      'certificate in the file of its key': certificate({ certificateChainPath: 'key' }),
+      'certificate with invalid fields': certificate({
+        keyType: 'RSA1024',
+        keyPath: '../a',
+        maxExpirationSeconds: 60,
+      }),
+      'certificate that lasts too long': certificate({
+        signerName: 'kubernetes.io/a',
+        maxExpirationSeconds: 86_401,
+      }),
       'two sources': { emptyDir: {}, configMap: { name: 'a' } },
       'invalid name': { name: 'my.volume' },
       'directory in memory': { emptyDir: { medium: 'Memory', sizeLimit: '0.5Gi' } },

@@ -4,6 +4,7 @@ import { forbidden, invalidIf, invalidValue, required, unknownName } from '../..
 import type { Problem, Problems, TypeRules } from '../../problem.ts'
 import { repeats } from '../../repeated-names.ts'
 import { innerPathProblem, ownPathProblem, text } from '../../value-rules.ts'
+import { CREDENTIAL_PATHS } from '../pod-certificates.ts'
 
 const TOKEN_SECONDS_MIN = 600
 const TOKEN_SECONDS_MAX = 2 ** 32
@@ -83,9 +84,12 @@ function projectedProblems(
         if (path !== '') paths.add(path)
       }
     }
-    const { path = '' } = partOf(source, 'clusterTrustBundle')
-    if (paths.has(path)) found.push(invalidValue(at, path, 'conflicting duplicate paths'))
-    if (path !== '') paths.add(path)
+    const credentials = CREDENTIAL_PATHS.map((field) => source.podCertificate?.[field])
+    for (const path of [source.clusterTrustBundle?.path, ...credentials]) {
+      if (!path) continue
+      if (paths.has(path)) found.push(invalidValue(at, path, 'conflicting duplicate paths'))
+      paths.add(path)
+    }
     if (Object.keys(source).length > 1) {
       found.push(forbidden(place, 'may not specify more than 1 volume type per source'))
     }
