@@ -76,9 +76,11 @@ ${RESOLV_CONF}
 mount --make-rshared /
 # No pod outlives the machine, so no address is in use. /var/lib/cni/bin may be the host's.
 rm -rf /var/lib/cni/networks /var/lib/cni/results
-mkdir -p /run/keelson/proc ${CNI_CONF_DIR}
+mkdir -p /run/keelson/covered/proc ${CNI_CONF_DIR}
 # The kernel gives a pod's user namespace a /proc only if the node has one with no mounts inside.
-mount -t proc proc /run/keelson/proc
+# It is covered, so that no path leads to its writable settings.
+mount -t proc proc /run/keelson/covered/proc
+mount -t tmpfs -o ro tmpfs /run/keelson/covered
 ln -s "$dir/hosts" /run/keelson/hosts
 cd /var/lib
 ${CHOOSE_SNAPSHOTTER}
