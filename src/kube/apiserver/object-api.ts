@@ -126,6 +126,9 @@ export class ObjectApi implements RequestHandler {
     if (target !== undefined) await this.#options.prepare?.(request, user)
     else if (url.pathname === '/apis') await this.#options.prepareDiscovery?.(user)
     return await this.#flow.run(user, action, deadline, async () => {
+      if (url.pathname === '/metrics/slis') {
+        return respond(request, deadline, metricsAnswer(this.#health.metrics()))
+      }
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })
       }

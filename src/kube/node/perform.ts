@@ -1,9 +1,9 @@
 import { normal, warning } from '../client/events.ts'
 import { aboutContainer, type Action, type HookAction, type ProbeAction } from './pods/model.ts'
+import { PROBE_TITLES } from './probes/counts.ts'
 import type { Runtime } from './runtime/runtime.ts'
 import { runSandbox, startContainer, type Stage } from './starting.ts'
 
-const PROBE_TITLES = { startup: 'Startup', liveness: 'Liveness', readiness: 'Readiness' } as const
 const HOOK_TITLES = { postStart: 'PostStart', preStop: 'PreStop' } as const
 
 /** What an action tells beyond the runtime's state. */

@@ -21,6 +21,7 @@ import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
+import { configzOf } from './configz.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { nodeDnsAddress, podFamilies } from './addresses.ts'
 import { awaitSocket, describeMachine, podsShare } from './host.ts'
@@ -203,6 +204,7 @@ export class RealNode {
       onCertificate,
       callDriver: (steps, request) => this.#csi.serve(steps, request),
       cri: this.#cri,
+      configz: configzOf(flags, address),
       stats: this.#statsOnFirstUse(runtime, pods),
       pods,
       podOf: (namespace, name) => {

@@ -93,7 +93,8 @@ async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
     node.run(),
     backend !== 'none' &&
       runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
-    flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr, dns }),
+    flags.serviceProxy &&
+      runServiceProxy(world, { nodeName, clusterCidr, dns, metricsAddress: setup.ip }),
     flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(world, { nodeName, nodeIp: ipv4 }),
     dns &&
       runClusterDns(world, {

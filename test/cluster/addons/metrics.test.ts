@@ -10,6 +10,7 @@ import { TOOLS_IMAGE } from '../pods/images.ts'
 import { IDLE, shell, type PodBox } from '../pods/pod-box.ts'
 import { openBox } from '../pods/run-scenarios.ts'
 import { clusterFor, control, needsNodes } from '../pods/set-up.ts'
+import { checkComponentMetrics } from './component-metrics.ts'
 
 t.setTimeout(300_000)
 
@@ -170,6 +171,9 @@ void t.test('metrics of real nodes', await needsNodes('prometheus'), async (t) =
   )
   await t.test('the summary has disks and networks', (t) => checkSummary(t, box))
   await t.test('Prometheus finds and scrapes nodes and pods', (t) => checkPrometheus(t, box))
+  await t.test('the jobs of kube-prometheus-stack have targets that answer', async (t) => {
+    await checkComponentMetrics(t, await openBox(t, 'stack', cluster), PROMETHEUS.name)
+  })
   await t.test('a node that hangs is left out', async (t) => {
     await control(cluster, 'pause', other)
     const withoutOther = async () => {

@@ -37,6 +37,17 @@ void t.test('who has lost his store says so, and when it is back', async (t) => 
     ['500', '500', '500', '500', '200', '200'],
   )
   t.match(away[1], '[+]ping ok\n[-]etcd failed: reason withheld\nlivez check failed\n')
+  const slis = (await get('/metrics/slis')).split('\n')
+  const lines = [
+    'kubernetes_healthcheck{name="etcd",type="livez"} 0',
+    'kubernetes_healthcheck{name="ping",type="livez"} 1',
+    'kubernetes_healthchecks_total{name="etcd",type="readyz",status="success"} 2',
+    'kubernetes_healthchecks_total{name="etcd",type="readyz",status="error"} 2',
+  ]
+  t.same(
+    lines.filter((line) => !slis.includes(line)),
+    [],
+  )
 
   isAway = false
   // Whoever has found the store away waits a while before he asks it again.

@@ -6,6 +6,7 @@ import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import type { StatsSummary } from '../../../src/kube/api/objects/stats-summary.ts'
 import { CpuRates } from '../../../src/kube/node/stats/cpu-rates.ts'
 import type { StatsParts } from '../../../src/kube/node/stats/parts.ts'
+import { ProbeCounts } from '../../../src/kube/node/probes/counts.ts'
 import { statsReader } from '../../../src/kube/node/stats/reader.ts'
 import type { Reading } from '../../../src/kube/node/stats/sample.ts'
 import { ManualClock } from '../../base/manual-clock.ts'
@@ -125,6 +126,7 @@ function startNode(t: Test, layout: (typeof LAYOUTS)['v1'], hasCgroups = true) {
     cri: { call } as StatsParts['cri'],
     runtime: {
       podState: async () => state as never,
+      probeCounts: new ProbeCounts(),
       logPathOf: () => join(root, 'logs/file'),
       cgroupOf: () => (hasCgroups ? layout.pod : undefined),
     },
@@ -224,7 +226,7 @@ void t.test('only requests read, and only a first one waits for a rate', async (
   pass(5000)
   await summary()
   t.same(calls, ['ListContainerStats', 'ImageFsInfo'], 'disks are measured less often')
-  await t.rejects(text('metrics/probes'), /404 page not found/)
+  await t.rejects(text('metrics/other'), /404 page not found/)
 })
 
 void t.test("a machine's root cgroup has memory, and a node without cgroups none", async (t) => {

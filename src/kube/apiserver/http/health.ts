@@ -1,4 +1,5 @@
 import { sleep, type Clock } from '../../../base/index.ts'
+import type { Metric } from '../../api/prometheus.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { ApiResponse } from './message.ts'
 
@@ -9,6 +10,15 @@ const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-opti
 /** Health checks by kube-apiserver's names. */
 type Checks = Readonly<Record<string, () => Promise<boolean>>>
 
+/** The runs of one check at one endpoint. */
+interface Tally {
+  readonly labels: { readonly name: string; readonly type: string }
+  /** Undefined before the first run. */
+  isWell: boolean | undefined
+  success: number
+  error: number
+}
+
 /**
  * Serves `/livez`, `/readyz`, `/healthz` and single checks such as `/readyz/etcd`, without
  * authentication. As in kube-apiserver, all fail while a store does not answer. A liveness probe
@@ -16,6 +26,7 @@ type Checks = Readonly<Record<string, () => Promise<boolean>>>
  */
 export class Health {
   readonly #kinds: ReadonlyMap<string, Checks>
+  readonly #tallies: Tally[] = []
 
   constructor(places: readonly ObjectStorage[], clock: Clock) {
     const every = (look: (place: ObjectStorage) => Promise<unknown>): (() => Promise<boolean>) =>
@@ -30,9 +41,9 @@ export class Health {
       await registry.latest()
     })
     this.#kinds = new Map<string, Checks>([
-      ['healthz', live],
-      ['livez', live],
-      ['readyz', { ...live, 'informer-sync': isSynced }],
+      ['healthz', this.#counted('healthz', live)],
+      ['livez', this.#counted('livez', live)],
+      ['readyz', this.#counted('readyz', { ...live, 'informer-sync': isSynced })],
     ])
   }
 
@@ -46,6 +57,42 @@ export class Health {
     if (check === undefined) return undefined
     const isWell = await check()
     return verdict(isWell, isWell ? 'ok' : `internal server error: ${one} failed\n`)
+  }
+
+  /** `/metrics/slis`: the checks that clients have asked for. A scrape runs none. */
+  metrics(): readonly Metric[] {
+    const tallies = this.#tallies.filter(({ isWell }) => isWell !== undefined)
+    return [
+      {
+        name: 'kubernetes_healthcheck',
+        help: 'Whether the last run of a health check passed.',
+        series: tallies.map(({ labels, isWell }) => ({ labels, value: Number(isWell) })),
+      },
+      {
+        name: 'kubernetes_healthchecks_total',
+        help: 'Number of runs of a health check, by result.',
+        series: tallies.flatMap((tally) =>
+          (['success', 'error'] as const).map((status) => {
+            return { labels: { ...tally.labels, status }, value: tally[status] }
+          }),
+        ),
+      },
+    ]
+  }
+
+  #counted(type: string, checks: Checks): Checks {
+    const entries = Object.entries(checks).map(([name, check]) => {
+      const tally: Tally = { labels: { name, type }, isWell: undefined, success: 0, error: 0 }
+      this.#tallies.push(tally)
+      const run = async (): Promise<boolean> => {
+        const isWell = await check()
+        tally.isWell = isWell
+        tally[isWell ? 'success' : 'error'] += 1
+        return isWell
+      }
+      return [name, run] as const
+    })
+    return Object.fromEntries(entries)
   }
 }
 

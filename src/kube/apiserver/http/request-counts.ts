@@ -4,14 +4,15 @@ import type { Metric } from '../../api/prometheus.ts'
 import type { RequestInfo } from './request-info.ts'
 
 /** A subset of kube-apiserver's buckets, in seconds. */
-const BUCKETS = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 1, 2, 4, 8, 15, 30, 60]
+const BUCKETS = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 1, 2, 4, 5, 8, 15, 30, 60]
 const METHODS = new Set(['GET', 'POST', 'PUT', 'PATCH', 'DELETE'])
 /** The code of a request whose client left first, which is no error of the server. */
 const CLIENT_GONE = 499
 
 interface VerbCounts {
   readonly byCode: Map<number, number>
-  readonly durations: Durations
+  /** By scope. Both histograms are made from these, so a request is timed only once. */
+  readonly durations: Map<string, Durations>
 }
 
 /** Counts and times requests. The verbs are a closed set, so clients cannot add series. */
@@ -23,12 +24,15 @@ export class RequestCounts {
     const verb = verbOf(request, info)
     let counts = this.#verbs.get(verb)
     if (counts === undefined) {
-      counts = { byCode: new Map(), durations: new Durations(BUCKETS) }
+      counts = { byCode: new Map(), durations: new Map() }
       this.#verbs.set(verb, counts)
     }
     const code = status >= 400 && request.signal.aborted ? CLIENT_GONE : status
     counts.byCode.set(code, (counts.byCode.get(code) ?? 0) + 1)
-    counts.durations.note(tookMs)
+    const scope = scopeOf(info)
+    let durations = counts.durations.get(scope)
+    if (durations === undefined) counts.durations.set(scope, (durations = new Durations(BUCKETS)))
+    durations.note(tookMs)
   }
 
   /** The counts and durations, under kube-apiserver's names. */
@@ -46,11 +50,40 @@ export class RequestCounts {
         name: 'apiserver_request_duration_seconds',
         help: 'Time from the arrival of a request to the start of its response.',
         histograms: verbs.map(([verb, { durations }]) => {
-          return { labels: { verb }, durations: durations.figures() }
+          return { labels: { verb }, durations: sumOf([...durations.values()]) }
         }),
+      },
+      {
+        name: 'apiserver_request_sli_duration_seconds',
+        help: 'The same time by scope, without watches and streams.',
+        histograms: verbs
+          .filter(([verb]) => verb !== 'WATCH' && verb !== 'CONNECT')
+          .flatMap(([verb, { durations }]) =>
+            [...durations].map(([scope, one]) => {
+              return { labels: { scope, verb }, durations: one.figures() }
+            }),
+          ),
       },
     ]
   }
+}
+
+function sumOf(all: readonly Durations[]): ReturnType<Durations['figures']> {
+  return all
+    .map((one) => one.figures())
+    .reduce((a, b) => ({
+      bounds: BUCKETS,
+      counts: a.counts.map((count, at) => count + (b.counts[at] ?? 0)),
+      sumSeconds: a.sumSeconds + b.sumSeconds,
+    }))
+}
+
+/** Kubernetes' latency objectives are 1 s for an object, 5 s for a namespace and 30 s for all. */
+function scopeOf(info: RequestInfo | undefined): string {
+  if (info?.action.type !== 'resource') return ''
+  const { name, namespace, verb } = info.action
+  if (name !== '' || verb === 'create') return 'resource'
+  return namespace === '' ? 'cluster' : 'namespace'
 }
 
 function verbOf({ method, headers }: ApiRequest, info: RequestInfo | undefined): string {

@@ -1,5 +1,5 @@
 import type { Family } from '../../api/addresses.ts'
-import { Node, Pod, Service } from '../../api/generated/core.ts'
+import { Endpoints, Node, Pod, Service } from '../../api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
@@ -8,6 +8,12 @@ import type { View } from '../../client/cache/view.ts'
 import { warning } from '../../client/events.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { addressOf, familiesOf, inheritedLabels, portsOf, triggerTime } from './backend.ts'
+import {
+  componentsOf,
+  servicesOfApiServers,
+  servicesOfProxy,
+  type ComponentBackend,
+} from './components.ts'
 import { podsOf, selectsPods, servicesOfPod } from './selection.ts'
 import { pack, type Entry, type Packed } from './slice-packing.ts'
 import {
@@ -27,16 +33,22 @@ export const endpointSlices: Controller = defineController({
   name: 'endpointslice-controller',
   component: 'endpoint-slice-controller',
   for: Service,
-  watches: [watch(Pod, servicesOfPod), watch(Node, servicesOnNode), watchSlices(MANAGER)],
+  watches: [
+    watch(Pod, servicesOfPod),
+    watch(Node, (...change) => [...servicesOnNode(...change), ...servicesOfProxy(...change)]),
+    watch(Endpoints, servicesOfApiServers),
+    watchSlices(MANAGER),
+  ],
   minIntervalMs: 100,
   concurrency: 32,
   plan(service, context) {
     if (!selectsPods(service)) return {}
     const pods = podsOf(service, context)
     const families = familiesOf(service)
-    const entries = families.flatMap((family) => {
-      return pods.flatMap((pod) => entryOf(pod, service, family, context) ?? [])
-    })
+    const entries = families.flatMap((family) => [
+      ...pods.flatMap((pod) => entryOf(pod, service, family, context) ?? []),
+      ...componentsOf(service, family, context).map((one) => componentEntry(one, family)),
+    ])
     const stored = slicesOf(service.metadata, MANAGER, context)
     const writes = sliceWrites(sourceOf(service, stored.length === 0, context), stored, (owned) => {
       const packed = pack(entries, owned, ENDPOINTS_PER_SLICE)
@@ -67,6 +79,16 @@ function entryOf(pod: Pod, service: Service, family: Family, view: View): Entry 
     addressType: family,
     ports: portsOf(pod, service).map((port) => ({ ...port, name: port.name ?? '' })),
     endpoint: { ...endpoint, hints: ready ? hintsOf(endpoint, trafficDistribution) : undefined },
+  }
+}
+
+function componentEntry({ address, ports }: ComponentBackend, addressType: Family): Entry {
+  const { ip, ...identity } = address
+  const conditions = { ready: true, serving: true, terminating: false }
+  return {
+    addressType,
+    ports: ports.map((port) => ({ ...port, name: port.name ?? '' })),
+    endpoint: { ...identity, addresses: [ip], conditions },
   }
 }
 

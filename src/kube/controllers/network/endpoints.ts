@@ -1,4 +1,4 @@
-import { Endpoints, Pod, Service, type EndpointSubset } from '../../api/generated/core.ts'
+import { Endpoints, Node, Pod, Service, type EndpointSubset } from '../../api/generated/core.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf, type ObjectName } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
@@ -13,7 +13,13 @@ import {
 } from '../../client/runner/controller.ts'
 import { create, remove, update, type Write } from '../../client/runner/writes.ts'
 import { confirm } from '../confirm.ts'
-import { inheritedLabels, TRIGGER_TIME, triggerTime } from './backend.ts'
+import { familiesOf, inheritedLabels, TRIGGER_TIME, triggerTime } from './backend.ts'
+import {
+  componentsOf,
+  servicesOfApiServers,
+  servicesOfProxy,
+  type ComponentBackend,
+} from './components.ts'
 import { podsOf, selectsPods, servicesOfPod } from './selection.ts'
 import { subsetsOf } from './subsets.ts'
 
@@ -32,7 +38,14 @@ export const endpoints: Controller = defineController<Service, LastEndpoints>({
   name: 'endpoints-controller',
   component: COMPONENT,
   for: Service,
-  watches: [watch(Pod, servicesOfPod), watch(Endpoints, namesakeKeys)],
+  watches: [
+    watch(Pod, servicesOfPod),
+    watch(Endpoints, (now, before, view) => [
+      ...namesakeKeys(now, before),
+      ...servicesOfApiServers(now, before, view),
+    ]),
+    watch(Node, servicesOfProxy),
+  ],
   // Each write carries all addresses, so a burst of ready pods should cause few.
   minIntervalMs: 100,
   concurrency: 32,
@@ -42,7 +55,8 @@ export const endpoints: Controller = defineController<Service, LastEndpoints>({
     const memory = current?.metadata.uid
     if (!selectsPods(service)) return { memory }
     const pods = podsOf(service, context)
-    const writes = endpointsWrites(service, pods, current)
+    const [family = 'IPv4'] = familiesOf(service)
+    const writes = endpointsWrites(service, pods, componentsOf(service, family, context), current)
     const minIntervalMs = writes.length * Math.min(pods.length * MS_PER_POD, INTERVAL_MS_MAX)
     return { writes, minIntervalMs, memory }
   },
@@ -60,10 +74,11 @@ export function namesakeKeys(
 function endpointsWrites(
   service: Service,
   pods: readonly Pod[],
+  components: readonly ComponentBackend[],
   current: Endpoints | undefined,
 ): readonly Write[] {
   const { namespace, name } = service.metadata
-  const { subsets, isTruncated } = subsetsOf(service, pods)
+  const { subsets, isTruncated } = subsetsOf(service, pods, components)
   const labels = { ...inheritedLabels(service), [MANAGED_BY]: COMPONENT }
   const { [TRIGGER_TIME]: _, [OVER_CAPACITY]: mark, ...kept } = current?.metadata.annotations ?? {}
   const isUpToDate =

@@ -9,6 +9,7 @@ import type {
 import { isReady } from '../../api/objects/pods.ts'
 import { compareText, isDeleting } from '../../api/objects/resource.ts'
 import { addressOf, familiesOf, portsKey, portsOf } from './backend.ts'
+import type { ComponentBackend } from './components.ts'
 
 /** The most addresses in one Endpoints object. Only slices hold more. */
 const ADDRESSES_MAX = 1000
@@ -23,8 +24,12 @@ interface Member {
 export function subsetsOf(
   service: Service,
   pods: readonly Pod[],
+  components: readonly ComponentBackend[],
 ): { readonly subsets: readonly EndpointSubset[]; readonly isTruncated: boolean } {
-  const members = pods.flatMap((pod) => memberOf(pod, service) ?? []).toSorted(readyFirst)
+  const members = [
+    ...pods.flatMap((pod) => memberOf(pod, service) ?? []),
+    ...components.map((one) => ({ ...one, isReady: true })),
+  ].toSorted(readyFirst)
   const groups = groupBy(members, ({ ports }) => portsKey(ports))
   // Each subset keeps its share, so that no port loses all its addresses.
   const share = Math.min(1, ADDRESSES_MAX / members.length)

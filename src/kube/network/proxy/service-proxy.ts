@@ -10,6 +10,7 @@ import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { applySteps } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
+import { keepProxyMetrics, type SyncFigures } from './metrics.ts'
 import { replaceTable } from './nftables.ts'
 import type { RuleTable } from './rule-table.ts'
 import {
@@ -29,6 +30,8 @@ export interface ServiceProxyOptions {
   readonly clusterCidr: string
   /** Where the Service `kube-dns` leads. */
   readonly dns?: ProxyNode['dns']
+  /** The address at which metrics are served, once a Service asks for them. */
+  readonly metricsAddress?: string
 }
 
 /**
@@ -37,7 +40,7 @@ export interface ServiceProxyOptions {
  */
 export async function runServiceProxy(
   world: NetworkWorld,
-  { nodeName, clusterCidr, dns }: ServiceProxyOptions,
+  { nodeName, clusterCidr, dns, metricsAddress }: ServiceProxyOptions,
 ): Promise<void> {
   const clusters = parseClusterCidrs(clusterCidr)
   const events = new EventRecorder(world, { component: 'kube-proxy', host: nodeName })
@@ -57,7 +60,11 @@ export async function runServiceProxy(
   })
   const nodes = world.informers.of(Node)
   const node = (): ProxyNode => ({ name: nodeName, zone: zoneOf(nodes.cache.get(nodeName)), dns })
-  for (const cluster of clusters) keepRules(world, nodeName, new ServiceProxy(world, node, cluster))
+  const proxies = clusters.map((cluster) => new ServiceProxy(world, node, cluster))
+  for (const proxy of proxies) keepRules(world, nodeName, proxy)
+  if (metricsAddress !== undefined) {
+    keepProxyMetrics(world, metricsAddress, () => proxies.map(({ figures }) => figures))
+  }
   await aborted(world.signal).catch(() => undefined)
 }
 
@@ -102,6 +109,8 @@ class ServiceProxy {
   readonly #applied = new Map<string, readonly ProxiedPort[]>()
   /** Undefined while the kernel's rules are unknown: at the start, and after a failure. */
   #table: RuleTable | undefined
+  #syncedAt = 0
+  #failures = 0
 
   constructor(world: KubeWorld, node: () => ProxyNode, cluster: Subnet) {
     this.#world = world
@@ -109,6 +118,10 @@ class ServiceProxy {
     this.#cluster = cluster
     this.#healthChecks = new HealthChecks(world, cluster.family)
     this.#cleanUdpFlows = udpFlowCleaner(world, cluster.family)
+  }
+
+  get figures(): SyncFigures {
+    return { family: this.#cluster.family, syncedAt: this.#syncedAt, failures: this.#failures }
   }
 
   get tables(): string[] {
@@ -130,9 +143,11 @@ class ServiceProxy {
       await this.#write(plans)
     } catch (error) {
       this.#table = undefined
+      this.#failures += 1
       for (const { key } of plans) this.changed.add(key)
       throw error
     }
+    this.#syncedAt = this.#world.clock.wallTime()
     this.#cleanUdpFlows(
       plans.flatMap(({ ports }) => ports),
       plans.flatMap(({ key }) => this.#applied.get(key) ?? []),

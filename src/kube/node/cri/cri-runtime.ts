@@ -3,6 +3,7 @@ import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generate
 import { isTerminal } from '../../api/objects/pods.ts'
 import type { Notice } from '../../client/events.ts'
 import { podResources } from '../config/resources.ts'
+import { ProbeCounts } from '../probes/counts.ts'
 import type {
   ChangeCause,
   PodState,
@@ -32,6 +33,7 @@ const OPEN_QUIET_ATTEMPTS = 80
  */
 export class CriRuntime implements Runtime {
   readonly info: RuntimeInfo
+  readonly probeCounts = new ProbeCounts()
   readonly #parts: Parts
   readonly #connectionListeners = new Set<() => void>()
 
@@ -133,6 +135,7 @@ export class CriRuntime implements Runtime {
     await this.#parts.devices?.release(podUid)
     await volumes.tearDown(podUid)
     cache.forget(podUid)
+    this.probeCounts.forget(podUid)
     shims.schedule()
   }
 
@@ -181,8 +184,16 @@ export class CriRuntime implements Runtime {
     return containers.runAgainst(this.#parts, bareId(id), handler, timeoutMs)
   }
 
-  probe(id: string, _kind: ProbeKind, probe: Probe): Promise<string | undefined> {
-    return containers.runAgainst(this.#parts, bareId(id), probe, probe.timeoutSeconds * 1000)
+  async probe(runId: string, kind: ProbeKind, probe: Probe): Promise<string | undefined> {
+    const { cache } = this.#parts
+    const id = bareId(runId)
+    const problem = await containers.runAgainst(this.#parts, id, probe, probe.timeoutSeconds * 1000)
+    const podUid = cache.ownerOf(id)
+    const name = cache.peek(id)?.containers.get(id)?.run.name
+    if (podUid !== undefined && name !== undefined) {
+      this.probeCounts.note(podUid, name, kind, problem === undefined)
+    }
+    return problem
   }
 
   /** A pod that has a start time was admitted, by this agent or an earlier one. */

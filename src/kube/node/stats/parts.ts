@@ -10,7 +10,7 @@ export interface StatsParts {
   readonly clock: Clock
   readonly nodeName: string
   readonly cri: Pick<CriClient, 'call'>
-  readonly runtime: Pick<CriRuntime, 'podState' | 'logPathOf' | 'cgroupOf'>
+  readonly runtime: Pick<CriRuntime, 'podState' | 'logPathOf' | 'cgroupOf' | 'probeCounts'>
   readonly volumes: Pick<PodVolumes, 'pathOf'>
   readonly pods: () => readonly Pod[]
   readonly capacity: () => Amounts

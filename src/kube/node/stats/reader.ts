@@ -38,6 +38,7 @@ export function statsReader(parts: StatsParts): StatsReader {
     ['metrics', text(() => stats.own())],
     ['metrics/resource', text(async () => resourceMetrics(await stats.sample()))],
     ['metrics/cadvisor', text(() => stats.cadvisor())],
+    ['metrics/probes', text(async () => parts.runtime.probeCounts.metrics(parts.pods()))],
   ])
   return async (path, query) => {
     const isBrief = path === 'stats/summary' && query.get('only_cpu_and_memory') === 'true'

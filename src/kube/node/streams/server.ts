@@ -24,6 +24,8 @@ export interface AgentApiOptions extends AgentState {
   readonly port: number
   /** Answers `/stats/...` and `/metrics/...`. */
   readonly stats: StatsReader
+  /** The JSON at `/configz`. */
+  readonly configz?: object
   /** As PEM. `ca` verifies the clients. Handshakes fail while there is no certificate. */
   readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
   /** Answers `POST /csi/...` with JSON. Rejects with `HttpError`. */
@@ -95,6 +97,11 @@ async function serveRequest(
   }
   if (route === 'containerLogs') return logs.serve(steps, query, response, closed.signal)
   if (route === 'healthz') return void response.setHeader('content-type', 'text/plain').end('ok')
+  if (route === 'configz' && options.configz !== undefined) {
+    return void response
+      .setHeader('content-type', 'application/json')
+      .end(JSON.stringify(options.configz))
+  }
   if (route !== 'pods') throw new HttpError(404, '404 page not found')
   const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: options.pods() }
   response.setHeader('content-type', 'application/json').end(JSON.stringify(list))

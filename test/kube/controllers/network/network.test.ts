@@ -8,6 +8,7 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
+import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import type { Controller } from '../../../../src/kube/client/runner/controller.ts'
 import { endpointSlices } from '../../../../src/kube/controllers/network/endpoint-slices.ts'
 import { endpoints } from '../../../../src/kube/controllers/network/endpoints.ts'
@@ -54,6 +55,7 @@ function settle<Type extends KubeObject>(
   inputs: readonly KubeObject[],
   before: readonly Type[] = [],
 ): { readonly verbs: string; readonly after: Type[] } {
+  const key = `${inputs.find(({ kind }) => kind === 'Service')?.metadata.namespace ?? 'default'}/web`
   const objects = new Map(before.map((object) => [object.metadata.name, object]))
   const writes = writesOf(planOf(controller, [node, ...inputs, ...before], { key }))
   for (const write of writes) {
@@ -242,6 +244,42 @@ t.test('hand-made Endpoints are mirrored through change and deletion', (t) => {
   const skipped = edited({ metadata: { name: 'web', labels: skip } })
   for (const inputs of [[plain], [handMade], [service(), handMade], [plain, skipped]]) {
     t.equal(verbs(...inputs), 'delete delete')
+  }
+  t.end()
+})
+
+t.test("Services that select Kubernetes' components lead to Keelson's processes", (t) => {
+  const selecting = (selector: Record<string, string>, namespace = 'kube-system') =>
+    stored(Service, {
+      metadata: { name: 'web', namespace },
+      spec: { selector, ipFamilies: ['IPv4'], ports: [{ port: 80 }] },
+    })
+  const nodeAt = (name: string, address: string, labels = {}) =>
+    stored(Node, {
+      metadata: { name, labels },
+      status: { addresses: [{ type: 'InternalIP', address }] },
+    })
+  const subsets = [{ addresses: [{ ip: '10.1.0.1' }, { ip: '10.1.0.2' }], ports: [{ port: 6443 }] }]
+  const servers = stored(Endpoints, { metadata: { name: 'kubernetes' }, subsets })
+  const real = nodeAt('real', '10.2.0.1')
+  const others = [nodeAt('fake', '10.2.0.2', { [SIMULATED_LABEL]: 'true' }), nodeAt('6', 'fd00::1')]
+  const check = (one: Service, expected: readonly string[], ...more: readonly KubeObject[]) => {
+    const inputs = [one, servers, real, ...others, ...more]
+    t.same(subsetTexts(endpointsFor(...inputs)), expected)
+    t.same(sliceTexts(slicesFor(...inputs)), expected.length === 0 ? [': '] : expected)
+  }
+  const scheduler = selecting({ component: 'kube-scheduler' })
+  const proxy = selecting({ 'k8s-app': 'kube-proxy' })
+  check(scheduler, ['6443: 10.1.0.1 10.1.0.2'])
+  check(proxy, ['10249: 10.2.0.1'])
+  check(selecting({ component: 'kube-scheduler' }, 'default'), [])
+  check(selecting({ component: 'kube-scheduler', tier: 'mine' }), [])
+  const labels = { component: 'kube-scheduler' }
+  check(scheduler, ['80: 10.0.0.1'], pod(1, { metadata: { namespace: 'kube-system', labels } }))
+  for (const controller of [endpoints, endpointSlices]) {
+    t.ok(wokenBy(controller, servers, undefined, [scheduler]).includes('kube-system/web'))
+    t.same(wokenBy(controller, undefined, real, [proxy]), ['kube-system/web'])
+    t.same(wokenBy(controller, real, real, [proxy]), [])
   }
   t.end()
 })

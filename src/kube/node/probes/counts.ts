@@ -1,0 +1,46 @@
+import type { Pod } from '../../api/generated/core.ts'
+import type { Metric } from '../../api/prometheus.ts'
+import type { ProbeKind } from '../runtime/runtime.ts'
+
+/** The kubelet's names of the probes, in events and metrics. */
+export const PROBE_TITLES = {
+  startup: 'Startup',
+  liveness: 'Liveness',
+  readiness: 'Readiness',
+} as const
+
+interface Count {
+  readonly labels: Readonly<Record<'container' | 'probe_type' | 'result', string>>
+  value: number
+}
+
+/** Counts the results of probes for as long as their pod exists, over restarts of containers. */
+export class ProbeCounts {
+  readonly #pods = new Map<string, Map<string, Count>>()
+
+  note(podUid: string, container: string, kind: ProbeKind, didPass: boolean): void {
+    const counts = this.#pods.get(podUid) ?? new Map<string, Count>()
+    const result = didPass ? 'successful' : 'failed'
+    const key = `${container} ${kind} ${result}`
+    const count = counts.get(key) ?? {
+      labels: { container, probe_type: PROBE_TITLES[kind], result },
+      value: 0,
+    }
+    count.value += 1
+    this.#pods.set(podUid, counts.set(key, count))
+  }
+
+  forget(podUid: string): void {
+    this.#pods.delete(podUid)
+  }
+
+  /** The kubelet's `/metrics/probes`. */
+  metrics(pods: readonly Pod[]): readonly Metric[] {
+    const series = pods.flatMap(({ metadata: { namespace, name, uid } }) =>
+      [...(this.#pods.get(uid)?.values() ?? [])].map(({ labels, value }) => {
+        return { labels: { ...labels, namespace, pod: name, pod_uid: uid }, value }
+      }),
+    )
+    return [{ name: 'prober_probe_total', help: 'Number of probes, by result.', series }]
+  }
+}
