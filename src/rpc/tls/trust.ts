@@ -9,6 +9,7 @@ import { constants, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { checkServerIdentity } from 'node:tls'
 import type {
+  ConnectionOptions,
   DetailedPeerCertificate,
   PeerCertificate,
   SecureContext,
@@ -61,6 +62,27 @@ export function finalTlsOptions(tls: ClientTls): TlsClientOptions {
   const { serverName: _, serverRules: __, trustsAnybody = false, ...own } = tls
   const isShared = !trustsAnybody && Object.values(own).every((value) => value === undefined)
   return { ...tlsClientOptions(tls), ...(isShared && systemTrust()) }
+}
+
+/**
+ * Verifies a server that OpenSSL has refused as self-signed, on a socket that was opened without
+ * verification. OpenSSL says that of any certificate with its issuer's subject and no key
+ * identifier, such as Knative's, which Go verifies against the CA. Returns the error, if any.
+ */
+export function recheckServer(
+  socket: TLSSocket,
+  { ca, host = '', checkServerIdentity: faultOf = checkServerIdentity }: ConnectionOptions,
+  refusal: Error,
+): Error | undefined {
+  try {
+    const peer = socket.getPeerCertificate()
+    const verdict = verify(peer, anchorsIn([ca ?? []].flat().join('\n')), 'server')
+    if (verdict.type === 'undecided') return refusal
+    if (verdict.type === 'trusted') return faultOf(host, peer)
+    return new Error(`TLS failed: the server's certificate is refused: ${verdict.reason}`)
+  } catch {
+    return refusal
+  }
 }
 
 /** Runs after OpenSSL has accepted the server's chain. */

@@ -3,7 +3,7 @@ import { request, type ClientRequest, type IncomingMessage, type RequestOptions 
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { hostAndPort } from '../../../base/index.ts'
-import { openSocketPath } from '../../../rpc/index.ts'
+import { openSocketPath, recheckServer } from '../../../rpc/index.ts'
 
 /** The limit on connecting, with the TLS handshake. Established streams may idle without limit. */
 const CONNECT_MS = 30_000
@@ -100,7 +100,20 @@ export async function connectTo(backend: Backend, signal: AbortSignal): Promise<
   const { dial, host, tls } = backend
   const socket = await dial(backend, signal)
   if (tls === undefined) return socket
-  return ready(connectTls({ ...tls, host, socket }), 'secureConnect', signal)
+  const options = { ...tls, host }
+  try {
+    return await ready(connectTls({ ...options, socket }), 'secureConnect', signal)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'DEPTH_ZERO_SELF_SIGNED_CERT') throw error
+    // Node has closed the socket, and its error lacks the certificate.
+    const again = await dial(backend, signal)
+    const secure = connectTls({ ...options, socket: again, rejectUnauthorized: false })
+    await ready(secure, 'secureConnect', signal)
+    const fault = recheckServer(secure, options, error as Error)
+    if (fault === undefined) return secure
+    secure.destroy()
+    throw fault
+  }
 }
 
 async function ready(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
