@@ -1,4 +1,5 @@
-import { customKinds, type CustomKind } from './crd/custom-kinds.ts'
+import { groupBy } from '../../base/index.ts'
+import { compareVersions, customKinds, type CustomKind } from './crd/custom-kinds.ts'
 import { isServedDefinition } from './crd/definition-status.ts'
 import { isSameJson } from '../api/json.ts'
 import { metadataOf } from '../api/metadata.ts'
@@ -83,7 +84,7 @@ export class KindTable {
     })
     this.#definitions = definitions
     const custom = [...definitions.values()].flatMap(({ kinds }) => kinds)
-    this.#all = [...this.#builtIn, ...custom]
+    this.#all = [...this.#builtIn, ...preferredFirst(custom)]
     // The storage version by path; for built-in kinds the first listed. Both Event groups share a
     // path.
     const stored = new Map<string, Kind>()
@@ -102,6 +103,15 @@ export class KindTable {
       ...this.#builtIn.map((kind) => served(kind, true)),
     ])
   }
+}
+
+/** Discovery prefers a group's first version, whichever of the group's CRDs serves it. */
+function preferredFirst(kinds: readonly CustomKind[]): readonly CustomKind[] {
+  return [...groupBy(kinds, ({ group }) => group).values()].flatMap((ofGroup) =>
+    ofGroup.toSorted((a, b) =>
+      a.version === b.version ? 0 : compareVersions(a.version, b.version),
+    ),
+  )
 }
 
 function definitionOf(stored: StoredObject, known: Definition | undefined): Definition {

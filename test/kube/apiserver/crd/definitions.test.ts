@@ -52,6 +52,24 @@ void t.test('a deprecated version warns at each request', async (t) => {
   ])
 })
 
+void t.test("a group's preferred version is the highest of all its definitions", async (t) => {
+  const api = await start(t)
+  for (const [plural, name] of Object.entries({ as: 'v1beta1', bs: 'v1', cs: 'v1alpha1' })) {
+    const version = { name, served: true, storage: true, schema: { openAPIV3Schema: object({}) } }
+    const names = { plural, kind: `Of${plural}` }
+    await api.must('POST', DEFINITIONS, {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `${plural}.example.com` },
+      spec: { group: 'example.com', scope: 'Cluster', names, versions: [version] },
+    })
+  }
+  t.match(JSON.parse((await api.call('GET', '/apis/example.com')).text), {
+    preferredVersion: { version: /^v1$/ },
+    versions: [{ version: /^v1$/ }, { version: 'v1beta1' }, { version: 'v1alpha1' }],
+  })
+})
+
 void t.test('a write to the status keeps the metadata', async (t) => {
   const api = await start(t)
   await api.must(
