@@ -150,7 +150,7 @@ void t.test('three machines', { skip }, async (t) => {
       cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
       t.equal(await kubectl(containers), before, 'the same containers run')
       const files = 'cat /var/lib/keelson/pods/*/volumes/kubernetes.io~empty-dir/www/index.html'
-      const links = 'ls -L /var/log/containers/web-*_default_main-*.log | wc -l'
+      const links = 'ls -L /var/log/containers/web-*_shop_main-*.log | wc -l'
       await soon("their volumes and logs are at the kubelet's paths", async () => {
         return (await b.shell(`echo $(${files}; ${links})`)).trim() === 'served 1'
       })
