@@ -12,7 +12,7 @@ findmnt --raw --noheadings --output TARGET | grep -v binfmt_misc | section mount
 find /sys/fs/cgroup -maxdepth 2 -type d \( -path '*kube*' -o -path '*keelson*' \) | section cgroup
 systemctl list-units --all --plain --no-legend '*kube*' '*keelson*' 'cri-*' | section unit
 ps -eo comm= | grep -E 'containerd|node|MainThread|keelson|nft|^ip$|sleep-|httpd' | section process
-others='^/(root/.kube|var/lib/(docker|containerd|systemd)|var/log/(journal|notes|bystander.log)|(var/)?tmp/systemd-)'
+others='^/(root/.kube|var/lib/(docker|containerd|systemd|nfs)|srv/export|var/log/(journal|notes|bystander.log)|(var/)?tmp/systemd-)'
 find / -xdev -regextype egrep -regex "$others.*" -prune -o -print | section file
 others='^/run/((systemd|udev|docker|log)/|ufw.lock)'
 find /run -xdev -regextype egrep -regex "$others.*" -prune -o -print | section file

@@ -38,7 +38,7 @@ async function gatherFiles(): Promise<string> {
     cpSync(findProgram(name) ?? name, join(files, 'bin', name), { dereference: true })
   }
   cpSync('.cache/containerd-2', join(files, 'containerd-2'), { recursive: true, dereference: true })
-  for (const name of ['workloads.yaml', 'host-state.sh']) {
+  for (const name of ['workloads.yaml', 'nfs.yaml', 'host-state.sh']) {
     cpSync(join('test/vm', name), join(files, name))
   }
   writeFileSync(join(files, 'environment'), ENVIRONMENT)
@@ -124,6 +124,19 @@ await step('limits and CPU weights are those of the kubelet', async (t) => {
   const classes = `cd ${PODS}; cat kubepods-{pod*,burstable,besteffort}.slice/cpu.weight`
   t.equal(await vm.run(classes), '20\n10\n1', 'a Guaranteed pod, and the other two classes')
   t.equal(await vm.run(`cat ${PODS}/cpu.weight`), '39', 'all pods, on one CPU')
+})
+
+await step('a pod writes to an NFS export, which outlasts it', async (t) => {
+  await vm.run(`kubectl apply -f /mnt/nfs.yaml
+    kubectl wait --for=condition=Ready pod/nfs --timeout=300s
+    kubectl exec nfs -- sh -c 'echo inline >/inline/file'`)
+  t.equal(await vm.run('kubectl exec nfs -- cat /claimed/file'), 'inline')
+  const mounts =
+    'findmnt -rn -t nfs,nfs4 -o TARGET,FSTYPE | sed s,.*/volumes/,, | grep ^kubernetes | sort'
+  t.equal(await vm.run(mounts), 'kubernetes.io~nfs/export nfs\nkubernetes.io~nfs/inline nfs4')
+  t.equal(await vm.run('ls -d /var/lib/kubelet/pods/*/volumes/*/inline | wc -l'), '1')
+  await vm.run('kubectl delete -f /mnt/nfs.yaml')
+  t.equal(await vm.run('findmnt -t nfs,nfs4 || cat /srv/export/file'), 'inline')
 })
 
 await step('policies hold after systemctl reload nftables', async (t) => {

@@ -11,6 +11,8 @@ echo server | write /etc/hostname
 echo '127.0.0.1 localhost server' | write /etc/hosts
 echo '/dev/vdb /mnt ext4 ro 0 0' | write /etc/fstab
 sed -i 's/^ENABLED=no/ENABLED=yes/' "$root/etc/ufw/ufw.conf"
+mkdir -p "$root/srv/export"
+echo '/srv/export 10.0.0.2(rw,no_root_squash,no_subtree_check)' | write /etc/exports
 grep -q '^ann:' "$root/etc/passwd" || chroot "$root" useradd --create-home ann
 
 # The LAN has the range that Keelson 0.2 took for Services.

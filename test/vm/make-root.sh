@@ -19,8 +19,8 @@ install() {
 # What a user's server has.
 install linux-image-cloud-amd64 systemd-sysv dbus-user-session libpam-systemd udev kmod procps \
   apparmor nftables ufw docker.io ca-certificates curl
-# What the test needs: a way in, and the DNS server of the LAN.
-install qemu-guest-agent dnsmasq-base
+# What the test needs: a way in, the DNS server of the LAN, and NFS.
+install qemu-guest-agent dnsmasq-base nfs-kernel-server
 # It replaces resolv.conf, which apt still needs.
 cp -L "$root/etc/resolv.conf" "$root/tmp/resolv.conf"
 install systemd-resolved iproute2
