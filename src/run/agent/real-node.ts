@@ -14,6 +14,7 @@ import { NodeDevices } from '../../kube/node/devices/node-devices.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
+import { stopPredecessors } from '../../kube/node/static/predecessors.ts'
 import { StaticPods } from '../../kube/node/static/static-pods.ts'
 import type { StatsReader } from '../../kube/node/streams/agent-api.ts'
 import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
@@ -99,7 +100,7 @@ export class RealNode {
       health: this.#health,
       statusDelayMs: STATUS_DELAY_MS,
       allowedSysctls: flags.allowedUnsafeSysctls,
-      staticPods: await this.#staticPods(),
+      staticPods: await this.#staticPods(runtime),
       onPods: (pods) => {
         this.#pods = pods
         for (const listener of this.#listeners) pods.subscribe(listener)
@@ -119,7 +120,7 @@ export class RealNode {
   }
 
   /** Without a directory there are none, and the mirrors of earlier ones are deleted. */
-  async #staticPods(): Promise<StaticPods> {
+  async #staticPods(runtime: CriRuntime): Promise<StaticPods> {
     const {
       flags: { podManifestPath: dir },
       name: nodeName,
@@ -128,6 +129,7 @@ export class RealNode {
     if (dir === undefined) return pods
     const { followStaticPods } = await import('./static-manifests.ts')
     await followStaticPods(this.#world, { dir, nodeName }, (found) => pods.declare(found))
+    await stopPredecessors(this.#cri, runtime, pods)
     return pods
   }
 

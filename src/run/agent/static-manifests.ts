@@ -10,7 +10,7 @@ import { withDefaults } from '../../kube/api/defaults.ts'
 import type { Pod } from '../../kube/api/generated/core.ts'
 import { isObject, partOf, textIn } from '../../kube/api/json.ts'
 import { builtInKinds } from '../../kube/api/kinds.ts'
-import { CONFIG_SOURCE, CRITICAL_PRIORITY } from '../../kube/api/objects/pods.ts'
+import { CONFIG_HASH, CONFIG_SOURCE, CRITICAL_PRIORITY } from '../../kube/api/objects/pods.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
 import { referencedResource } from '../../kube/apiserver/admission/node-restriction/pods.ts'
 import { newPod } from '../../kube/apiserver/registry/new-pod.ts'
@@ -52,7 +52,7 @@ export function staticPodOf(document: JsonValue, nodeName: string, time: string)
     annotations: {
       ...partOf(own, 'annotations'),
       [CONFIG_SOURCE]: 'file',
-      'kubernetes.io/config.hash': uid,
+      [CONFIG_HASH]: uid,
     },
   }
   const spec = { ...partOf(given, 'spec'), nodeName }

@@ -4,6 +4,7 @@ import { ConfigMap, Event, Node, Pod, Service } from '../../../src/kube/api/gene
 import { KUBE_DNS } from '../../../src/kube/api/objects/cluster-dns.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import { amountsOf } from '../../../src/kube/api/objects/requests.ts'
+import { pidFile } from '../../../src/run/up/lan/init-script.ts'
 import type { PodCluster } from '../../../src/verify/bench/index.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 import { control } from './set-up.ts'
@@ -102,9 +103,12 @@ export const SETTINGS_CHECKS: Readonly<Record<string, Check>> = {
     t.equal(await starts(), 'first second', 'a deleted mirror and a broken file restart nothing')
 
     await control(cluster, 'isolate', 'node-5')
-    await control(cluster, 'kill', 'node-5', '--service=agent')
+    // The stopped agent never sees the change, so only the next one can end the old pod.
+    await run(`kill -STOP $(cat ${pidFile('agent')})`)
     await write(manifest('second').replace('"web"', '"web","labels":{"v":"3"}'))
+    await control(cluster, 'kill', 'node-5', '--service=agent')
     await box.until('it starts', async () => (await starts()) === 'first second second', 500)
+    await box.until('alone', async () => (await run('pgrep -c sleep; true')) === '1', 500)
     await control(cluster, 'heal', 'node-5')
     await box.podWhen('web-node-5', 'has its label', (pod) => pod.metadata.labels?.['v'])
     await run(`rm ${MANIFESTS}/web.yaml`)

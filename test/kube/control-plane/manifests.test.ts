@@ -79,6 +79,7 @@ void t.test('nothing is pruned while anything is wrong', async (t) => {
     [undefined, /manifests: ENOENT/],
     [{}, /has no .yaml, .yml or .json file/],
     [withB(''), /^b.yaml: it is empty/],
+    [withB(' \n'), /^b.yaml: it is empty/],
     [withB(map('b').slice(0, -5)), /^b.yaml: yaml: line 3/],
     [withB(map('b').slice(0, 30)), /^b.yaml: ConfigMap has no metadata.name/],
     [withB(map('b') + map('c')), /^b.yaml: the key apiVersion is repeated; is a --- missing/],
@@ -117,6 +118,19 @@ void t.test('what another machine declares, or a user has claimed, is not pruned
   t.same(await maps(), ['both', 'kept', 'replaced'])
   await sync({ 'a.yaml': '#' }, 'b')
   t.same(await maps(), ['kept', 'replaced'])
+})
+
+void t.test('a protected object keeps its namespace', async (t) => {
+  const { client, sync } = await start(t)
+  const kept = map('kept', 'namespace: team, annotations: {keelson.io/prune: "false"}')
+  const isGoing = async () =>
+    isDeleting((await client.get(Namespace, { name: 'team' })) as Namespace)
+  await sync({ 'a.yaml': kept, 'b.yaml': TEAM })
+  for (let round = 0; round < 2; round++)
+    t.same([await sync({ 'a.yaml': '#' }), await isGoing()], [[], false])
+  await client.delete(ConfigMap, { namespace: 'team', name: 'kept' })
+  await sync({ 'a.yaml': '#' })
+  t.ok(await isGoing())
 })
 
 void t.test('links are followed, also in a circle, and a broken one is a problem', async (t) => {

@@ -6,7 +6,8 @@ import { CHOSEN, split, type Choice } from './split.ts'
 import { isToken } from './syntax.ts'
 import { argument, pattern, word } from './words.ts'
 
-const DECODE_PATH = `http-request set-var(txn.path) 'path,url_dec,regsub("/([.]?/|[.]$)+","/",g)'`
+/** Servlet containers also drop the parameters after a `;` in each segment. */
+const DECODE_PATH = `http-request set-var(txn.path) 'path,url_dec,regsub(";[^/]*","",g),regsub("/([.]?/|[.]$)+","/",g)'`
 
 /**
  * The lines of an HTTP frontend that pass each request to the first route that matches. They come

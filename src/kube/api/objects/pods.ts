@@ -6,6 +6,8 @@ import { isDeleting } from './resource.ts'
 export const MIRROR = 'kubernetes.io/config.mirror'
 /** The annotation that is `file` on a static pod. */
 export const CONFIG_SOURCE = 'kubernetes.io/config.source'
+/** The annotation that repeats the uid of a static pod. */
+export const CONFIG_HASH = 'kubernetes.io/config.hash'
 /** The priority of `system-cluster-critical`, the lower of the two system classes. */
 export const CRITICAL_PRIORITY = 2_000_000_000
 

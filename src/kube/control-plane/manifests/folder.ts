@@ -58,7 +58,7 @@ export async function readFolder(dir: string, listing: Listing): Promise<Declare
     try {
       const bytes = await readFile(join(dir, file))
       // A file that is being written, or whose writer has failed, is often empty.
-      if (bytes.length === 0) problems.push(`${file}: it is empty`)
+      if (bytes.toString().trim() === '') problems.push(`${file}: it is empty`)
       else parts.push(parseManifestFile(bytes, file))
     } catch (error) {
       problems.push(errorText(error))

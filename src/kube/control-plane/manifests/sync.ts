@@ -104,9 +104,11 @@ export class Sync {
         name,
       } = entry
       try {
-        if (!keys.has(key) && (await remove(client, entry)))
-          log.info('pruned an object', { kind, namespace, name })
-        leaving.delete(key)
+        const outcome = keys.has(key) ? 'left' : await remove(client, entry)
+        if (outcome === 'pruned') log.info('pruned an object', { kind, namespace, name })
+        // It stays listed, so that its namespace and its definition stay in later rounds too.
+        if (outcome === 'protected') for (const one of containersOf(entry)) containers.add(one)
+        else leaving.delete(key)
       } catch (error) {
         problems.push(`cannot prune ${kind} ${name}: ${errorText(error)}`)
       }
@@ -145,17 +147,19 @@ function marked(manifest: Manifest): Manifest {
   return { ...manifest, object: withMetadata(manifest.object, { annotations, ...exported }) }
 }
 
-/** False for an object that is gone or kept, or that another of its name has replaced. */
-async function remove(client: KubeClient, entry: Entry): Promise<boolean> {
+/** An object is `left` if it is gone, or if another of its name has replaced it. */
+async function remove(client: KubeClient, entry: Entry): Promise<'pruned' | 'protected' | 'left'> {
   const object = await client.get(entry.resource, entry)
-  if (object?.metadata.annotations?.[PRUNE] !== 'true' || isDeleting(object)) return false
+  const mark = object?.metadata.annotations?.[PRUNE]
+  if (object === undefined || mark === undefined || isDeleting(object)) return 'left'
+  if (mark !== 'true') return 'protected'
   const preconditions = { uid: object.metadata.uid }
   try {
     await client.delete(entry.resource, entry, { preconditions, propagationPolicy: 'Background' })
   } catch (error) {
     if (!hasStatus(error, 404)) throw error
   }
-  return true
+  return 'pruned'
 }
 
 /** The refusal of a Secret may quote its values, which must reach neither log nor inventory. */

@@ -132,7 +132,11 @@ export class CriRuntime implements Runtime {
     const { cache, images, cgroups, volumes, shims, logsDir } = this.#parts
     images.abandon(podUid)
     await Promise.all([cgroups?.remove(podUid), removePodLogs(logsDir, podUid)])
-    await this.#parts.devices?.release(podUid)
+    await this.#parts.devices?.release(podUid).catch(async (error: unknown) => {
+      // A driver that is gone must not keep the pod's volumes from another node.
+      await volumes.release(podUid)
+      throw error
+    })
     await volumes.tearDown(podUid)
     cache.forget(podUid)
     this.probeCounts.forget(podUid)

@@ -21,6 +21,8 @@ export interface ReadyVolume {
   readonly image?: string | undefined
   /** Whether the path is a block device. */
   readonly isBlock?: boolean
+  /** Rejects if a look inside the volume would hang now. */
+  readonly check?: () => Promise<void>
   /** Called when the pod's labels, annotations or spec have changed. */
   readonly refresh?: () => void
 }
@@ -56,7 +58,11 @@ export async function containerMounts(
     }
     const hostPath = subPath === '' ? path : join(bindDir, `${index}`)
     if (subPath !== '') {
-      await bindSubPath(path, subPath, hostPath).catch((error: unknown) => {
+      const bind = async (): Promise<void> => {
+        await volume.check?.()
+        await bindSubPath(path, subPath, hostPath)
+      }
+      await bind().catch((error: unknown) => {
         const what = `volumeMount "${mount.name}" of container "${container.name}"`
         throw configError(`failed to prepare subPath for ${what}: ${errorText(error)}`)
       })

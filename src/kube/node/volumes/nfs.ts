@@ -7,6 +7,7 @@ import { findProgram, readMountTable, runProgram } from '../../../os/index.ts'
 
 /** mount.nfs gives up after two minutes, unless its options say otherwise. */
 const MOUNT_TIMEOUT_MS = 150_000
+const ANSWER_TIMEOUT_MS = 10_000
 
 /** The command that mounts an export. Throws if the server's name would be read as an option. */
 function nfsMountCommand(
@@ -36,4 +37,12 @@ export async function setUpNfs(
   await mkdir(dir, { recursive: true, mode: 0o750 })
   const signal = AbortSignal.any([ending, AbortSignal.timeout(MOUNT_TIMEOUT_MS)])
   await runProgram(nfsMountCommand(dir, source, mountOptions), { signal })
+}
+
+/** Rejects unless the export answers. A direct call would block one of the agent's threads. */
+export async function checkNfs(dir: string, ending: AbortSignal): Promise<void> {
+  const signal = AbortSignal.any([ending, AbortSignal.timeout(ANSWER_TIMEOUT_MS)])
+  await runProgram(['stat', '-f', dir], { signal }).catch((error: unknown) => {
+    throw signal.aborted ? new Error('the NFS server does not answer') : error
+  })
 }

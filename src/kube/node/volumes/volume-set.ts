@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { errorText } from '../../../base/index.ts'
+import { errorText, KeyedLock } from '../../../base/index.ts'
 import type { Container, NFSVolumeSource, Pod, Volume } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
@@ -23,7 +23,7 @@ import { setUpEmptyDir } from './empty-dir.ts'
 import { FileVolume, type VolumeWorld } from './file-volume.ts'
 import { setUpHostPath } from './host-path.ts'
 import { ensureBind, keepsLabels } from './mount-table.ts'
-import { setUpNfs } from './nfs.ts'
+import { checkNfs, setUpNfs } from './nfs.ts'
 import { volumePath, type VolumeType } from './paths.ts'
 
 const FILE_TYPES = ['configMap', 'secret', 'downwardAPI'] as const
@@ -44,6 +44,7 @@ export class VolumeSet {
   readonly #ending = new AbortController()
   readonly #volumes = new Map<string, Promise<ReadyVolume>>()
   readonly #files = new Map<string, FileVolume>()
+  readonly #mounting = new KeyedLock()
   /** The calls that may still create or mount something. */
   readonly #underWay = new Set<Promise<unknown>>()
   #pod: Pod
@@ -98,9 +99,15 @@ export class VolumeSet {
     return this.#track(containerMounts(container, (name) => this.#volume(name), expand, bindDir))
   }
 
-  /** Where a volume is on the node. Undefined unless it is set up, or on its way. */
+  /** Where a volume is on the node. Undefined unless it is set up, or on its way, and answers. */
   async pathOf(name: string): Promise<string | undefined> {
-    return (await this.#volumes.get(name)?.catch(() => undefined))?.path
+    try {
+      const volume = await this.#volumes.get(name)
+      await volume?.check?.()
+      return volume?.path
+    } catch {
+      return undefined
+    }
   }
 
   /** The raw block volumes of a container. */
@@ -171,8 +178,9 @@ export class VolumeSet {
     const { metadata, spec } = persistent
     if (spec.csi) return this.#setUpCsi({ pod, volume, persistent }, isReadOnly)
     if (spec.nfs) {
-      const source = { ...spec.nfs, readOnly: spec.nfs.readOnly === true || isReadOnly }
-      return this.#setUpNfs(metadata.name, source, spec.mountOptions ?? [])
+      // Another volume of the pod may write to the same claim, and shares this mount.
+      const mounted = await this.#setUpNfs(metadata.name, spec.nfs, spec.mountOptions ?? [])
+      return isReadOnly ? { ...mounted, isReadOnly } : mounted
     }
     const path = await setUpNodePath(persistent, use)
     if (spec.local) await this.#show(path, 'local', metadata.name)
@@ -186,8 +194,9 @@ export class VolumeSet {
     options: readonly string[],
   ): Promise<ReadyVolume> {
     const path = volumePath(this.#dirs.disk, 'nfs', name)
-    await setUpNfs(path, source, options, this.#world.signal)
-    return { path, isReadOnly: source.readOnly === true }
+    const { signal } = this.#world
+    await this.#mounting.hold([path], () => setUpNfs(path, source, options, signal))
+    return { path, isReadOnly: source.readOnly === true, check: () => checkNfs(path, signal) }
   }
 
   /** Makes a volume that lives at `path` visible where the kubelet has it. */

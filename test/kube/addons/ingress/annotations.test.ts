@@ -176,6 +176,8 @@ void t.test('source ranges and passwords', NEEDS_PROXY, async (t) => {
     ingress('part', {}),
     ingress('part.admin', LOGIN, '/admin'),
     ingress('part.bad', { ...LOGIN, 'use-regex': 'true' }, '/broken('),
+    ingress('whole', {}),
+    ingress('whole.bad', { ...LOGIN, 'use-regex': 'true' }, '/(admin|ops)(/.*)*'),
     ...Object.entries(closed).map(([name, values]) => ingress(name, values)),
   ])
   const other = { localAddress: '127.0.0.3' }
@@ -199,11 +201,13 @@ void t.test('source ranges and passwords', NEEDS_PROXY, async (t) => {
   const auth = 'md5:md5-secret'
   t.same([await get('map'), await get('map', '/', { auth })], ['401', 'a /'])
   t.equal(await get('part', '/open%20'), 'a /open%20')
-  for (const path of ['/admin', '//admin', '/%61dmin/x', '/././admin', '/%2fadmin']) {
+  for (const path of ['/admin', '//admin', '/%61dmin/x', '/././admin', '/%2fadmin', '/admin;x/y']) {
     t.equal(await get('part', path), '401', path)
   }
-  for (const path of ['/admin/%zz', '/admin%00']) t.equal(await get('part', path), '400', path)
+  for (const path of ['/admin/%zz', '/admin%00', '/open/..;/admin'])
+    t.equal(await get('part', path), '400', path)
   t.equal(await get('part', '/broken'), '503')
+  t.equal(await get('whole', '/admin'), '503')
 
   const events = eventsOf(plan).join('\n')
   for (const name of Object.keys(closed)) {

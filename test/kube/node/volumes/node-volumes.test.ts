@@ -148,12 +148,15 @@ exec mount --bind "${exported}" "$target"`
       mountOptions: ['vers=4.2'],
     })
     const claim = { persistentVolumeClaim: { claimName: 'files', readOnly: true } }
-    const pod = await createPod(world, [claim])
+    const pod = await createPod(world, [claim, { persistentVolumeClaim: { claimName: 'files' } }])
     const [path = ''] = await startVolumes(t, world, root).start(pod)
-    const { volumes, start } = startVolumes(t, world, root)
-    await start(pod)
+    const { volumes, start, mountsOf } = startVolumes(t, world, root)
+    t.match(await mountsOf(pod), [{ readonly: true }, { readonly: false }])
+    t.equal(await volumes.pathOf(pod.metadata.uid, 'v0'), path)
+    writeFileSync(join(bin, 'stat'), '#!/bin/sh\nexit 1', { mode: 0o755 })
+    t.equal(await volumes.pathOf(pod.metadata.uid, 'v0'), undefined, 'a dead one is not measured')
     t.match(path, /volumes\/kubernetes\.io~nfs\/files$/)
-    t.equal(read(bin, 'calls'), `-t nfs -o vers=4.2,ro [fd00::1]:/a ${path}\n`)
+    t.equal(read(bin, 'calls'), `-t nfs -o vers=4.2 [fd00::1]:/a ${path}\n`)
     await volumes.tearDown(pod.metadata.uid)
     t.strictSame([mountsIn(root), read(exported, 'f')], [[], 'kept'])
 

@@ -15,12 +15,17 @@ export interface Handling {
 export interface Entry extends Handling {
   readonly host: string
   readonly path?: PathMatch
+  /** The path whose place it takes in the order, if it stands for one that cannot be matched. */
+  readonly ranksAs?: string
 }
 
 const TO_HTTPS = { type: 'redirect', status: 308, scheme: 'https' } as const
 const BAD_REQUEST = { type: 'respond', status: 400 } as const
-/** A path that cannot be decoded. */
-const GARBLED = { type: 'pattern', value: '.*%(?:00|(?![0-9a-f]{2}))' } as const
+/** A path that cannot be decoded, or whose `..;` a servlet container takes for `..`. */
+const GARBLED = {
+  type: 'pattern',
+  value: '.*%(?:00|(?![0-9a-f]{2}))|.*/(?:[.]|%2e)(?:[.]|%2e)(?:;|%3b)',
+} as const
 /** A CA asks for this path in plain text, before there is a certificate. */
 const ACME_PATH = '/.well-known/acme-challenge'
 
@@ -33,7 +38,7 @@ export function routesOf(
   hasCertificate?: (host: string) => boolean,
 ): readonly Route[] {
   const guarded = new Set(entries.filter((one) => one.isGuarded).map(({ host }) => host))
-  const routes = entries.map(({ host, path, action, toHttps }): Route => {
+  const routes = entries.map(({ host, path, ranksAs, action, toHttps }) => {
     const isMoved =
       hasCertificate !== undefined &&
       (toHttps === 'always' || (toHttps === 'withCertificate' && hasCertificate(host))) &&
@@ -42,19 +47,24 @@ export function routesOf(
       host: hostMatchOf(host),
       path: path && guarded.has(host) ? decoded(path) : path,
     }
-    return { match, action: isMoved ? TO_HTTPS : action }
+    const ranked =
+      path && ranksAs !== undefined ? { ...match, path: { ...path, value: ranksAs } } : match
+    return { route: { match, action: isMoved ? TO_HTTPS : action }, match: ranked }
   })
   const refusals = [...guarded].map((host): Route => {
     return { match: { host: hostMatchOf(host), path: GARBLED }, action: BAD_REQUEST }
   })
-  return [...refusals, ...routes.toSorted(byPrecedence)].toSorted((a, b) =>
+  const ordered = routes.toSorted(byPrecedence).map(({ route }) => route)
+  return [...refusals, ...ordered].toSorted((a, b) =>
     byPrecedence({ match: { host: a.match.host } }, { match: { host: b.match.host } }),
   )
 }
 
 function decoded(path: PathMatch): PathMatch {
   const value =
-    path.type === 'pattern' ? path.value : unescape(path.value.replaceAll('%00', '%2500'))
+    path.type === 'pattern'
+      ? path.value
+      : unescape(path.value.replaceAll('%00', '%2500')).replace(/;[^/]*/g, '')
   return { ...path, value, isDecoded: true }
 }
 

@@ -147,7 +147,7 @@ export class IngressTranslation {
     if (handling.isGuarded !== true) return
     // Its requests must not fall to a shorter path that has no guard.
     const start = /^\/[\w/~-]{0,300}/.exec(value)?.[0] ?? '/'
-    this.#entries.push({ host, path: { type: 'pattern', value: start }, ...CLOSED })
+    this.#entries.push({ host, path: { type: 'pattern', value: start }, ranksAs: value, ...CLOSED })
   }
 
   /** A backend that cannot be found answers 503, as one without pods does. */
