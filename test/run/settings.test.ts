@@ -13,7 +13,7 @@ import {
 import { CONTROL_PLANE_SETTINGS } from '../../src/run/settings/control-plane.ts'
 import { INIT_SETTINGS } from '../../src/run/settings/machine.ts'
 import { OBJECT_SERVE_SETTINGS } from '../../src/run/settings/object-serve.ts'
-import type { Settings, Table } from '../../src/run/settings/setting.ts'
+import { readSettings, type Settings, type Table } from '../../src/run/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 import { controlPlaneFlags } from '../../src/run/up/member-flags.ts'
 
@@ -88,4 +88,13 @@ t.test('flags of init with which no member starts are refused before they are ke
   await t.rejects(check('--service-node-port-range=2-1'), /not a port range/)
   await t.rejects(check('--backup-to=', '--backup-keep=5'), /--backup-to/)
   await t.rejects(check('--encryption-provider-config=none.yaml'), /none\.yaml/)
+})
+
+void t.test("up checks its agents' flags, and makes their paths absolute", async (t) => {
+  const read = (...flags: string[]) => readSettings(UP_SETTINGS, { 'agent-flag': flags }).agentFlag
+  t.same(read('--pod-manifest-path=static', '--no-dns'), [
+    `--pod-manifest-path=${process.cwd()}/static`,
+    '--no-dns',
+  ])
+  t.throws(() => read('--system-reserved=memory=1GB'), /--system-reserved: want a quantity/)
 })

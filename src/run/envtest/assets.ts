@@ -1,6 +1,6 @@
 import { lstat, mkdir, open, realpath, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { findProgram, ifExists } from '../../os/index.ts'
+import { findProgram, hasCode, ifExists } from '../../os/index.ts'
 import { checkChoices } from '../control-plane/check-settings.ts'
 import { MAIN } from '../program-path.ts'
 import { quote } from '../up/lan/script.ts'
@@ -24,7 +24,9 @@ export async function writeAssets(given: string, controllers: readonly string[])
     ['etcd', [...keelson, 'server']],
     ['kube-apiserver', [...keelson, KUBE_APISERVER_COMMAND, ...chosen]],
   ])
-  await mkdir(dir, { recursive: true })
+  await mkdir(dir, { recursive: true }).catch((error: unknown) => {
+    throw hasCode(error, 'EEXIST') ? new Error(`${dir} is a file; name a folder`) : error
+  })
   for (const name of commands.keys()) {
     if (!(await isForeign(join(dir, name)))) continue
     throw new Error(`${join(dir, name)} is another program; remove it, or choose another folder`)

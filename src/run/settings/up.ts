@@ -1,14 +1,15 @@
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { between, directory, named, oneOf, toggle } from './kinds.ts'
-import { declare, without, type Settings } from './setting.ts'
+import { AGENT_SETTINGS } from './node.ts'
+import { argumentsOf, declare, readSettings, without, type Settings } from './setting.ts'
 
 /** The largest cluster that Kubernetes supports. */
 export const NODES_MAX = 5000
 
 const flags = declare<readonly string[]>({
   form: '<flag>',
-  parse: (given, earlier = []) => [...earlier, given],
+  parse: (given, earlier = []) => [...earlier, ...forAgent(given)],
 })
 
 /** The flags of `keelson up`. It chooses the addresses and files that it leaves out. */
@@ -50,3 +51,12 @@ export const UP_SETTINGS = {
 }
 
 export type UpSettings = Settings<typeof UP_SETTINGS>
+
+/** Refuses a bad value now, since the agents start much later, and in another working directory. */
+function forAgent(flag: string): readonly string[] {
+  const [, name = '', value = ''] = /^--([^=]+)=(.*)$/s.exec(flag) ?? []
+  if (!Object.hasOwn(AGENT_SETTINGS, name)) return [flag]
+  const given = { [name]: [value] }
+  readSettings(AGENT_SETTINGS, given)
+  return argumentsOf(AGENT_SETTINGS, given)
+}

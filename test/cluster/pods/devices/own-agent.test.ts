@@ -1,6 +1,10 @@
 import t from 'tap'
 import { Pod } from '../../../../src/kube/api/generated/core.ts'
-import { DeviceClass, DeviceTaintRule } from '../../../../src/kube/api/generated/resource.ts'
+import {
+  DeviceClass,
+  DeviceTaintRule,
+  ResourceSlice,
+} from '../../../../src/kube/api/generated/resource.ts'
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import { TOOLS } from '../images.ts'
 import { IDLE, shell } from '../pod-box.ts'
@@ -18,6 +22,9 @@ await runDeviceSuite(t, 'keelson', {
       ],
     })
     const { status } = await box.start('claimer', WITH_GADGET)
+    const pool = { name: 'old', generation: 1, resourceSliceCount: 1 }
+    const spec = { driver: 'absent.example.com', nodeName: 'node-1', pool }
+    await box.create(ResourceSlice, { metadata: { name: 'orphan' }, spec })
     await control(cluster, 'kill', 'node-1', '--service=agent')
     await box.start('new', { containers: [widgets(2)] })
     t.equal(await box.sh('new', 'echo $WIDGETS'), 'full,null')
@@ -106,5 +113,14 @@ await runDeviceSuite(t, 'keelson', {
   async 'a plugin that has ended offers nothing'(box) {
     await end(box, 'plugin')
     await counts(box, 3, 0)
+  },
+
+  async 'the slices of a driver that has not returned to the new agent are deleted'(box, t) {
+    await box.until('the orphan is gone', () => box.get(ResourceSlice, 'orphan') === undefined)
+    const { items } = await box.client.list(ResourceSlice)
+    t.same(
+      items.map(({ spec }) => spec.driver),
+      ['gadget.example.com'],
+    )
   },
 })

@@ -30,6 +30,12 @@ export const NODE_FILES: readonly PodScenario[] = [
         `cat ${link}`,
         /^\S+ stdout F hello$/,
       )
+      await box.prints(
+        'by its whole path',
+        'shipper',
+        `readlink ${link}`,
+        /^\/var\/log\/pods\/\S+\/main\/0.log$/,
+      )
       await box.request('DELETE', 'pods/talker')
       await box.prints('it goes', 'shipper', `test -L ${link} || echo gone`, 'gone')
     },
