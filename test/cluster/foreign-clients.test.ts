@@ -161,7 +161,7 @@ async function ctlLease(t: Test, ctl: Etcdctl, key: Key): Promise<void> {
   const shortId = short.split(' ')[1] ?? ''
   await ctl.out(['put', key('short'), 'v', `--lease=${shortId}`])
   const gone = ctl.start(['watch', key('short')])
-  await gone.says('DELETE', 10_000)
+  await gone.says('\n\n', 10_000)
   t.equal(gone.stdout, `DELETE\n${key('short')}\n\n`, 'a lease that nobody keeps ends')
   await gone.end('SIGINT')
 }

@@ -136,7 +136,7 @@ await step('a pod writes to an NFS export, which outlasts it', async (t) => {
   t.equal(await vm.run(mounts), 'kubernetes.io~nfs/export nfs\nkubernetes.io~nfs/inline nfs4')
   t.equal(await vm.run('ls -d /var/lib/kubelet/pods/*/volumes/*/inline | wc -l'), '1')
   await vm.run('kubectl delete -f /mnt/nfs.yaml')
-  t.equal(await vm.run('findmnt -t nfs,nfs4 || cat /srv/export/file'), 'inline')
+  t.equal(await vm.run('findmnt -t nfs,nfs4 || true; cat /srv/export/file'), 'inline')
 })
 
 await step('policies hold after systemctl reload nftables', async (t) => {

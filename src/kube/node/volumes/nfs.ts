@@ -18,7 +18,8 @@ function nfsMountCommand(
   if (server.startsWith('-')) throw new Error(`"${server}" is no name of an NFS server`)
   const options = [...mountOptions, ...(readOnly === true ? ['ro'] : [])]
   const source = `${isIPv6(server) ? `[${server}]` : server}:${path}`
-  return ['mount', '-t', 'nfs', ...(options.length > 0 ? ['-o', options.join()] : []), source, dir]
+  const optionWords = options.length > 0 ? ['-o', options.join()] : []
+  return ['mount', '-t', 'nfs', '-n', ...optionWords, source, dir]
 }
 
 /** Mounts an export, unless it is mounted. It never touches the export, whose server may hang. */

@@ -236,10 +236,8 @@ void t.test('each field without effect is named', async (t) => {
   t.strictSame(
     ignoredFields(pod, features).map(({ message }) => message.split(' ')[0]),
     [
-      'spec.resourceClaims',
       'spec.containers{main}.resources.limits.memory',
       'spec.containers{main}.securityContext.seLinuxOptions',
-      'spec.containers{main}.resources.claims',
       'spec.containers{main}.lifecycle.stopSignal',
     ],
   )

@@ -156,7 +156,7 @@ exec mount --bind "${exported}" "$target"`
     writeFileSync(join(bin, 'stat'), '#!/bin/sh\nexit 1', { mode: 0o755 })
     t.equal(await volumes.pathOf(pod.metadata.uid, 'v0'), undefined, 'a dead one is not measured')
     t.match(path, /volumes\/kubernetes\.io~nfs\/files$/)
-    t.equal(read(bin, 'calls'), `-t nfs -o vers=4.2 [fd00::1]:/a ${path}\n`)
+    t.equal(read(bin, 'calls'), `-t nfs -n -o vers=4.2 [fd00::1]:/a ${path}\n`)
     await volumes.tearDown(pod.metadata.uid)
     t.strictSame([mountsIn(root), read(exported, 'f')], [[], 'kept'])
 
