@@ -100,12 +100,18 @@ export const NODE_SETTINGS = {
     }),
     'system-reserved': reservation(
       undefined,
-      'kept from pods for the host, as cpu=200m,memory=1Gi',
+      'resources that pods leave to the host, as cpu=200m,memory=1Gi',
     ),
-    'kube-reserved': reservation(undefined, 'the same for Keelson and containerd'),
+    'kube-reserved': reservation(undefined, 'resources that pods leave to Keelson and containerd'),
     'eviction-hard': thresholds(DEFAULT_THRESHOLDS, 'evict pods when less than this is free'),
-    'eviction-soft': thresholds(undefined, 'evict pods when less than this is free for a while'),
-    'eviction-soft-grace-period': gracePeriods(undefined, 'that while, as memory.available=1m'),
+    'eviction-soft': thresholds(
+      undefined,
+      'evict pods when less than this stays free for a grace period',
+    ),
+    'eviction-soft-grace-period': gracePeriods(
+      undefined,
+      'how long each soft threshold may be crossed, as memory.available=1m',
+    ),
     'eviction-max-pod-grace-period': count(
       '0',
       'seconds that a pod gets to end after a soft eviction',

@@ -178,15 +178,16 @@ function byHints(targets: readonly Hinted[], { name, zone }: ProxyNode): Target[
     ['forNodes', name],
     ['forZones', zone],
   ] as const
-  const near = places
+  const preferred = places
     .filter(([field]) => ready.every(({ hints }) => hints?.[field]?.length))
     .map(([field, own]) =>
       ready.filter(({ hints }) => hints?.[field]?.some((one) => one.name === own)),
     )
     .find((some) => some.length > 0)
+  const near = new Set(preferred ?? targets)
   return targets.map((hinted) => {
     const { hints: _, ...target } = hinted
-    return near === undefined || near.includes(hinted) ? target : { ...target, isFar: true }
+    return near.has(hinted) ? target : { ...target, isFar: true }
   })
 }
 

@@ -10,7 +10,8 @@ export function* judgeAllocation(
   { lifetime, before, now }: Step<ResourceClaim>,
   history: ClusterHistory,
 ): Iterable<Check> {
-  const [old, own] = [devicesOf(before), devicesOf(now)]
+  const old = devicesOf(before)
+  const own = devicesOf(now)
   if (old.join() === own.join()) return
   const { object: claim } = lifetime
   const rivals = history
