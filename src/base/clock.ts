@@ -36,3 +36,23 @@ export function sleep(clock: Clock, milliseconds: number, signal?: AbortSignal):
     signal?.addEventListener('abort', onAbort, { once: true })
   })
 }
+
+/** Resolves after `ms`, when the signal aborts, or at a call of the function that `onWake` gets. */
+export function nap(
+  clock: Clock,
+  ms: number,
+  signal: AbortSignal,
+  onWake: (wake: () => void) => void,
+): Promise<void> {
+  if (signal.aborted) return Promise.resolve()
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      timer.cancel()
+      signal.removeEventListener('abort', wake)
+      resolve()
+    }
+    const timer = clock.after(ms, wake)
+    signal.addEventListener('abort', wake)
+    onWake(wake)
+  })
+}

@@ -16,6 +16,7 @@ import { kubeconfigCommand } from './commands/kubeconfig.ts'
 import { initCommand, joinCommand, upgradeCommand } from './commands/join.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
+import { certificateCommand } from './commands/certificate.ts'
 import { machineCommand } from './commands/machine.ts'
 import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
@@ -59,6 +60,7 @@ function commands(): readonly Command[] {
     tokenCommand(),
     joinCommand(),
     machineCommand(),
+    certificateCommand(),
     upgradeCommand(),
     resetCommand(),
     agentCommand(),

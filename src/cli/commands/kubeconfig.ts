@@ -29,7 +29,7 @@ export function kubeconfigCommand(): Command {
     )
     .option(
       '--days <count>',
-      'how long it is valid; it cannot be revoked',
+      'how long it is valid, unless it is revoked',
       between(1, DAYS_MAX),
       365,
     )

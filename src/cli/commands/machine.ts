@@ -48,7 +48,14 @@ async function removeMachine(
   })
   await confirmLosses(losses, flags.yes ?? false)
   await removal.run((progress) => console.error(printable(progress)))
-  const json = { removed: name, volumes: removal.volumes }
+  if (removal.isMember) {
+    console.error(`the admin.kubeconfig of ${printable(name)} and its copies no longer work`)
+    console.error(
+      "warning: it still has the cluster's keys, and can sign itself new certificates; " +
+        'only keelson certificate rotate takes them away',
+    )
+  }
+  const json = { removed: name, volumes: removal.volumes, hasKeys: removal.isMember }
   const done = `removed ${printable(name)}; if it still runs, run keelson reset there`
   await show({ json, head: ['done'], rows: [[done]] }, flags.output)
 }

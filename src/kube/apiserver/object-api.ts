@@ -6,7 +6,7 @@ import { Configured } from './admission/matching/configurations.ts'
 import { ApiError } from './api-error.ts'
 import { AuditTrail, type AuditLog } from './audit/trail.ts'
 import { authenticate } from './authn/authenticate.ts'
-import { isRemovedNode } from './authn/removed-nodes.ts'
+import { Revocations } from './authn/revocations.ts'
 import { ISSUER } from './authn/tokens.ts'
 import { ANONYMOUS, type User } from './authn/user.ts'
 import { isPrivileged, refusalOf } from './authz/authorize.ts'
@@ -49,6 +49,7 @@ export interface ObjectApiOptions {
  * authenticates, authorizes, applies flow control, and then dispatches.
  */
 export class ObjectApi implements RequestHandler {
+  readonly access: Revocations
   readonly #context: ApiContext
   readonly #places: readonly ObjectStorage[]
   readonly #configMaps: ObjectStorage
@@ -68,6 +69,7 @@ export class ObjectApi implements RequestHandler {
     this.#context = context
     this.#places = [context, ...elsewhere.values()]
     this.#configMaps = elsewhere.get('configmaps/') ?? context
+    this.access = new Revocations(this.#configMaps.registry, (token) => this.#readToken(token))
     this.#options = options
     this.#health = new Health(this.#places, context.clock)
     const lookup = new CacheLookup(context, false)
@@ -113,7 +115,7 @@ export class ObjectApi implements RequestHandler {
     const { url, query, target, action } = info
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
     // Clients look for the headers on `/livez/ping`, and then drop their own rate limit.
-    const user = health === undefined ? await this.#userOf(request, trail) : ANONYMOUS
+    const user = health === undefined ? await this.#userOf(request, info, trail) : ANONYMOUS
     if (info.isWatch || !info.isLong) notes.flowHeaders = this.#flow.classify(user, action).headers
     if (health !== undefined) return health
     let decision = this.#context.authorize(user, action)
@@ -147,22 +149,33 @@ export class ObjectApi implements RequestHandler {
   }
 
   /** Authenticates the request, and applies impersonation if the user is allowed to. */
-  async #userOf(request: ApiRequest, trail: AuditTrail | undefined): Promise<User> {
-    const { readBearer, policy, authorize } = this.#context
+  async #userOf(
+    request: ApiRequest,
+    info: RequestInfo,
+    trail: AuditTrail | undefined,
+  ): Promise<User> {
+    const { policy, authorize } = this.#context
     const user = await authenticate(request, async (token) => {
-      return (await readBearer(token, [ISSUER])).user
+      const holder = await this.#readToken(token)
+      if (holder && info.isLong) this.access.noteToken(request.peer, holder.name, token)
+      return holder
     })
     if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
     trail?.authenticated(user)
     const isPlain = isPrivileged(user) && request.headers['impersonate-user'] === undefined
     // An unloaded cache has no bindings, and clients do not retry after a 403.
     for (const cache of policy.caches) if (cache.revision === 0 && !isPlain) await loaded(cache)
-    if (isRemovedNode(request.peer, this.#configMaps.registry)) {
-      throw new ApiError('Unauthorized', 'Unauthorized')
-    }
+    // An administrator's certificate may be revoked too.
+    const { registry } = this.#configMaps
+    if (registry.revision === 0 && info.target !== undefined) await loaded(registry)
+    if (this.access.refuses(request.peer)) throw new ApiError('Unauthorized', 'Unauthorized')
     const other = impersonatedUser(request, user, authorize)
     if (other !== undefined) trail?.impersonates(other)
     return other ?? user
+  }
+
+  async #readToken(token: string): Promise<User | undefined> {
+    return (await this.#context.readBearer(token, [ISSUER])).user
   }
 
   #apiError({ url }: ApiRequest, error: unknown): ApiError {

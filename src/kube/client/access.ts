@@ -2,6 +2,8 @@
 export interface Credentials {
   readonly cert?: string | undefined
   readonly key?: string | undefined
+  /** Replaces the `ca` of the access, for a client that follows a rotation. */
+  readonly ca?: string | undefined
   /** The value of the `Authorization` header. */
   readonly authorization?: string | undefined
 }

@@ -9,6 +9,8 @@ export interface AdminKubeconfig {
   readonly keysDir: string
   /** The URL of the API. */
   readonly server: string
+  /** The member whose removal revokes it. */
+  readonly machine?: string
 }
 
 /**
@@ -19,11 +21,13 @@ export async function maintainAdminKubeconfig(
   kubeconfig: AdminKubeconfig,
   world: RenewalWorld,
 ): Promise<void> {
-  await write(kubeconfig)
-  void keepRenewed('admin kubeconfig', () => write(kubeconfig), world)
+  await writeAdminKubeconfig(kubeconfig)
+  void keepRenewed('admin kubeconfig', () => writeAdminKubeconfig(kubeconfig), world)
 }
 
-async function write({ file, keysDir, server }: AdminKubeconfig): Promise<void> {
-  const text = await kubeconfigText(keysDir, server, { name: 'admin', groups: [MASTERS] })
+/** Writes it once, with a new certificate. */
+export async function writeAdminKubeconfig(kubeconfig: AdminKubeconfig): Promise<void> {
+  const { file, keysDir, server, machine } = kubeconfig
+  const text = await kubeconfigText(keysDir, server, { name: 'admin', groups: [MASTERS], machine })
   await replaceFile(file, Buffer.from(text))
 }

@@ -29,6 +29,7 @@ import {
   schedulerMetrics,
 } from './component-metrics.ts'
 import { OWN_LEASE, runControllers } from './controllers.ts'
+import { withRootCa } from './root-ca.ts'
 
 /** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
 export const API_SERVER_USER = 'keelson-controllers'
@@ -82,12 +83,12 @@ export class Components {
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const startAddons = (add: AddControllers): void => this.#startAddons(own, add)
     this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities, startAddons))
+    const signing = withTokenSigner(controllers, (account, secret) => {
+      return this.#server.tokens.issueForSecret(account.namespace, account, secret)
+    })
     const manager = runControllerManager(this.#worldOf(MANAGER_USER), {
       holder,
-      controllers: withTokenSigner(controllers, (account, secret) => {
-        return this.#server.tokens.issueForSecret(account.namespace, account, secret)
-      }),
-      rootCa: authorities.clients,
+      controllers: withRootCa(signing, authorities),
       clientOf: (name) => new KubeClient(this.#clientOf(controllerUser(name), MANAGER_USER)),
     })
     if (controllers.length > 0) this.#managers.set(MANAGER_LEASE, manager)

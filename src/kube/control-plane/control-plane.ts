@@ -1,6 +1,8 @@
-import type { Clock, Log } from '../../base/index.ts'
+import { join } from 'node:path'
+import { errorText, type Clock, type Log } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { realRandom } from '../../os/index.ts'
+import { realRandom, textOrEmpty } from '../../os/index.ts'
+import { followFiles } from '../../rpc/index.ts'
 import { MASTERS } from '../apiserver/authn/user.ts'
 import { egressDialer } from '../apiserver/connect/dialer.ts'
 import {
@@ -12,7 +14,7 @@ import {
   type ServiceRanges,
 } from '../apiserver/index.ts'
 import { ApiAuthority, type ApiKeys } from '../pki/authority.ts'
-import { keepRenewed } from '../pki/renewal.ts'
+import { keepRenewed, type RenewalWorld } from '../pki/renewal.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { withInformers } from '../client/cache/informers.ts'
 import { KubeClient } from '../client/kube-client.ts'
@@ -76,8 +78,12 @@ export async function startControlPlane(
   const firstKeys = await loadKeys()
   let identities = await issueIdentities(firstKeys, hosts, options)
   const addresses = clusterAddresses(listeners[0].boundUrl, ranges, advertiseAddress)
-  const { authorities } = identities
-  const { api, places, ready, close } = assembleControlPlane({
+  const onAuthorities: (() => void)[] = []
+  const authorities = {
+    ...identities.authorities,
+    onChange: (listener: () => void) => void onAuthorities.push(listener),
+  }
+  const { api, places, tokens, ready, close } = assembleControlPlane({
     ...options,
     client: options.main,
     clock,
@@ -103,10 +109,17 @@ export async function startControlPlane(
     log.info('serving objects', { address: listener.boundUrl })
     servers.push(server)
   }
-  const renew = async (): Promise<void> => {
-    identities = await issueIdentities(await loadKeys(), hosts, options)
+  const renewOnce = async (): Promise<void> => {
+    const loaded = await loadKeys()
+    identities = await issueIdentities(loaded, hosts, options)
+    tokens.replaceKeys(loaded.tokenKey)
     for (const server of servers) server.replaceTls(identities.serving)
+    Object.assign(authorities, identities.authorities)
+    for (const listener of onAuthorities) listener()
   }
+  let renewed = Promise.resolve()
+  const renew = (): Promise<void> => (renewed = renewed.then(renewOnce, renewOnce))
+  if (typeof keys === 'string') followKeys(keys, firstKeys, renew, world)
   void keepRenewed('Kubernetes API server', renew, world)
   if (compactionMs > 0) {
     for (const { client } of places) void compactHistory(client, compactionMs, world)
@@ -133,4 +146,27 @@ export async function startControlPlane(
       await Promise.all([...servers.map((server) => server.close()), close()])
     },
   }
+}
+
+/** Each step of a rotation ends by changing the token keys. */
+function followKeys(
+  folder: string,
+  first: ApiKeys,
+  renew: () => Promise<void>,
+  { log, signal }: RenewalWorld,
+): void {
+  const file = join(folder, 'sa.key')
+  let known = first.tokenKey
+  const check = (): void => {
+    const now = textOrEmpty(file)
+    // Without the file, a renewal would make a key that no other server has.
+    if (now === known || now === '') return
+    known = now
+    renew().then(
+      () => log.info('loaded changed keys', { folder }),
+      (error: unknown) => log.warn('cannot load the changed keys', { error: errorText(error) }),
+    )
+  }
+  signal.addEventListener('abort', followFiles([file], check))
+  check()
 }

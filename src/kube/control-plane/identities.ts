@@ -27,7 +27,7 @@ export interface OutsideTls {
 
 /** Issues fresh certificates from the CAs. `hosts` go into the serving certificate. */
 export async function issueIdentities(
-  { main, frontProxy: proxy }: ApiKeys,
+  { main, frontProxy: proxy, bridge = '' }: ApiKeys,
   hosts: readonly string[],
   outside: OutsideTls = {},
 ): Promise<Identities> {
@@ -39,7 +39,7 @@ export async function issueIdentities(
   const clients = outside.clientCa === undefined ? main.cert : `${main.cert}\n${outside.clientCa}`
   return {
     authorities: { clients, frontProxy: proxy.cert },
-    serving: { ...serving, ca: clients },
+    serving: { ...serving, cert: `${serving.cert}\n${bridge}`.trim(), ca: clients },
     frontProxy,
     nodeClient: { ...nodeClient, ca: main.cert },
     sign: (grant) => main.sign(grant),

@@ -4,17 +4,19 @@ import { existsSync } from 'node:fs'
 import { readFile, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
+  AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   KeyUsageFlags,
   KeyUsagesExtension,
+  PemConverter,
   PublicKey,
   SubjectKeyIdentifierExtension,
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509'
 import { errorText } from '../../base/index.ts'
-import { createFile, makeFolder, syncFolder } from '../../os/index.ts'
+import { createFile, makeFolder, syncFolder, textOrEmpty } from '../../os/index.ts'
 import type { Grant } from '../api/objects/signing-requests.ts'
 import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
 import { grantedLeaf, literalName, signLeaf, type Leaf } from './leaf.ts'
@@ -22,6 +24,10 @@ import { grantedLeaf, literalName, signLeaf, type Leaf } from './leaf.ts'
 const AUTHORITY_DAYS = 3650
 const MAIN_NAME = 'keelson-objects'
 const FRONT_PROXY_NAME = 'keelson-front-proxy'
+/** The subject of a CA that a rotation has made. */
+const SUCCESSOR = /^CN=keelson-[a-z-]+@\d+$/
+/** During a rotation, the new CA's certificate as the old CA has signed it. */
+export const BRIDGE_FILE = 'bridge.crt'
 /** How long an issued certificate is valid. */
 export const CERTIFICATE_DAYS = 365
 
@@ -35,14 +41,18 @@ export interface KeyPair {
 export interface ApiKeys {
   readonly main: ApiAuthority
   readonly frontProxy: ApiAuthority
-  /** The PEM key that signs service account tokens. */
+  /** The PEM key that signs service account tokens, and then any others that are accepted. */
   readonly tokenKey: string
+  /** Sent after a serving certificate, for clients that know only the old CA. */
+  readonly bridge?: string
 }
 
 /** The identity that a certificate asserts. */
 export interface Subject {
   readonly name: string
   readonly groups?: readonly string[]
+  /** The member whose removal revokes the certificate. */
+  readonly machine?: string | undefined
   /** DNS names and IP addresses of a server. Without them, the certificate is a client's. */
   readonly hosts?: readonly string[]
   /** A server that also presents the certificate as a client, as a node does. */
@@ -60,8 +70,15 @@ export interface Subject {
 export class ApiAuthority {
   readonly #certificate: X509Certificate
   readonly #key: webcrypto.CryptoKey
+  /** The CAs that are trusted as well, during a rotation. */
+  readonly #others: readonly X509Certificate[]
 
-  private constructor(certificate: X509Certificate, key: webcrypto.CryptoKey) {
+  private constructor(
+    certificate: X509Certificate,
+    key: webcrypto.CryptoKey,
+    others: readonly X509Certificate[] = [],
+  ) {
+    this.#others = others
     this.#certificate = certificate
     this.#key = key
   }
@@ -78,8 +95,13 @@ export class ApiAuthority {
     const keys = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKeys)
     // The certificate is written last, so its presence implies the key's.
     if (isNew) await createFile(certFile, pemBytes(await selfSign(name, keys)))
-    let certificate = await parseFile(certFile, 'a certificate', (pem) => new X509Certificate(pem))
-    if (lacksStrictExtensions(certificate, name)) {
+    const trusted = await parseFile(certFile, 'a certificate', trustedIn)
+    // A rotation replaces one file at a time, so the key says which CA signs.
+    const spki = Buffer.from(await webcrypto.subtle.exportKey('spki', keys.publicKey))
+    let certificate =
+      trusted.find((one) => spki.equals(Buffer.from(one.publicKey.rawData))) ?? trusted[0]
+    const others = trusted.filter((one) => one !== certificate)
+    if (others.length === 0 && lacksStrictExtensions(certificate, name)) {
       // Signing with another key would replace the CA that every kubeconfig trusts.
       if (
         !(await certificate.verify({ publicKey: keys.publicKey, signatureOnly: true }, webcrypto))
@@ -89,7 +111,7 @@ export class ApiAuthority {
       certificate = await selfSign(name, keys)
       await replaceIfWritable(certFile, pemBytes(certificate))
     }
-    return new ApiAuthority(certificate, keys.privateKey)
+    return new ApiAuthority(certificate, keys.privateKey, others)
   }
 
   /**
@@ -109,12 +131,13 @@ export class ApiAuthority {
 
   /** Opens the CAs and the token key in `folder`, and creates those that are missing. */
   static async openAll(folder: string): Promise<ApiKeys> {
-    const [main, frontProxy, tokenKey] = await Promise.all([
+    // A rotation writes this file last, so the CAs are at least as new.
+    const tokenKey = await ApiAuthority.tokenKey(folder)
+    const [main, frontProxy] = await Promise.all([
       ApiAuthority.open(folder),
       ApiAuthority.frontProxy(folder),
-      ApiAuthority.tokenKey(folder),
     ])
-    return { main, frontProxy, tokenKey }
+    return { main, frontProxy, tokenKey, bridge: textOrEmpty(join(folder, BRIDGE_FILE)) }
   }
 
   /** Creates CAs and a token key that exist only in memory. */
@@ -131,15 +154,38 @@ export class ApiAuthority {
     return { main, frontProxy, tokenKey }
   }
 
-  /** The CA certificate as PEM. */
+  /** The CA certificate as PEM, and during a rotation the other trusted one after it. */
   get cert(): string {
-    return this.#certificate.toString('pem')
+    return [this.#certificate, ...this.#others].map((one) => one.toString('pem')).join('\n')
+  }
+
+  /** Creates the CA that is to replace this one, and its certificate as signed by this one. */
+  async successor(name: string, id: number): Promise<KeyPair & { readonly bridge: string }> {
+    const keys = await newKeys()
+    const certificate = await selfSign(`${name}@${id}`, keys)
+    const ownId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
+    const issuerId = ownId === undefined ? [] : [new AuthorityKeyIdentifierExtension(ownId)]
+    const bridge = await X509CertificateGenerator.create(
+      {
+        ...validFor(AUTHORITY_DAYS),
+        subject: certificate.subjectName,
+        issuer: this.#certificate.subjectName,
+        publicKey: keys.publicKey,
+        signingKey: this.#key,
+        signingAlgorithm: algorithm,
+        extensions: [...certificate.extensions, ...issuerId],
+      },
+      webcrypto,
+    )
+    const cert = certificate.toString('pem')
+    return { cert, key: await keyText(keys), bridge: bridge.toString('pem') }
   }
 
   /** Generates a key and signs a certificate for it. */
   async issue({
     name,
     groups = [],
+    machine,
     hosts = [],
     isAlsoClient,
     days = CERTIFICATE_DAYS,
@@ -148,10 +194,15 @@ export class ApiAuthority {
     const isServer = hosts.length > 0
     const purposes = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
     if (isServer && isAlsoClient === true) purposes.push(ExtendedKeyUsage.clientAuth)
+    const units = machine === undefined ? [] : [['OU', machine] as const]
     const keys = await newKeys()
     const cert = await this.#certify({
       ...validFor(days, earlierMs),
-      subject: literalName([...groups.map((group) => ['O', group] as const), ['CN', name]]),
+      subject: literalName([
+        ...groups.map((group) => ['O', group] as const),
+        ...units,
+        ['CN', name],
+      ]),
       publicKey: await PublicKey.create(keys.publicKey, webcrypto),
       usages: KeyUsageFlags.digitalSignature,
       purposes,
@@ -174,6 +225,17 @@ export class ApiAuthority {
 async function createKeyFile(file: string): Promise<void> {
   await makeFolder(dirname(file))
   await createFile(file, Buffer.from(await keyText(await newKeys())))
+}
+
+/** Outside a rotation only the first counts: an operator's CA may be followed by its issuers. */
+function trustedIn(pem: string): readonly [X509Certificate, ...X509Certificate[]] {
+  const first = new X509Certificate(pem)
+  const others = PemConverter.decodeWithHeaders(pem)
+    .filter(({ type }) => type === PemConverter.CertificateTag)
+    .slice(1)
+    .map(({ rawData }) => new X509Certificate(rawData))
+  const isRotating = [first, ...others].some(({ subject }) => SUCCESSOR.test(subject))
+  return isRotating ? [first, ...others] : [first]
 }
 
 async function parseFile<T>(

@@ -2,6 +2,7 @@ import 'reflect-metadata'
 import { createPublicKey, randomBytes, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 import { PemConverter } from '@peculiar/x509'
+import { timedSerial } from '../../base/index.ts'
 
 const DAY_MS = 24 * 3_600_000
 /** Certificates are backdated, because a client's clock may be behind. */
@@ -35,8 +36,7 @@ export async function readKeys(text: string): Promise<webcrypto.CryptoKeyPair> {
 export function validFor(days: number, earlierMs: number = EARLIER_MS) {
   const now = Date.now()
   return {
-    // The first byte keeps the DER integer positive and minimal.
-    serialNumber: `01${randomBytes(16).toString('hex')}`,
+    serialNumber: timedSerial(now, randomBytes(12)),
     notBefore: new Date(now - earlierMs),
     notAfter: new Date(now + days * DAY_MS),
   }

@@ -33,6 +33,11 @@ export interface ServerTls extends TlsRange {
   readonly clientCaFile?: string
   /** Further requirements for the client's certificate. */
   readonly clientRules?: ClientRules
+  /**
+   * A JSON object of common names and times. A certificate that was issued to a name until its time
+   * is refused. Open connections are closed then, and also when their CA leaves `clientCaFile`.
+   */
+  readonly revokedNamesFile?: string
 }
 
 /** The names that a trusted certificate must have. */

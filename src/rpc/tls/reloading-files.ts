@@ -1,4 +1,6 @@
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync, unwatchFile, watchFile } from 'node:fs'
+
+const FOLLOW_MS = 1000
 
 /**
  * A value built from files, and rebuilt when one of them changes. `get` checks the files on every
@@ -45,6 +47,15 @@ export class ReloadingFiles<T> {
   #read(): T {
     return this.#make(this.#paths.map((path) => readFileSync(path)))
   }
+}
+
+/**
+ * Calls `listener` within a second of a change of any file, also of one that is replaced or does
+ * not exist yet. Returns a function to stop that.
+ */
+export function followFiles(paths: readonly string[], listener: () => void): () => void {
+  for (const path of paths) watchFile(path, { interval: FOLLOW_MS, persistent: false }, listener)
+  return () => paths.forEach((path) => unwatchFile(path, listener))
 }
 
 /** Changes when the file changes, or when a symbolic link on its path does. */

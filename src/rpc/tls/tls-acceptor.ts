@@ -4,6 +4,7 @@ import { errorText } from '../../base/index.ts'
 import { checkClients, type ClientCheck, type ClientRefusal } from './client-check.ts'
 import { checkCaFile, checkKeyPair } from './pem-files.ts'
 import { ReloadingFiles } from './reloading-files.ts'
+import { RevokedNames } from './revoked-names.ts'
 import { handshakeMs, handshakesMax } from '../limits.ts'
 import { RpcError } from '../status.ts'
 import { PERHAPS_DISTRUST, type AcceptorEvent, type ServerTls } from './options.ts'
@@ -18,6 +19,7 @@ export class TlsAcceptor {
   /** Replaced when the files change. A handshake finishes on the server that started it. */
   readonly #server: ReloadingFiles<Server>
   readonly #check: Promise<ClientCheck> | undefined
+  readonly #revoked: RevokedNames | undefined
   /** Sockets in a handshake, by peer address, oldest first. */
   readonly #underWay = new Map<string, Socket>()
   readonly #enter: (socket: TLSSocket) => void
@@ -45,6 +47,12 @@ export class TlsAcceptor {
     }
     this.#server = openTls(tls, protocols, (server) => this.#listen(server), onChange)
     this.#check = tls.clientRules && checkClients(tls.clientRules, onChange)
+    const { revokedNamesFile: file } = tls
+    try {
+      this.#revoked = file === undefined ? undefined : new RevokedNames(file, tls, onChange)
+    } catch (error) {
+      throw loadError('the revoked names', error)
+    }
     // `ready` reports the failure.
     this.#check?.catch(() => {})
   }
@@ -74,6 +82,7 @@ export class TlsAcceptor {
   /** Aborts the handshakes in progress. */
   close(): void {
     this.#closed = true
+    this.#revoked?.close()
     for (const socket of this.#underWay.values()) socket.destroy()
   }
 
@@ -91,6 +100,10 @@ export class TlsAcceptor {
     if (this.#closed) socket.destroy()
     else if (this.#requiresCertificate && !socket.authorized) {
       const reason = `its certificate is refused: ${String(socket.authorizationError)}`
+      this.#tell({ type: 'refused', peer: addressOf(socket), reason, silent: false })
+      socket.destroy()
+    } else if (this.#revoked?.admit(socket) === false) {
+      const reason = 'its certificate is revoked'
       this.#tell({ type: 'refused', peer: addressOf(socket), reason, silent: false })
       socket.destroy()
     } else if (this.#check === undefined) this.#enter(socket)

@@ -17,10 +17,12 @@ import { PodSources } from '../../kube/node/sources/pod-sources.ts'
 import { stopPredecessors } from '../../kube/node/static/predecessors.ts'
 import { StaticPods } from '../../kube/node/static/static-pods.ts'
 import type { StatsReader } from '../../kube/node/streams/agent-api.ts'
+import { REVOCATION_LIST } from '../../kube/node/streams/revoked-callers.ts'
 import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
+import type { PodTokens } from '../../kube/node/volumes/token.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import { configzOf } from './configz.ts'
 import type { NodeSettings } from '../settings/node.ts'
@@ -41,6 +43,7 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
   readonly ip: string
   /** True if Keelson has configured the containerd, with its mirrors and their credentials. */
   readonly hasOwnRuntime?: boolean
+  readonly podTokens?: PodTokens
 }
 
 /** With all addresses of the node, the primary one first. */
@@ -75,7 +78,10 @@ export class RealNode {
       builtIn: BUILT_IN_DRIVERS,
       setInUse: (volumesInUse) => this.#health.update({ volumesInUse }),
     })
-    this.#volumes = new PodVolumes(world, { ...place, sources: this.#sources, csi: this.#csi })
+    this.#volumes = new PodVolumes(
+      { ...world, podTokens: setup.podTokens },
+      { ...place, sources: this.#sources, csi: this.#csi },
+    )
     this.#devices = new NodeDevices(world, {
       nodeName: setup.name,
       rootDir,
@@ -204,6 +210,9 @@ export class RealNode {
       port: flags.port,
       tls,
       onCertificate,
+      onRevocations: (listener) => {
+        this.#world.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
+      },
       callDriver: (steps, request) => this.#csi.serve(steps, request),
       cri: this.#cri,
       configz: configzOf(flags, address),

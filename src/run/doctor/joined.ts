@@ -63,7 +63,7 @@ export function judgeCertificates(facts: readonly CertificateFact[], now: number
       return failure(`cannot read ${file}: ${fact.error}`, 'restore the file from a backup')
     const { from, until } = fact
     const remedy = isAuthority
-      ? 'move to a new cluster, because a CA cannot be renewed'
+      ? 'run keelson certificate rotate on a member before the CA ends'
       : 'restart Keelson, which renews it; a node whose own has ended needs a new token'
     if (now < from) {
       return failure(

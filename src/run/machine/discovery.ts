@@ -25,6 +25,11 @@ export function caHashOf(pem: string): string {
   return `sha256:${createHash('sha256').update(key).digest('hex')}`
 }
 
+/** Whether any certificate of a PEM text has this hash. */
+export function hasCa(pem: string, hash: string): boolean {
+  return (pem.match(CERTIFICATE) ?? []).some((one) => caHashOf(one) === hash)
+}
+
 /** The kubeconfig that `cluster-info` publishes. */
 export function clusterInfoText(server: string, ca: string): string {
   return [

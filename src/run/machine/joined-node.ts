@@ -14,8 +14,9 @@ import { failoverWorld } from '../agent/api-servers.ts'
 import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
 import { startContainerd } from '../containerd/own-containerd.ts'
+import { RotationFollower } from './certificates/follower.ts'
 import type { Machine } from './machine.ts'
-import { FILES, readCa, readPair, writePair } from './machine-dir.ts'
+import { FILES, readCa, readMemberRecord, readPair, writePair } from './machine-dir.ts'
 import { expiryOf, keepCertificate } from './renewal.ts'
 
 /** What a member sends to the process of its node. */
@@ -32,21 +33,26 @@ export async function runJoinedNode({ machine, url }: NodeOrder): Promise<void> 
   const stored = await readPair(file)
   if (ca === undefined || stored === undefined) throw new Error(`${dir} has no certificates`)
   let client = stored
-  const world = failoverWorld({ url, ca, credentials: { get: async () => client } }, flags.rootDir)
+  const rotation = new RotationFollower(machine, await readMemberRecord(dir), ca)
+  const credentials = { get: async () => ({ ...client, ca: rotation.ca }) }
+  const world = failoverWorld({ url, ca, credentials }, flags.rootDir)
   void keepCertificate(world, {
     file,
     current: client,
     obtain: () => obtain(world, machine, []),
     use: (pair) => (client = pair),
+    rotation,
   })
+  const serving = await keepServing(world, machine, rotation)
+  void rotation.run(world)
   if (machine.containerdDir !== undefined) {
     await startContainerd(machine.containerdDir, flags, world).catch((error: unknown) => {
       if (!world.signal.aborted) throw error
     })
   }
   const hasOwnRuntime = machine.containerdDir !== undefined
-  const serving = await keepServing(world, machine)
-  await runNode(world, { flags, name, ip, hasOwnRuntime, tls: { ca }, ...serving })
+  const { podTokens } = rotation
+  await runNode(world, { flags, name, ip, hasOwnRuntime, podTokens, tls: { ca }, ...serving })
 }
 
 /** Issues the client certificate of a member's node, unless it has a valid one. */
@@ -79,24 +85,30 @@ export async function runNodeChild(): Promise<number> {
 async function keepServing(
   world: ClientWorld,
   machine: Machine,
+  rotation: RotationFollower,
 ): Promise<Pick<NodeSetup, 'onCertificate'>> {
   const file = join(machine.dir, FILES.serving)
   const stored = await readPair(file)
   let current = stored && new X509Certificate(stored.cert).checkIP(machine.ip) ? stored : undefined
-  let listener: ((pair: KeyPair) => void) | undefined
+  let listener: ((tls: NodeSetup['tls']) => void) | undefined
+  const announce = (): void => {
+    listener?.({ ...(current && rotation.withBridge(current)), ca: rotation.ca })
+  }
+  rotation.onChange(announce)
   void keepCertificate(world, {
     file,
     current,
     obtain: () => obtain(world, machine, [machine.name, machine.ip]),
     use: (pair) => {
       current = pair
-      listener?.(pair)
+      announce()
     },
+    rotation,
   })
   return {
     onCertificate: (given) => {
       listener = given
-      if (current !== undefined) given(current)
+      announce()
     },
   }
 }
@@ -116,6 +128,6 @@ async function issue({ dir, name }: Machine, hosts: readonly string[]): Promise<
   const { ApiAuthority } = await import('../../kube/pki/authority.ts')
   const authority = await ApiAuthority.open(join(dir, FILES.keys))
   const subject = { name: NODE_USER_PREFIX + name, groups: [NODES_GROUP], hosts }
-  // The API tells by the start of a certificate whether it is older than a removal.
+  // An older API server tells by the start of a certificate whether it is older than a removal.
   return authority.issue({ ...subject, earlierMs: BACKDATE_MS })
 }

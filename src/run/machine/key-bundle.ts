@@ -1,12 +1,9 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { makeFolder, replaceFile } from '../../os/index.ts'
+import { seal, unseal } from './certificates/sealing.ts'
 import { FILES, type MemberRecord } from './machine-dir.ts'
-
-const CIPHER = 'aes-256-gcm'
-const NONCE_BYTES = 12
-const TAG_BYTES = 16
 
 /** What a new member gets from the member that made its token. */
 export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'serverFlags' | 'apiAddress'> {
@@ -48,22 +45,13 @@ export async function unpackBundle(dir: string, { files }: KeyBundle): Promise<v
 /** Encrypts a bundle under a new key. `sealed` is in base64, and `key` in hexadecimal. */
 export function sealBundle(bundle: KeyBundle): { readonly sealed: string; readonly key: string } {
   const key = randomBytes(32)
-  const nonce = randomBytes(NONCE_BYTES)
-  const cipher = createCipheriv(CIPHER, key, nonce)
-  const parts = [nonce, cipher.update(JSON.stringify(bundle)), cipher.final(), cipher.getAuthTag()]
-  return { sealed: Buffer.concat(parts).toString('base64'), key: key.toString('hex') }
+  return { sealed: seal(bundle, key), key: key.toString('hex') }
 }
 
 /** Throws if the key is wrong, or if the bundle was changed. */
 export function openBundle(sealed: string, key: string): KeyBundle {
-  const bytes = Buffer.from(sealed, 'base64')
   try {
-    const nonce = bytes.subarray(0, NONCE_BYTES)
-    const options = { authTagLength: TAG_BYTES }
-    const cipher = createDecipheriv(CIPHER, Buffer.from(key, 'hex'), nonce, options)
-    cipher.setAuthTag(bytes.subarray(-TAG_BYTES))
-    const parts = [cipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]
-    return JSON.parse(Buffer.concat(parts).toString()) as KeyBundle
+    return unseal(sealed, Buffer.from(key, 'hex')) as KeyBundle
   } catch (cause) {
     throw new Error("--certificate-key does not decrypt the cluster's keys", { cause })
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
+import { anchorsIn } from '../../rpc/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { MEMBER_FILES, type Machine } from './machine.ts'
 
@@ -16,6 +17,10 @@ export const FILES = {
   serving: 'node-serving.pem',
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
+  removedMachines: 'removed-machines.json',
+  sealingKey: 'sealing.key',
+  rotation: 'rotation.json',
+  formerCas: 'former-cas.crt',
   node: 'node.json',
   containerd: 'node-runtime',
   backups: 'backups',
@@ -89,9 +94,11 @@ export function writeNodeRecord({ dir, name, flags }: Machine): Promise<void> {
   return replaceFile(join(dir, FILES.node), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
 }
 
-/** The cluster's CA as PEM. Undefined if the machine has not joined. */
+/** The cluster's CA as PEM, or both of a rotation. Undefined if the machine has not joined. */
 export function readCa(dir: string): Promise<string | undefined> {
-  return parseFile(join(dir, FILES.ca), (text) => new X509Certificate(text).toString())
+  return parseFile(join(dir, FILES.ca), (text) => {
+    return (anchorsIn(text).length > 1 ? anchorsIn(text) : [new X509Certificate(text)]).join('')
+  })
 }
 
 /** Undefined if there is no such file. */
@@ -109,7 +116,8 @@ export function writePair(file: string, { cert, key }: KeyPair): Promise<void> {
   return replaceFile(file, Buffer.from(`${cert.trim()}\n${key.trim()}\n`))
 }
 
-async function parseFile<Value>(
+/** Undefined if there is no such file. Rejects with its name if `parse` throws. */
+export async function parseFile<Value>(
   file: string,
   parse: (text: string) => Value,
 ): Promise<Value | undefined> {

@@ -127,6 +127,7 @@ function ownFlags(dir: string, record: MemberRecord): Record<string, string> {
     'peer-client-cert-auth': 'true',
     // A machine with several addresses may call from another. Every member has the CA's key anyway.
     'peer-skip-client-san-verification': 'true',
+    'revoked-names-file': join(dir, FILES.removedMachines),
     'listen-object-urls': urlOf(apiAddress === undefined ? ip : '0.0.0.0', 'api'),
     'object-keys-dir': join(dir, FILES.keys),
   }

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, UsageError, type Log } from '../../base/index.ts'
 import { Secret } from '../../kube/api/generated/core.ts'
@@ -8,20 +9,21 @@ import { keepRenewed } from '../../kube/pki/renewal.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconfig.ts'
-import { realClock, replaceFile } from '../../os/index.ts'
+import { createFile, realClock, replaceFile } from '../../os/index.ts'
 import { runMember } from '../member/run-member.ts'
 import { keepRunning } from '../supervisor/index.ts'
 import { listenOnDefaultPort } from '../console/loopback.ts'
 import { kubeLog } from '../control-plane/remote-world.ts'
 import { apiAddressHolder } from './api-address.ts'
+import { adminKubeconfigOf, renewStoreCertificate } from './certificates/member-credentials.ts'
 import { commandClient } from './discovery.ts'
 import { withToken, type Invitation } from './enrol.ts'
 import { NODE_COMMAND, urlOf, type Machine } from './machine.ts'
 import { ensureOwnCertificate, type NodeOrder } from './joined-node.ts'
 import { bundleSecretName, openBundle, type KeyBundle } from './key-bundle.ts'
-import { FILES, writePair, type MemberRecord } from './machine-dir.ts'
+import { FILES, type MemberRecord } from './machine-dir.ts'
 import { memberSetup } from './member-flags.ts'
-import { promote, publishAddress, storeIdentity } from './membership.ts'
+import { promote, publishAddress } from './membership.ts'
 import { announce } from './published.ts'
 import { MAIN } from '../program-path.ts'
 
@@ -58,13 +60,15 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   const world = { clock: realClock, log: kubeLog(), signal: new AbortController().signal }
   const { apiAddress } = record
   const url = urlOf(ip, 'api')
-  const server = urlOf(apiAddress ?? ip, 'api')
-  const renew = async (): Promise<void> =>
-    writePair(join(dir, FILES.storeCertificate), await storeIdentity(machine))
+  const admin = adminKubeconfigOf(dir, record)
+  const { file, server } = admin
+  const renew = (): Promise<void> => renewStoreCertificate(dir, record)
   await renew()
   void keepRenewed('store', renew, world)
-  const file = join(dir, FILES.kubeconfig)
-  await maintainAdminKubeconfig({ file, keysDir: join(dir, FILES.keys), server }, world)
+  await maintainAdminKubeconfig(admin, world)
+  // The node's process fills it.
+  const removed = join(dir, FILES.removedMachines)
+  if (!existsSync(removed)) await createFile(removed, Buffer.from('{}'))
   await ensureOwnCertificate(machine)
   world.log.info('starting a member and a node', { server, kubeconfig: file })
   const cwd = process.cwd()

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { backoffMs, errorText, sleep, type Backoff } from '../../base/index.ts'
+import { backoffMs, errorText, nap, type Backoff } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
 import { writePair } from './machine-dir.ts'
@@ -18,6 +18,11 @@ export interface Renewable {
   readonly obtain: () => Promise<KeyPair>
   /** Called with each new certificate, once it is in the file. */
   readonly use: (pair: KeyPair) => void
+  /** Tells when a certificate is due early, because its CA is being replaced. */
+  readonly rotation?: {
+    isOutdated(pair: KeyPair): boolean
+    onChange(listener: () => void): void
+  }
 }
 
 /**
@@ -26,10 +31,17 @@ export interface Renewable {
  */
 export async function keepCertificate(
   { clock, random, log, signal }: Omit<ClientWorld, 'client'>,
-  { file, current, obtain, use }: Renewable,
+  { file, current, obtain, use, rotation }: Renewable,
 ): Promise<void> {
-  const pause = (ms: number): Promise<void> => sleep(clock, ms, signal).catch(() => undefined)
+  let wake = (): void => {}
+  const pause = (ms: number): Promise<void> => nap(clock, ms, signal, (end) => (wake = end))
+  let held = current
   let dueAt = current === undefined ? 0 : renewalTime(current, random.next())
+  rotation?.onChange(() => {
+    if (held === undefined || !rotation.isOutdated(held)) return
+    dueAt = 0
+    wake()
+  })
   for (let failures = 0; !signal.aborted;) {
     if (clock.wallTime() < dueAt) {
       await pause(Math.min(dueAt - clock.wallTime(), CHECK_MS))
@@ -40,7 +52,9 @@ export async function keepCertificate(
       await writePair(file, pair)
       use(pair)
       failures = 0
-      dueAt = Math.max(renewalTime(pair, random.next()), clock.wallTime() + REST_MS)
+      held = pair
+      const regular = rotation?.isOutdated(pair) ? 0 : renewalTime(pair, random.next())
+      dueAt = Math.max(regular, clock.wallTime() + REST_MS)
       log.info('got a certificate', { file, until: new Date(expiryOf(pair)).toISOString() })
     } catch (error) {
       if (signal.aborted) return

@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { isWithin, makeFolder, realClock } from '../../os/index.ts'
+import { isWithin, makeFolder, realClock, textOrEmpty } from '../../os/index.ts'
 import { assertAddresses } from '../agent/addresses.ts'
 import { prepareMachine } from '../agent/host.ts'
 import { configureContainerd } from '../containerd/own-containerd.ts'
 import type { InitSettings, JoinSettings, MachineSettings } from '../settings/machine.ts'
-import { caHashOf, discoverCa } from './discovery.ts'
+import { discoverCa, hasCa } from './discovery.ts'
 import type { Invitation } from './enrol.ts'
 import { runJoinedNode } from './joined-node.ts'
 import { unpackBundle } from './key-bundle.ts'
@@ -71,7 +71,9 @@ export async function prepareJoin(url: string, given: JoinSettings): Promise<Pre
   const { token: _, 'certificate-key': __, ...texts } = given.given
   const flags = { ...others, given: texts }
   const known = await readCa(flags.dataDir)
-  if (known !== undefined && caHashOf(known) !== caHash) {
+  // The config file keeps the hash with which the machine has joined.
+  const former = textOrEmpty(join(flags.dataDir, FILES.formerCas))
+  if (known !== undefined && !hasCa(known + former, caHash)) {
     const advice = 'check --ca-hash, or run keelson reset to join anew'
     throw new Error(`${flags.dataDir} belongs to a cluster with another CA; ${advice}`)
   }

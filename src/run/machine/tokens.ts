@@ -15,7 +15,8 @@ import { hasStatus } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
-import { caHashOf, clusterInfoText, commandClient } from './discovery.ts'
+import { readRotation } from './certificates/order.ts'
+import { caHashOf, clusterInfoText, commandClient, hasCa } from './discovery.ts'
 import { packBundle, sealBundle } from './key-bundle.ts'
 import { FILES, readCa, readMemberRecord } from './machine-dir.ts'
 import { publishRanges } from './published.ts'
@@ -52,7 +53,7 @@ export async function createToken(flags: CreateFlags) {
   await allowJoins(client, clusterInfoText(server, ca))
   // The member publishes them too, but a new one may not have done so yet.
   const own = await readCa(flags.dataDir).catch(() => undefined)
-  const record = own && caHashOf(own) === caHash && (await readMemberRecord(flags.dataDir))
+  const record = own && hasCa(own, caHash) && (await readMemberRecord(flags.dataDir))
   if (record) await publishRanges(client, record)
   const id = randomText(6)
   const secret = randomText(16)
@@ -128,7 +129,11 @@ async function sealedKeys(dir: string, caHash: string): Promise<ReturnType<typeo
     const advice = 'members can join only a cluster that keelson init has started'
     throw new Error(`${dir} holds no member, so run this on a machine that is one; ${advice}`)
   }
-  if (caHashOf(ca) !== caHash) throw new Error(`${dir} and the kubeconfig are of two clusters`)
+  if (!hasCa(ca, caHash)) throw new Error(`${dir} and the kubeconfig are of two clusters`)
+  if ((await readRotation(dir))?.keys !== undefined) {
+    const advice = 'run keelson certificate rotate, and then again with --finish'
+    throw new Error(`no member can join while the keys are being replaced; ${advice}`)
+  }
   return sealBundle(await packBundle(dir, record))
 }
 

@@ -135,6 +135,7 @@ export async function serverTls(
     clientCertRequired: required,
     ...(caFile === '' ? {} : { clientCaFile: caFile }),
     ...(rules === undefined ? {} : { clientRules: rules }),
+    ...(flags.revokedNamesFile === '' ? {} : { revokedNamesFile: flags.revokedNamesFile }),
   }
 }
 

@@ -145,6 +145,10 @@ export const STORE_SETTINGS = {
     'storage limits per key prefix, as PREFIX=BYTES; a bare PREFIX is measured but not limited',
   ),
   'pre-vote': bool('true'),
+  'revoked-names-file': text(
+    '',
+    'JSON object of common names and times; both ports refuse the certificates issued until then',
+  ),
   'quota-backend-bytes': integer(
     '0',
     'limits the size of the retained history, not of the files on disk',

@@ -1,6 +1,7 @@
 // What three machines go through in their years, by the commands of docs/machines.md: an upgrade
-// from 0b232e7e and back, a power cut, a removal, the loss of all, and a new address.
-import { cpSync, readFileSync } from 'node:fs'
+// from 0b232e7e and back, a rotation of the keys, a power cut, a removal, the loss of all, and a
+// new address.
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { CNI_CONF_DIR } from '../../../src/run/up/lan/containerd-config.ts'
@@ -16,6 +17,7 @@ import {
 import { mainOf, needsRelease } from '../../promises/releases.ts'
 import { needsNodes } from '../pods/set-up.ts'
 import { Program, temporaryDir, until } from '../processes.ts'
+import { asRemoved, checkRevocation, checkRotation, kubeconfigFor } from './certificates.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
 t.setTimeout(900_000)
@@ -118,7 +120,7 @@ void t.test('three machines', { skip }, async (t) => {
   const stops = [await startOld(a, ['init', '--server-flag=--addons=*'])]
   const [, ...joinLine] = (await a.machine.run(oldToken)).trim().split(' ')
   for (const host of [b, c]) stops.push(await startOld(host, joinLine))
-  const written = await writeObjects(a.kubectl)
+  let written = await writeObjects(a.kubectl)
   await a.kubectl('create -f -', WEB)
   await a.kubectl(`wait daemonset/web --for=jsonpath={.status.numberReady}=3 ${WAIT}`)
   const kubeconfig = join(desk.machine.dir, 'kubeconfig')
@@ -144,6 +146,7 @@ void t.test('three machines', { skip }, async (t) => {
         await stops[at]?.()
         const line = host === a ? ['init'] : joinAgain
         await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
+        if (host === a) await t.rejects(a.keelson('certificate', 'rotate'), /b: it runs an older/)
       }
       const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
       t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
@@ -173,6 +176,13 @@ void t.test('three machines', { skip }, async (t) => {
       machines,
       ['a', 'b', 'c'].map((name) => ({ name, role: 'member', state: 'ready' })),
     )
+  })
+
+  await t.test('a revoked certificate loses its access', (t) => checkRevocation(t, [a, b], desk))
+
+  await t.test('a rotation of the keys fails no request', async (t) => {
+    await checkRotation(t, [a, b, c], desk)
+    writeFileSync(kubeconfig, await kubeconfigFor(a, 'desk'))
   })
 
   await t.test('a load balancer answers on the LAN, at a node with an endpoint', async (t) => {
@@ -214,7 +224,19 @@ void t.test('three machines', { skip }, async (t) => {
     t.comment(`kubectl worked again after ${Math.round(performance.now() - cut)} ms`)
     t.equal((await holderOf(API, [kept, leaving])).length, 1)
     await t.rejects(kept.keelson('upgrade'), `the member ${lost.machine.name} does not answer`)
-    await kept.keelson('machine', 'remove', lost.machine.name, '--force')
+    const waits = new RegExp(`${lost.machine.name}: it (has not answered|is not ready)`)
+    await t.rejects(kept.keelson('certificate', 'rotate', '--timeout=1s'), waits)
+    const removed = asRemoved(t, lost, kept, desk)
+    await removed.works()
+    const removal = await kept.keelson(
+      'machine',
+      'remove',
+      lost.machine.name,
+      '--force',
+      '--output=json',
+    )
+    t.match(JSON.parse(removal), { hasKeys: true })
+    await removed.ends()
     t.equal((await kept.keelson('member', 'list')).split('\n').length, 2)
   })
 
@@ -252,6 +274,29 @@ void t.test('three machines', { skip }, async (t) => {
     await leaving.keelson('reset', '--yes')
     const [, ...line] = (await kept.keelson('token', 'create')).split(' ')
     t.match(await leaving.keelson(...line, '--install', ...NODE_FLAGS), /is ready/)
+  })
+
+  await t.test("only a rotation takes a removed member's keys away", async (t) => {
+    const removed = asRemoved(t, lost, kept, desk)
+    await t.resolves(removed.signs())
+    const { name, ip } = leaving.machine
+    const hosts = '-n=kube-system cm/keelson-api-server-hosts'
+    const data: Record<string, string> = JSON.parse(
+      await kubectl(`get ${hosts} -o=jsonpath={.data}`),
+    )
+    const its = Object.keys(data).filter((key) => data[key]?.split(',').includes(ip))
+    const without = { data: Object.fromEntries(its.map((key) => [key, null])) }
+    await kubectl(`patch ${hosts} -p=${JSON.stringify(without)}`)
+    const health = () => kubectl(`get --raw /api/v1/nodes/${name}/proxy/healthz`)
+    await soon('the former member has a serving certificate', health)
+    await kept.keelson('certificate', 'rotate')
+    await kept.keelson('certificate', 'rotate', '--finish')
+    await t.rejects(removed.signs(), /anonymous/)
+    writeFileSync(kubeconfig, await kubeconfigFor(kept, 'desk'))
+    written = { ...written, token: await kubectl('create token robot') }
+    t.equal(await health(), 'ok', 'a node that is no member has followed')
+    t.match(await leaving.keelson('join', '--install'), /is ready/, 'with its old --ca-hash')
+    t.equal(await health(), 'ok')
   })
 
   const fresh = await addHost('fresh')

@@ -6,13 +6,16 @@ import { LEEWAY_MS, type Holder, type Named } from './token-claims.ts'
 const INVALIDATED = 'service account token has been invalidated'
 const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since'
 
+/** The key of a Secret's earlier token, which lasts until the rotation of the keys is finished. */
+export const FORMER_TOKEN = 'former-token'
+
 /** What decides about the tokens that depend on an object. */
 export interface Standing {
   readonly uid: string
   /** The `deletionTimestamp` in Unix milliseconds, or infinity. */
   readonly deletedAt: number
-  /** Of a Secret: its token in base64, and whether a label has suspended that. */
-  readonly token: string
+  /** Of a Secret: its tokens in base64, and whether a label has suspended them. */
+  readonly tokens: readonly string[]
   readonly isSuspended: boolean
 }
 
@@ -30,7 +33,7 @@ export function standingOf(object: JsonObject): Standing {
   return {
     uid: textIn(metadata, 'uid'),
     deletedAt: Date.parse(textIn(metadata, 'deletionTimestamp')) || Infinity,
-    token: textIn(partOf(object, 'data'), 'token'),
+    tokens: ['token', FORMER_TOKEN].map((key) => textIn(partOf(object, 'data'), key)),
     isSuspended: textIn(partOf(metadata, 'labels'), INVALID_SINCE) !== '',
   }
 }
@@ -61,7 +64,7 @@ export function secretDependencies(holder: Holder, token: string): readonly Depe
   const base64 = Buffer.from(token).toString('base64')
   const problem = (found: Standing | undefined): string | undefined => {
     if (found?.deletedAt !== Infinity) return 'Token has been invalidated'
-    if (found.token !== base64) return "Token does not match server's copy"
+    if (!found.tokens.includes(base64)) return "Token does not match server's copy"
     if (!found.isSuspended) return undefined
     return (
       `the token in secret ${secretKey} for service account ${accountKey} has been marked ` +

@@ -18,23 +18,24 @@ const VERIFIED_MAX = 4096
 
 /** Signs and verifies JSON Web Tokens with the cluster's key. It knows nothing of their claims. */
 export class TokenKey {
-  /** The public key, with which other services verify tokens. */
-  readonly jwk: JsonObject
+  /** The public keys, with which other services verify tokens. The signing one is first. */
+  readonly jwks: readonly JsonObject[]
   readonly #key: KeyObject
-  readonly #publicKey: KeyObject
+  readonly #publicKeys: readonly KeyObject[]
   readonly #header: string
   readonly #verified = new Map<string, JsonObject>()
 
-  /** `pem` is a P-256 private key. */
+  /** `pem` has P-256 private keys. The first signs, and the others still verify. */
   constructor(pem: string) {
     this.#key = createPrivateKey(pem)
-    this.#publicKey = createPublicKey(this.#key)
-    const { crv = '', kty = '', x = '', y = '' } = this.#publicKey.export({ format: 'jwk' })
-    // The thumbprint of RFC 7638, which fixes the order of these members.
-    const members = { crv, kty, x, y }
-    const kid = createHash('sha256').update(JSON.stringify(members)).digest('base64url')
-    this.jwk = { use: 'sig', kid, alg: ALGORITHM, ...members }
-    this.#header = encoded({ alg: ALGORITHM, kid })
+    this.#publicKeys = privateKeysIn(pem).map((key) => createPublicKey(key))
+    this.jwks = this.#publicKeys.map(jwkOf)
+    this.#header = encoded({ alg: ALGORITHM, kid: this.id })
+  }
+
+  /** The ID of the signing key. */
+  get id(): string {
+    return jwkOf(createPublicKey(this.#key)).kid
   }
 
   sign(claims: JsonObject): string {
@@ -43,22 +44,35 @@ export class TokenKey {
     return `${signed}.${signature.toString('base64url')}`
   }
 
-  /** The claims of a token that this key has signed. The token's header chooses nothing. */
+  /** The claims of a token that one of the keys has signed. The token's header chooses nothing. */
   verify(token: string): JsonObject | undefined {
     const known = this.#verified.get(token)
     if (known !== undefined) return known
     const [, signed, payload = '', signature = ''] = COMPACT.exec(token) ?? []
     if (signed === undefined) return undefined
-    const key = { key: this.#publicKey, dsaEncoding: ENCODING } as const
-    if (!verify('sha256', Buffer.from(signed), key, Buffer.from(signature, 'base64url'))) {
-      return undefined
-    }
+    const bytes = Buffer.from(signature, 'base64url')
+    const isSigner = (key: KeyObject): boolean =>
+      verify('sha256', Buffer.from(signed), { key, dsaEncoding: ENCODING }, bytes)
+    if (!this.#publicKeys.some(isSigner)) return undefined
     const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as JsonValue
     if (!isObject(claims)) return undefined
     if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear()
     this.#verified.set(token, claims)
     return claims
   }
+}
+
+/** The private keys of a PEM text. */
+export function privateKeysIn(pem: string): readonly string[] {
+  return pem.match(/-----BEGIN [A-Z ]+KEY-----[^-]+-----END [A-Z ]+KEY-----/g) ?? []
+}
+
+function jwkOf(key: KeyObject): JsonObject & { readonly kid: string } {
+  const { crv = '', kty = '', x = '', y = '' } = key.export({ format: 'jwk' })
+  // The thumbprint of RFC 7638, which fixes the order of these members.
+  const members = { crv, kty, x, y }
+  const kid = createHash('sha256').update(JSON.stringify(members)).digest('base64url')
+  return { use: 'sig', kid, alg: ALGORITHM, ...members }
 }
 
 function encoded(part: JsonObject): string {

@@ -50,7 +50,7 @@ interface Meaning {
 
 /** Issues and checks service account tokens. A valid one is checked without a read of the store. */
 export class ServiceAccountTokens {
-  readonly #key: TokenKey
+  #key: TokenKey
   readonly #clock: Clock
   readonly #storage: Pick<ObjectStorage, 'store' | 'registry'>
   readonly #meanings = new WeakMap<JsonObject, Meaning>()
@@ -61,6 +61,11 @@ export class ServiceAccountTokens {
     this.#key = new TokenKey(key)
     this.#clock = clock
     this.#storage = storage
+  }
+
+  /** Signs with the first key of `pem` from now on, and accepts the tokens of all. */
+  replaceKeys(pem: string): void {
+    this.#key = new TokenKey(pem)
   }
 
   /** The token of a TokenRequest. */
@@ -92,7 +97,7 @@ export class ServiceAccountTokens {
 
   /** The JSON Web Key Set with which other services verify tokens. */
   keySet(): JsonObject {
-    return { keys: [this.#key.jwk] }
+    return { keys: this.#key.jwks }
   }
 
   /** The cache may lack an object that is newer than it, so only the store can refuse a token. */

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream'
+import type { ShownCertificate } from '../../api/objects/revocations.ts'
 import type { HeaderMap } from '../../client/transport.ts'
 import type { User } from '../authn/user.ts'
 
@@ -10,8 +11,8 @@ type Credentials =
   | { readonly type: 'insecure' }
   /** TLS without a trusted client certificate. */
   | { readonly type: 'unidentified' }
-  /** The user of a trusted certificate, with its start in Unix ms, or of an in-memory transport. */
-  | { readonly type: 'identified'; readonly user: User; readonly validFrom?: number }
+  /** The user of a trusted certificate, or of an in-memory transport. */
+  | { readonly type: 'identified'; readonly user: User; readonly certificate?: ShownCertificate }
 
 /** Request headers by lower-case name. The values of a repeated header are joined by `, `. */
 export type RequestHeaders = Readonly<Record<string, string | undefined>>
@@ -86,8 +87,17 @@ export interface ApiResponse {
   readonly body: ResponseBody
 }
 
+/** Tells a transport which open connections to close. */
+export interface EndingAccess {
+  /** Never rejects. */
+  hasEnded(peer: Peer): Promise<boolean>
+  /** Calls `listener` when a client may have lost its access. Returns a function to stop that. */
+  onChange(listener: () => void): () => void
+}
+
 /** An API server, as its transports see it. */
 export interface RequestHandler {
+  readonly access?: EndingAccess
   /** Never rejects: every error becomes a `Status` response. */
   handle(request: ApiRequest): Promise<ApiResponse>
 }

@@ -2,7 +2,7 @@ import { createServer, ServerResponse, type IncomingMessage, type Server } from 
 import { Server as SecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
+import { OpenClients, VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
 import type { RequestHandler } from '../http/message.ts'
 import { serveHttp1 } from './http1.ts'
@@ -32,7 +32,10 @@ export interface ObjectServer {
   readonly url: string
   /** Serves a connection that was accepted elsewhere. */
   accept(socket: Socket): void
-  /** Uses other certificates for new connections. Does nothing on a plain HTTP server. */
+  /**
+   * Uses other certificates for new connections, and closes those whose CA or token is no longer
+   * valid. Does nothing on a plain HTTP server.
+   */
   replaceTls(tls: ObjectTls): void
   close(): Promise<void>
 }
@@ -56,7 +59,7 @@ export async function serveObjects(
   const onError = (error: unknown): void => {
     log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
   }
-  const secure = tls && secureServer(tls, http2Server(api, IDLE_MS, onError))
+  const secure = tls && secureServer(tls, api.access, http2Server(api, IDLE_MS, onError))
   const server = secure?.server ?? createServer({ maxHeaderSize: HEADER_BYTES_MAX })
   handleHttp1(server, (request, response) => {
     serveHttp1(api, peerOf(request.socket), request, response).catch(onError)
@@ -73,6 +76,7 @@ export async function serveObjects(
     replaceTls: (next) => secure?.replaceTls(next),
     close: () => {
       const closed = deferred<void>()
+      secure?.stop?.()
       server.close(() => closed.resolve())
       server.closeAllConnections()
       for (const socket of sockets) socket.destroy()
@@ -84,8 +88,12 @@ export async function serveObjects(
 /** An HTTPS server that passes a connection to `http2` if its client chooses that by ALPN. */
 function secureServer(
   tls: ObjectTls,
+  access: RequestHandler['access'],
   http2: (socket: Socket) => void,
-): Pick<ObjectServer, 'replaceTls'> & { readonly server: Server } {
+): Pick<ObjectServer, 'replaceTls'> & {
+  readonly server: Server
+  readonly stop?: (() => void) | undefined
+} {
   const secureOptions = VERIFY_CLIENTS_OPTIONS
   const server = new SecureServer({
     ...tls,
@@ -95,8 +103,16 @@ function secureServer(
     ALPNProtocols: ['h2', 'http/1.1'],
     maxHeaderSize: HEADER_BYTES_MAX,
   })
+  const clients = new OpenClients(tls.ca)
+  const closeEnded = (): void => {
+    for (const socket of clients.sockets) {
+      if (socket.destroyed) continue
+      void access?.hasEnded(peerOf(socket)).then((hasEnded) => hasEnded && socket.destroy())
+    }
+  }
   const http1 = server.listeners('secureConnection')
   server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
+    if (!clients.add(socket)) return
     if (socket.alpnProtocol === 'h2') return http2(socket)
     for (const listener of http1) listener.call(server, socket)
     // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
@@ -107,9 +123,12 @@ function secureServer(
   verifyClients(server, () => ca)
   const replaceTls = (next: ObjectTls): void => {
     server.setSecureContext({ ...next, secureOptions })
+    if (ca === next.ca) return
     ca = next.ca
+    clients.setCa(ca)
+    closeEnded()
   }
-  return { server, replaceTls }
+  return { server, replaceTls, stop: access?.onChange(closeEnded) }
 }
 
 function handleHttp1(

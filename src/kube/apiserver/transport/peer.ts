@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { shownCertificate } from '../../api/objects/revocations.ts'
 import { authenticatedUser } from '../authn/user.ts'
 import type { Peer } from '../http/message.ts'
 
@@ -26,14 +27,15 @@ function readPeer(socket: TLSSocket): KnownPeer {
   const certificate = socket.authorized ? socket.getPeerCertificate() : undefined
   if (certificate?.subject?.CN === undefined)
     return { peer: unidentified(socket), validUntil: Infinity }
-  const { subject, valid_from: from, valid_to: validTo } = certificate
+  const { subject, valid_to: validTo } = certificate
   // Node returns an array for a repeated attribute, contrary to its types.
   const groups = [subject.O ?? []].flat()
   const id = `X509SHA256=${certificate.fingerprint256.replaceAll(':', '').toLowerCase()}`
   const extra = { 'authentication.kubernetes.io/credential-id': [id] }
   const user = authenticatedUser({ name: [subject.CN].flat()[0] ?? '', groups, extra })
+  const shown = shownCertificate(certificate)
   return {
-    peer: { type: 'identified', user, validFrom: Date.parse(from), address: addressOf(socket) },
+    peer: { type: 'identified', user, certificate: shown, address: addressOf(socket) },
     validUntil: Date.parse(validTo),
   }
 }

@@ -22,7 +22,7 @@ export function httpTransport(access: ApiAccess, pingMs: number = PING_MS): Tran
   const prefix = url.pathname.replace(/\/+$/, '')
   const send: Send =
     url.protocol === 'https:'
-      ? secureSender(url, trustOptions(access), pingMs)
+      ? secureSender(url, access, pingMs)
       : (request) => sendHttp1(url, request, undefined)
   return async (given) => {
     const current = (await credentials?.get()) ?? {}
@@ -39,14 +39,16 @@ export function httpTransport(access: ApiAccess, pingMs: number = PING_MS): Tran
 
 type Send = (request: TransportRequest, credentials: Credentials) => Promise<TransportResponse>
 
-function secureSender(url: URL, trust: TlsClientOptions, pingMs: number): Send {
+function secureSender(url: URL, access: ApiAccess, pingMs: number): Send {
   // Not the global agent, which would reuse connections that were verified under other rules.
   const agent = new Agent({ keepAlive: true, timeout: IDLE_MS })
-  let http2: { readonly cert: string | undefined; readonly pool: Http2Pool } | undefined
-  return async (request, { cert, key }) => {
+  let http2: (Credentials & { readonly pool: Http2Pool }) | undefined
+  let trust = trustOptions(access)
+  return async (request, { cert, key, ca }) => {
     // A renewed certificate needs a new connection. The old one closes after its last request.
-    if (http2 === undefined || http2.cert !== cert) {
-      http2 = { cert, pool: new Http2Pool(url, { ...trust, cert, key }, pingMs) }
+    if (http2 === undefined || http2.cert !== cert || http2.ca !== ca) {
+      if (ca !== undefined) trust = trustOptions({ ...access, ca })
+      http2 = { cert, ca, pool: new Http2Pool(url, { ...trust, cert, key }, pingMs) }
     }
     const response =
       request.path.length > HTTP2_PATH_MAX ? undefined : await http2.pool.send(request)

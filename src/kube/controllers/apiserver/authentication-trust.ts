@@ -7,6 +7,7 @@ import {
   SINGLETON_KEY,
   watch,
   type Controller,
+  type Source,
 } from '../../client/runner/controller.ts'
 import { create, update } from '../../client/runner/writes.ts'
 
@@ -16,6 +17,8 @@ export interface Authorities {
   readonly clients: string
   /** Signs the certificate that the API server presents to extension API servers. */
   readonly frontProxy: string
+  /** Registers a listener for a rotation, which changes the two fields in place. */
+  readonly onChange?: (listener: () => void) => void
 }
 
 const AT = { namespace: 'kube-system', name: 'extension-apiserver-authentication' }
@@ -25,24 +28,29 @@ const TRUST = narrowed(ConfigMap, {
 })
 
 /** Publishes how extension API servers can authenticate the requests that are relayed to them. */
-export function authenticationTrust({ clients, frontProxy }: Authorities): Controller {
-  const own = {
-    'client-ca-file': clients,
-    'requestheader-client-ca-file': frontProxy,
+export function authenticationTrust(authorities: Authorities): Controller {
+  const headers = {
     'requestheader-username-headers': JSON.stringify([REMOTE.user]),
     'requestheader-uid-headers': JSON.stringify([REMOTE.uid]),
     'requestheader-group-headers': JSON.stringify([REMOTE.group]),
     'requestheader-extra-headers-prefix': JSON.stringify([REMOTE.extra]),
     'requestheader-allowed-names': JSON.stringify([FRONT_PROXY]),
   }
-  return defineSingleton({
+  const controller = defineSingleton({
     name: 'cluster-authentication-trust-controller',
     watches: [watch(TRUST, () => [SINGLETON_KEY])],
     plan({ get }) {
+      const own = {
+        'client-ca-file': authorities.clients,
+        'requestheader-client-ca-file': authorities.frontProxy,
+        ...headers,
+      }
       const current = get(TRUST, AT)
       if (current === undefined) return { writes: [create(TRUST, { metadata: AT, data: own })] }
       const data = { ...current.data, ...own }
       return isSame(current.data, data) ? {} : { writes: [update(TRUST, { ...current, data })] }
     },
   })
+  const source: Source<void> = (_, wake) => authorities.onChange?.(() => wake(SINGLETON_KEY))
+  return { ...controller, source }
 }

@@ -3,12 +3,15 @@ import { STATUS_CODES, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
 import { errorText } from '../../../base/index.ts'
-import { VERIFY_CLIENTS_OPTIONS } from '../../../rpc/index.ts'
+import { OpenClients, VERIFY_CLIENTS_OPTIONS } from '../../../rpc/index.ts'
+import type { RevocationData } from '../../api/objects/revocations.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { HttpError, type AgentState, type StatsReader } from './agent-api.ts'
 import { authorize } from './authorize.ts'
 import { ContainerLogs } from './container-logs.ts'
+import { showsRevoked } from './revoked-callers.ts'
 import { joinStream, prepareStream } from './runtime-streams.ts'
 
 /** TCP probes find an API server that has vanished under an idle stream. */
@@ -30,9 +33,10 @@ export interface AgentApiOptions extends AgentState {
   readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
   /** Answers `POST /csi/...` with JSON. Rejects with `HttpError`. */
   readonly callDriver?: (steps: readonly string[], request: IncomingMessage) => Promise<object>
-  /** Registers a listener for new serving certificates, which later connections get. */
-  readonly onCertificate?:
-    ((listener: (pair: { cert: string; key: string }) => void) => void) | undefined
+  /** Registers a listener for new serving certificates and CAs, which later connections get. */
+  readonly onCertificate?: ((listener: (tls: AgentApiOptions['tls']) => void) => void) | undefined
+  /** Registers a listener for the cluster's revocations. */
+  readonly onRevocations?: (listener: (data: RevocationData | undefined) => void) => void
 }
 
 /**
@@ -41,17 +45,30 @@ export interface AgentApiOptions extends AgentState {
  */
 export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions): Promise<number> {
   const { address: host, port } = options
-  const tls = { ...options.tls, secureOptions: VERIFY_CLIENTS_OPTIONS }
+  const secureOptions = VERIFY_CLIENTS_OPTIONS
   const logs = new ContainerLogs(options, world.clock, world.signal)
   const server = createServer({
-    ...tls,
+    ...options.tls,
+    secureOptions,
     requestCert: true,
     // A client without a certificate, such as Prometheus, shows a token.
     rejectUnauthorized: false,
     maxHeaderSize: HEADER_BYTES_MAX,
   })
-  options.onCertificate?.((pair) => server.setSecureContext({ ...tls, ...pair }))
+  const clients = new OpenClients(options.tls.ca)
+  let revocations: RevocationData | undefined
+  const isRevoked = (socket: Duplex): boolean => showsRevoked(socket as TLSSocket, revocations)
+  server.prependListener('secureConnection', (socket) => clients.add(socket))
+  options.onCertificate?.((tls) => {
+    server.setSecureContext({ ...tls, secureOptions })
+    clients.setCa(tls.ca)
+  })
+  options.onRevocations?.((data) => {
+    revocations = data
+    for (const socket of clients.sockets) if (isRevoked(socket)) socket.destroy()
+  })
   server.on('request', (request, response) => {
+    if (isRevoked(request.socket)) return void response.writeHead(401).end('Unauthorized')
     serveRequest(world, options, logs, request, response).catch((error: unknown) => {
       if (response.headersSent) return void response.destroy()
       response.writeHead(statusOf(error), { 'content-type': 'text/plain' }).end(errorText(error))
@@ -59,6 +76,7 @@ export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions
   })
   server.on('upgrade', (request, socket, head) => {
     socket.on('error', () => {}).unshift(head)
+    if (isRevoked(socket)) return refuse(socket, new HttpError(401, 'Unauthorized'))
     serveUpgrade(world, options, request, socket).catch((error: unknown) => refuse(socket, error))
   })
   const sockets = new Set<Socket>()

@@ -11,16 +11,15 @@ import {
 } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
-import type { ClientWorld } from '../../client/world.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import { hasContent, writeContent } from './atomic-writer.ts'
 import { contentOf, type Content } from './content.ts'
 import { makeDirectory } from './ownership.ts'
 import { PodCertificate } from './pod-certificate.ts'
-import { ProjectedToken } from './token.ts'
+import { ProjectedToken, type TokenWorld } from './token.ts'
 
 /** What the volumes of one pod need. The signal aborts when they are torn down. */
-export interface VolumeWorld extends ClientWorld {
+export interface VolumeWorld extends TokenWorld {
   readonly sources: PodSources
   readonly node: () => Node
   /** The newest version of the pod. */

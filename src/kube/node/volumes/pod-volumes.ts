@@ -4,13 +4,13 @@ import { join, resolve } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import type { Container, Node, Pod } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
-import type { ClientWorld } from '../../client/world.ts'
 import { ifExists } from '../../../os/index.ts'
 import type { Device, Mount } from '../cri/generated/messages.ts'
 import type { CsiVolumes } from '../csi/model.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { Expand } from './container-mounts.ts'
 import { ensureTmpfs, removeTree } from './mount-table.ts'
+import type { TokenWorld } from './token.ts'
 import { VolumeSet } from './volume-set.ts'
 
 /** Options of {@link PodVolumes}. */
@@ -32,14 +32,14 @@ const POD_UID = /^\w[\w.-]*$/
  * fill it. All but hostPaths are also at the kubelet's paths, `ROOT/pods/UID/volumes/PLUGIN/NAME`.
  */
 export class PodVolumes {
-  readonly #world: ClientWorld
+  readonly #world: TokenWorld
   readonly #options: PodVolumesOptions
   readonly #memoryDir: string
   readonly #sets = new Map<string, VolumeSet>()
   readonly #removals = new Map<string, Promise<void>>()
   #memoryMounted: Promise<void> | undefined
 
-  constructor(world: ClientWorld, options: PodVolumesOptions) {
+  constructor(world: TokenWorld, options: PodVolumesOptions) {
     this.#world = world
     this.#options = { ...options, rootDir: resolve(options.rootDir) }
     this.#memoryDir = resolve(options.rootDir, 'memory')

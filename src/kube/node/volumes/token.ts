@@ -1,4 +1,4 @@
-import { backoffMs, errorText, sleep, type Backoff } from '../../../base/index.ts'
+import { backoffMs, errorText, nap, type Backoff } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/core.ts'
 import { partOf, textIn } from '../../api/json.ts'
@@ -59,6 +59,46 @@ export function requestToken(
     })
 }
 
+/** The ID of the key that has signed a token. */
+export function keyIdOf(token: string): string | undefined {
+  try {
+    const header = Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()
+    return (JSON.parse(header) as { readonly kid?: string }).kid
+  } catch {
+    return undefined
+  }
+}
+
+/** The tokens of all pods of a node, so that they can move to another signing key. */
+export class PodTokens {
+  readonly #tokens = new Set<ProjectedToken>()
+  #keyId: string | undefined
+
+  /** Renews the tokens of other keys, also those that are adopted later. */
+  moveTo(keyId: string): void {
+    this.#keyId = keyId
+    for (const token of this.#tokens) if (token.isOfOtherKey(keyId)) token.renewNow()
+  }
+
+  /** How many tokens are still of another key. */
+  get outdated(): number {
+    const keyId = this.#keyId
+    return keyId ? [...this.#tokens].filter((token) => token.isOfOtherKey(keyId)).length : 0
+  }
+
+  add(token: ProjectedToken, until: AbortSignal): void {
+    if (until.aborted) return
+    this.#tokens.add(token)
+    until.addEventListener('abort', () => this.#tokens.delete(token), { once: true })
+    if (this.#keyId !== undefined && token.isOfOtherKey(this.#keyId)) token.renewNow()
+  }
+}
+
+/** The world of a pod's tokens. */
+export interface TokenWorld extends ClientWorld {
+  readonly podTokens?: PodTokens | undefined
+}
+
 /** Options of a {@link ProjectedToken}. */
 export interface TokenOptions {
   readonly pod: Pod
@@ -70,12 +110,13 @@ export interface TokenOptions {
 
 /** A service account token that is bound to a pod, and renewed until the world's signal aborts. */
 export class ProjectedToken {
-  readonly #world: ClientWorld
+  readonly #world: TokenWorld
   readonly #options: TokenOptions
   #token: string | undefined
   #renewAt = 0
+  #wake: (() => void) | undefined
 
-  constructor(world: ClientWorld, options: TokenOptions) {
+  constructor(world: TokenWorld, options: TokenOptions) {
     this.#world = world
     this.#options = options
     if (options.adopted === undefined) return
@@ -92,13 +133,23 @@ export class ProjectedToken {
     return token
   }
 
+  isOfOtherKey(keyId: string): boolean {
+    return this.#token !== undefined && keyIdOf(this.#token) !== keyId
+  }
+
+  renewNow(): void {
+    this.#renewAt = 0
+    this.#wake?.()
+  }
+
   async #keepRenewed(): Promise<void> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal, podTokens } = this.#world
+    podTokens?.add(this, signal)
     const { namespace, name } = this.#options.pod.metadata
     for (let failures = 0; !signal.aborted;) {
       const dueMs = Math.min(this.#renewAt - clock.wallTime(), SLEEP_MS_MAX)
       const waitMs = failures > 0 ? backoffMs(RETRY, failures, random) : Math.max(dueMs, 0)
-      await sleep(clock, waitMs, signal).catch(() => undefined)
+      await nap(clock, waitMs, signal, (wake) => (this.#wake = wake))
       if (signal.aborted || (failures === 0 && clock.wallTime() < this.#renewAt)) continue
       try {
         await this.#request()

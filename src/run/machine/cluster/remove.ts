@@ -2,23 +2,20 @@
 import { UsageError } from '../../../base/index.ts'
 import { LOCAL_DRIVER, NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
 import {
-  ConfigMap,
   Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../kube/api/generated/core.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
-import { REMOVED_NODES } from '../../../kube/api/objects/removed-nodes.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
-import { timeText } from '../../../kube/api/times.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import { realClock } from '../../../os/index.ts'
+import { ownAccess } from '../certificates/member-credentials.ts'
+import { revocationTime, storeRevocation } from '../certificates/revoke.ts'
 import { commandClient } from '../discovery.ts'
 import { readMemberRecord } from '../machine-dir.ts'
-import { urlOf } from '../machine.ts'
 import { removeMember, withOwnStore } from '../membership.ts'
-import { openAccess } from '../tokens.ts'
+import { MEMBER_LABEL } from '../published.ts'
 import { drain, podsOn } from './drain.ts'
 import { nameOf } from './list.ts'
 
@@ -33,6 +30,8 @@ export interface RemoveFlags {
 
 /** A removal that is checked, and has changed nothing yet. */
 export interface Removal {
+  /** Whether the machine has the cluster's keys. */
+  readonly isMember: boolean
   /** The local volumes on the machine, each with its claim as `NAMESPACE/NAME`. */
   readonly volumes: readonly { readonly name: string; readonly claim: string | null }[]
   run(tell: (progress: string) => void): Promise<void>
@@ -49,7 +48,7 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
     throw new UsageError('run this on another member; the last one needs only keelson reset')
   }
   // The cluster's virtual IP may be on the machine that leaves.
-  const client = commandClient({ ...(await openAccess({ dataDir })), url: urlOf(record.ip, 'api') })
+  const client = commandClient(await ownAccess(dataDir, record))
   const node = await client.get(Node, { name })
   const members = await withOwnStore(dataDir, record, (store) => store.members())
   const member = members.find((one) => nameOf(one) === name)
@@ -58,6 +57,7 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
   }
   const volumes = (await client.list(PersistentVolume)).items.filter((one) => isOn(one, name))
   return {
+    isMember: member !== undefined || MEMBER_LABEL in (node?.metadata.labels ?? {}),
     volumes: volumes.map(({ metadata, spec: { claimRef } }) => ({
       name: metadata.name,
       claim: claimRef?.name === undefined ? null : keyOf({ ...claimRef, name: claimRef.name }),
@@ -87,14 +87,14 @@ async function removeNode(
   name: string,
   volumes: readonly PersistentVolume[],
 ): Promise<void> {
-  // With one manager for each node, no removal takes another's key away.
-  const data = { [name]: timeText(realClock.wallTime()) }
-  const manager = `keelson-remove-${name}`.slice(0, 128)
-  await client.apply(ConfigMap, { metadata: REMOVED_NODES, data }, manager)
+  const revoke = () => storeRevocation(client, { kind: 'machine', name, time: revocationTime() })
+  await revoke()
   for (const volume of volumes) await deleteClaim(client, volume)
   for (const { metadata } of await podsOn(client, name)) {
     await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(unlessGone)
   }
+  // At each change the API servers check their connections, and so close those of these pods.
+  await revoke()
   for (const { metadata } of volumes) {
     await client.delete(PersistentVolume, metadata).catch(unlessGone)
     // Only the node could confirm that the files are deleted.

@@ -2,6 +2,7 @@
 import type { Subject } from '../../generated/rbac.ts'
 import { CLOUD_SETTINGS } from '../../objects/cloud.ts'
 import { KUBE_DNS } from '../../objects/cluster-dns.ts'
+import { REVOCATIONS, ROTATION } from '../../objects/revocations.ts'
 import { account, EVENTS, group, user, type RoleTable } from './notation.ts'
 
 /** The user of the API server's calls to the agents of nodes. */
@@ -42,6 +43,8 @@ export const KEELSON_ROLES: RoleTable = {
     get list watch on endpointslices in discovery.k8s.io;
     get list watch on networkpolicies in networking.k8s.io`,
   'kube-system/keelson:node-network': `get list watch on configmaps named ${KUBE_DNS.name}`,
+  'kube-system/keelson:node-certificates': `
+    get list watch on configmaps named ${REVOCATIONS.name} ${ROTATION.name}`,
   'keelson:scheduler': `create on resourceclaims in resource.k8s.io;
     list watch on devicetaintrules in resource.k8s.io`,
   'keelson:up-nodes': `${EVENTS};
@@ -63,6 +66,7 @@ export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
   'kube-system/keelson:node-network': [group('system:nodes')],
+  'kube-system/keelson:node-certificates': [group('system:nodes')],
   'keelson:scheduler': [user('system:kube-scheduler')],
   'keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-system/keelson:up-nodes': UP_NODES.groups.map(group),

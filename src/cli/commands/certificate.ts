@@ -1,0 +1,105 @@
+import { Command } from 'commander'
+import { printable, UsageError } from '../../base/index.ts'
+import type { Revoked } from '../../run/machine/certificates/revoke.ts'
+import type { RotateFlags } from '../../run/machine/certificates/rotate.ts'
+import type { TokenFlags } from '../../run/machine/tokens.ts'
+import { withMachineDir } from '../flags/machine-dir.ts'
+import { duration } from '../flags/read-argument.ts'
+import { show, type Output } from '../printer.ts'
+
+// What reaches the cluster is imported late, because every command loads this file.
+
+const DAY_MS = 86_400_000
+const KUBECONFIG = [
+  '--kubeconfig <file>',
+  "kubeconfig file (default: this member's keys, or kubectl's)",
+] as const
+
+const TO_RENEW = `The old keys still work. Before you drop them, renew what Keelson cannot:
+  - copies of admin.kubeconfig, and the files of keelson kubeconfig
+  - copies of service account tokens, and certificates from signing requests
+  - pods that read ca.crt only at their start, as most do: kubectl rollout restart
+  - join lines: keelson token create
+Wait two minutes, in which pods read their new tokens. Then: keelson certificate rotate --finish`
+
+/** `keelson certificate`: the certificates and keys of a cluster. */
+export function certificateCommand(): Command {
+  const list = subcommand('list', "list this machine's certificates, and when they expire")
+    .alias('check')
+    .action((_: object, command: Command) => listCertificates(command.optsWithGlobals()))
+  const revoke = subcommand('revoke', 'end the access of a certificate, or of all of a user')
+    .argument('[file]', 'a certificate or a kubeconfig')
+    .option('--user <name>', 'revoke all certificates that this user has got so far')
+    .option(...KUBECONFIG)
+    .action((file: string | undefined, _: object, command: Command) => {
+      return revokeCertificate(file, command.optsWithGlobals())
+    })
+  const revocations = subcommand('revocations', 'list revoked certificates, users and machines')
+    .option(...KUBECONFIG)
+    .action((_: object, command: Command) => listRevocations(command.optsWithGlobals()))
+  const rotate = subcommand('rotate', "replace the cluster's CAs and token keys, on a member")
+    .option('--finish', 'drop the old keys, after a run without this flag')
+    .option('--timeout <duration>', 'how long each phase may take (default: 2m)', duration)
+    .option('--without <nodes...>', 'do not wait for these nodes, which then lose their access')
+    .action((_: object, command: Command) => rotateKeys(command.optsWithGlobals()))
+  return new Command('certificate')
+    .description('list, revoke and rotate the certificates of a cluster')
+    .addCommand(list)
+    .addCommand(revoke)
+    .addCommand(revocations)
+    .addCommand(rotate)
+}
+
+async function listCertificates(flags: { readonly dataDir: string } & Output): Promise<void> {
+  const { listCertificates: list } = await import('../../run/machine/certificates/files.ts')
+  const json = await list(flags.dataDir)
+  const rows = json.certificates.map(({ file, subject, issuer, expires }) => {
+    const days = Math.floor((Date.parse(expires) - Date.now()) / DAY_MS)
+    return [file, subject, issuer, expires, days < 0 ? 'expired' : `${days}d`].map(printable)
+  })
+  await show({ json, head: ['file', 'subject', 'issuer', 'expires', 'left'], rows }, flags.output)
+  if (json.rotation === null) return
+  const rest = json.rotation === 'renew' ? ' --finish' : ''
+  console.error(`a rotation is not finished; run keelson certificate rotate${rest} on a member`)
+}
+
+async function revokeCertificate(
+  file: string | undefined,
+  flags: TokenFlags & Output & { readonly user?: string },
+): Promise<void> {
+  const { user } = flags
+  const what: Revoked | undefined = file ? { file } : user ? { user } : undefined
+  if (what === undefined || (file && user)) throw new UsageError('want either a file or --user')
+  const { revoke } = await import('../../run/machine/certificates/revoke.ts')
+  const json = await revoke(what, flags)
+  const which = 'serial' in json ? `the certificate ${json.serial}` : 'all present certificates'
+  const done = `revoked ${which} of ${printable(json.name)}`
+  await show({ json, head: ['done'], rows: [[done]] }, flags.output)
+}
+
+async function listRevocations(flags: TokenFlags & Output): Promise<void> {
+  const { listRevocations: list } = await import('../../run/machine/certificates/revoke.ts')
+  const revocations = await list(flags)
+  const rows = revocations.map((one) => {
+    return [one.kind, one.name, one.time, 'serial' in one ? one.serial : 'all'].map(printable)
+  })
+  const head = ['kind', 'name', 'revoked', 'serial']
+  await show({ json: { revocations }, head, rows }, flags.output)
+}
+
+async function rotateKeys(flags: RotateFlags & Output): Promise<void> {
+  const { rotate } = await import('../../run/machine/certificates/rotate.ts')
+  const json = await rotate(flags, (progress) => {
+    console.error(progress.split('\n').map(printable).join('\n'))
+  })
+  for (const name of json.immutableSecrets) {
+    console.error(`warning: the Secret ${name} is immutable, so make it anew for a new token`)
+  }
+  console.error(json.finished ? 'Earlier backups hold the old keys, so take a new one.' : TO_RENEW)
+  const done = json.finished ? 'the old keys no longer work' : 'the cluster uses the new keys'
+  await show({ json, head: ['done'], rows: [[done]] }, flags.output)
+}
+
+function subcommand(name: string, description: string): Command {
+  return withMachineDir(new Command(name).description(description))
+}

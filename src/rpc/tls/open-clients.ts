@@ -1,0 +1,46 @@
+import { X509Certificate } from 'node:crypto'
+import type { TLSSocket } from 'node:tls'
+import { anchorsIn } from './trust.ts'
+
+/** A server's open TLS connections. A handshake checks a client once, and its access may end. */
+export class OpenClients {
+  readonly #sockets = new Set<TLSSocket>()
+  #anchors: readonly X509Certificate[]
+  #dropped: readonly X509Certificate[] = []
+
+  /** `ca` is the PEM that verifies the clients. */
+  constructor(ca: string) {
+    this.#anchors = anchorsIn(ca)
+  }
+
+  get sockets(): ReadonlySet<TLSSocket> {
+    return this.#sockets
+  }
+
+  /** Closes the socket and returns false if its CA was dropped during the handshake. */
+  add(socket: TLSSocket): boolean {
+    if (this.#hasLostCa(socket)) socket.destroy()
+    if (socket.destroyed) return false
+    this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)))
+    return true
+  }
+
+  /** Closes the connections whose certificates are from a CA that `ca` no longer has. */
+  setCa(ca: string): void {
+    const anchors = anchorsIn(ca)
+    this.#dropped = [...this.#dropped, ...this.#anchors].filter(({ publicKey }) => {
+      return !anchors.some((anchor) => anchor.publicKey.equals(publicKey))
+    })
+    this.#anchors = anchors
+    for (const socket of this.#sockets) if (this.#hasLostCa(socket)) socket.destroy()
+  }
+
+  #hasLostCa(socket: TLSSocket): boolean {
+    if (this.#dropped.length === 0 || !socket.authorized || socket.destroyed) return false
+    const certificate = new X509Certificate(socket.getPeerCertificate().raw)
+    // The holder of a dropped CA's key can sign an intermediate CA, so any indirect one goes too.
+    return !this.#anchors.some((anchor) => {
+      return certificate.checkIssued(anchor) && certificate.verify(anchor.publicKey)
+    })
+  }
+}

@@ -1,0 +1,109 @@
+// What a member signs for itself.
+import { X509Certificate } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isSame } from '../../../kube/api/objects/same.ts'
+import {
+  isRevoked,
+  revocationsIn,
+  shownCertificate,
+  type RevocationData,
+} from '../../../kube/api/objects/revocations.ts'
+import { TokenKey } from '../../../kube/apiserver/authn/token-key.ts'
+import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
+import type { ApiAccess } from '../../../kube/client/access.ts'
+import {
+  writeAdminKubeconfig,
+  type AdminKubeconfig,
+} from '../../../kube/control-plane/admin-kubeconfig.ts'
+import { ApiAuthority } from '../../../kube/pki/authority.ts'
+import { createFile, replaceFile, textOrEmpty } from '../../../os/index.ts'
+import { commandClient } from '../discovery.ts'
+import { FILES, writePair, type MemberRecord } from '../machine-dir.ts'
+import { urlOf } from '../machine.ts'
+import { storeIdentity } from '../membership.ts'
+import { certificateIn } from './files.ts'
+import { signed, type NewKeys, type Order } from './order.ts'
+import { newSealingKey, recipientOf, unsealWith } from './sealing.ts'
+
+export { writeKeys } from './member-keys.ts'
+
+/** The user of a member's commands. Each has a new certificate, so no revocation locks it out. */
+const OWNER = 'keelson:member'
+
+/** An administrator's access to the member's own API server, with the keys as they are now. */
+export async function ownAccess(dir: string, { name, ip }: MemberRecord): Promise<ApiAccess> {
+  const authority = await ApiAuthority.open(join(dir, FILES.keys))
+  const pair = await authority.issue({ name: OWNER, groups: [MASTERS], machine: name, days: 1 })
+  return { url: urlOf(ip, 'api'), ca: authority.cert, credentials: { get: async () => pair } }
+}
+
+export function adminKubeconfigOf(dir: string, record: MemberRecord): AdminKubeconfig {
+  return {
+    file: join(dir, FILES.kubeconfig),
+    keysDir: join(dir, FILES.keys),
+    server: urlOf(record.apiAddress ?? record.ip, 'api'),
+    machine: record.name,
+  }
+}
+
+export async function renewStoreCertificate(dir: string, record: MemberRecord): Promise<void> {
+  await writePair(join(dir, FILES.storeCertificate), await storeIdentity({ ...record, dir }))
+}
+
+/** Signs the store's certificate and the administrator's anew. */
+export async function renewCredentials(dir: string, record: MemberRecord): Promise<void> {
+  await renewStoreCertificate(dir, record)
+  await writeAdminKubeconfig(adminKubeconfigOf(dir, record))
+}
+
+/** Passes removed machines on to the store's ports, and replaces a revoked `admin.kubeconfig`. */
+export async function applyRevocations(
+  dir: string,
+  record: MemberRecord,
+  data: RevocationData,
+): Promise<void> {
+  const removed = revocationsIn(data).filter(({ kind, time }) => {
+    return kind === 'machine' && !Number.isNaN(Date.parse(time))
+  })
+  const text = JSON.stringify(Object.fromEntries(removed.map(({ name, time }) => [name, time])))
+  const file = join(dir, FILES.removedMachines)
+  if (text !== textOrEmpty(file)) await replaceFile(file, Buffer.from(text))
+  const holdsRevoked = (name: string): boolean => {
+    const certificate = new X509Certificate(certificateIn(join(dir, name)))
+    return isRevoked(shownCertificate(certificate.toLegacyObject()), data)
+  }
+  // This member may be the removed one.
+  if (holdsRevoked(FILES.client) || !holdsRevoked(FILES.kubeconfig)) return
+  await writeAdminKubeconfig(adminKubeconfigOf(dir, record))
+}
+
+/** The signed key for which this member's new keys are to be sealed. */
+export async function signedRecipient(dir: string, { name }: MemberRecord): Promise<string> {
+  return signed(dir, 'recipient', { member: name, key: recipientOf(await sealingKey(dir)) })
+}
+
+/** Throws unless the order has keys for this member. */
+export async function openKeys(dir: string, name: string, { sealed }: Order): Promise<NewKeys> {
+  const key = await sealingKey(dir)
+  try {
+    return unsealWith(sealed?.[name] ?? '', key) as NewKeys
+  } catch (cause) {
+    throw new Error('it did not get the new keys; run the command again', { cause })
+  }
+}
+
+/** Whether the member's API server runs with the files in `keys/`. */
+export async function hasLoadedKeys(dir: string, record: MemberRecord): Promise<boolean> {
+  const { jwks } = new TokenKey(await ApiAuthority.tokenKey(join(dir, FILES.keys)))
+  const { api } = commandClient(await ownAccess(dir, record))
+  return isSame((await api.call('GET', '/openid/v1/jwks'))['keys'], jwks)
+}
+
+/** It is outside `keys/`, so no backup and no other member has it. */
+async function sealingKey(dir: string): Promise<string> {
+  const file = join(dir, FILES.sealingKey)
+  if (!existsSync(file)) await createFile(file, Buffer.from(newSealingKey()))
+  return readFile(file, 'utf8')
+}
