@@ -26,6 +26,8 @@ export interface ServerOptions {
    * 22.12.
    */
   readonly sharesPorts?: boolean
+  /** Over TCP, only processes of this user and of root may connect. It needs Linux. */
+  readonly isOwnerOnly?: boolean
   /** Required for `https:` and `unixs:` URLs. */
   readonly tls?: ServerTls
   /** Reports connections refused before their first request, and certificate reloads. */

@@ -3,6 +3,7 @@ import type { TLSSocket } from 'node:tls'
 import { parseEndpoint } from '../endpoint-url.ts'
 import type { ServerOptions } from '../engine.ts'
 import { listenAt, type Listener } from './listener.ts'
+import { refuseWith, strangerRefusal } from './local-owner.ts'
 import { sniff } from './sniff.ts'
 import { addressOf, TlsAcceptor } from '../tls/tls-acceptor.ts'
 import { servedEndpoint } from '../tls/options.ts'
@@ -10,7 +11,7 @@ import { servedEndpoint } from '../tls/options.ts'
 /** The server options that concern accepting connections. */
 export type AcceptorOptions = Pick<
   ServerOptions,
-  'onHttp1' | 'onAcceptorEvent' | 'sharesPorts' | 'tls'
+  'isOwnerOnly' | 'onHttp1' | 'onAcceptorEvent' | 'sharesPorts' | 'tls'
 >
 
 /** The transports that one address accepts. */
@@ -65,7 +66,12 @@ export class Acceptor {
       return known.url.replace(/^(http|unix)s?:/, secure ? '$1s:' : '$1:')
     }
     const transports = { plain: !secure, secure }
-    const listener = await listenAt(url, (socket) => this.#enter(socket, transports), sharesPorts)
+    const isGuarded = this.#options.isOwnerOnly === true && place.type === 'tcp'
+    const enter = (socket: Socket): void => {
+      if (isGuarded) void this.#enterIfOwner(socket, transports)
+      else this.#enter(socket, transports)
+    }
+    const listener = await listenAt(url, enter, sharesPorts)
     if (this.#closed) listener.close()
     this.#listeners.add(listener)
     const { secure: _, ...bound } = parseEndpoint(listener.url)
@@ -80,6 +86,19 @@ export class Acceptor {
     for (const listener of this.#listeners) listener.close()
     for (const socket of this.#unknown) socket.destroy()
     this.#tls?.close()
+  }
+
+  async #enterIfOwner(socket: Socket, transports: Transports): Promise<void> {
+    const peer = addressOf(socket.on('error', () => {}))
+    const detail = await strangerRefusal(socket)
+    if (socket.destroyed) return
+    if (detail === undefined) return this.#enter(socket, transports)
+    sniff(socket, (protocol) => {
+      const reason = "it is not the owner's"
+      this.#options.onAcceptorEvent?.({ type: 'refused', peer, reason, detail, silent: false })
+      if (protocol === 'tls') socket.destroy()
+      else void refuseWith(socket, protocol === 'http2', detail)
+    })
   }
 
   #enter(socket: Socket, { plain, secure }: Transports): void {

@@ -152,7 +152,7 @@ export async function startComponents(
     }
   }
   for (const url of flags.listenMetricsUrls) {
-    const start = () => startHttpServer(url, shown, acceptor)
+    const start = () => startHttpServer(url, shown, { ...acceptor, isOwnerOnly: false })
     const http = await supervisor.start({ name: 'the metrics port', start, stop: close })
     log.info('serving metrics and health', { address: http.url })
   }

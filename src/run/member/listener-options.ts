@@ -16,6 +16,7 @@ export async function acceptorOptions(
   return {
     ...(tls === undefined ? {} : { tls }),
     onAcceptorEvent: acceptorLog(side, realClock, log),
+    isOwnerOnly: flags.ownerOnly,
     sharesPorts: flags.socketReusePort && portsCanBeShared(process.versions.node),
   }
 }

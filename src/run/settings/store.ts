@@ -129,6 +129,10 @@ export const STORE_SETTINGS = {
   'memory-mlock': bool('false', { ignored: NO_BBOLT }),
   metrics: oneOf('basic', 'extensive')('basic'),
   name: text('default'),
+  'owner-only': bool(
+    'false',
+    "the client and peer ports admit only local processes of the member's user and of root; Linux",
+  ),
   'peer-auto-tls': bool('false'),
   'peer-cert-allowed-cn': list(''),
   'peer-cert-allowed-hostname': list(''),

@@ -58,15 +58,16 @@ export class UpKube {
   ) {
     this.kubeconfig = join(dir, 'kubeconfig')
     this.plan = nodes
-    this.registry = new UpRegistry({ dir, anyPort, isOffline })
+    const isSimulated = nodes.runtime === 'simulated'
+    this.registry = new UpRegistry({ dir, anyPort, isOffline, isOwnerOnly: !isSimulated })
     this.#warn = warn
     this.#keysDir = join(dir, 'object-keys')
-    const isSimulated = nodes.runtime === 'simulated'
     const lanFlags = [
       `--advertise-object-address=${GATEWAYS[primaryFamily(ranges)]}`,
       `--object-egress-socket=${join(dir, MACHINES_DIR, EGRESS_SOCKET)}`,
       // A client that writes to the store can run a pod that mounts this host's files.
       '--local-origins-only',
+      '--owner-only',
     ]
     this.#flags = isSimulated ? flags : flags.map((own) => [...own, ...lanFlags])
     this.#wantedPort = wantedPort

@@ -1,9 +1,9 @@
-import { createServer, type RequestListener, type Server } from 'node:http'
+import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import type { ImageStore } from '../../kube/addons/images/store.ts'
-import { bindTcp } from '../../rpc/index.ts'
+import { bindTcp, strangerRefusal } from '../../rpc/index.ts'
 import { createFileLog } from '../log/server-log.ts'
 import { REGISTRY_DIR, REGISTRY_LOG } from './nodes/node-names.ts'
 
@@ -18,6 +18,8 @@ export interface UpRegistryOptions {
   readonly anyPort: boolean
   /** The registry serves only what it has. */
   readonly isOffline: boolean
+  /** Other local users are refused, because nodes run what is pushed. */
+  readonly isOwnerOnly: boolean
 }
 
 /** The image registry of `keelson up`. Its code loads with the first request. */
@@ -71,11 +73,17 @@ export class UpRegistry {
 
   #server(isReadOnly: boolean): Server {
     let handler: Promise<RequestListener> | undefined
+    const refusals = new WeakMap<Socket, Promise<string | undefined>>()
+    const refusalOf = async (socket: Socket): Promise<string | undefined> => {
+      if (isReadOnly || !this.#options.isOwnerOnly) return undefined
+      if (!refusals.has(socket)) refusals.set(socket, strangerRefusal(socket))
+      return refusals.get(socket)
+    }
     // The upload of a large layer may take longer than Node's limit of five minutes.
     return createServer({ requestTimeout: 0 }, (request, response) => {
       handler ??= this.#loadHandler(isReadOnly)
-      handler.then(
-        (handle) => handle(request, response),
+      Promise.all([handler, refusalOf(request.socket)]).then(
+        ([handle, refusal]) => (refusal ? deny(response, refusal) : handle(request, response)),
         (error: unknown) => response.writeHead(500).end(errorText(error)),
       )
     })
@@ -91,4 +99,10 @@ export class UpRegistry {
       log: createFileLog(join(dir, REGISTRY_LOG)).with({ caller: 'keelson/registry' }),
     })
   }
+}
+
+/** The form in which docker shows the message. */
+function deny(response: ServerResponse, message: string): void {
+  response.writeHead(403, { 'content-type': 'application/json' })
+  response.end(JSON.stringify({ errors: [{ code: 'DENIED', message }] }))
 }

@@ -1,10 +1,11 @@
 import { chmodSync, chownSync, existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../src/kube/api/generated/networking.ts'
-import { occupy, runningCommands, temporaryDir, until } from '../processes.ts'
+import { runProgram } from '../../../src/os/index.ts'
+import { MAIN, occupy, runningCommands, temporaryDir, until } from '../processes.ts'
 import { answerAt, LocalNodes, resolveAt } from './local-nodes.ts'
 import {
   hostState,
@@ -18,6 +19,33 @@ import {
 const skip = await moveToStandInHost()
 const NOBODY = 65_534
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups']
+
+const AS_STRANGER = ['setpriv', '--reuid=4321', '--regid=4321', '--clear-groups']
+const POST = `const answer = await fetch(process.argv[1], { method: 'POST', body: process.argv[2] })
+console.log(answer.status, await answer.text())`
+
+/** `nobody` runs the cluster, whose JSON is given. */
+async function checkOtherUsers(t: Test, json: string): Promise<void> {
+  const {
+    registry,
+    members: [{ client, peer }],
+  } = JSON.parse(json)
+  const why = /only its owner \(user 65534\) and root may use this port, and this is user 4321/
+  const as = (user: readonly string[], ...args: readonly string[]) =>
+    runProgram([...user, process.execPath, ...args])
+  const post = (user: readonly string[], ...args: readonly string[]) =>
+    as(user, '--input-type=module', '--eval', POST, ...args)
+  const put = (user: readonly string[], url: string) =>
+    as(user, MAIN, 'put', 'key', 'value', `--endpoints=${url}`)
+  const upload = `http://${registry}/v2/app/blobs/uploads/`
+  for (const user of [AS_NOBODY, []]) {
+    t.equal(await put(user, client), 'OK\n')
+    t.match(await post(user, upload), /^202 /)
+  }
+  for (const url of [client, peer]) await t.rejects(put(AS_STRANGER, url), why)
+  t.match(await post(AS_STRANGER, `${client}/v3/kv/put`, '{"key":"YQ=="}'), why)
+  t.match(await post(AS_STRANGER, upload), why)
+}
 
 t.test(
   'nodes run pods, obey keelson cluster, and leave the host as it was',
@@ -125,6 +153,7 @@ for (const [ids, subordinate, runAsUser] of [
     const before = hostState(0)
     const up = await nodes.up('--offline', '--nodes=2')
     await nodes.loadImage(scratch)
+    if (subordinate === '') await checkOtherUsers(t, up.stdout)
     await nodes.serve('web', 30_000, { nodeName: 'node-2', securityContext: { runAsUser } })
     t.equal(await answerAt(30_000), `${runAsUser}`)
     const balancer = await nodes.balance('web')
