@@ -14,12 +14,43 @@ export interface Addon {
   readonly rules?: string
   /** Its further rights in `kube-system`. Informers need neither. */
   readonly systemRules?: string
+  readonly restriction?: Restriction
   /** Its CRDs and default classes, which are created in order if they are missing. */
   readonly objects?: (client: KubeClient) => Promise<readonly DefaultObject[]>
   /** The first such object starts its controllers. */
   readonly usedBy: readonly Use[]
   readonly load: () => Promise<readonly Controller[]>
   readonly injection?: Injection
+}
+
+/** The part of an account's rights that no role can express. The API server enforces it. */
+export interface Restriction {
+  /** Whether a request is allowed although the roles do not allow it. */
+  readonly allows?: (request: Request, stored: Stored) => boolean
+  /** They refuse some of the writes that the roles allow. */
+  readonly writes: readonly WriteRule[]
+}
+
+/** A request in the terms of RBAC. `rest` is the path after the subresource. */
+export type Request = Readonly<
+  Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>
+> & { readonly rest?: string }
+
+/** The objects in the API server's cache. */
+export interface Stored {
+  list<Type extends KubeObject>(resource: Resource<Type>): readonly Type[]
+}
+
+/** A create has no `before`, and a delete no `after`. */
+export interface Change<Type> {
+  readonly before: Type | undefined
+  readonly after: Type | undefined
+}
+
+/** Says why a write of a resource is refused. */
+export interface WriteRule {
+  readonly resource: Resource
+  readonly refusal: (change: Change<KubeObject>, stored: Stored) => string | undefined
 }
 
 /** Changes the new pods of the namespaces that have a label, as a mutating webhook would. */
@@ -64,4 +95,12 @@ export function inUse<Type extends KubeObject>(
   matches: (object: Type) => boolean = () => true,
 ): Use {
   return { resource, matches: matches as Use['matches'] }
+}
+
+/** Declares which writes of a resource an add-on may not make. */
+export function ruleFor<Type extends KubeObject>(
+  resource: Resource<Type>,
+  refusal: (change: Change<Type>, stored: Stored) => string | undefined,
+): WriteRule {
+  return { resource, refusal: refusal as WriteRule['refusal'] }
 }

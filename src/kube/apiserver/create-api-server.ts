@@ -1,6 +1,7 @@
 import type { Random } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import type { AdmissionPlugin } from './admission/plugin.ts'
+import { listCached } from './admission/cache-lookup.ts'
+import type { AdmissionPlugin, Lookup } from './admission/plugin.ts'
 import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
@@ -8,6 +9,7 @@ import { bearerReader } from './authn/bearer.ts'
 import { bootstrapTokens } from './authn/bootstrap-tokens.ts'
 import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
+import type { Authorizer } from './authz/action.ts'
 import { allowEverything, unionOf } from './authz/authorize.ts'
 import { nodeAuthorizer } from './authz/node/node-authorizer.ts'
 import { Policy } from './authz/policy.ts'
@@ -45,6 +47,8 @@ export interface ApiServerOptions extends ObjectApiOptions, StorageOptions {
   readonly servesMetrics?: boolean | undefined
   /** Turns authorization off, as kube-apiserver's `AlwaysAllow` does. */
   readonly allowsEverything?: boolean | undefined
+  /** Makes an authorizer that is asked after the built-in ones. */
+  readonly authorizer?: (lookup: Pick<Lookup, 'list'>) => Authorizer
   /** The admission chain; the built-in one by default. */
   readonly admission?: readonly AdmissionPlugin[] | undefined
 }
@@ -70,6 +74,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const tokens = new ServiceAccountTokens(options.tokenKey, clock, main)
   const oidc = options.oidc === undefined ? [] : [new OidcTokens(options.oidc, clock, options.log)]
   const policy = new Policy((home) => (elsewhere.get(home) ?? main).registry)
+  const list = (prefix: string) => listCached(elsewhere.get(prefix) ?? main, prefix)
+  const further = options.authorizer ? [options.authorizer({ list })] : []
   const context = {
     ...main,
     main,
@@ -85,7 +91,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     policy,
     authorize: options.allowsEverything
       ? allowEverything
-      : unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
+      : unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy), ...further]),
     kinds: new KindTable(main.registry),
     webhooks: new WebhookClient({ registry: main.registry, clock, random, dial }),
     admission,

@@ -7,6 +7,7 @@ import {
   type ObjectStorage,
 } from '../apiserver/index.ts'
 import { withInjections } from './addon-injection.ts'
+import { addonAuthorizer, addonRestriction } from './addon-restriction.ts'
 import {
   API_SERVER_USER,
   Components,
@@ -44,7 +45,11 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
   const server = createApiServer({
     servesMetrics: options.components?.addons?.includes(metrics),
     ...options,
-    admission: withInjections(options.components?.addons ?? [], options.admission),
+    authorizer: addonAuthorizer,
+    admission: [
+      addonRestriction,
+      ...withInjections(options.components?.addons ?? [], options.admission),
+    ],
     prepare: async ({ url }, user): Promise<void> => {
       if (user.name === API_SERVER_USER) return
       await firstUse?.waitForBootstrap()

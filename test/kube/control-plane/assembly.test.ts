@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { defaultObject, inUse, type Addon } from '../../../src/kube/addons/addon.ts'
+import { csi } from '../../../src/kube/addons/csi-controllers/addon.ts'
 import {
   Gateway,
   GatewayClass,
@@ -11,6 +12,7 @@ import {
 } from '../../../src/kube/addons/gateway-api/types.ts'
 import { ingress } from '../../../src/kube/addons/ingress/addon.ts'
 import { mesh } from '../../../src/kube/addons/mesh/addon.ts'
+import { snapshots } from '../../../src/kube/addons/snapshots/addon.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
@@ -21,6 +23,7 @@ import {
   Secret,
   ServiceAccount,
 } from '../../../src/kube/api/generated/core.ts'
+import { ClusterRoleBinding } from '../../../src/kube/api/generated/rbac.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
@@ -33,6 +36,14 @@ import { realClock as clock, realRandom } from '../../../src/os/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
 import { startUnloaded } from '../apiserver/api-rig.ts'
 import { eventually } from '../client/world-rig.ts'
+import {
+  checkCsi,
+  checkIngress,
+  checkMesh,
+  checkSnapshots,
+  FOREIGN,
+  type AsAddon,
+} from './addon-rights.ts'
 
 t.setTimeout(120_000)
 
@@ -180,6 +191,25 @@ void t.test(
     t.equal(loads, 1)
   },
 )
+
+void t.test("the add-ons' accounts lack the rights that lead to an administrator's", async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const addons = [csi, snapshots, ingress, mesh]
+  const choice = { holder: 'a', controllers: [], runsScheduler: false, addons }
+  const { api, client } = assemble(t, () => openStore(true), choice)
+  const asAddon: AsAddon = async (name) => {
+    const binding = { name: `keelson:addon:${name}` }
+    await eventually('it has its role', () => client.get(ClusterRoleBinding, binding))
+    const user = { name: `system:serviceaccount:kube-system:keelson-${name}`, groups: [] }
+    return new KubeClient(new ApiClient({ transport: inMemoryTransport(api, user), clock, name }))
+  }
+  await client.create(Secret, { metadata: FOREIGN })
+  await client.api.call('GET', '/apis')
+  await t.test('csi', (t) => checkCsi(t, client, asAddon))
+  await t.test('snapshots', (t) => checkSnapshots(t, client, asAddon))
+  await t.test('ingress', (t) => checkIngress(t, client, asAddon))
+  await t.test('mesh', (t) => checkMesh(t, client, asAddon))
+})
 
 void t.test('an add-on changes the new pods of a labelled namespace', async (t) => {
   const { openStore } = await startUnloaded(t)

@@ -6,6 +6,7 @@ import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/cor
 import { classNameOf } from '../../api/objects/volumes.ts'
 import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
 import { inUse, type Addon } from '../addon.ts'
+import { CSI_RESTRICTION } from './restriction.ts'
 
 /** The add-on `csi`. */
 export const csi: Addon = {
@@ -14,12 +15,11 @@ export const csi: Addon = {
     get patch on persistentvolumeclaims;
     update on persistentvolumeclaims/status;
     create delete get patch on persistentvolumes;
-    get on secrets;
-    create on nodes/proxy;
     patch on volumeattachments in storage.k8s.io;
     update on volumeattachments/status in storage.k8s.io;
     get on volumesnapshots volumesnapshotcontents in snapshot.storage.k8s.io;
     ${EVENTS}`,
+  restriction: CSI_RESTRICTION,
   usedBy: [
     inUse(PersistentVolumeClaim, (claim) => !!classNameOf(claim)),
     inUse(PersistentVolume, ({ spec }) => spec.csi !== undefined),

@@ -33,8 +33,8 @@ export const SIMULATED_DRIVER: Csi = inProcess({
 })
 
 /**
- * The Identity and Controller services of a driver on a node. The client must be allowed to create
- * `nodes/proxy`. A call rejects with `CsiError` only if the agent has answered.
+ * The Identity and Controller services of a driver on a node. A call rejects with `CsiError` only
+ * if the agent has answered.
  */
 export function driverOn({ api }: KubeClient, driver: string, node: Node): Csi {
   if (isSimulated(node)) return SIMULATED_DRIVER

@@ -34,6 +34,29 @@ export function secretReference(
   }
 }
 
+/** Whether {@link secretReference} could give this Secret, for any purpose and any tokens. */
+export function mayName(parameters: Strings | undefined, secret: SecretReference): boolean {
+  return Object.entries(parameters ?? {}).some(([key, template]) => {
+    if (!key.startsWith(PREFIX) || !key.endsWith('-secret-name')) return false
+    return fits(secret.name, template) && fits(secret.namespace, parameters?.[`${key}space`])
+  })
+}
+
+/** Each token stands for any text. A regular expression could backtrack for long. */
+function fits(text: string | undefined, template: string | undefined): boolean {
+  if (!text || !template) return false
+  const [first = '', ...parts] = template.split(/\$\{[^}]*\}/)
+  const last = parts.pop()
+  if (last === undefined) return text === first
+  let at = first.length
+  for (const part of parts) {
+    const found = text.indexOf(part, at)
+    if (found < 0) return false
+    at = found + part.length
+  }
+  return text.startsWith(first) && text.slice(at).endsWith(last)
+}
+
 function resolve(template: string, tokens: ReadonlyMap<string, string>): string {
   const text = template.replace(/\$\{([^}]*)\}/g, (_, token: string) => {
     const value = tokens.get(token)

@@ -4,6 +4,7 @@ import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
 import { defaultObject, inUse, type Addon } from '../addon.ts'
 import { Gateway, GATEWAY_GROUP, GatewayClass, ROUTE_RESOURCES } from '../gateway-api/types.ts'
 import { CONTROLLER_NAME, DEFAULT_CLASS_MARK, isGatewayRef, PROXY_LABEL } from './names.ts'
+import { INGRESS_RESTRICTION } from './restriction.ts'
 
 const CLASS_NAME = 'keelson'
 
@@ -13,7 +14,10 @@ export const ingress: Addon = {
   rules: `${EVENTS}; update on ingresses/status in networking.k8s.io;
     update on gatewayclasses/status gateways/status httproutes/status in ${GATEWAY_GROUP};
     update on grpcroutes/status tlsroutes/status backendtlspolicies/status in ${GATEWAY_GROUP}`,
-  systemRules: 'create delete patch update on secrets services deployments in core apps',
+  systemRules: `create delete update on secrets;
+    create delete patch on services;
+    create delete patch on deployments in apps`,
+  restriction: INGRESS_RESTRICTION,
   objects: async () => [
     defaultObject(IngressClass, {
       metadata: { name: CLASS_NAME, annotations: { [DEFAULT_CLASS_MARK]: 'true' } },

@@ -4,6 +4,7 @@ import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
 import { inUse, type Addon } from '../addon.ts'
 import { HTTPRoute } from '../gateway-api/types.ts'
 import { AccessPolicy } from './access-policy.ts'
+import { MESH_RESTRICTION } from './restriction.ts'
 
 /** The service mesh: HAProxy beside each pod, for mutual TLS, access policies and routes. */
 export const mesh: Addon = {
@@ -12,6 +13,7 @@ export const mesh: Addon = {
     create delete update on secrets;
     update on accesspolicies/status in mesh.keelson.io;
     update on httproutes/status in gateway.networking.k8s.io`,
+  restriction: MESH_RESTRICTION,
   objects: async () => (await import('./objects.ts')).MESH_OBJECTS,
   usedBy: [
     inUse(Namespace, ({ metadata }) => metadata.labels?.[MESH_MODE_LABEL] !== undefined),

@@ -12,6 +12,7 @@ import {
   VolumeSnapshotClass,
   VolumeSnapshotContent,
 } from './resources.ts'
+import { SNAPSHOT_RESTRICTION } from './restriction.ts'
 
 const SNAPSHOTS = `volumesnapshots in ${SNAPSHOT_GROUP}`
 
@@ -22,7 +23,8 @@ export const snapshots: Addon = {
     update on volumesnapshots/status in ${SNAPSHOT_GROUP};
     create delete get patch on volumesnapshotcontents in ${SNAPSHOT_GROUP};
     patch on volumesnapshotcontents/status in ${SNAPSHOT_GROUP};
-    list patch on persistentvolumeclaims; get on secrets; create on nodes/proxy; ${EVENTS}`,
+    list patch on persistentvolumeclaims; ${EVENTS}`,
+  restriction: SNAPSHOT_RESTRICTION,
   objects: async () => [
     ...snapshotCrds(),
     aggregatedRole('snapshots', 'view', `get list watch on ${SNAPSHOTS}`),

@@ -33,12 +33,7 @@ export class CacheLookup implements Lookup {
   }
 
   list(prefix: string): readonly JsonObject[] {
-    const found: JsonObject[] = []
-    this.#storage.registry.index.visit({ prefix }, ({ stored }) => {
-      found.push(objectOf(stored))
-      return true
-    })
-    return found
+    return listCached(this.#storage, prefix)
   }
 
   async guard(path: string): Promise<Lifecycle> {
@@ -58,6 +53,16 @@ export class CacheLookup implements Lookup {
   #cached(path: string): StoredObject | undefined {
     return this.#storage.registry.index.get(path)?.stored
   }
+}
+
+/** The cached objects below a prefix. */
+export function listCached(storage: ObjectStorage, prefix: string): readonly JsonObject[] {
+  const found: JsonObject[] = []
+  storage.registry.index.visit({ prefix }, ({ stored }) => {
+    found.push(objectOf(stored))
+    return true
+  })
+  return found
 }
 
 function objectOf(stored: StoredObject): JsonObject {

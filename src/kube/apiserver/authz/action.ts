@@ -18,6 +18,8 @@ export interface ResourceAction {
   readonly namespace: string
   /** For a list or watch, the name that its field selector demands. */
   readonly name: string
+  /** The path after the subresource of a POST, if it has one. RBAC does not look at it. */
+  readonly rest?: string
   /** The selectors of a list, watch or deletecollection. A malformed one counts as none. */
   readonly fieldSelector?: readonly Requirement[]
   readonly labelSelector?: readonly Requirement[]
@@ -66,6 +68,7 @@ export function actionOf(
   // A Namespace counts as being in itself.
   const namespace = target.namespace || (resource === 'namespaces' ? name : '')
   const action = { type: 'resource', verb, group, resource, subresource, namespace, name } as const
+  if (verb === 'create' && target.rest !== '') return { ...action, rest: target.rest }
   if (name !== '' || verb === 'create' || isWatched) return action
   const selectors = selectorsOf(query.get('fieldSelector') ?? '', query.get('labelSelector') ?? '')
   const isRead = verb === 'list' || verb === 'watch'

@@ -1,0 +1,17 @@
+import { Secret } from '../../api/generated/core.ts'
+import { ruleFor, type Restriction } from '../addon.ts'
+
+/** It writes only its own Secrets. One of another type could be filled with an account's token. */
+export const MESH_RESTRICTION: Restriction = {
+  writes: [
+    ruleFor(Secret, ({ before, after }) => {
+      const isOwn = [before, after].every((one) => one === undefined || isOfMesh(one))
+      return isOwn ? undefined : 'it is no Secret of the mesh'
+    }),
+  ],
+}
+
+function isOfMesh({ metadata: { namespace, name = '' }, type = '' }: Secret): boolean {
+  if (namespace === 'kube-system' && name === 'keelson-mesh-ca') return type === 'kubernetes.io/tls'
+  return name.startsWith('keelson-mesh-') && type.startsWith('mesh.keelson.io/')
+}
