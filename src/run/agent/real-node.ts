@@ -173,13 +173,12 @@ export class RealNode {
       allowedSysctls: flags.allowedUnsafeSysctls,
     })
     await awaitSocket(this.#world, this.#cri.socketPath)
-    const admit = this.#enforcePolicies()
     return CriRuntime.open(this.#world, {
       ...shared,
       cri: this.#cri,
       config,
       devices: this.#devices,
-      admit,
+      ...this.#enforcePolicies(),
       share: podsShare(flags),
       localRegistry: flags.localRegistry,
       runtimeLogsIn: this.#setup.hasOwnRuntime,
@@ -187,9 +186,9 @@ export class RealNode {
   }
 
   /** A CNI add-on that provides the pod network also enforces its policies. */
-  #enforcePolicies(): CriRuntimeOptions['admit'] {
+  #enforcePolicies(): Pick<CriRuntimeOptions, 'admit' | 'onDetached'> {
     const { flags, name: nodeName } = this.#setup
-    if (flags.podNetwork === 'none') return undefined
+    if (flags.podNetwork === 'none') return {}
     const enforcer = new PolicyEnforcer(this.#world, {
       nodeName,
       stateDir: flags.rootDir,
@@ -198,7 +197,7 @@ export class RealNode {
       families: podFamilies(flags),
       listAttachments: attachmentLister(this.#cri),
     })
-    return (sandboxId) => enforcer.admit(sandboxId)
+    return { admit: (sandboxId) => enforcer.admit(sandboxId), onDetached: () => enforcer.refresh() }
   }
 
   #serve(runtime: CriRuntime): Promise<number> {

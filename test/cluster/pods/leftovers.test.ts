@@ -20,7 +20,7 @@ const INVENTORY = {
   mounts: 'cut -d" " -f5 /proc/self/mountinfo | sort',
   links: 'ip -o link | cut -d: -f2',
   addresses: 'find /var/lib/cni/networks -name "10.*"',
-  rules: 'nft -s list ruleset | sort',
+  rules: 'nft -s list ruleset | sed "s/policies-[0-9]/policies/" | sort',
   cgroups: 'find /sys/fs/cgroup -type d | sort',
   files: 'ls /var/lib/keelson/pods /var/log/pods',
 }
@@ -73,8 +73,8 @@ void t.test(title, await needsNodes(), async (t) => {
   await deleteAll()
   await allGone()
   await box.until(
-    'its container is gone',
-    async () => !(await inventory()).includes('containers: '),
+    'its container and its guard are gone',
+    async () => !/containers: |rules: .*"veth/.test(await inventory()),
     300,
   )
   const before = await inventory()

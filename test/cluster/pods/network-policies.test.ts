@@ -105,27 +105,33 @@ const names: Check = async (_, grid) => {
 const detours: Check = async (t, grid) => {
   const { ip } = grid.member('x/a')
   const listing = await grid.box('x').sh('a', 'ip -6 address show dev eth0')
-  const linkLocal = `${/fe80:[\da-f:]+/.exec(listing)?.[0]}%eth0`
-  const forged = `bind=${grid.member('y/b').ip},ip-transparent`
+  const linkLocal = /fe80:[\da-f:]+/.exec(listing)?.[0]
+  // The mesh trusts the address of the pod's node.
+  const sources = {
+    own: grid.member('z/a').ip,
+    pod: grid.member('y/b').ip,
+    node: grid.box('x').nodes[0]?.ip,
+  }
   const send = async (word: string): Promise<string[]> => {
     const script = [
-      `printf ${word}-forged | socat -u - UDP-SENDTO:${ip}:80,${forged}`,
+      ...Object.entries(sources).map(([name, source]) => {
+        return `printf ${word}-${name} | socat -u - UDP-SENDTO:${ip}:80,bind=${source},ip-transparent`
+      }),
       `printf ${word}-broadcast | socat -u - UDP-SENDTO:255.255.255.255:80,broadcast`,
     ]
     t.equal(await grid.box('z').sh('a', script.join('\n')), '')
     return (await grid.probe('x/a', [])).received.filter((text) => text.startsWith(word))
   }
   await enforce(t, grid, { title: 'all is open', policies: {}, denies: NOTHING })
-  t.same(await send('before'), ['before-forged', 'before-broadcast'])
-  const hasIpv6 = (await tcp(grid, 'z/a', linkLocal)) === 'open'
+  t.same(await send('before'), ['before-own', 'before-broadcast'], 'no source can be forged')
   await enforce(t, grid, {
     title: 'x/a admits y',
     policies: { x: [intoA({ from: [space('y')] })] },
     denies: ({ from, to }) => to === 'x/a' && !from.startsWith('y'),
   })
-  t.same(await send('after'), [], 'neither datagram arrives')
-  t.not(await tcp(grid, 'z/a', linkLocal), 'open', 'nor does IPv6', {
-    skip: !hasIpv6 && 'NOT TRIED: pods have no IPv6 here',
+  t.same(await send('after'), [], 'no datagram arrives')
+  t.not(await tcp(grid, 'z/a', `${linkLocal}%eth0`), 'open', 'nor does IPv6', {
+    skip: linkLocal === undefined && 'NOT TRIED: pods have no IPv6 here',
   })
 }
 

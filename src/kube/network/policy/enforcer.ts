@@ -41,7 +41,10 @@ const UNFILTERED =
 const UNGUARDED =
   'The runtime does not name the bridge port of a pod, so it can forge its addresses'
 
-/** Keeps a node's rules for network policies until the world's signal aborts, and leaves them. */
+/**
+ * Keeps a node's rules for network policies until the world's signal aborts, and leaves them. The
+ * guard against forged addresses is among them even without a policy, because the mesh needs it.
+ */
 export class PolicyEnforcer {
   readonly #world: NetworkWorld
   readonly #options: EnforcerOptions
@@ -82,7 +85,6 @@ export class PolicyEnforcer {
     })
     try {
       await Promise.race([catchUpWithPolicies(this.#world), promise])
-      if (this.#tables.isEmpty && this.#policies.cache.list().length === 0) return
       this.#waiters.add(waiter)
       this.#requestSync()
       await promise
@@ -90,6 +92,11 @@ export class PolicyEnforcer {
       timer.cancel()
       this.#waiters.delete(waiter)
     }
+  }
+
+  /** Drops the rules of sandboxes that have ended. */
+  refresh(): void {
+    this.#requestSync()
   }
 
   async #sync(): Promise<void> {
@@ -104,10 +111,20 @@ export class PolicyEnforcer {
       this.#reportRestored(lost)
       for (const { sandboxId, resolve } of waiters) if (isCovered(sandboxId)) resolve()
     } catch (error) {
-      const message = `cannot apply the network policies: ${errorText(error)}`
+      this.#fail(waiters, errorText(error))
+      throw error
+    }
+  }
+
+  /** Without a policy pods start anyway, or none would on a kernel without nftables for bridges. */
+  #fail(waiters: readonly Waiter[], cause: string): void {
+    if (this.#policies.cache.list().length > 0) {
+      const message = `cannot apply the network policies: ${cause}`
       this.#record('NetworkPolicyNotApplied', message)
       for (const { reject } of waiters) reject(new Error(message))
-      throw error
+    } else if (waiters.length > 0) {
+      this.#record('AddressGuardNotApplied', `New pods can forge their addresses: ${cause}`)
+      for (const { resolve } of waiters) resolve()
     }
   }
 
@@ -116,25 +133,27 @@ export class PolicyEnforcer {
     if (this.#policies.cache.list().length === 0) {
       this.#peers?.stop()
       this.#peers = undefined
-      await this.#tables.remove()
-      return () => true
+    } else {
+      this.#peers ??= new PeerWatch(this.#world, this.#requestSync)
     }
-    const stacks = await this.#plan((this.#peers ??= new PeerWatch(this.#world, this.#requestSync)))
+    const peers = this.#peers
+    const stacks = await this.#plan(peers)
     if (stacks.length === 0) return () => false
     this.#reportRestored(await this.#tables.replace(stacks))
     for (const { isBridgeFiltered, attachments } of stacks) {
-      if (!isBridgeFiltered) this.#warnOnce(UNFILTERED)
+      if (peers && !isBridgeFiltered) this.#warnOnce(UNFILTERED)
       if (!attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
     }
+    if (peers === undefined) return () => true
     // An address without rules is cut off, so one family's rules are enough to start.
     const pods = stacks.flatMap((rules) => rules.pods)
     return (id) => pods.some(({ attachment }) => attachment.sandboxId === id)
   }
 
   /** The rules for each of the node's subnets. None when a stop may have left the caches empty. */
-  async #plan(peers: PeerWatch): Promise<NodeRules[]> {
+  async #plan(peers: PeerWatch | undefined): Promise<NodeRules[]> {
     const { nodeName, dnsAddress, hasTunnel, families } = this.#options
-    await peers.synced
+    await Promise.all([peers?.synced, this.#nodes.synced])
     const attachments = await this.#listAttachments()
     const areFiltered = await Promise.all(families.map(filtersBridge))
     const node = this.#nodes.cache.get(nodeName)
@@ -143,9 +162,10 @@ export class PolicyEnforcer {
     return families.flatMap((family, at) => {
       const subnet = subnetOf(node, family)
       if (subnet === undefined) return []
-      const pods = podRulesOf({ ...peers.list(), policies, attachments, subnet, dnsAddress })
+      const inputs = peers && { ...peers.list(), policies, attachments, subnet, dnsAddress }
+      const pods = inputs ? podRulesOf(inputs) : []
       const isBridgeFiltered = areFiltered[at] === true
-      return { pods, attachments, subnet, isBridgeFiltered, hasTunnel, dnsAddress }
+      return { isOpen: !peers, pods, attachments, subnet, isBridgeFiltered, hasTunnel, dnsAddress }
     })
   }
 

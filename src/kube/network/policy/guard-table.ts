@@ -1,6 +1,6 @@
-// The table on the bridge, which closes the ways around the filter tables: a pod sends only the
-// node's families with their ARP or neighbour discovery, without a VLAN tag, and only from its own
-// addresses.
+// The table on the bridge, which closes the ways around the filter tables and the mesh: a pod sends
+// only the node's families with their ARP or neighbour discovery, without a VLAN tag, and only from
+// its own addresses.
 import { addressText, numberOf, type Family } from '../../api/addresses.ts'
 import { chain, NFT } from '../nft.ts'
 import { NEIGHBOUR_DISCOVERY } from './filter-table.ts'
@@ -48,7 +48,7 @@ export function guardSteps(table: string, stacks: readonly NodeRules[]): string[
 
 function familySteps(
   table: string,
-  { attachments, pods, subnet: { family } }: NodeRules,
+  { attachments, pods, isOpen, subnet: { family } }: NodeRules,
 ): string[] {
   const add = (set: string, key: string): string => `add element ${table} ${set} { ${key} }`
   const guarded = attachments.flatMap(({ sandboxId, ip, link }) => {
@@ -58,7 +58,7 @@ function familySteps(
   })
   const elements = guarded.flatMap(({ sandboxId, value, port, mac }) => {
     const rules = pods.find(({ attachment }) => attachment.sandboxId === sandboxId)
-    const isolated = DIRECTIONS.filter((direction) => rules?.[direction].length !== 0)
+    const isolated = DIRECTIONS.filter((direction) => !isOpen && rules?.[direction].length !== 0)
     return [
       add('ports', port),
       add('port-macs', `${port} . ${mac}`),

@@ -63,6 +63,8 @@ export interface PodRules extends Readonly<Record<Direction, readonly Grants[]>>
 
 /** What the tables of a node are made from, in the family of its subnet. */
 export interface NodeRules {
+  /** The cluster has no policy: `pods` is empty, and only the pods' addresses are guarded. */
+  readonly isOpen?: boolean
   readonly pods: readonly PodRules[]
   /** Also those whose pod is unknown. */
   readonly attachments: readonly Attachment[]

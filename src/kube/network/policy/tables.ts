@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs'
-import { rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { applySteps, listTables, NFT, transact } from '../nft.ts'
 import { filterHooks, filterSteps } from './filter-table.ts'
@@ -9,9 +8,9 @@ import type { NodeRules } from './model.ts'
 const NAME = 'keelson-policies'
 const OWN = new RegExp(`^\\w+ ${NAME}-\\d+$`)
 
-/** The kernel's tables for network policies. They stay when the agent ends. */
+/** The kernel's tables for network policies and the guard. They stay when the agent ends. */
 export class PolicyTables {
-  /** Exists while tables may, so that an agent that never had a policy never asks nft. */
+  /** After a rollback, an older agent looks for tables only if this file exists. */
   readonly #mark: string
   /** With their families. Undefined while unknown: after a restart, and after a failure. */
   #present: readonly string[] | undefined
@@ -19,12 +18,6 @@ export class PolicyTables {
 
   constructor(stateDir: string) {
     this.#mark = join(stateDir, 'network-policies')
-    this.#present = existsSync(this.#mark) ? undefined : []
-  }
-
-  /** Whether the kernel is known to have no tables. */
-  get isEmpty(): boolean {
-    return this.#present?.length === 0
   }
 
   /** The tables that are known to be in force. */
@@ -51,7 +44,7 @@ export class PolicyTables {
     let number = 1
     while (old.some((table) => table.endsWith(`-${number}`))) number++
     const name = `${NAME}-${number}`
-    const tables = [...stacks.map((rules) => filterTable(name, rules)), `bridge ${name}`]
+    const tables = [...filtered(stacks).map((rules) => filterTable(name, rules)), `bridge ${name}`]
     await applySteps(stepsOf(name, stacks)).catch(async (error: unknown) => {
       await deleteTables(tables).catch(() => undefined)
       throw error
@@ -62,18 +55,11 @@ export class PolicyTables {
     return lost
   }
 
-  async remove(): Promise<void> {
-    if (this.isEmpty) return
-    await deleteTables(await this.#takePresent())
-    await rm(this.#mark, { force: true })
-    this.#present = []
-  }
-
   /** The tables that exist. They count as unknown until the caller's change has succeeded. */
   async #takePresent(): Promise<readonly string[]> {
     const known = this.#present
     this.forget()
-    if (known !== undefined && known.length > 0) return known
+    if (known !== undefined) return known
     return (await listTables()).filter((table) => OWN.test(table))
   }
 }
@@ -82,14 +68,18 @@ export class PolicyTables {
 function stepsOf(name: string, stacks: readonly NodeRules[]): string[] {
   const guard = `bridge ${name}`
   const hooks = [
-    ...stacks.flatMap((rules) => filterHooks(filterTable(name, rules), rules)),
+    ...filtered(stacks).flatMap((rules) => filterHooks(filterTable(name, rules), rules)),
     ...guardHooks(guard, stacks),
   ]
   return [
-    ...stacks.flatMap((rules) => filterSteps(filterTable(name, rules), rules)),
+    ...filtered(stacks).flatMap((rules) => filterSteps(filterTable(name, rules), rules)),
     ...guardSteps(guard, stacks),
     hooks.join('\n'),
   ]
+}
+
+function filtered(stacks: readonly NodeRules[]): readonly NodeRules[] {
+  return stacks.filter(({ isOpen }) => !isOpen)
 }
 
 function filterTable(name: string, { subnet }: NodeRules): string {

@@ -44,6 +44,8 @@ export interface CriRuntimeOptions extends ImageOptions {
   readonly share?: { readonly cpus: number; readonly memory: number | undefined }
   /** Resolves when containers may use the network of a sandbox. Absent if they always may. */
   readonly admit?: ((sandboxId: string) => Promise<void>) | undefined
+  /** Called when a sandbox has given up its network. */
+  readonly onDetached?: (() => void) | undefined
 }
 
 /** What the operations on sandboxes and containers share. */

@@ -38,15 +38,23 @@ export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promi
 }
 
 /** Kills what runs in a sandbox, and frees its address. */
-export async function stopSandbox({ call, cache }: Parts, podSandboxId: string): Promise<void> {
+export async function stopSandbox(
+  { call, cache, onDetached }: Parts,
+  podSandboxId: string,
+): Promise<void> {
   const stop = () => call('StopPodSandbox', { podSandboxId }).catch(ignoreNotFound)
   await cache.end(podSandboxId, stop)
+  onDetached?.()
 }
 
 /** Removes a sandbox and its containers. containerd stops it first. */
-export async function removeSandbox({ call, cache }: Parts, podSandboxId: string): Promise<void> {
+export async function removeSandbox(
+  { call, cache, onDetached }: Parts,
+  podSandboxId: string,
+): Promise<void> {
   const remove = () => call('RemovePodSandbox', { podSandboxId }).catch(ignoreNotFound)
   await cache.end(podSandboxId, remove)
+  onDetached?.()
 }
 
 /** containerd cannot undo a sandbox that it began without a network, so none is asked for. */

@@ -49,7 +49,7 @@ const detours: Check = async (t, grid) => {
   }
   await grid.setPolicies({})
   t.same(await grid.mismatches(() => false), [], 'all is open')
-  t.same(await send('before'), ['before-forged', 'before-link-local', 'before-multicast'])
+  t.same(await send('before'), ['before-link-local', 'before-multicast'], 'none is forged')
   await admitOnlyY(t, grid)
   t.same(await send('after'), [], 'no datagram arrives')
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { seededRandom } from '../../../../src/base/index.ts'
-import { Node, Pod } from '../../../../src/kube/api/generated/core.ts'
+import { Event, Node, Pod } from '../../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { withInformers, type KubeWorld } from '../../../../src/kube/client/cache/informers.ts'
@@ -20,6 +20,11 @@ import { randomCluster } from './random-cluster.ts'
 
 const DENY = { metadata: { namespace: 'default', name: 'deny' }, spec: { podSelector: {} } }
 const ruleset = (): Promise<string> => runProgram(['nft', 'list', 'ruleset'])
+
+async function hasOnlyGuard(): Promise<boolean> {
+  const rules = await ruleset()
+  return rules.match(/^table \w+/gm)?.join() === 'table bridge' && rules.includes('10.244.1.2')
+}
 
 /** Runs `work` while every call of nft fails. */
 async function withBrokenNft(dir: string, work: () => Promise<unknown>): Promise<void> {
@@ -68,15 +73,23 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
   const seed = Number(process.env['SEED'] ?? 1)
   await runProgram(['ip', 'link', 'set', 'lo', 'up'])
 
-  void t.test('the rules and the watch of all pods exist only while a policy does', async (t) => {
+  void t.test('without a policy there is only the guard, and no watch of all pods', async (t) => {
     const { dir, world, client, watches, start } = await startNode(t)
     const enforcer = start(world)
     await withBrokenNft(dir, () => enforcer.admit('s'))
-    t.notOk(watches.has('pods'), 'a pod starts without nft and without the watch')
+    await eventually('a pod starts without nft, and the Node gets a Warning', async () => {
+      const { items } = await client.list(Event)
+      return items.some(({ reason }) => reason === 'AddressGuardNotApplied')
+    })
+    await enforcer.admit('s')
+    t.ok(await hasOnlyGuard())
+    t.notOk(watches.has('pods'))
     await client.create(NetworkPolicy, DENY)
-    await eventually('the pod is isolated', async () => (await ruleset()).includes('10.244.1.2'))
+    await eventually('the pod is isolated', async () =>
+      (await ruleset()).includes('10.244.1.2 : goto'),
+    )
     await client.delete(NetworkPolicy, DENY.metadata)
-    await eventually('the tables are gone', async () => (await ruleset()) === '')
+    await eventually('the filter is gone', hasOnlyGuard)
     t.ok(watches.get('pods')?.aborted)
   })
 
@@ -97,7 +110,7 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     t.equal(await ruleset(), rules)
     await client.delete(NetworkPolicy, DENY.metadata)
     await start(world).admit('s')
-    t.equal(await ruleset(), '')
+    t.ok(await hasOnlyGuard())
   })
 
   void t.test('a pod waits for a policy that a broken watch has not brought', async (t) => {
@@ -109,7 +122,7 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     t.match(await ruleset(), '10.244.1.2 : goto')
     await client.delete(NetworkPolicy, DENY.metadata)
     await enforcer.admit('s')
-    t.equal(await ruleset(), '')
+    t.ok(await hasOnlyGuard())
   })
 
   void t.test(`nft takes random rules, and more than fit its buffer (seed ${seed})`, async (t) => {
@@ -135,7 +148,6 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
       { ...cluster, pods: [], isBridgeFiltered: true, hasTunnel: true },
     ])
     t.same(lost, flushed, 'a change of the rules notices a flush before the monitor tells of it')
-    await tables.remove()
   })
 
   void t.test('a new policy gets a warning if a node is simulated', async (t) => {
