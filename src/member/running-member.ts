@@ -1,7 +1,7 @@
 import type { DiskSnapshot, Later } from '../base/index.ts'
 import type { Encodable, LeaseTimeToLiveResponse, Member as MemberRecord } from '../proto/index.ts'
 import type { LogReader, Raft, SnapshotMeta } from '../raft/core/index.ts'
-import type { PeerHandlers } from '../raft/transport/index.ts'
+import type { PeerHandlers, PeerStatus } from '../raft/transport/index.ts'
 import type { ApplyReply } from '../state/apply/index.ts'
 import type { Lessor } from '../state/lease/index.ts'
 import type { Store, WatchHub } from '../state/mvcc/index.ts'
@@ -217,6 +217,11 @@ export class RunningMember implements Member {
       refused: this.#context.transport.refused(),
       prefixes: store.prefixUsages,
     }
+  }
+
+  /** The links to the other members. */
+  peers(): readonly PeerStatus[] {
+    return this.#context.transport.peers()
   }
 
   moveLeader(to: bigint, signal: AbortSignal): Promise<void> {

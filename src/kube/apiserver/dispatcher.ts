@@ -19,6 +19,7 @@ import { SelfDescription } from './openapi/self-description.ts'
 import type { RequestNotes } from './request-notes.ts'
 import { metricsKinds } from './resource-metrics/kinds.ts'
 import type { MetricsApi } from './resource-metrics/metrics-api.ts'
+import { Fences, LEASES } from './storage/fence.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { kindWarnings } from './validation/warnings.ts'
 import { serveWatch } from './verbs/watch/serve-watch.ts'
@@ -43,6 +44,7 @@ export class Dispatcher {
   readonly #self: SelfDescription
   readonly #conversions: Conversions
   readonly #others: ForeignServers
+  readonly #fences: Fences
   readonly #bodies = new BodyReader()
   #metrics: Promise<MetricsApi> | undefined
 
@@ -50,6 +52,7 @@ export class Dispatcher {
   constructor(context: ApiContext, elsewhere: ReadonlyMap<string, ObjectStorage>) {
     this.#context = context
     this.#elsewhere = new Map([...elsewhere].map(([home, one]) => [home, { ...context, ...one }]))
+    this.#fences = new Fences(context.store)
     this.#kinds = context.kinds
     this.#others = new ForeignServers(context)
     this.#self = new SelfDescription(this.#kinds, this.#others, context)
@@ -80,7 +83,7 @@ export class Dispatcher {
     const form = formOf(isConnect ? undefined : request.headers['accept'], info)
     const own = this.#elsewhere.get(home) ?? this.#context
     if (own.registry.revision === 0) await loaded(own.registry)
-    const place = { ...own, store: storeUntil(deadline, home, own.store) }
+    const place = this.#placeFor(accepted, own, home)
     const body = (): Promise<Buffer> => this.#bodies.read(request.body, deadline)
     const { query } = info
     const asked = {
@@ -109,6 +112,22 @@ export class Dispatcher {
     }
     for (const warning of warnings) notes.warn(warning)
     return respond(request, deadline, answer)
+  }
+
+  /** The context of one request, whose writes end with its deadline and with its leader's term. */
+  #placeFor(
+    { request: { term }, deadline }: AcceptedRequest,
+    own: ApiContext,
+    home: string,
+  ): ApiContext {
+    const store = storeUntil(deadline, home, own.store)
+    // A transaction cannot compare keys in another store.
+    if (own !== this.#context || this.#elsewhere.has(LEASES)) return { ...own, store }
+    if (term === undefined) {
+      return { ...own, store: home === LEASES ? this.#fences.noting(store) : store }
+    }
+    const main = { ...own.main, store: this.#fences.during(term, own.main.store) }
+    return { ...own, main, store: this.#fences.during(term, store) }
   }
 
   async #serveMetrics(accepted: AcceptedRequest, target: Target): Promise<ApiResponse> {

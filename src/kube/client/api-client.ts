@@ -10,6 +10,7 @@ import type { JsonObject } from '../../proto/index.ts'
 import { partOf, textIn } from '../api/json.ts'
 import {
   TransportError,
+  type LeaseTerm,
   type Transport,
   type TransportRequest,
   type TransportResponse,
@@ -83,7 +84,13 @@ export class ApiClient {
    * Sends one request, and repeats it after a 429 with Retry-After. Rejects with {@link ApiRefusal}
    * for an error response, and with {@link TransportError} after the timeout.
    */
-  async call(method: string, path: string, body?: JsonObject, type = 'json'): Promise<JsonObject> {
+  async call(
+    method: string,
+    path: string,
+    body?: JsonObject,
+    type = 'json',
+    term?: LeaseTerm,
+  ): Promise<JsonObject> {
     const ending = new AbortController()
     const contentType = body === undefined ? undefined : `application/${type}`
     const request = {
@@ -91,6 +98,7 @@ export class ApiClient {
       path,
       headers: { 'user-agent': this.#userAgent, accept: JSON_TYPE, 'content-type': contentType },
       body: body === undefined ? undefined : Buffer.from(goJson(body)),
+      term,
       signal: ending.signal,
     }
     const text = await this.#inTime(request, ending, this.#send(request, true).then(readText))

@@ -4,6 +4,7 @@ import type { JsonObject } from '../../proto/index.ts'
 import { versionPath } from '../api/kinds.ts'
 import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
 import { ApiRefusal, type ApiClient } from './api-client.ts'
+import type { LeaseTerm } from './transport.ts'
 
 /** The requests that a {@link KubeClient} is built on. */
 export type Api = Pick<ApiClient, 'call' | 'watch'>
@@ -19,6 +20,14 @@ export interface Selection {
 export interface Listed<Type> {
   readonly items: readonly Type[]
   readonly resourceVersion: string
+}
+
+/** Where a watch starts, and what it sends. */
+export interface WatchOptions extends Selection {
+  readonly resourceVersion: string
+  readonly metadataOnly?: boolean
+  /** Asks Keelson's API server for a bookmark as soon as all earlier writes are sent. */
+  readonly catchesUp?: boolean
 }
 
 /** An event of a watch. A bookmark's object has only a resourceVersion. */
@@ -50,6 +59,15 @@ export class KubeClient {
 
   constructor(api: Api) {
     this.api = api
+  }
+
+  /** A client whose writes are fenced by the term that `termOf` gives when each is sent. */
+  during(termOf: () => LeaseTerm | undefined): KubeClient {
+    const { api } = this
+    return new KubeClient({
+      call: (method, path, body, type) => api.call(method, path, body, type, termOf()),
+      watch: (path, signal, metadataOnly) => api.watch(path, signal, metadataOnly),
+    })
   }
 
   /** Reads the current object. Undefined if there is none. */
@@ -99,11 +117,12 @@ export class KubeClient {
   /** Yields the changes after `resourceVersion`. An expired version rejects with the status 410. */
   async *watch<Type extends KubeObject>(
     resource: Resource<Type>,
-    options: Selection & { readonly resourceVersion: string; readonly metadataOnly?: boolean },
+    options: WatchOptions,
     signal: AbortSignal,
   ): AsyncGenerator<WatchEvent<Type>, void, void> {
     const { resourceVersion, metadataOnly } = options
-    const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion }
+    const keelsonCatchUp = options.catchesUp === true ? 'true' : undefined
+    const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion, keelsonCatchUp }
     const path = collectionPath(resource, options, query)
     for await (const event of this.api.watch(path, signal, metadataOnly)) {
       if (event.type === 'ERROR') {

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { errorText, sleep, type Clock, type Timer } from '../../base/index.ts'
 import type { KubeWorld } from './cache/informers.ts'
 import { LeaderLease, type Candidacy } from './leader-lease.ts'
+import type { LeaseTerm } from './transport.ts'
 
 const RENEW_MS = 3000
 /** A leader that has not renewed for this long stops, before another candidate may take over. */
@@ -10,6 +11,11 @@ const RETRY_MS = 1000
 /** A request that hangs must not use up the time for another. */
 const ATTEMPT_MS = 5000
 const RELEASE_MS = 1000
+/** A leader that lost its Lease takes none early for this long, so that overload causes no storm. */
+const CAUTION_MS = 60_000
+
+/** The work of a leader. It writes through `client.during`, so that the term fences its writes. */
+export type Work = (leading: AbortSignal, term: LeaseTerm) => Promise<void>
 
 /**
  * Runs `work` while this process holds a Lease in kube-system, as Kubernetes' components do. The
@@ -19,14 +25,23 @@ const RELEASE_MS = 1000
 export async function whileLeading(
   world: KubeWorld,
   candidacy: Candidacy,
-  work: (leading: AbortSignal) => Promise<void>,
+  work: Work,
 ): Promise<void> {
-  const { clock, random, signal } = world
+  const { clock, random, informers, signal } = world
   const log = world.log.with({ lease: candidacy.name })
   const lease = new LeaderLease(world, candidacy)
   let isFailing = false
   let isWaiting = false
+  let lostAt = -Infinity
+  let pause = new AbortController()
+  signal.addEventListener('abort', () => pause.abort(), { once: true })
+  candidacy.standby?.onGone((isGone) => {
+    if (clock.now() - lostAt < CAUTION_MS) return
+    lease.isGone = isGone
+    pause.abort()
+  })
   while (!signal.aborted) {
+    pause = new AbortController()
     const askedAt = clock.now()
     const outcome = await within(clock, ATTEMPT_MS, lease.hold())
     if (outcome instanceof Error && !isFailing && !signal.aborted) {
@@ -35,32 +50,43 @@ export async function whileLeading(
     isFailing = outcome instanceof Error
     if (outcome === false && !isWaiting) log.info('another process holds the Lease; waiting for it')
     if (!isFailing) isWaiting = outcome === false
-    if (outcome === true) await lead({ ...world, log }, lease, askedAt, work)
-    else await sleep(clock, RETRY_MS * (1 + random.next()), signal).catch(() => undefined)
+    if (outcome === false || outcome instanceof Error) {
+      await sleep(clock, RETRY_MS * (1 + random.next()), pause.signal).catch(() => undefined)
+      continue
+    }
+    const term = outcome
+    await lead({ ...world, log }, lease, term, askedAt, async (leading) => {
+      const { hasSeenAnother } = lease
+      lease.hasSeenAnother = false
+      // The caches may not show the last writes of the previous leader yet.
+      if (candidacy.standby !== undefined) await informers.catchUp()
+      else if (hasSeenAnother) await informers.relist()
+      if (!leading.aborted) await work(leading, term)
+    })
+    lostAt = clock.now()
+    lease.isGone = undefined
   }
   await within(clock, RELEASE_MS, lease.release())
 }
 
 /** One term of leadership. `heldAt` is when the request that acquired the Lease was sent. */
 async function lead(
-  { clock, log, signal, informers }: KubeWorld,
+  { clock, log, signal }: KubeWorld,
   lease: LeaderLease,
+  term: LeaseTerm,
   heldAt: number,
   work: (leading: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const term = new AbortController()
-  const leading = term.signal
+  const ending = new AbortController()
+  const leading = ending.signal
   setMaxListeners(0, leading)
-  const end = (): void => term.abort()
+  const end = (): void => ending.abort()
   signal.addEventListener('abort', end, { once: true })
   if (signal.aborted) end()
   log.info('acquired the Lease')
-  // The caches may not show the last writes of the previous leader yet.
-  const current = lease.hasSeenAnother ? informers.relist() : Promise.resolve()
-  lease.hasSeenAnother = false
-  void current
-    .then(() => (leading.aborted ? undefined : work(leading)))
-    .catch((error: unknown) => log.error('the leader failed', { error: errorText(error) }))
+  void work(leading).catch((error: unknown) =>
+    log.error('the leader failed', { error: errorText(error) }),
+  )
 
   // A timer enforces the deadline, because a renewal may hang.
   const endAfter = (askedAt: number): Timer =>
@@ -73,7 +99,7 @@ async function lead(
     await sleep(clock, outcome === true ? dueInMs : RETRY_MS, leading).catch(() => undefined)
     if (leading.aborted) break
     askedAt = clock.now()
-    outcome = await within(clock, ATTEMPT_MS, lease.hold())
+    outcome = await within(clock, ATTEMPT_MS, lease.hold(term).then(Boolean))
     if (outcome === false || lease.hasSeenAnother) end()
     if (outcome !== true) continue
     deadline.cancel()

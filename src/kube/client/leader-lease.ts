@@ -1,6 +1,7 @@
 import { Lease } from '../api/generated/coordination.ts'
 import { microTimeText } from '../api/times.ts'
 import { hasStatus } from './kube-client.ts'
+import type { LeaseTerm } from './transport.ts'
 import type { ClientWorld } from './world.ts'
 
 const DURATION_S = 15
@@ -11,6 +12,14 @@ const SURELY_EXPIRED_MS = 60_000
 export interface Candidacy {
   readonly name: string
   readonly holder: string
+  /** Set for a candidate in the process of its API server, which takes over without a list. */
+  readonly standby?: Standby | undefined
+}
+
+/** What a candidate in a control plane learns beside the API. */
+export interface Standby {
+  /** Calls `listener` when fenced holders seem to be gone, with a test for their names. */
+  onGone(listener: (isGone: (holder: string) => boolean) => void): void
 }
 
 /** One candidate's view of a Lease, compatible with client-go's leader election. */
@@ -24,43 +33,46 @@ export class LeaderLease {
   #seenAt = 0
   /** Whether another candidate has held the Lease. The reader resets it. */
   hasSeenAnother = false
+  /** The holders that need not be waited for. It lasts until an attempt has an outcome. */
+  isGone: ((holder: string) => boolean) | undefined
 
   constructor(world: ClientWorld, candidacy: Candidacy) {
     this.#world = world
     this.#candidacy = candidacy
   }
 
-  /** Acquires or renews. False if another candidate holds the Lease; rejects if that is unknown. */
-  async hold(): Promise<boolean> {
+  /**
+   * Renews a term, or else starts one. False if another candidate holds the Lease; rejects if that
+   * is unknown.
+   */
+  async hold(term?: LeaseTerm, isRepeat = false): Promise<LeaseTerm | false> {
     const { client, clock } = this.#world
     const { name, holder } = this.#candidacy
+    const { isGone } = this
     const metadata = { namespace: 'kube-system', name }
     const known = this.#held
     this.#held = undefined
     const live = known ?? (await client.get(Lease, metadata))
+    const isMine = live?.spec.holderIdentity === holder
+    // A Lease that was deleted may have had any holder meanwhile.
+    this.hasSeenAnother ||= !isMine && (live !== undefined || term !== undefined)
+    const mayTake = isMine || live === undefined || this.#isFree(live, isGone)
     const renewTime = microTimeText(clock.wallTime())
-    const renewed = { holderIdentity: holder, leaseDurationSeconds: DURATION_S, renewTime }
-    if (live === undefined) {
-      const spec = { ...renewed, acquireTime: renewTime, leaseTransitions: 0 }
-      this.#held = await client.create(Lease, { metadata, spec })
-      return true
-    }
-    const isMine = live.spec.holderIdentity === holder
-    this.hasSeenAnother ||= !isMine
-    if (!isMine && !this.#isFree(live)) return false
-    const leaseTransitions = (live.spec.leaseTransitions ?? 0) + 1
-    const taken = isMine ? {} : { acquireTime: renewTime, leaseTransitions }
+    const acquireTime = (isMine ? term?.acquireTime : undefined) ?? renewTime
+    const leaseTransitions = live ? (live.spec.leaseTransitions ?? 0) + Number(!isMine) : 0
+    const times = { leaseDurationSeconds: DURATION_S, acquireTime, renewTime }
+    const spec = { ...live?.spec, holderIdentity: holder, leaseTransitions, ...times }
     try {
       // The update carries the resourceVersion that was read, so only one of two candidates wins.
-      this.#held = await client.update(Lease, {
-        ...live,
-        spec: { ...live.spec, ...renewed, ...taken },
-      })
-      return true
+      if (live === undefined) this.#held = await client.create(Lease, { metadata, spec })
+      else if (mayTake) this.#held = await client.update(Lease, { ...live, spec })
     } catch (error) {
-      if (known !== undefined && hasStatus(error, 404, 409)) return this.hold()
+      const isRaced = hasStatus(error, 409) || (known !== undefined && hasStatus(error, 404))
+      if (isRaced && !isRepeat) return this.hold(term, true)
       throw error
     }
+    if (this.isGone === isGone) this.isGone = undefined
+    return mayTake && { lease: name, holder, acquireTime }
   }
 
   /** Gives the Lease up, so that another candidate need not wait for it to expire. */
@@ -71,7 +83,7 @@ export class LeaderLease {
   }
 
   /** The age counts from when this candidate saw the renewal: the holder's clock may be wrong. */
-  #isFree({ spec }: Lease): boolean {
+  #isFree({ spec }: Lease, isGone: LeaderLease['isGone']): boolean {
     const { clock } = this.#world
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = DURATION_S } = spec
     const renewal = `${holderIdentity} ${renewTime}`
@@ -79,6 +91,7 @@ export class LeaderLease {
       this.#renewal = renewal
       this.#seenAt = clock.now()
     }
+    if (isGone?.(holderIdentity) === true) return true
     const durationMs = leaseDurationSeconds * 1000
     if (holderIdentity === '' || clock.now() - this.#seenAt >= durationMs) return true
     return clock.wallTime() - Date.parse(renewTime) > Math.max(SURELY_EXPIRED_MS, durationMs * 2)

@@ -3,6 +3,13 @@ import { KeelsonError } from '../../base/index.ts'
 /** HTTP headers by lower-case name. */
 export type HeaderMap = Readonly<Record<string, string | readonly string[] | undefined>>
 
+/** One term of a leader. It lasts while this Lease in kube-system has this holder and time. */
+export interface LeaseTerm {
+  readonly lease: string
+  readonly holder: string
+  readonly acquireTime: string
+}
+
 /** A request to a Kubernetes API server. */
 export interface TransportRequest {
   readonly method: string
@@ -10,6 +17,8 @@ export interface TransportRequest {
   readonly path: string
   readonly headers: HeaderMap
   readonly body?: Uint8Array | undefined
+  /** The writes are stored only during this term. Only the in-memory transport carries it. */
+  readonly term?: LeaseTerm | undefined
   /** Ends the request, and the body of its response. */
   readonly signal: AbortSignal
 }

@@ -12,6 +12,8 @@ import type { ClientWorld } from '../client/world.ts'
 import { announceServer } from '../controllers/apiserver/identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
 import { controllerUser, MANAGER_USER } from '../controllers/accounts.ts'
+import { garbageCollector } from '../controllers/cluster/garbage-collector.ts'
+import { Inventory } from '../controllers/cluster/inventory.ts'
 import { withTokenSigner } from '../controllers/cluster/token-secrets.ts'
 import { recordHosts } from '../controllers/certificates/api-server-hosts.ts'
 import {
@@ -29,6 +31,7 @@ import {
   schedulerMetrics,
 } from './component-metrics.ts'
 import { OWN_LEASE, runControllers } from './controllers.ts'
+import { followDepartures } from './departures.ts'
 import { withRootCa } from './root-ca.ts'
 
 /** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
@@ -81,19 +84,26 @@ export class Components {
     if (own.signal.aborted) return
     if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
+    const standby = followDepartures(this.#server.main.client, own)
     const startAddons = (add: AddControllers): void => this.#startAddons(own, add)
-    this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities, startAddons))
+    this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities, startAddons, standby))
     const signing = withTokenSigner(controllers, (account, secret) => {
       return this.#server.tokens.issueForSecret(account.namespace, account, secret)
     })
     const manager = runControllerManager(this.#worldOf(MANAGER_USER), {
       holder,
+      standby,
       controllers: withRootCa(signing, authorities),
       clientOf: (name) => new KubeClient(this.#clientOf(controllerUser(name), MANAGER_USER)),
     })
     if (controllers.length > 0) this.#managers.set(MANAGER_LEASE, manager)
-    if (!runsScheduler) return
-    this.#scheduler = runScheduler(this.#worldOf('system:kube-scheduler'), { holder })
+    if (runsScheduler) {
+      this.#scheduler = runScheduler(this.#worldOf('system:kube-scheduler'), { holder, standby })
+    }
+    // Last, because it shares the caches that are running by then.
+    if (controllers.some(({ name }) => name === garbageCollector.name)) {
+      Inventory.of(this.#worldOf(MANAGER_USER))
+    }
   }
 
   /** After `start`, resolves when the add-ons' CRDs and classes are there, or should be. */

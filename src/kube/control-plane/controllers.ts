@@ -1,6 +1,7 @@
 import { availability } from '../apiserver/aggregation/availability.ts'
 import { CLAIM_REPAIRS } from '../apiserver/allocation/repair-claims.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
+import type { Standby } from '../client/leader-lease.ts'
 import { apiServerControllers, type Authorities } from '../controllers/apiserver/index.ts'
 import {
   runControllerManager,
@@ -21,7 +22,14 @@ export function runControllers(
   holder: string,
   authorities: Authorities,
   onFirstLead?: (add: AddControllers) => void,
+  standby?: Standby,
 ): ControllerManager {
   const controllers = [...apiServerControllers(authorities), availability, ...CLAIM_REPAIRS]
-  return runControllerManager(world, { holder, controllers, lease: OWN_LEASE, onFirstLead })
+  return runControllerManager(world, {
+    holder,
+    standby,
+    controllers,
+    lease: OWN_LEASE,
+    onFirstLead,
+  })
 }

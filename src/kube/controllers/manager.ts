@@ -1,8 +1,10 @@
 import type { KubeWorld } from '../client/cache/informers.ts'
 import type { KubeClient } from '../client/kube-client.ts'
-import { whileLeading } from '../client/leader-election.ts'
+import { whileLeading, type Work } from '../client/leader-election.ts'
+import type { Standby } from '../client/leader-lease.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import { Runner, type ControllerMetrics } from '../client/runner/runner.ts'
+import type { LeaseTerm } from '../client/transport.ts'
 
 /** The Lease of kube-controller-manager. Holding the same one keeps the two from both acting. */
 export const MANAGER_LEASE = 'kube-controller-manager'
@@ -14,6 +16,8 @@ export type AddControllers = (controllers: readonly Controller[], client: KubeCl
 export interface ControllerManagerOptions {
   /** Identifies this process in the Lease. */
   readonly holder: string
+  /** With it the caches load at once, and otherwise on first leading. */
+  readonly standby?: Standby | undefined
   readonly controllers: readonly Controller[]
   /** Another Lease, for controllers that upstream does not run in its controller manager. */
   readonly lease?: string
@@ -35,36 +39,40 @@ export interface ControllerManager {
   metrics(): readonly ControllerMetrics[]
 }
 
-/** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
+/** Runs controllers whenever this process holds the Lease. */
 export function runControllerManager(
   world: KubeWorld,
   options: ControllerManagerOptions,
 ): ControllerManager {
-  const { holder, controllers, lease = MANAGER_LEASE, rootCa, clientOf } = options
+  const { holder, standby, controllers, lease = MANAGER_LEASE, rootCa, clientOf } = options
   const runners: Runner[] = []
-  let term: AbortSignal | undefined
-  const isLeading = (): boolean => term?.aborted === false
+  let last: { readonly leading: AbortSignal; readonly term: LeaseTerm } | undefined
+  const isLeading = (): boolean => last?.leading.aborted === false
   const add: AddControllers = (added, client) => {
     for (const controller of added) {
       const runner = new Runner(controller, { ...world, client }, rootCa)
       runners.push(runner)
-      if (term !== undefined) void runner.run(term)
+      if (last !== undefined) void runner.run(last.leading, last.term)
     }
   }
-  const lead = async (leading: AbortSignal): Promise<void> => {
-    if (term === undefined) {
+  const lead: Work = async (leading, term) => {
+    if (last === undefined) {
       for (const one of controllers) add([one], clientOf?.(one.name) ?? world.client)
       options.onFirstLead?.(add)
     }
-    term = leading
-    await Promise.all(runners.map((runner) => runner.run(leading)))
+    last = { leading, term }
+    await Promise.all(runners.map((runner) => runner.run(leading, term)))
+  }
+  if (standby !== undefined) {
+    for (const { resource } of controllers.flatMap((one) => one.watches))
+      world.informers.of(resource)
   }
   return {
     // Without controllers the Lease stays free for another controller manager.
     stopped:
       controllers.length === 0
         ? Promise.resolve()
-        : whileLeading(world, { name: lease, holder }, lead),
+        : whileLeading(world, { name: lease, holder, standby }, lead),
     isLeading,
     metrics: () => {
       const all = runners.map((runner) => runner.metrics())

@@ -26,6 +26,8 @@ import {
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { EventRecorder } from '../client/events.ts'
 import { whileLeading } from '../client/leader-election.ts'
+import type { Standby } from '../client/leader-lease.ts'
+import type { LeaseTerm } from '../client/transport.ts'
 import type { PendingPods } from './queue.ts'
 import { Term, type AttemptCounts } from './term.ts'
 
@@ -33,6 +35,8 @@ import { Term, type AttemptCounts } from './term.ts'
 export interface SchedulerOptions {
   /** Identifies this process in the Lease. */
   readonly holder: string
+  /** With it the caches load at once, and otherwise on first leading. */
+  readonly standby?: Standby | undefined
   /** The `spec.schedulerName` of the pods to schedule; `default-scheduler` by default. */
   readonly schedulerName?: string | undefined
 }
@@ -76,17 +80,24 @@ const READS: readonly Resource[] = [
  */
 export function runScheduler(
   world: KubeWorld,
-  { holder, schedulerName = DEFAULT_NAME }: SchedulerOptions,
+  { holder, standby, schedulerName = DEFAULT_NAME }: SchedulerOptions,
 ): Scheduler {
   const name = schedulerName === DEFAULT_NAME ? SCHEDULER_LEASE : schedulerName
-  const events = new EventRecorder(world, { component: schedulerName })
+  let latest: LeaseTerm | undefined
+  const events = new EventRecorder(
+    { ...world, client: world.client.during(() => latest) },
+    { component: schedulerName },
+  )
   const log = world.log.with({ scheduler: schedulerName })
   const attempts = { scheduled: 0, unschedulable: 0, error: 0 }
   let term: Term | undefined
-  const stopped = whileLeading(world, { name, holder }, async (leading) => {
+  if (standby !== undefined) for (const resource of READS) world.informers.of(resource)
+  const stopped = whileLeading(world, { name, holder, standby }, async (leading, held) => {
     await Promise.all(READS.map((resource) => world.informers.of(resource).synced))
     if (leading.aborted) return
-    term = new Term({ ...world, log, signal: leading }, schedulerName, events, attempts)
+    latest = held
+    const client = world.client.during(() => held)
+    term = new Term({ ...world, client, log, signal: leading }, schedulerName, events, attempts)
     await term.start()
   })
   return { stopped, attempts, pending: () => term?.pending() }

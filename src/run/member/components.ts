@@ -174,7 +174,9 @@ export async function startComponents(
   // The code of the API and of the console is imported only if a flag asks for them.
   if (flags.listenObjectUrls.length > 0) {
     const { ownControlPlane } = await import('./own-control-plane.ts')
-    const own = { id: member.identity.id, keysDir, services: clients.services, ...limits }
+    const { id } = member.identity
+    const view = { isLeader: () => member.leader() === id, peers: () => member.peers() }
+    const own = { id, keysDir, services: clients.services, ...view, ...limits }
     await supervisor.start(ownControlPlane(flags, own, log))
   }
   if (companion !== undefined) {

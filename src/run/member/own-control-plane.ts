@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { aborted, sleep, type Log } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
+import { fencedHolder, reportGone } from '../../kube/control-plane/departures.ts'
 import { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../os/index.ts'
 import { serveSocketPair } from '../../rpc/http2/index.ts'
@@ -14,13 +15,14 @@ import type { ServerSettings } from '../settings/server.ts'
 import { changed } from '../settings/setting.ts'
 import { close, type Component } from '../supervisor/index.ts'
 import { superviseChild } from '../supervisor/supervise.ts'
+import { watchPeers, type PeerView } from './silent-peers.ts'
 
 /** Delays loading on the other members, so that it does not slow the first client's request. */
 const LOAD_DELAY_MS = 3000
 const CHILD = { title: 'the control plane', command: CONTROL_PLANE_COMMAND }
 
 /** What the control plane needs of its member. */
-export interface OwnMember {
+export interface OwnMember extends Pick<PeerView, 'isLeader' | 'peers'> {
   readonly id: bigint
   readonly keysDir: string
   readonly services: ServiceTable
@@ -42,7 +44,7 @@ export function ownControlPlane(
 
 async function serve(
   flags: ServerSettings,
-  { id, keysDir, services, receiveBytesMax }: OwnMember,
+  { id, keysDir, services, receiveBytesMax, isLeader, peers }: OwnMember,
   log: Log,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
@@ -52,7 +54,7 @@ async function serve(
   for (const { url } of listeners) log.info('listening for objects', { address: url })
   const addresses = listeners.map(({ url, boundUrl }) => ({ url, boundUrl }))
   // A member has one control plane at a time, so a restarted one may resume its Leases at once.
-  const holder = `${hostname()}_${id.toString(16)}`
+  const holder = fencedHolder(hostname(), id.toString(16))
   const given = { ...changed(CONTROL_PLANE_SETTINGS, flags.given), 'object-keys-dir': [keysDir] }
   const setup: Setup = { given, addresses, holder, logsDebug: flags.logLevel === 'debug' }
   // A trusted client bypasses etcd's authentication, which is safe only if the API server
@@ -63,15 +65,30 @@ async function serve(
   }
   const openChannel = (): ReturnType<typeof localChannel> => localChannel(services, isTrusted)
   const store = connect({ endpoints: ['127.0.0.1:1'], openChannel, log })
+  const used = untilApiIsUsed(store, signal)
+  const report = (member: bigint): Promise<void> => reportGone(store, member.toString(16))
+  const view = {
+    isLeader,
+    peers,
+    heartbeatMs: flags.heartbeatInterval,
+    electionMs: flags.electionTimeout,
+  }
+  void used.then(async (isUsed) => {
+    if (isUsed) await watchPeers(view, report, { clock: realClock, signal })
+  })
+  // Without the report, the Leases expire or the next process resumes them.
+  const onCrash = (): void => {
+    if (peers().length > 0) report(id).catch(() => undefined)
+  }
   const supervised = Promise.race([
     ...(flags.manifests === '' ? [] : [Promise.resolve()]),
     ...listeners.map(({ firstConnection }) => firstConnection),
-    untilApiIsUsed(store, signal).then((isUsed) => {
+    used.then((isUsed) => {
       return isUsed ? sleep(realClock, LOAD_DELAY_MS, signal) : aborted(signal)
     }),
   ])
     .catch(() => undefined)
-    .then(() => superviseChild(listeners, { ...CHILD, setup, serveStore, log }, signal))
+    .then(() => superviseChild(listeners, { ...CHILD, setup, serveStore, log }, signal, onCrash))
   return {
     close: async () => {
       for (const listener of listeners) listener.close()

@@ -10,6 +10,7 @@ export function superviseChild(
   listeners: readonly ApiListener[],
   options: ProcessOptions,
   signal: AbortSignal,
+  onCrash?: () => void,
 ): Promise<void> {
   const run = async (): Promise<string> => {
     for (const listener of listeners) listener.hold()
@@ -25,6 +26,7 @@ export function superviseChild(
     }
     const cause = await child.ended
     signal.removeEventListener('abort', stop)
+    if (hasServed && !signal.aborted) onCrash?.()
     for (const listener of listeners) {
       // Waiting helps after a crash. If the start itself fails, clients should try elsewhere.
       if (hasServed) listener.hold()

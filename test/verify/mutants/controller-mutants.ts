@@ -12,6 +12,26 @@ function many<Activity extends string>(activity: Activity): readonly Activity[] 
 /** Bugs of the control plane, which the simulation of the whole cluster must find. */
 export const CONTROLLERS: readonly Mutant[] = [
   {
+    name: 'stores the writes of a paused leader without the fence',
+    patch: {
+      file: 'kube/apiserver/transport/in-memory',
+      find: 'peer, term, signal }',
+      instead: 'peer, signal }',
+    },
+    world: cluster(['deployments', 'jobs'], ['pauseControlPlane']),
+    seedsMax: 5,
+  },
+  {
+    name: 'checks the fence before the transaction and not in it',
+    patch: {
+      file: 'kube/apiserver/storage/fence',
+      find: 'text, [...within, lease], attachment',
+      instead: 'text, within, attachment',
+    },
+    world: cluster(['deployments', 'jobs'], ['pauseControlPlane', 'falseReport']),
+    seedsMax: 5,
+  },
+  {
     name: 'runs a controller runner that plans before it sees its own writes',
     patch: { file: 'kube/client/runner/runner', find: 'await execution.seen();', instead: '' },
     world: cluster(['deployments'], STALE),

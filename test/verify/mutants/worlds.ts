@@ -120,7 +120,7 @@ export function cluster(
   faults: ClusterRunOptions['faults'] = [],
   { losesNode = false, thinkMs = 3000 } = {},
 ): MutantWorld {
-  const shape = { members: 1, controlPlanes: 2, nodes: 3, storesEvents: false }
+  const shape = { members: 1, controlPlanes: 2, nodes: 3, storesEvents: false, isFenced: true }
   const times = { lifeMs: 60_000, quietMs: 5000, faultEveryMs: 2000 }
   const users = { activities, thinkMs }
   return { type: 'cluster', options: { ...shape, ...times, users, faults, losesNode } }

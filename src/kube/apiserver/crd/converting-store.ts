@@ -50,8 +50,12 @@ export class ConvertingStore implements ObjectAccess {
     return this.#convertResult(result)
   }
 
-  async remove(path: string, seen: StoredObject): Promise<WriteResult> {
-    return this.#convertResult(await this.#store.remove(path, seen))
+  async remove(
+    path: string,
+    seen: StoredObject,
+    within?: readonly StoredObject[],
+  ): Promise<WriteResult> {
+    return this.#convertResult(await this.#store.remove(path, seen, within))
   }
 
   async #convertResult(result: WriteResult): Promise<WriteResult> {

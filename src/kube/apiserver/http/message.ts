@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { ShownCertificate } from '../../api/objects/revocations.ts'
-import type { HeaderMap } from '../../client/transport.ts'
+import type { HeaderMap, LeaseTerm } from '../../client/transport.ts'
 import type { User } from '../authn/user.ts'
 
 /** What a transport knows about the client, apart from the headers of a request. */
@@ -40,6 +40,8 @@ export interface ApiRequest {
   readonly rawHeaders?: readonly string[] | undefined
   readonly body: RequestBody
   readonly peer: Peer
+  /** The term that fences the request's writes. Only the in-memory transport sets it. */
+  readonly term?: LeaseTerm | undefined
   /** Aborts when the client has gone. */
   readonly signal: GoneSignal
 }

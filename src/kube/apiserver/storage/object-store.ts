@@ -49,7 +49,7 @@ export interface ObjectAccess {
     attachment?: Attachment,
   ): Promise<WriteResult>
   /** Deletes the object if it is still `seen`. The result carries the revision of the deletion. */
-  remove(path: string, seen: StoredObject): Promise<WriteResult>
+  remove(path: string, seen: StoredObject, within?: readonly StoredObject[]): Promise<WriteResult>
 }
 
 /** Writes objects by compare-and-swap on their revision. It takes no locks. */
@@ -85,8 +85,8 @@ export class ObjectStore implements ObjectAccess {
     return this.#replace(path, seen, text, within, attachment)
   }
 
-  remove(path: string, seen: StoredObject): Promise<WriteResult> {
-    return this.#replace(path, seen, undefined)
+  remove(path: string, seen: StoredObject, within?: readonly StoredObject[]): Promise<WriteResult> {
+    return this.#replace(path, seen, undefined, within)
   }
 
   /**

@@ -13,9 +13,9 @@ const UNREAD_BYTES_MAX = 256 << 10
  */
 export function inMemoryTransport(api: RequestHandler, user: User): Transport {
   const peer = { type: 'identified', user: authenticatedUser(user) } as const
-  return async ({ method, path, headers: given, body: sent = NO_BODY, signal }) => {
+  return async ({ method, path, headers: given, body: sent = NO_BODY, term, signal }) => {
     signal.throwIfAborted()
-    const request = { method, url: path, ...received(given), body: sent, peer, signal }
+    const request = { method, url: path, ...received(given), body: sent, peer, term, signal }
     const { status, headers, body } = await api.handle(request)
     if (body.type === 'upgrade' || body.type === 'takeover') {
       if (body.type === 'upgrade') body.backend.destroy()

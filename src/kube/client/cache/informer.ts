@@ -40,7 +40,10 @@ export class Informer<Type extends KubeObject> {
   #version = ''
   #revision = 0
   #needsList = true
-  #watch: AbortController | undefined
+  #needsBookmark = false
+  #isWatching = false
+  /** Aborts to end the current round, and to begin the next without a pause. */
+  #round = new AbortController()
 
   constructor(resource: Resource<Type>, world: ClientWorld, options: InformerOptions = {}) {
     this.#resource = resource
@@ -52,7 +55,7 @@ export class Informer<Type extends KubeObject> {
 
   /** False while the informer lists or backs off, and so cannot learn of a change. */
   get isWatching(): boolean {
-    return this.#watch !== undefined
+    return this.#isWatching
   }
 
   /** Reports each cached object as new, and then each change. Returns a function to unsubscribe. */
@@ -81,11 +84,18 @@ export class Informer<Type extends KubeObject> {
   /** Lists again. Resolves when the cache shows every write that ended before this call. */
   relist(): Promise<void> {
     this.#needsList = true
-    this.#watch?.abort()
+    this.#round.abort()
     return this.#until(() => false)
   }
 
-  /** Any wait also ends with the next list that starts after it, and when the informer stops. */
+  /** Like `relist`, but only watches on. It needs Keelson's own API server. */
+  catchUp(): Promise<void> {
+    this.#needsBookmark = true
+    this.#round.abort()
+    return this.#until(() => false)
+  }
+
+  /** Any wait also ends with a list or catch-up that starts after it, and when the informer stops. */
   #until(isDue: () => boolean): Promise<void> {
     if (isDue() || this.#world.signal.aborted) return Promise.resolve()
     const { promise, resolve } = deferred<void>()
@@ -95,21 +105,22 @@ export class Informer<Type extends KubeObject> {
 
   async #run(): Promise<void> {
     const { clock, random, log, signal } = this.#world
-    const abortWatch = (): void => this.#watch?.abort()
-    signal.addEventListener('abort', abortWatch, { once: true })
+    signal.addEventListener('abort', () => this.#round.abort(), { once: true })
     let failures = 0
     let isLogged = false
     while (!signal.aborted) {
       const startedAt = clock.now()
+      const round = (this.#round = new AbortController()).signal
       let failure: unknown
       try {
         if (this.#needsList) await this.#list()
-        if (!this.#needsList && !signal.aborted) await this.#follow()
+        if (!round.aborted) await this.#follow(round)
       } catch (error) {
         if (hasStatus(error, 410)) this.#needsList = true
-        if (this.#watch?.signal.aborted !== true) failure = error
+        if (!round.aborted) failure = error
       }
-      this.#watch = undefined
+      this.#isWatching = false
+      if (round.aborted) continue
       if (clock.now() - startedAt >= HEALTHY_MS) {
         failures = 0
         isLogged = false
@@ -120,14 +131,14 @@ export class Informer<Type extends KubeObject> {
         log.info(`a watch failed; ${this.#needsList ? 'listing again' : 'resuming'}`, fields)
       }
       // A clean end waits too, because some servers close each watch at once.
-      await sleep(clock, backoffMs(RETRY, ++failures, random), signal).catch(() => undefined)
+      await sleep(clock, backoffMs(RETRY, ++failures, random), round).catch(() => undefined)
     }
     this.#release([...this.#waiters])
   }
 
   async #list(): Promise<void> {
     const satisfied = [...this.#waiters]
-    this.#needsList = false
+    this.#needsList = this.#needsBookmark = false
     const { items, resourceVersion } = await this.#world.client
       .list(this.#resource, this.#options)
       .catch((error: unknown) => {
@@ -148,14 +159,19 @@ export class Informer<Type extends KubeObject> {
     this.#advance(resourceVersion)
   }
 
-  async #follow(): Promise<void> {
-    this.#watch = new AbortController()
-    const options = { ...this.#options, resourceVersion: this.#version }
-    const events = this.#world.client.watch(this.#resource, options, this.#watch.signal)
+  async #follow(round: AbortSignal): Promise<void> {
+    this.#isWatching = true
+    const catchesUp = this.#needsBookmark
+    const satisfied = catchesUp ? [...this.#waiters] : []
+    const options = { ...this.#options, resourceVersion: this.#version, catchesUp }
+    const events = this.#world.client.watch(this.#resource, options, round)
     for await (const { type, object } of events) {
       if (type === 'DELETED') this.#delete(object)
       else if (type !== 'BOOKMARK' && !this.#has(object)) this.#set(this.#trimmed(object))
       this.#advance(object.metadata.resourceVersion)
+      if (type !== 'BOOKMARK' || round.aborted) continue
+      this.#needsBookmark = false
+      this.#release(satisfied.splice(0))
     }
   }
 

@@ -41,8 +41,16 @@ export class Informers {
 
   /** Resolves when all caches show every write that ended before this call. */
   async relist(): Promise<void> {
-    const running = [...this.#running.values()] as readonly Informer<KubeObject>[]
-    await Promise.all(running.map((informer) => informer.relist()))
+    await Promise.all(this.#all().map((informer) => informer.relist()))
+  }
+
+  /** The same without a list, which only Keelson's own API server allows. */
+  async catchUp(): Promise<void> {
+    await Promise.all(this.#all().map((informer) => informer.catchUp()))
+  }
+
+  #all(): readonly Informer<KubeObject>[] {
+    return [...this.#running.values()] as Informer<KubeObject>[]
   }
 }
 

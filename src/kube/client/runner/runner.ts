@@ -4,6 +4,7 @@ import { isSame } from '../../api/objects/same.ts'
 import type { KubeWorld } from '../cache/informers.ts'
 import { viewOf, type View } from '../cache/view.ts'
 import { EventRecorder, warning, type Notice } from '../events.ts'
+import type { LeaseTerm } from '../transport.ts'
 import { SINGLETON_KEY, type Context, type Controller, type Plan } from './controller.ts'
 import { describeWrite, Execution } from './execution.ts'
 import { WorkQueue, type Turn } from './work-queue.ts'
@@ -41,6 +42,7 @@ export class Runner {
   readonly #subscribed: Promise<void>
   readonly #rootCa: string | undefined
   #observed: unknown
+  #term: LeaseTerm | undefined
 
   /** Starts the informers. Nothing is planned before {@link Runner.run}. */
   constructor(controller: Controller, world: KubeWorld, rootCa?: string) {
@@ -56,15 +58,20 @@ export class Runner {
       return world.informers.of(resource).cache
     })
     this.#queue = new WorkQueue((key, leading) => this.#reconcile(key, leading), world, concurrency)
-    this.#events = new EventRecorder(world, { component })
+    this.#events = new EventRecorder(
+      { ...world, client: world.client.during(() => this.#term) },
+      { component },
+    )
     const synced = Promise.all([...informers.values()].map((informer) => informer.synced))
     this.#subscribed = synced.then(() => this.#subscribe())
   }
 
   /** Reconciles until `leading` aborts. The caches stay current, so it can be called again. */
-  async run(leading: AbortSignal): Promise<void> {
+  async run(leading: AbortSignal, term?: LeaseTerm): Promise<void> {
     await this.#subscribed
-    if (!leading.aborted) this.#queue.run(leading)
+    if (leading.aborted) return
+    this.#term = term
+    this.#queue.run(leading)
   }
 
   metrics(): ControllerMetrics {
@@ -87,7 +94,10 @@ export class Runner {
     const startedAt = clock.now()
     const subject = resource && this.#view.get(resource, splitKey(key))
     const state = this.#states.get(key)
-    const execution = new Execution(this.#world, leading, (notice) => this.#report(subject, notice))
+    // A plan's writes keep the term in which it was made, even if this process leads again.
+    const term = this.#term
+    const world = { ...this.#world, client: this.#world.client.during(() => term) }
+    const execution = new Execution(world, leading, (notice) => this.#report(subject, notice))
     let plan: Plan<unknown> = { memory: state?.memory }
     let problem: string | undefined
     try {

@@ -24,8 +24,9 @@ export function followManifests(world: KubeWorld, given: string, holder: string)
   const dir = resolve(given)
   const source = `${hostname()}:${dir}`
   const log = world.log.with({ manifests: dir })
-  return whileLeading(world, { name: inventoryName(source), holder }, async (signal) => {
-    const follower = new Follower({ ...world, log, signal }, dir, source)
+  return whileLeading(world, { name: inventoryName(source), holder }, async (signal, term) => {
+    const client = world.client.during(() => term)
+    const follower = new Follower({ ...world, client, log, signal }, dir, source)
     while (!signal.aborted) {
       await follower.look()
       await sleep(world.clock, LOOK_MS, signal).catch(() => undefined)

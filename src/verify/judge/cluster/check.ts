@@ -16,6 +16,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `collected`: an object that has a living owner, or that was orphaned, was deleted.
  * - `quota`: a create took the usage of a namespace above its ResourceQuota.
  * - `bounds`: an autoscaler set replicas below its minimum or above its maximum.
+ * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
  */
@@ -33,6 +34,7 @@ export type ClusterRule =
   | 'collected'
   | 'quota'
   | 'bounds'
+  | 'fence'
   | 'settled'
   | 'quiet'
 

@@ -8,6 +8,7 @@ import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.t
 import { judgeDaemons } from './daemon-set-rules.ts'
 import { judgeReplicas, judgeResize } from './deployment-rules.ts'
 import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
+import { FenceJudge, type LeaderWrite } from './fence-rules.ts'
 import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
 import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
@@ -47,11 +48,13 @@ export class ClusterJudge {
   readonly checks: Map<ClusterRule, number> = new Map()
   /** When something other than a Lease was last written. */
   lastWriteAt = 0
+  readonly #fences = new FenceJudge()
   #revision = 0
   #isQuiet = false
 
   see(change: StoreChange): void {
     this.#revision = change.revision
+    for (const check of this.#fences.see(change)) this.#apply(check)
     const isLease = change.path.startsWith('leases/')
     if (this.#isQuiet) {
       const text = `the settled cluster wrote ${change.path}`
@@ -63,6 +66,11 @@ export class ClusterJudge {
     const step = change.path.startsWith('events/') ? undefined : this.history.add(change)
     if (step === undefined) return
     for (const judge of JUDGES) for (const check of judge(step, this.history)) this.#apply(check)
+  }
+
+  /** Takes a fact that only the simulator knows. Without these, `fence` is never applied. */
+  seeLeaderWrite(write: LeaderWrite): void {
+    this.#fences.note(write)
   }
 
   /** Whether the cluster is in its declared state now. */

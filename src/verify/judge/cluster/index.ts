@@ -7,5 +7,6 @@
  * delete no ReplicaSet or ConfigMap.
  */
 export { ClusterJudge } from './cluster-judge.ts'
+export type { LeaderWrite } from './fence-rules.ts'
 export type { StoreChange } from './history.ts'
 export { showObject } from './show-object.ts'

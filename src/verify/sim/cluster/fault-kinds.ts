@@ -20,6 +20,8 @@ export interface ClusterScene {
 export const CLUSTER_FAULTS = [
   'crashBetweenWrites',
   'crashControlPlane',
+  'pauseControlPlane',
+  'falseReport',
   'cutControllers',
   'cutFromStore',
   'lagWatch',
@@ -70,6 +72,24 @@ export const STRIKES: Readonly<Record<ClusterFault, (scene: ClusterScene) => voi
     scene.lasts(10_000, 20_000, disarm)
   },
   crashControlPlane: (scene) => crashPlane(scene),
+  /** Between two writes, so that the leader goes on with a plan that may be a minute old. */
+  pauseControlPlane: (scene) => {
+    const { world, cluster, plane, lasts } = scene
+    // Without a fence, a paused leader can break the rules, as in Kubernetes.
+    if (!cluster.isFenced) return
+    let writes = between(world.random, 1, 4)
+    const disarm = plane.link?.afterWrite.change(() => {
+      if (--writes !== 0) return
+      lasts(1000, pick(world.random, [5000, 20_000, 60_000]), plane.pause())
+      cluster.leave(plane)
+      if (chance(world.random, 0.7)) cluster.reportGone(plane)
+    })
+    lasts(10_000, 20_000, disarm)
+  },
+  /** Another control plane takes over, while the leader runs on until its next renewal. */
+  falseReport: ({ cluster, plane, lasts }) => {
+    if (cluster.isFenced) lasts(0, 500, () => cluster.reportGone(plane))
+  },
   /** The controllers lose their Lease if this lasts, and keep their caches. */
   cutControllers: ({ plane, lasts }) => lasts(1000, 25_000, cutOff(plane)),
   /** The API server goes on serving a watch cache that no longer advances. */
@@ -117,9 +137,10 @@ export function cutOff({ link }: KubeProcess): Undo | undefined {
 }
 
 /** After a quick restart the process resumes its Leases; otherwise another one takes them. */
-function crashPlane({ world, plane, lasts }: ClusterScene): void {
+function crashPlane({ world, cluster, plane, lasts }: ClusterScene): void {
   const downMs = chance(world.random, 0.75) ? 1000 : 20_000
   lasts(downMs / 2, downMs, plane.crash())
+  if (chance(world.random, 0.5)) cluster.reportGone(plane)
 }
 
 function drawWatch({ world: { random }, plane, node }: ClusterScene): {

@@ -6,15 +6,23 @@ import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index
 import '../../../kube/apiserver/resource-metrics/metrics-api.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
 import type { ClientWorld } from '../../../kube/client/world.ts'
+import { reportGone } from '../../../kube/control-plane/departures.ts'
 import { runNodeAgent } from '../../../kube/node/agent.ts'
 import { SimulatedRuntime } from '../../../kube/node/runtime/simulated-runtime.ts'
-import { clientWorld, directTransport, startControlPlane } from '../../workloads/cluster/index.ts'
+import type { LeaderWrite } from '../../judge/cluster/index.ts'
+import {
+  clientWorld,
+  directTransport,
+  holderOf,
+  startControlPlane,
+} from '../../workloads/cluster/index.ts'
 import { chance, pick } from '../draw.ts'
 import type { SimHost } from '../host.ts'
 import { MemberCluster } from '../members/cluster.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import type { World } from '../world.ts'
 import { KubeProcess } from './kube-process.ts'
+import { notingWrites } from './leader-writes.ts'
 import { bare, type Link, type Route } from './link.ts'
 
 /** What a cluster consists of. */
@@ -25,6 +33,8 @@ export interface ClusterShape {
   readonly nodes: number
   /** Without it, Events are acknowledged and dropped before they reach an API server. */
   readonly storesEvents: boolean
+  /** Without it, writes do not name their term, as over HTTPS, and Leases have to expire. */
+  readonly isFenced: boolean
 }
 
 /** Runs last minutes, in which heartbeats at the default rate would be most of the work. */
@@ -38,12 +48,20 @@ export class KubeCluster {
   readonly nodes: readonly KubeProcess[]
   /** What the processes logged as errors. */
   readonly errors: string[] = []
+  /** Is told of the writes of fenced leaders. */
+  onLeaderWrite: (write: LeaderWrite) => void = () => {}
+  readonly isFenced: boolean
   readonly #world: World
   readonly #filter: (transport: Transport) => Transport
   readonly #apis = new Map<string, ObjectApi>()
   readonly #processes: KubeProcess[] = []
+  #reporter: Client | undefined
 
-  constructor(world: World, { members, controlPlanes, nodes, storesEvents }: ClusterShape) {
+  constructor(
+    world: World,
+    { members, controlPlanes, nodes, storesEvents, isFenced }: ClusterShape,
+  ) {
+    this.isFenced = isFenced
     this.#world = world
     this.#filter = storesEvents ? (transport) => transport : withoutEvents
     this.store = new MemberCluster(world, { members, settings: STORE_SETTINGS })
@@ -51,6 +69,7 @@ export class KubeCluster {
       this.#start(`plane-${at + 1}`, (host, link) => this.#bootControlPlane(host, link)),
     )
     this.nodes = Array.from({ length: nodes }, (_, at) => this.#startNode(`node-${at + 1}`))
+    this.#start('reporter', (host) => void (this.#reporter = this.connect(host)))
   }
 
   /** Starts a process that keeps to one API server for as long as that runs. */
@@ -62,7 +81,9 @@ export class KubeCluster {
     return this.#start(name, (host, link) => {
       let server = ''
       const transport = link.transport((): Route | undefined => {
-        const running = [...this.#apis.keys()]
+        const running = this.controlPlanes
+          .filter((plane) => this.#apis.has(plane.name) && !plane.isPaused)
+          .map((plane) => plane.name)
         if (!running.includes(server) && running.length > 0) server = pick(host.random, running)
         const api = this.#apis.get(server)
         return api && { server, transport: transportTo(api) }
@@ -75,6 +96,16 @@ export class KubeCluster {
   lastWriter(): KubeProcess | undefined {
     const wroteAt = ({ link }: KubeProcess): number => link?.wroteAt ?? -1
     return this.controlPlanes.toSorted((a, b) => wroteAt(b) - wroteAt(a))[0]
+  }
+
+  /** Reports a control plane as gone, as a member does, rightly or not. */
+  reportGone({ name }: KubeProcess): void {
+    if (this.isFenced && this.#reporter) reportGone(this.#reporter, name).catch(() => undefined)
+  }
+
+  /** Makes the other processes give up their requests to a control plane. */
+  leave(plane: KubeProcess): void {
+    for (const other of this.#processes) if (other !== plane) other.link?.reset(plane.name)
   }
 
   /** A client of the store for a process. */
@@ -111,10 +142,18 @@ export class KubeCluster {
 
   async #bootControlPlane(host: SimHost, link: Link): Promise<void> {
     const { name } = host
+    const note = (lease: string, revision: number): void =>
+      this.onLeaderWrite({ lease, holder: holderOf(name), revision })
+    const wrap = (direct: Transport, user: string): Transport => {
+      const transport: Transport = this.isFenced
+        ? notingWrites(direct, user, note)
+        : (request) => direct({ ...request, term: undefined })
+      return this.#filter(link.transport(() => ({ server: name, transport })))
+    }
     const { api, ready } = startControlPlane(
       host,
       { client: this.connect(host), servesMetrics: true },
-      (transport) => this.#filter(link.transport(() => ({ server: name, transport }))),
+      wrap,
     )
     await ready
     this.#apis.set(name, api)

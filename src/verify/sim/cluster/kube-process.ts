@@ -35,6 +35,17 @@ export class KubeProcess {
     return this.#link
   }
 
+  /** Pauses the process. Returns a function that resumes it, or undefined if it does not run. */
+  pause(): (() => void) | undefined {
+    if (this.#link === undefined || this.#member.paused) return undefined
+    this.#member.pause()
+    return () => this.#member.resume()
+  }
+
+  get isPaused(): boolean {
+    return this.#member.paused
+  }
+
   /** Kills the process. Returns a function that restarts it, or undefined if it was down. */
   crash(): (() => void) | undefined {
     const link = this.#link

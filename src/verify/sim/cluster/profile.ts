@@ -24,6 +24,7 @@ const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets',
 /** An autoscaler takes several of its periods to settle, so only every such seed has one. */
 const AUTOSCALING_EVERY = 20
 const DEVICES_EVERY = 3
+const UNFENCED_EVERY = 7
 
 /** Draws a seed's options. Each seed enables only some activities and faults (swarm testing). */
 export function drawClusterRun(seed: number): ClusterRunOptions {
@@ -42,6 +43,7 @@ export function drawClusterRun(seed: number): ClusterRunOptions {
     controlPlanes: pick(random, [2, 2, 2, 2, 2, 3]),
     nodes: between(random, 3, 4),
     storesEvents: isThorough,
+    isFenced: seed % UNFENCED_EVERY !== 0,
     lifeMs: between(random, 30, 50) * 1000,
     users: { activities, thinkMs: pick(random, [4000, 8000]) },
     faults: CLUSTER_FAULTS.filter((kind) => kind === certain || chance(random, 0.5)),

@@ -73,6 +73,7 @@ class ClusterRun {
     this.#world = world
     this.#options = options
     this.#cluster = new KubeCluster(world, options)
+    this.#cluster.onLeaderWrite = (write) => this.judge.seeLeaderWrite(write)
     this.faults = new ClusterFaults(world, this.#cluster)
     this.#cluster.addClient('users', (user, host) => {
       this.#user = user

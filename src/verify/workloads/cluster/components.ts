@@ -14,6 +14,7 @@ import {
   type AssemblyOptions,
 } from '../../../kube/control-plane/assembly.ts'
 import { selectControllers } from '../../../kube/control-plane/controller-selection.ts'
+import { fencedHolder } from '../../../kube/control-plane/departures.ts'
 
 /** The name, clock, randomness and log of a process. */
 export type Host = Pick<ClientWorld, 'clock' | 'random' | 'log'> & { readonly name: string }
@@ -33,10 +34,10 @@ const TOKEN_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 export function startControlPlane(
   { name, clock, random, log }: Host,
   store: Pick<AssemblyOptions, 'client' | 'root' | 'eventTtlMs' | 'servesMetrics'>,
-  wrap: (transport: Transport) => Transport = (transport) => transport,
+  wrap: (transport: Transport, user: string) => Transport = (transport) => transport,
 ): Assembly {
   const components = {
-    holder: name,
+    holder: holderOf(name),
     controllers: selectControllers(['*']).map((controller) => watched(controller, log)),
     runsScheduler: true,
     addresses: ADDRESSES,
@@ -51,6 +52,11 @@ export function startControlPlane(
     tokenKey: TOKEN_KEY,
     components,
   })
+}
+
+/** The name in Leases of the control plane on a host. */
+export function holderOf(name: string): string {
+  return fencedHolder('simulated', name)
 }
 
 /** An administrator's transport to an API server. */

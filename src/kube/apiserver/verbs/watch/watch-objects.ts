@@ -31,7 +31,7 @@ export async function watchObjects(
   sink: WatchSink,
   inVersion?: InVersion,
 ): Promise<void> {
-  const { from, wantsBookmarks, timeoutMs } = options
+  const { from, wantsBookmarks, catchesUp, timeoutMs } = options
   const { stored: selection = options.selection, accepts }: Partial<SplitSelection> =
     inVersion === undefined ? {} : splitSelection(options.selection)
   const waker = new Waker()
@@ -39,17 +39,17 @@ export async function watchObjects(
   sink.onDrain(() => waker.wake())
   const end = clock.now() + timeoutMs
   const ending = clock.after(timeoutMs, () => waker.end())
-  let isBookmarkDue = false
+  let isBookmarkDue = catchesUp
   const nextBookmark = () =>
     clock.after(Math.min(BOOKMARK_MS, end - LAST_BOOKMARK_MS - clock.now()), () => {
       isBookmarkDue = true
       waker.wake()
     })
   let forget = (): void => {}
-  let bookmarking = wantsBookmarks ? nextBookmark() : undefined
+  let bookmarking = wantsBookmarks && !catchesUp ? nextBookmark() : undefined
   try {
-    if (from === undefined) await registry.latest()
-    else await waitFor(registry, from)
+    if (from === undefined || catchesUp) await registry.latest()
+    if (from !== undefined) await waitFor(registry, from)
     checkDecrypted(registry, selection)
     // Convert in batches first; the per-event conversions then hit the cache.
     if (inVersion !== undefined && options.sendsState) {

@@ -12,6 +12,8 @@ export interface WatchOptions {
   /** Whether a bookmark marks the end of the initial events. */
   readonly marksState: boolean
   readonly wantsBookmarks: boolean
+  /** Whether a bookmark follows at once on the writes that were made before the request. */
+  readonly catchesUp: boolean
   readonly timeoutMs: number
 }
 
@@ -29,5 +31,6 @@ export function readWatchOptions(
   // With no resourceVersion, or "0", initial events are sent unless the client opts out.
   const sendsState = initial === 'true' || (initial === '' && (from ?? 0) === 0)
   const marksState = initial === 'true' && wantsBookmarks
-  return { selection, from, sendsState, marksState, wantsBookmarks, timeoutMs }
+  const catchesUp = wantsBookmarks && query.get('keelsonCatchUp') === 'true'
+  return { selection, from, sendsState, marksState, wantsBookmarks, catchesUp, timeoutMs }
 }

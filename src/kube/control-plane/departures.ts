@@ -1,0 +1,45 @@
+import { sleep } from '../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import type { Standby } from '../client/leader-lease.ts'
+import type { ClientWorld } from '../client/world.ts'
+
+/** Holds the member whose control plane was last reported gone. It is outside of all objects. */
+const KEY = '/keelson/control-plane-gone'
+const RETRY_MS = 500
+
+/**
+ * The name in Leases of a member's control plane. Its ending promises that all writes are fenced,
+ * so that the Leases may be taken at any time. Release 0b232e7e's names lack it.
+ */
+export function fencedHolder(host: string, member: string): string {
+  return `${host}_${member}_fenced`
+}
+
+/** Tells all control planes to take the Leases of a member. A false report is safe. */
+export async function reportGone(store: Client, member: string): Promise<void> {
+  await store.put(KEY, member)
+}
+
+/** Follows the reports until the signal aborts. After a missed one, the Lease has to expire. */
+export function followDepartures(
+  store: Client,
+  { clock, signal }: Pick<ClientWorld, 'clock' | 'signal'>,
+): Standby {
+  const listeners: Parameters<Standby['onGone']>[0][] = []
+  const follow = async (): Promise<void> => {
+    for await (const message of store.watch(KEY, { signal })) {
+      for (const { kv } of message.type === 'events' ? message.events : []) {
+        const ending = fencedHolder('', kv.valueText)
+        for (const listener of listeners) listener((holder) => holder.endsWith(ending))
+      }
+    }
+  }
+  void (async () => {
+    while (!signal.aborted) {
+      // The watch cache logs what is wrong with the store.
+      await follow().catch(() => undefined)
+      await sleep(clock, RETRY_MS, signal).catch(() => undefined)
+    }
+  })()
+  return { onGone: (listener) => void listeners.push(listener) }
+}
