@@ -11,7 +11,7 @@ const RETRY_MS = 1000
 /** A request that hangs must not use up the time for another. */
 const ATTEMPT_MS = 5000
 const RELEASE_MS = 1000
-/** A leader that lost its Lease takes none early for this long, so that overload causes no storm. */
+/** A leader that lost its Lease takes none early for this long, lest overload cause a storm. */
 const CAUTION_MS = 60_000
 
 /** The work of a leader. It writes through `client.during`, so that the term fences its writes. */
@@ -37,7 +37,8 @@ export async function whileLeading(
   signal.addEventListener('abort', () => pause.abort(), { once: true })
   candidacy.standby?.onGone((isGone) => {
     if (clock.now() - lostAt < CAUTION_MS) return
-    lease.isGone = isGone
+    const earlier = lease.isGone
+    lease.isGone = (holder) => isGone(holder) || earlier?.(holder) === true
     pause.abort()
   })
   while (!signal.aborted) {
@@ -59,7 +60,7 @@ export async function whileLeading(
       const { hasSeenAnother } = lease
       lease.hasSeenAnother = false
       // The caches may not show the last writes of the previous leader yet.
-      if (candidacy.standby !== undefined) await informers.catchUp()
+      if (candidacy.standby !== undefined) informers.catchUp()
       else if (hasSeenAnother) await informers.relist()
       if (!leading.aborted) await work(leading, term)
     })

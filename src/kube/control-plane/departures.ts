@@ -15,6 +15,11 @@ export function fencedHolder(host: string, member: string): string {
   return `${host}_${member}_fenced`
 }
 
+/** A test for the name of a member's fenced control plane, on whichever host. */
+export function isHolderOn(member: string): (holder: string) => boolean {
+  return (holder) => holder.endsWith(fencedHolder('', member))
+}
+
 /** Tells all control planes to take the Leases of a member. A false report is safe. */
 export async function reportGone(store: Client, member: string): Promise<void> {
   await store.put(KEY, member)
@@ -29,8 +34,7 @@ export function followDepartures(
   const follow = async (): Promise<void> => {
     for await (const message of store.watch(KEY, { signal })) {
       for (const { kv } of message.type === 'events' ? message.events : []) {
-        const ending = fencedHolder('', kv.valueText)
-        for (const listener of listeners) listener((holder) => holder.endsWith(ending))
+        for (const listener of listeners) listener(isHolderOn(kv.valueText))
       }
     }
   }

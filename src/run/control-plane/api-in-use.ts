@@ -21,8 +21,9 @@ export async function untilApiIsUsed(store: Client, signal: AbortSignal): Promis
       const watch = store.watch(OWN_LEASE, { startRevision: revision + 1, signal })
       for await (const _ of watch) return true
     } catch (error) {
-      if (error instanceof ClientError && error.code === 'refused') return false
-      // There is no leader yet, or the revision was compacted.
+      const isRefused = error instanceof ClientError && error.code === 'refused'
+      if (isRefused && error.status !== 'FailedPrecondition') return false
+      // The member is still a learner, there is no leader yet, or the revision was compacted.
       await sleep(realClock, RETRY_MS, signal).catch(() => undefined)
     }
   }

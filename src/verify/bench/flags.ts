@@ -14,6 +14,7 @@ export interface Flags {
   readonly cluster?: true
   readonly pods?: true
   readonly start?: true
+  readonly takeover?: true
   readonly authorization?: true
   readonly scale?: true
   readonly scaleNodes: number
@@ -68,6 +69,12 @@ export function parseFlags(): Flags {
         '--start',
         'measure the start of keelson/testing instead, beside etcd and kube-apiserver',
       ).conflicts([...WHOLE_ONLY, 'cluster', 'pods', 'authorization', 'scale']),
+    )
+    .addOption(
+      new Option(
+        '--takeover',
+        "measure how long controllers pause after their machine's death instead; needs root",
+      ).conflicts([...WHOLE_ONLY, 'cluster', 'pods', 'start', 'authorization', 'scale', 'peerBin']),
     )
     .addOption(
       new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts(

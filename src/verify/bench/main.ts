@@ -13,6 +13,7 @@ import { upstreamVersion } from './cluster/commands.ts'
 import { compareClusters, type ClusterBench } from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
 import { FIRST_WRITE } from './cluster/first-write.ts'
+import { TAKEOVER } from './cluster/takeover.ts'
 import { compare, type BenchResult } from './compare.ts'
 import { etcd, keelson, withNodeFlags, type Contender } from './contender.ts'
 import { EXIT_USAGE, parseFlags } from './flags.ts'
@@ -30,6 +31,7 @@ const NO_KUBERNETES = 'etcd or a server of Kubernetes is not on PATH'
 
 const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
+const TAKEOVER_ROUNDS = 10
 
 const flags = parseFlags()
 const times = chooseTimes()
@@ -52,6 +54,7 @@ async function main(): Promise<void> {
   if (flags.scale === true) return benchScale()
   if (flags.authorization === true) return benchAuthorization()
   if (flags.start === true) return benchCluster(FIRST_WRITE, other)
+  if (flags.takeover === true) return benchTakeover()
   if (flags.pods === true) return benchCluster(PODS, other)
   return flags.cluster === true ? benchCluster(CONTROL_PLANE, other) : benchStore(other)
 }
@@ -71,6 +74,14 @@ async function benchCluster(bench: ClusterBench, store: Contender | undefined): 
   const peer = kubernetes && store
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
   finish(contenders, result, showClusterResult(contenders, result, bench.method))
+}
+
+async function benchTakeover(): Promise<void> {
+  const sides = [keelson()]
+  const begin = performance.now()
+  const rounds = flags.rounds ?? (flags.quick === true ? 1 : TAKEOVER_ROUNDS)
+  const result = await compareClusters(TAKEOVER, undefined, rounds, (text) => progress(text, begin))
+  finish(sides, result, showClusterResult(sides, result, TAKEOVER.method))
 }
 
 async function benchApi(store: Contender | undefined): Promise<void> {

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
+import { partOf, textIn } from '../../../src/kube/api/json.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
 import { nextEvent, ObjectClient } from './unsecured-objects.ts'
@@ -8,6 +9,8 @@ import { startCluster } from '../test-cluster.ts'
 
 t.setTimeout(180_000)
 
+const MANAGER_LEASE =
+  '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager'
 const MAPS = '/api/v1/namespaces/default/configmaps'
 
 function versionOf(object: JsonObject): number {
@@ -102,4 +105,32 @@ void t.test('no event is lost or doubled when leader and API die amid changes', 
   }
   t.same(new Set(watchers[1]?.versions), new Set(watchers[0]?.versions))
   for (const watcher of watchers) watcher.stop()
+
+  await t.test('a standby takes over from a killed holder before its Lease expires', async (t) => {
+    const leaseAt = async (api: ObjectClient | undefined): Promise<JsonObject> =>
+      partOf((await api?.call('GET', MANAGER_LEASE)) ?? {}, 'spec')
+    const holderNow = async (): Promise<number> => {
+      const holder = textIn(await leaseAt(apis[0]), 'holderIdentity')
+      return ids.findIndex((id) => holder.includes(`_${id}_`))
+    }
+    const ids = (await Promise.all(apis.map((_, at) => cluster.status(at)))).map(({ header }) =>
+      header?.memberId.toString(16),
+    )
+    // A request starts the controllers of a control plane that has none yet.
+    for (const api of apis) await api.call('GET', MAPS)
+    await until('the Lease has a holder', async () => (await holderNow()) >= 0)
+    const at = await holderNow()
+    const other = apis[(at + 1) % apis.length]
+    const before = await leaseAt(other)
+    await cluster.member(at).kill()
+    const account = '/api/v1/namespaces/after/serviceaccounts/default'
+    await until('a controller acts', async () => {
+      await other?.call('POST', '/api/v1/namespaces', { metadata: { name: 'after' } })
+      return (await other?.call('GET', account))?.['kind'] === 'ServiceAccount'
+    })
+    const after = await leaseAt(other)
+    t.not(after['holderIdentity'], before['holderIdentity'])
+    const expiry = Date.parse(textIn(before, 'renewTime')) + 15_000
+    t.ok(Date.parse(textIn(after, 'acquireTime')) < expiry, 'it has not waited for the Lease')
+  })
 })

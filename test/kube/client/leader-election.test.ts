@@ -6,6 +6,8 @@ import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
 import { withInformers } from '../../../src/kube/client/cache/informers.ts'
 import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
 import { whileLeading } from '../../../src/kube/client/leader-election.ts'
+import type { Standby } from '../../../src/kube/client/leader-lease.ts'
+import { fencedHolder, isHolderOn } from '../../../src/kube/control-plane/departures.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { ManualClock } from '../../base/manual-clock.ts'
 
@@ -32,7 +34,7 @@ class LeaseApi {
   }
 }
 
-function compete(api: LeaseApi, holder: string, clock: Clock) {
+function compete(api: LeaseApi, holder: string, clock: Clock, standby?: Standby) {
   const ending = new AbortController()
   const terms: AbortSignal[] = []
   const warnings: unknown[] = []
@@ -51,7 +53,11 @@ function compete(api: LeaseApi, holder: string, clock: Clock) {
     log,
     signal: ending.signal,
   })
-  void whileLeading(world, { name: 'l', holder }, async (leading) => void terms.push(leading))
+  void whileLeading(
+    world,
+    { name: 'l', holder, standby },
+    async (leading) => void terms.push(leading),
+  )
   return { terms, notes, warnings, stop: () => ending.abort() }
 }
 
@@ -99,3 +105,30 @@ void t.test('a candidate with a fast clock does not take a Lease that is renewed
   t.equal(second.terms.length, 2, 'a Lease that is not renewed expires')
   second.stop()
 })
+
+for (const [holder, isFenced] of [
+  [fencedHolder('host', 'a1'), true],
+  [fencedHolder('host', 'ba1'), false],
+  ['host_a1', false],
+] as const) {
+  void t.test(
+    `a report of a1 ${isFenced ? 'frees' : 'leaves'} the Lease of ${holder}`,
+    async (t) => {
+      const clock = new ManualClock()
+      const api = new LeaseApi()
+      api.store({ spec: { holderIdentity: holder, leaseDurationSeconds: 15 } })
+      let tell: Parameters<Standby['onGone']>[0] = () => {}
+      const { terms, stop } = compete(api, 'me', clock, { onGone: (given) => (tell = given) })
+      await clock.advanceAtRest(1000)
+      // A new leader of the store reports all silent members at once.
+      for (const member of ['a1', 'c3']) tell(isHolderOn(member))
+      await clock.advanceAtRest(1)
+      t.equal(terms.length, Number(isFenced))
+      await clock.advanceAtRest(13_000)
+      t.equal(terms.length, Number(isFenced))
+      await clock.advanceAtRest(4000)
+      t.equal(terms.length, 1)
+      stop()
+    },
+  )
+}

@@ -12,7 +12,7 @@ function many<Activity extends string>(activity: Activity): readonly Activity[] 
 /** Bugs of the control plane, which the simulation of the whole cluster must find. */
 export const CONTROLLERS: readonly Mutant[] = [
   {
-    name: 'stores the writes of a paused leader without the fence',
+    name: 'runs a paused leader whose writes have no fence',
     patch: {
       file: 'kube/apiserver/transport/in-memory',
       find: 'peer, term, signal }',
@@ -22,7 +22,7 @@ export const CONTROLLERS: readonly Mutant[] = [
     seedsMax: 5,
   },
   {
-    name: 'checks the fence before the transaction and not in it',
+    name: 'runs a fence that is checked before the transaction, and not in it',
     patch: {
       file: 'kube/apiserver/storage/fence',
       find: 'text, [...within, lease], attachment',
@@ -30,6 +30,12 @@ export const CONTROLLERS: readonly Mutant[] = [
     },
     world: cluster(['deployments', 'jobs'], ['pauseControlPlane', 'falseReport']),
     seedsMax: 5,
+  },
+  {
+    name: 'runs a new leader whose warm caches have not caught up',
+    patch: { file: 'kube/client/leader-election', find: 'informers.catchUp();', instead: ';' },
+    world: cluster(['deployments', 'jobs'], ['falseReport', 'lagWatch']),
+    seedsMax: 20,
   },
   {
     name: 'runs a controller runner that plans before it sees its own writes',

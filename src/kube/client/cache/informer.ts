@@ -30,13 +30,12 @@ const HEALTHY_MS = 5000
  */
 export class Informer<Type extends KubeObject> {
   readonly cache: Cache<Type> = new Cache()
-  /** Resolves when the first list is in the cache, or when the informer stops. */
-  readonly synced: Promise<void>
   readonly #resource: Resource<Type>
   readonly #world: ClientWorld
   readonly #options: InformerOptions
   readonly #subscribers = new Set<OnChange<Type>>()
   readonly #waiters = new Set<Waiter>()
+  #synced: Promise<void>
   #version = ''
   #revision = 0
   #needsList = true
@@ -49,8 +48,13 @@ export class Informer<Type extends KubeObject> {
     this.#resource = resource
     this.#world = world
     this.#options = options
-    this.synced = this.#until(() => false)
+    this.#synced = this.#until(() => false)
     void this.#run()
+  }
+
+  /** Resolves when the first list and the last catch-up are in the cache, or the informer stops. */
+  get synced(): Promise<void> {
+    return this.#synced
   }
 
   /** False while the informer lists or backs off, and so cannot learn of a change. */
@@ -88,14 +92,14 @@ export class Informer<Type extends KubeObject> {
     return this.#until(() => false)
   }
 
-  /** Like `relist`, but only watches on. It needs Keelson's own API server. */
-  catchUp(): Promise<void> {
+  /** Makes `synced` wait for every write that has ended. It needs Keelson's own API server. */
+  catchUp(): void {
     this.#needsBookmark = true
     this.#round.abort()
-    return this.#until(() => false)
+    this.#synced = this.#until(() => false)
   }
 
-  /** Any wait also ends with a list or catch-up that starts after it, and when the informer stops. */
+  /** Any wait also ends with a later list or catch-up, and when the informer stops. */
   #until(isDue: () => boolean): Promise<void> {
     if (isDue() || this.#world.signal.aborted) return Promise.resolve()
     const { promise, resolve } = deferred<void>()

@@ -44,9 +44,9 @@ export class Informers {
     await Promise.all(this.#all().map((informer) => informer.relist()))
   }
 
-  /** The same without a list, which only Keelson's own API server allows. */
-  async catchUp(): Promise<void> {
-    await Promise.all(this.#all().map((informer) => informer.catchUp()))
+  /** The same without a list. Readers await `synced`, so a failing cache stops only its own. */
+  catchUp(): void {
+    for (const informer of this.#all()) informer.catchUp()
   }
 
   #all(): readonly Informer<KubeObject>[] {

@@ -62,13 +62,13 @@ export class Runner {
       { ...world, client: world.client.during(() => this.#term) },
       { component },
     )
-    const synced = Promise.all([...informers.values()].map((informer) => informer.synced))
-    this.#subscribed = synced.then(() => this.#subscribe())
+    this.#subscribed = this.#synced().then(() => this.#subscribe())
   }
 
   /** Reconciles until `leading` aborts. The caches stay current, so it can be called again. */
   async run(leading: AbortSignal, term?: LeaseTerm): Promise<void> {
     await this.#subscribed
+    await this.#synced()
     if (leading.aborted) return
     this.#term = term
     this.#queue.run(leading)
@@ -76,6 +76,11 @@ export class Runner {
 
   metrics(): ControllerMetrics {
     return { name: this.#controller.name, ...this.#counts, queueDepth: this.#queue.depth }
+  }
+
+  #synced(): Promise<unknown> {
+    const { informers } = this.#world
+    return Promise.all(this.#controller.watches.map((one) => informers.of(one.resource).synced))
   }
 
   #subscribe(): void {

@@ -16,13 +16,15 @@ export interface Connection {
   readonly world: KubeWorld
 }
 
-/** Connects as the user of a kubeconfig, until the signal aborts. */
+/** Connects as the user of a kubeconfig, until the signal aborts. `url` replaces its server. */
 export async function connectTo(
   kubeconfig: string,
   name: string,
   signal: AbortSignal,
+  url?: string,
 ): Promise<Connection> {
-  const access = await loadKubeconfig({ file: kubeconfig, env: {} })
+  const loaded = await loadKubeconfig({ file: kubeconfig, env: {} })
+  const access = { ...loaded, url: url ?? loaded.url }
   const transport = httpTransport(access)
   const client = new KubeClient(new ApiClient({ transport, clock: realClock, name }))
   const world = withInformers({
