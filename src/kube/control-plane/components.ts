@@ -1,11 +1,13 @@
 import type { Addon } from '../addons/addon.ts'
 import { startAddon, untilInstalled, type RunAs } from '../addons/manager.ts'
 import { Node } from '../api/generated/core.ts'
+import { NODE_FAILOVER_AT } from '../api/objects/node-failover.ts'
 import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
 import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { Informers, type KubeWorld } from '../client/cache/informers.ts'
 import { KubeClient } from '../client/kube-client.ts'
+import { recordData } from '../client/record-data.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import type { Transport } from '../client/transport.ts'
 import type { ClientWorld } from '../client/world.ts'
@@ -45,6 +47,8 @@ export interface ComponentOptions {
   readonly controllers: readonly Controller[]
   readonly runsScheduler: boolean
   readonly addons?: readonly Addon[]
+  /** Is stored for the whole cluster. Without it, the stored time stays. */
+  readonly nodeFailoverSeconds?: number | undefined
   readonly addresses: ClusterAddresses
   /** The CA certificates that are published to the cluster. */
   readonly authorities: Authorities
@@ -81,6 +85,8 @@ export class Components {
     const own = this.#worldOf(API_SERVER_USER)
     this.#startedAt = own.clock.now()
     await bootstrapCluster(own, addresses)
+    const seconds = this.#options.nodeFailoverSeconds?.toString()
+    if (seconds) await recordData(own, 'the node failover time', NODE_FAILOVER_AT, { seconds })
     if (own.signal.aborted) return
     if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)

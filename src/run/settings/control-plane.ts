@@ -1,3 +1,4 @@
+import { NODE_FAILOVER_SECONDS_MIN } from '../../kube/api/objects/node-failover.ts'
 import { checkTlsSans } from '../../kube/pki/tls-san.ts'
 import {
   absolutePath,
@@ -11,9 +12,11 @@ import {
   podRange,
   readAddress,
   readDirectory,
+  readDuration,
   splitList,
   text,
   urls,
+  want,
 } from './kinds.ts'
 import { declare, grouped, type Settings } from './setting.ts'
 
@@ -26,6 +29,17 @@ const folder = declare({
 const hosts = declare<readonly string[]>({
   form: '<names>',
   parse: (given, earlier) => checkTlsSans(splitList(given, earlier)),
+})
+/** In whole seconds; 0 if it is not given. */
+const failoverTime = declare({
+  form: '<duration>',
+  parse: (given) => {
+    if (given === '') return 0
+    const seconds = Math.floor(readDuration(given) / 1000)
+    return seconds >= NODE_FAILOVER_SECONDS_MIN
+      ? seconds
+      : want(`at least ${NODE_FAILOVER_SECONDS_MIN}s`)
+  },
 })
 
 /** kube-apiserver's flags for auditing, encryption at rest and OIDC. */
@@ -83,6 +97,11 @@ export const CONTROL_PLANE_SETTINGS = {
       'serve the Kubernetes API on these URLs; http gives every client full access',
     ),
     manifests: folder('', 'directory of Kubernetes manifests to apply, follow and prune'),
+    'node-failover-time': failoverTime(
+      '',
+      "time from a node's death to the eviction of its pods, at least 20s; the cluster keeps it " +
+        "for all members (default: the cluster's, at first 5m50s)",
+    ),
     'object-egress-socket': file(
       '',
       'unix socket through which the Kubernetes API reaches nodes and pods, by HTTP CONNECT',

@@ -113,7 +113,10 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     const line = await output(first, 'token', 'create', ...more)
     return [...line.split(' ').slice(1), ...flags]
   }
-  await keelson(first, ['init', ...flags]).says('objects are ready', PATIENCE_MS)
+  await keelson(first, ['init', '--node-failover-time=40s', ...flags]).says(
+    'objects are ready',
+    PATIENCE_MS,
+  )
   const [asNode, asMember] = await Promise.all([lineOf(), lineOf('--control-plane')])
   const node = keelson(worker, asNode)
   await loadImage(t, worker)
@@ -146,6 +149,13 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
   t.match(healthy, /^ok +addresses /m)
   t.match(healthy, /^ok +certificates +the first of \d ends on/m)
 
+  const stranded = await client.create(Pod, {
+    metadata: { namespace: 'default', name: 'stranded' },
+    spec: { nodeName: first.name, containers: [{ name: 'main', image: IMAGE }] },
+  })
+  const tolerated = stranded.spec.tolerations?.map(({ tolerationSeconds }) => tolerationSeconds)
+  t.same(tolerated, [10, 10], "a joined member follows init's --node-failover-time")
+
   await first.kill()
   const killedAt = Date.now()
   await soon('the worker renews its lease elsewhere', async () => {
@@ -162,4 +172,8 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
   await worker.restart()
   keelson(worker, asNode)
   t.equal(await logOfNewPod(access, 'after-the-reboot'), 'after-the-reboot\n')
+
+  await soon("the dead machine's pod is evicted", async () => {
+    return (await client.get(Pod, stranded.metadata))?.metadata.deletionTimestamp !== undefined
+  })
 })

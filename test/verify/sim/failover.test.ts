@@ -1,11 +1,14 @@
 // Scripted failures of the whole cluster, in virtual time.
 import t, { type Test } from 'tap'
-import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Deployment, StatefulSet } from '../../../src/kube/api/generated/apps.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
-import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { ConfigMap, Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { NODE_FAILOVER_AT } from '../../../src/kube/api/objects/node-failover.ts'
+import { isDeleting } from '../../../src/kube/api/objects/resource.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { MANAGER_LEASE } from '../../../src/kube/controllers/manager.ts'
 import { ClusterJudge, type StoreChange } from '../../../src/verify/judge/cluster/index.ts'
+import { cutOff } from '../../../src/verify/sim/cluster/fault-kinds.ts'
 import { KubeCluster, type ClusterShape } from '../../../src/verify/sim/cluster/kube-cluster.ts'
 import { createWorld } from '../../../src/verify/sim/world.ts'
 import { followStore, holderOf } from '../../../src/verify/workloads/cluster/index.ts'
@@ -52,8 +55,12 @@ async function writesAfterPause(t: Test, isFenced: boolean): Promise<readonly st
   // Its requests are slow, so that some are under way when it stops.
   present(holder.link).latencyMs.change(300)
   await world.settle(client.create(Deployment, { metadata: WEB, spec: { ...SPEC, replicas: 40 } }))
-  await world.runUntil(() => podCount() >= 10)
-  const resume = present(holder.pause())
+  let resume: (() => void) | undefined
+  const disarm = present(holder.link).afterWrite.change(() => {
+    if (podCount() >= 16) resume ??= holder.pause()
+  })
+  await world.runUntil(() => resume !== undefined)
+  disarm()
   cluster.leave(holder)
   cluster.reportGone(holder)
   await world.runFor(2000)
@@ -62,7 +69,7 @@ async function writesAfterPause(t: Test, isFenced: boolean): Promise<readonly st
   await world.runFor(58_000)
   t.ok(judge.isSettled())
   const before = changes.length
-  resume()
+  present(resume)()
   await world.runFor(30_000)
   t.same(cluster.errors, [])
   return changes.slice(before).map(({ path }) => path)
@@ -71,4 +78,32 @@ async function writesAfterPause(t: Test, isFenced: boolean): Promise<readonly st
 void t.test('a holder that is paused for a minute and resumed makes no write', async (t) => {
   t.same(await writesAfterPause(t, true), [])
   t.match(await writesAfterPause(t, false), [/^pods/], 'without the fence it creates surplus pods')
+})
+
+void t.test("a dead node's pods move in 20 s, a StatefulSet's only after the taint", async (t) => {
+  const { world, cluster, judge, client } = await startCluster()
+  const data = { seconds: '20' }
+  await world.settle(client.create(ConfigMap, { metadata: NODE_FAILOVER_AT, data }))
+  await world.runFor(1000)
+  const spec = { ...SPEC, replicas: 3 }
+  await world.settle(client.create(Deployment, { metadata: WEB, spec }))
+  await world.settle(client.create(StatefulSet, { metadata: { ...WEB, name: 'db' }, spec }))
+  await world.runFor(60_000)
+  const podsOf = (prefix: string): readonly Pod[] =>
+    judge.history.list(Pod).filter(({ metadata }) => metadata.name.startsWith(prefix))
+  const name = present(podsOf('db-0')[0]?.spec.nodeName)
+  const elsewhere = (prefix: string): number =>
+    podsOf(prefix).filter((pod) => !isDeleting(pod) && pod.spec.nodeName !== name).length
+  t.equal(judge.history.ever(Pod).length, 6, 'no healthy node loses a pod')
+  t.equal(elsewhere('web'), 2)
+  cutOff(present(cluster.nodes.find((one) => one.name === name)))
+  await world.runFor(20_500)
+  t.equal(elsewhere('web'), 3)
+  await world.runFor(600_000)
+  t.equal(podsOf('db-0')[0]?.spec.nodeName, name)
+  const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]
+  await world.settle(client.patch(Node, { name }, { spec: { taints } }))
+  await world.runFor(5000)
+  t.equal(elsewhere('db'), 3)
+  t.same(judge.violations, [])
 })

@@ -1,15 +1,13 @@
 import { createHash } from 'node:crypto'
-import { errorText, sleep, ThrottledLog } from '../../../base/index.ts'
 import { addressText, isMapped, parseAddress } from '../../api/addresses.ts'
 import { ConfigMap } from '../../api/generated/core.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { View } from '../../client/cache/view.ts'
-import { hasStatus } from '../../client/kube-client.ts'
+import { recordData } from '../../client/record-data.ts'
 import type { ClientWorld } from '../../client/world.ts'
 
 const AT = { namespace: 'kube-system', name: 'keelson-api-server-hosts' }
-const RETRY_MS = 500
 
 /**
  * The ConfigMap of the names and addresses in all API servers' certificates. Entries stay when
@@ -22,23 +20,9 @@ export const API_SERVER_HOSTS: Resource<ConfigMap> = narrowed(ConfigMap, {
 
 /** Adds the hosts of this API server to the ConfigMap. Retries until the signal aborts. */
 export async function recordHosts(world: ClientWorld, hosts: readonly string[]): Promise<void> {
-  const { client, clock, log, signal } = world
   const text = [...new Set(hosts.map(canonical))].toSorted().join()
   const data = { [createHash('sha256').update(text).digest('hex').slice(0, 16)]: text }
-  const warnings = new ThrottledLog(clock, log)
-  while (!signal.aborted) {
-    try {
-      await client.patch(ConfigMap, AT, { data }).catch((error: unknown) => {
-        if (!hasStatus(error, 404)) throw error
-        return client.create(ConfigMap, { metadata: AT, data })
-      })
-      return
-    } catch (error) {
-      if (hasStatus(error, 409) || signal.aborted) continue
-      warnings.warn("cannot record the API server's hosts; retrying", { error: errorText(error) })
-      await sleep(clock, RETRY_MS, signal).catch(() => undefined)
-    }
-  }
+  await recordData(world, "the API server's hosts", AT, data)
 }
 
 /** Whether a certificate for `host` could pose as an API server. Without the record, any could. */

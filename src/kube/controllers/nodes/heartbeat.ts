@@ -2,8 +2,7 @@ import type { Lease } from '../../api/generated/coordination.ts'
 import type { Node, NodeCondition } from '../../api/generated/core.ts'
 import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
 
-/** Upstream's `--node-monitor-grace-period` and `--node-startup-grace-period`. */
-const GRACE_MS = 50_000
+/** Upstream's `--node-startup-grace-period`. */
 const STARTUP_GRACE_MS = 60_000
 /** Longer than the 10 s between renewals, so that a healthy node is never checked by a timer. */
 const CHECK_MS = 15_000
@@ -31,12 +30,13 @@ export function silenceOf(
   lease: Lease | undefined,
   before: Silence | undefined,
   now: number,
+  graceMs: number,
 ): Silence {
   const ready = conditionOf(node.status.conditions, 'Ready')
   const sign = [node.metadata.uid, lease?.spec.renewTime, ready?.lastHeartbeatTime].join()
   const goesOn = before?.sign === sign && now >= before.since && now <= before.checkAt + LATE_MS
   const since = goesOn ? before.since : now
-  const endsAt = since + (ready === undefined ? STARTUP_GRACE_MS : GRACE_MS)
+  const endsAt = since + (ready === undefined ? STARTUP_GRACE_MS : graceMs)
   const isTooLong = now >= endsAt
   return {
     sign,

@@ -1,9 +1,11 @@
 import { Lease } from '../../api/generated/coordination.ts'
-import { Node, Pod } from '../../api/generated/core.ts'
+import { ConfigMap, Node, Pod } from '../../api/generated/core.ts'
 import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
+import { NODE_FAILOVER_AT, nodeFailoverOf } from '../../api/objects/node-failover.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { PODS_BY_NODE } from '../../client/cache/indexes.ts'
+import { narrowed } from '../../client/cache/informers.ts'
 import { normal, warning } from '../../client/events.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { update, type Write } from '../../client/runner/writes.ts'
@@ -14,6 +16,10 @@ import { silenceOf, withUnknownConditions, type Silence } from './heartbeat.ts'
 const LEASES = 'kube-node-lease'
 /** The key for decisions about all nodes. No node can have this name. */
 const ALL_NODES = '*'
+const FAILOVER = narrowed(ConfigMap, {
+  namespace: NODE_FAILOVER_AT.namespace,
+  fieldSelector: `metadata.name=${NODE_FAILOVER_AT.name}`,
+})
 
 /** Marks a silent node and its pods as not ready, and keeps the taints that mirror conditions. */
 export const nodeLifecycle: Controller = defineController<Node, Silence>({
@@ -26,6 +32,7 @@ export const nodeLifecycle: Controller = defineController<Node, Silence>({
       return matters(now) || matters(before) ? [ALL_NODES] : []
     }),
     watch(Lease, (lease) => (lease?.metadata.namespace === LEASES ? [lease.metadata.name] : [])),
+    watch(FAILOVER, (_, __, view) => view.list(Node).map(({ metadata }) => metadata.name)),
     watch(Pod, (pod, _, view) => {
       const node = pod && view.get(Node, { name: pod.spec.nodeName ?? '' })
       return pod && node && isWronglyReady(pod, node) ? [node.metadata.name] : []
@@ -35,7 +42,8 @@ export const nodeLifecycle: Controller = defineController<Node, Silence>({
     const { name } = node.metadata
     const isUnknown = conditionOf(node.status.conditions, 'Ready')?.status === 'Unknown'
     const lease = get(Lease, { namespace: LEASES, name })
-    const silence = isUnknown ? undefined : silenceOf(node, lease, memory, now)
+    const { graceSeconds } = nodeFailoverOf(get(FAILOVER, NODE_FAILOVER_AT)?.data?.['seconds'])
+    const silence = isUnknown ? undefined : silenceOf(node, lease, memory, now, graceSeconds * 1000)
     const watching = { memory: silence, wakeAt: silence?.checkAt }
     if (silence?.isTooLong === true) return { ...watching, writes: [markUnknown(node, now)] }
     const taints = taintsFor(node, now)
