@@ -216,4 +216,24 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['deployments'], [], { losesNode: true, thinkMs: 10_000 }),
     seedsMax: 5,
   },
+  {
+    name: 'runs a scheduler that ignores required pod affinity',
+    patch: {
+      file: 'kube/scheduler/core/affinity-rules',
+      find: 'import { preferredTerms, queryOf, requiredTerms,',
+      instead: 'const requiredTerms = () => [];\nimport { preferredTerms, queryOf,',
+    },
+    world: cluster(['placement'], STALE),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a scheduler that spreads with one pod of skew too many',
+    patch: {
+      file: 'kube/scheduler/core/spread-rules',
+      find: 'min > maxSkew ?',
+      instead: 'min > maxSkew + 1 ?',
+    },
+    world: cluster(['placement', 'scarcity'], STALE),
+    seedsMax: 5,
+  },
 ]

@@ -19,6 +19,8 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'jobCount',
     'quota',
     'bounds',
+    'affinity',
+    'spread',
     'settled',
     'quiet',
   ]

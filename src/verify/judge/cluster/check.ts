@@ -16,6 +16,8 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `collected`: an object that has a living owner, or that was orphaned, was deleted.
  * - `quota`: a create took the usage of a namespace above its ResourceQuota.
  * - `bounds`: an autoscaler set replicas below its minimum or above its maximum.
+ * - `affinity`: a pod was bound against its required pod affinity or anti-affinity.
+ * - `spread`: a binding exceeded the `maxSkew` of a topology spread constraint.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -34,6 +36,8 @@ export type ClusterRule =
   | 'collected'
   | 'quota'
   | 'bounds'
+  | 'affinity'
+  | 'spread'
   | 'fence'
   | 'settled'
   | 'quiet'

@@ -13,6 +13,7 @@ import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
 import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
 import { judgeCollection } from './owner-rules.ts'
+import { judgePlacement } from './placement-rules.ts'
 import { judgeQuotas } from './quota-rules.ts'
 import { judgeSettled } from './settled.ts'
 import { showObject } from './show-object.ts'
@@ -32,6 +33,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeTaintEviction),
   judgeOf(Pod, judgeEviction),
   judgeOf(Deployment, judgeAutoscaling),
+  judgeOf(Pod, judgePlacement),
   judgeCollection,
   judgeQuotas,
 ]

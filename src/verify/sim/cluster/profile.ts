@@ -21,6 +21,9 @@ export interface ClusterRunOptions extends ClusterShape {
 /** Each run has at least one of these, which make pods all the time. */
 const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets', 'jobs']
 
+/** These meet the others only at the nodes, so fewer runs have them. */
+const RARE: readonly Activity[] = ACTIVITIES.slice(ACTIVITIES.indexOf('placement'))
+
 /** An autoscaler takes several of its periods to settle, so only every such seed has one. */
 const AUTOSCALING_EVERY = 20
 const DEVICES_EVERY = 3
@@ -33,7 +36,7 @@ export function drawClusterRun(seed: number): ClusterRunOptions {
   const activities = ACTIVITIES.filter((activity) => {
     if (activity === 'autoscaling') return seed % AUTOSCALING_EVERY === 0
     if (activity === 'devices') return seed % DEVICES_EVERY === 0
-    return activity === main || chance(random, 0.4)
+    return activity === main || chance(random, RARE.includes(activity) ? 0.2 : 0.4)
   })
   const certain = pick(random, ['crashBetweenWrites', 'lagWatch', 'expireWatch'] as const)
   // Events and Lease renewals are half of a run's cost, so only some runs have all of them.

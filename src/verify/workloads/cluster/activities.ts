@@ -8,6 +8,7 @@ import { AUTOSCALING } from './autoscaling.ts'
 import { DEVICES } from './devices.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
+import { PLACEMENT } from './placement.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
 
@@ -26,6 +27,7 @@ export const ACTIVITIES = [
   'quotas',
   'autoscaling',
   'devices',
+  'placement',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -81,4 +83,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   quotas: QUOTAS_IN_USE,
   autoscaling: AUTOSCALING,
   devices: DEVICES,
+  placement: PLACEMENT,
 }

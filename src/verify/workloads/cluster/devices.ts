@@ -7,10 +7,8 @@ import {
   ResourceSlice,
 } from '../../../kube/api/generated/resource.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
-import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
-import { hasStatus } from '../../../kube/client/kube-client.ts'
-import { podTemplate } from './templates.ts'
-import { anyOf, type Behaviour, type User } from './user.ts'
+import { createPod } from './bare-pods.ts'
+import { anyOf, ensure, type Behaviour, type User } from './user.ts'
 
 /** A namespace of its own, so that evictions and Services do not meet its pods. */
 const namespace = 'devices'
@@ -30,53 +28,38 @@ export const DEVICES: Behaviour = {
     const victim = anyOf(random, active)
     if (victim !== undefined && chance(random, 0.3)) await client.delete(Pod, victim.metadata)
     const size = Math.min(1 + random.below(BURST), ACTIVE_MAX - active.length)
-    await Promise.all(Array.from({ length: Math.max(0, size) }, () => createPod(user)))
+    await Promise.all(Array.from({ length: Math.max(0, size) }, () => createGpuPod(user)))
   },
 }
 
 /** Each node has one device. The template comes last, so it shows that all the rest exists. */
 async function publish({ client }: User): Promise<void> {
-  const ensure = <Type extends KubeObject>(
-    resource: Resource<Type>,
-    object: NoInfer<Draft<Type>>,
-  ) =>
-    client.create(resource, object).catch((error: unknown) => {
-      if (!hasStatus(error, 409)) throw error
-    })
-  await ensure(Namespace, { metadata: { name: namespace } })
-  await ensure(DeviceClass, { metadata: { name: 'gpu' } })
+  await ensure(client, Namespace, { metadata: { name: namespace } })
+  await ensure(client, DeviceClass, { metadata: { name: 'gpu' } })
   for (const {
     metadata: { name },
   } of (await client.list(Node)).items) {
     const pool = { name, generation: 1, resourceSliceCount: 1 }
     const spec = { driver: DRIVER, nodeName: name, pool, devices: [{ name: 'gpu-0' }] }
-    await ensure(ResourceSlice, { metadata: { name }, spec })
+    await ensure(client, ResourceSlice, { metadata: { name }, spec })
   }
-  await ensure(ResourceClaim, { metadata: { namespace, name: 'shared' }, spec: CLAIM })
-  await ensure(ResourceClaimTemplate, {
+  await ensure(client, ResourceClaim, { metadata: { namespace, name: 'shared' }, spec: CLAIM })
+  await ensure(client, ResourceClaimTemplate, {
     metadata: { namespace, name: 'own' },
     spec: { spec: CLAIM },
   })
 }
 
-async function createPod({ client, random, freshName }: User): Promise<void> {
+async function createGpuPod(user: User): Promise<void> {
+  const { random } = user
   const exit = { afterSeconds: pick(random, [1, 3, 8]), codes: '0' }
-  const { metadata, spec } = podTemplate({
-    app: 'gpu',
-    version: 1,
-    share: 0.005,
-    startSeconds: 0,
-    exit,
-  })
   const source = chance(random, 0.25)
     ? { resourceClaimName: 'shared' }
     : { resourceClaimTemplateName: 'own' }
-  const pod = {
-    metadata: { ...metadata, namespace, name: freshName('gpu') },
-    spec: { ...spec, resourceClaims: [{ name: 'gpu', ...source }] },
-  }
-  await client.create(Pod, pod).catch((error: unknown) => {
-    // The namespace is still being set up.
-    if (!hasStatus(error, 403) || !error.message.includes('service account')) throw error
-  })
+  await createPod(
+    user,
+    namespace,
+    { app: 'gpu', exit },
+    { resourceClaims: [{ name: 'gpu', ...source }] },
+  )
 }

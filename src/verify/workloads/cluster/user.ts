@@ -1,6 +1,6 @@
 import { pick, type Random } from '../../../base/index.ts'
-import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
-import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import type { ClientWorld } from '../../../kube/client/world.ts'
 
 /** The namespace of all workloads. */
@@ -26,6 +26,17 @@ export async function listOf<Type extends KubeObject>(
   resource: Resource<Type>,
 ): Promise<readonly Type[]> {
   return (await client.list(resource, { namespace: NAMESPACE })).items
+}
+
+/** Creates an object unless it exists. */
+export async function ensure<Type extends KubeObject>(
+  client: KubeClient,
+  resource: Resource<Type>,
+  object: NoInfer<Draft<Type>>,
+): Promise<void> {
+  await client.create(resource, object).catch((error: unknown) => {
+    if (!hasStatus(error, 409)) throw error
+  })
 }
 
 /** One of the items, or undefined if there are none. */
