@@ -236,4 +236,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['placement', 'scarcity'], STALE),
     seedsMax: 5,
   },
+  {
+    name: 'runs a scheduler that preempts pods of equal priority',
+    patch: {
+      file: 'kube/scheduler/core/preemption',
+      find: 'const pods = [...node.pods.values()];',
+      instead: 'const pods = [...node.pods.values()]; info = { priority: info.priority + 1 };',
+    },
+    world: cluster(['priorities'], STALE),
+    seedsMax: 5,
+  },
 ]

@@ -21,6 +21,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'bounds',
     'affinity',
     'spread',
+    'preemption',
     'settled',
     'quiet',
   ]

@@ -18,6 +18,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `bounds`: an autoscaler set replicas below its minimum or above its maximum.
  * - `affinity`: a pod was bound against its required pod affinity or anti-affinity.
  * - `spread`: a binding exceeded the `maxSkew` of a topology spread constraint.
+ * - `preemption`: a pod was preempted without one of higher priority.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -38,6 +39,7 @@ export type ClusterRule =
   | 'bounds'
   | 'affinity'
   | 'spread'
+  | 'preemption'
   | 'fence'
   | 'settled'
   | 'quiet'

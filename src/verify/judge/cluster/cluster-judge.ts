@@ -11,7 +11,7 @@ import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
 import { FenceJudge, type LeaderWrite } from './fence-rules.ts'
 import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
-import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
+import { judgeBinding, judgePreemption, judgeTaintEviction } from './node-rules.ts'
 import { judgeCollection } from './owner-rules.ts'
 import { judgePlacement } from './placement-rules.ts'
 import { judgeQuotas } from './quota-rules.ts'
@@ -34,6 +34,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeEviction),
   judgeOf(Deployment, judgeAutoscaling),
   judgeOf(Pod, judgePlacement),
+  judgeOf(Pod, judgePreemption),
   judgeCollection,
   judgeQuotas,
 ]

@@ -48,6 +48,19 @@ export function* judgeTaintEviction(step: Step<Pod>, history: ClusterHistory): I
   yield { rule: 'toleration', holds, text, objects: node ? [pod, node.object] : [pod] }
 }
 
+/** A pod is preempted only for one of higher priority that was not yet gone when it was created. */
+export function* judgePreemption(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+  const pod = step.now
+  if (pod === undefined || !beginsDeletion(step)) return
+  if (disruptionOf(pod) !== 'PreemptionByScheduler') return
+  const createdAt = step.lifetime.versions[0]?.at ?? 0
+  const holds = history.ever(Pod).some(({ object, goneAt = Infinity }) => {
+    return (object.spec.priority ?? 0) > (pod.spec.priority ?? 0) && goneAt >= createdAt
+  })
+  const text = 'a pod was preempted although none had a higher priority'
+  yield { rule: 'preemption', holds, text, objects: [pod] }
+}
+
 function milliOf(quantity: string | undefined): number {
   return Number(nanoOf(quantity ?? '0') / 1_000_000n)
 }

@@ -9,6 +9,7 @@ import { DEVICES } from './devices.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
 import { PLACEMENT } from './placement.ts'
+import { PRIORITIES } from './priorities.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
 
@@ -28,6 +29,7 @@ export const ACTIVITIES = [
   'autoscaling',
   'devices',
   'placement',
+  'priorities',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -84,4 +86,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   autoscaling: AUTOSCALING,
   devices: DEVICES,
   placement: PLACEMENT,
+  priorities: PRIORITIES,
 }
