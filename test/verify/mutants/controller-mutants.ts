@@ -246,4 +246,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['priorities'], STALE),
     seedsMax: 5,
   },
+  {
+    name: 'runs a node agent whose probes never fail',
+    patch: {
+      file: 'kube/node/pods/probes',
+      find: 'successThreshold : failureThreshold',
+      instead: 'successThreshold : Infinity',
+    },
+    world: cluster(['probes'], ['crashNode']),
+    seedsMax: 5,
+  },
 ]

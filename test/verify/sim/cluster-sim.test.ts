@@ -22,6 +22,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'affinity',
     'spread',
     'preemption',
+    'probe',
     'settled',
     'quiet',
   ]

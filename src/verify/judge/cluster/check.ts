@@ -19,6 +19,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `affinity`: a pod was bound against its required pod affinity or anti-affinity.
  * - `spread`: a binding exceeded the `maxSkew` of a topology spread constraint.
  * - `preemption`: a pod was preempted without one of higher priority.
+ * - `probe`: in the settled cluster, a pod runs or is ready against the results of its probes.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -40,6 +41,7 @@ export type ClusterRule =
   | 'affinity'
   | 'spread'
   | 'preemption'
+  | 'probe'
   | 'fence'
   | 'settled'
   | 'quiet'

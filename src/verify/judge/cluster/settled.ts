@@ -11,6 +11,7 @@ import { expectations, type Check, type Expected } from './check.ts'
 import { settledClaim } from './device-rules.ts'
 import { exists, type ClusterHistory } from './history.ts'
 import { isHealthy } from './pod-facts.ts'
+import { settledProbes } from './probe-rules.ts'
 import { settledQuota } from './quota-rules.ts'
 import { settledWorkloads } from './settled-workloads.ts'
 
@@ -22,6 +23,7 @@ export function judgeSettled(history: ClusterHistory): readonly Check[] {
   return [
     ...expectations(history, Node, node),
     ...expectations(history, Pod, pod),
+    ...settledProbes(history),
     ...settledWorkloads(history),
     ...expectations(history, Service, service),
     ...expectations(history, PodDisruptionBudget, budget),

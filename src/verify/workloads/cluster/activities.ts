@@ -10,6 +10,7 @@ import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
 import { PLACEMENT } from './placement.ts'
 import { PRIORITIES } from './priorities.ts'
+import { PROBES } from './probes.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
 
@@ -30,6 +31,7 @@ export const ACTIVITIES = [
   'devices',
   'placement',
   'priorities',
+  'probes',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -87,4 +89,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   devices: DEVICES,
   placement: PLACEMENT,
   priorities: PRIORITIES,
+  probes: PROBES,
 }
