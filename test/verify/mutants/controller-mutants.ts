@@ -256,4 +256,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['probes'], ['crashNode']),
     seedsMax: 5,
   },
+  {
+    name: 'runs a namespace controller that does not wait for pods',
+    patch: {
+      file: 'kube/controllers/cluster/empty-namespace',
+      find: 'if (!(await deleteAll(client, Pod, name)))',
+      instead: 'if (!(await deleteAll(client, Pod, name)) && false)',
+    },
+    world: cluster(many('namespaces'), STALE),
+    seedsMax: 5,
+  },
 ]

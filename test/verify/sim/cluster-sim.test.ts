@@ -23,6 +23,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'spread',
     'preemption',
     'probe',
+    'namespace',
     'settled',
     'quiet',
   ]

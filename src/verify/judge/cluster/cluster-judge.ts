@@ -11,6 +11,7 @@ import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
 import { FenceJudge, type LeaderWrite } from './fence-rules.ts'
 import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
+import { judgeNamespace } from './namespace-rules.ts'
 import { judgeBinding, judgePreemption, judgeTaintEviction } from './node-rules.ts'
 import { judgeCollection } from './owner-rules.ts'
 import { judgePlacement } from './placement-rules.ts'
@@ -35,6 +36,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Deployment, judgeAutoscaling),
   judgeOf(Pod, judgePlacement),
   judgeOf(Pod, judgePreemption),
+  judgeNamespace,
   judgeCollection,
   judgeQuotas,
 ]

@@ -1,5 +1,5 @@
 import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
-import { ConfigMap, Pod } from '../../../kube/api/generated/core.ts'
+import { ConfigMap, Namespace, Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
 import type { ClusterHistory, Lifetime, Step } from './history.ts'
@@ -24,6 +24,8 @@ export function* judgeCollection(step: Step, history: ClusterHistory): Iterable<
 /** Whether neither a user of the run nor the object's controller has a reason to delete it. */
 function isOnlyCollected(lifetime: Lifetime, history: ClusterHistory): boolean {
   const { object } = lifetime
+  const home = history.named(Namespace, object.metadata.namespace ?? '').at(-1)
+  if (home !== undefined && !isLiving(home)) return false
   if (object.kind === ConfigMap.kind) return true
   if (object.kind === ReplicaSet.kind) return (object as ReplicaSet).spec.replicas > 0
   if (object.kind !== Pod.kind || !isDeletedByOwner(lifetime as Lifetime<Pod>)) return false

@@ -8,6 +8,7 @@ import { AUTOSCALING } from './autoscaling.ts'
 import { DEVICES } from './devices.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
+import { NAMESPACES } from './namespaces.ts'
 import { PLACEMENT } from './placement.ts'
 import { PRIORITIES } from './priorities.ts'
 import { PROBES } from './probes.ts'
@@ -32,6 +33,7 @@ export const ACTIVITIES = [
   'placement',
   'priorities',
   'probes',
+  'namespaces',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -90,4 +92,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   placement: PLACEMENT,
   priorities: PRIORITIES,
   probes: PROBES,
+  namespaces: NAMESPACES,
 }
