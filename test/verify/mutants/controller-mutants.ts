@@ -266,4 +266,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(many('namespaces'), STALE),
     seedsMax: 5,
   },
+  {
+    name: 'runs an API server that ignores every failure of a webhook',
+    patch: {
+      file: 'kube/apiserver/admission/webhook/review',
+      find: "if (hook.failurePolicy !== 'Ignore')",
+      instead: 'if (false)',
+    },
+    world: cluster(['webhooks', 'deployments']),
+    seedsMax: 5,
+  },
 ]

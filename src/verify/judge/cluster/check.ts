@@ -21,6 +21,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `preemption`: a pod was preempted without one of higher priority.
  * - `probe`: in the settled cluster, a pod runs or is ready against the results of its probes.
  * - `namespace`: an object outlived its namespace, or was created in a deleted one.
+ * - `webhook`: an object was stored although a webhook with the policy `Fail` failed.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -44,6 +45,7 @@ export type ClusterRule =
   | 'preemption'
   | 'probe'
   | 'namespace'
+  | 'webhook'
   | 'fence'
   | 'settled'
   | 'quiet'

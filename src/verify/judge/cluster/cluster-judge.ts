@@ -1,6 +1,6 @@
 import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
-import { Pod } from '../../../kube/api/generated/core.ts'
+import { Pod, Secret } from '../../../kube/api/generated/core.ts'
 import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
 import { judgeEviction } from './budget-rules.ts'
@@ -19,6 +19,7 @@ import { judgeQuotas } from './quota-rules.ts'
 import { judgeSettled } from './settled.ts'
 import { showObject } from './show-object.ts'
 import { judgeOrdinals } from './stateful-set-rules.ts'
+import { judgeWebhooks } from './webhook-rules.ts'
 
 const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeReplicas),
@@ -37,6 +38,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgePlacement),
   judgeOf(Pod, judgePreemption),
   judgeNamespace,
+  judgeOf(Secret, judgeWebhooks),
   judgeCollection,
   judgeQuotas,
 ]

@@ -14,6 +14,7 @@ import { PRIORITIES } from './priorities.ts'
 import { PROBES } from './probes.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
+import { WEBHOOKS } from './webhooks.ts'
 
 /** The things that users can do. */
 export const ACTIVITIES = [
@@ -34,6 +35,7 @@ export const ACTIVITIES = [
   'priorities',
   'probes',
   'namespaces',
+  'webhooks',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -93,4 +95,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   priorities: PRIORITIES,
   probes: PROBES,
   namespaces: NAMESPACES,
+  webhooks: WEBHOOKS,
 }
