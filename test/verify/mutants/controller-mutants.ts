@@ -276,4 +276,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['webhooks', 'deployments']),
     seedsMax: 5,
   },
+  {
+    name: 'runs a controller that attaches a volume to a second node',
+    patch: {
+      file: 'kube/controllers/storage/attachment-plan',
+      find: '!isTaken(name, need, context)',
+      instead: 'true',
+    },
+    world: cluster(['volumes'], STALE),
+    seedsMax: 5,
+  },
 ]

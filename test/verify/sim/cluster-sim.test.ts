@@ -24,6 +24,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'preemption',
     'probe',
     'namespace',
+    'attachment',
     'settled',
     'quiet',
   ]

@@ -22,6 +22,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `probe`: in the settled cluster, a pod runs or is ready against the results of its probes.
  * - `namespace`: an object outlived its namespace, or was created in a deleted one.
  * - `webhook`: an object was stored although a webhook with the policy `Fail` failed.
+ * - `attachment`: a volume for one node was attached to two.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -46,6 +47,7 @@ export type ClusterRule =
   | 'probe'
   | 'namespace'
   | 'webhook'
+  | 'attachment'
   | 'fence'
   | 'settled'
   | 'quiet'

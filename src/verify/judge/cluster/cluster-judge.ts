@@ -2,6 +2,7 @@ import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
 import { Pod, Secret } from '../../../kube/api/generated/core.ts'
 import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
+import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
 import { judgeEviction } from './budget-rules.ts'
 import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.ts'
@@ -19,6 +20,7 @@ import { judgeQuotas } from './quota-rules.ts'
 import { judgeSettled } from './settled.ts'
 import { showObject } from './show-object.ts'
 import { judgeOrdinals } from './stateful-set-rules.ts'
+import { judgeAttachment } from './volume-rules.ts'
 import { judgeWebhooks } from './webhook-rules.ts'
 
 const JUDGES: readonly StepJudge[] = [
@@ -39,6 +41,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgePreemption),
   judgeNamespace,
   judgeOf(Secret, judgeWebhooks),
+  judgeOf(VolumeAttachment, judgeAttachment),
   judgeCollection,
   judgeQuotas,
 ]

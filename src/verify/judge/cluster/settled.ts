@@ -3,6 +3,7 @@ import { Endpoints, Node, Pod, ResourceQuota, Service } from '../../../kube/api/
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
 import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
 import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
+import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isDeleting, keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { hasLabels, selectorMatches } from '../../../kube/api/objects/selectors.ts'
@@ -14,6 +15,7 @@ import { isHealthy } from './pod-facts.ts'
 import { settledProbes } from './probe-rules.ts'
 import { settledQuota } from './quota-rules.ts'
 import { settledWorkloads } from './settled-workloads.ts'
+import { settledAttachment } from './volume-rules.ts'
 
 /**
  * Checks that the cluster is in its declared state. That assumes room for all pods, no broken
@@ -30,6 +32,7 @@ export function judgeSettled(history: ClusterHistory): readonly Check[] {
     ...expectations(history, ResourceQuota, settledQuota),
     ...expectations(history, ResourceClaim, settledClaim),
     ...expectations(history, HorizontalPodAutoscaler, settledAutoscaler),
+    ...expectations(history, VolumeAttachment, settledAttachment),
     ...history.all().flatMap((object) => leftover(object, history)),
   ]
 }

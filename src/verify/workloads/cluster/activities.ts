@@ -14,6 +14,7 @@ import { PRIORITIES } from './priorities.ts'
 import { PROBES } from './probes.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
+import { VOLUMES } from './volumes.ts'
 import { WEBHOOKS } from './webhooks.ts'
 
 /** The things that users can do. */
@@ -36,6 +37,7 @@ export const ACTIVITIES = [
   'probes',
   'namespaces',
   'webhooks',
+  'volumes',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -96,4 +98,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   probes: PROBES,
   namespaces: NAMESPACES,
   webhooks: WEBHOOKS,
+  volumes: VOLUMES,
 }
