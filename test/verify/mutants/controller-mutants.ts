@@ -286,4 +286,14 @@ export const CONTROLLERS: readonly Mutant[] = [
     world: cluster(['volumes'], STALE),
     seedsMax: 5,
   },
+  {
+    name: "runs a node controller that trusts a node's clock",
+    patch: {
+      file: 'kube/controllers/nodes/heartbeat',
+      find: 'goesOn ? before.since : now',
+      instead: "Date.parse(lease?.spec.renewTime ?? '') || now",
+    },
+    world: cluster(['deployments'], ['skewNodeClock']),
+    seedsMax: 5,
+  },
 ]

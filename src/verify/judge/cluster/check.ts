@@ -23,6 +23,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `namespace`: an object outlived its namespace, or was created in a deleted one.
  * - `webhook`: an object was stored although a webhook with the policy `Fail` failed.
  * - `attachment`: a volume for one node was attached to two.
+ * - `heartbeat`: a node became `Unknown` although it renewed its Lease.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
@@ -48,6 +49,7 @@ export type ClusterRule =
   | 'namespace'
   | 'webhook'
   | 'attachment'
+  | 'heartbeat'
   | 'fence'
   | 'settled'
   | 'quiet'

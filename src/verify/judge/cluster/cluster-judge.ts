@@ -1,6 +1,6 @@
 import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
-import { Pod, Secret } from '../../../kube/api/generated/core.ts'
+import { Node, Pod, Secret } from '../../../kube/api/generated/core.ts'
 import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
@@ -10,6 +10,7 @@ import { judgeDaemons } from './daemon-set-rules.ts'
 import { judgeReplicas, judgeResize } from './deployment-rules.ts'
 import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
 import { FenceJudge, type LeaderWrite } from './fence-rules.ts'
+import { HeartbeatJudge } from './heartbeat-rules.ts'
 import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
 import { judgeNamespace } from './namespace-rules.ts'
@@ -46,6 +47,9 @@ const JUDGES: readonly StepJudge[] = [
   judgeQuotas,
 ]
 
+/** The rules that compare times which different machines wrote. */
+const CLOCK_RULES: readonly ClusterRule[] = ['toleration']
+
 /** The most objects that one violation shows, and the most violations of the final state. */
 const SHOWN_MAX = 6
 
@@ -59,12 +63,20 @@ export class ClusterJudge {
   /** When something other than a Lease was last written. */
   lastWriteAt = 0
   readonly #fences = new FenceJudge()
+  readonly #heartbeats = new HeartbeatJudge()
+  readonly #omitted: readonly ClusterRule[]
   #revision = 0
   #isQuiet = false
+
+  /** Without `hasCommonClock`, the rules that need one are left out. */
+  constructor({ hasCommonClock = true }: { readonly hasCommonClock?: boolean } = {}) {
+    this.#omitted = hasCommonClock ? [] : CLOCK_RULES
+  }
 
   see(change: StoreChange): void {
     this.#revision = change.revision
     for (const check of this.#fences.see(change)) this.#apply(check)
+    this.#heartbeats.note(change)
     const isLease = change.path.startsWith('leases/')
     if (this.#isQuiet) {
       const text = `the settled cluster wrote ${change.path}`
@@ -75,7 +87,9 @@ export class ClusterJudge {
     this.lastWriteAt = change.at
     const step = change.path.startsWith('events/') ? undefined : this.history.add(change)
     if (step === undefined) return
-    for (const judge of JUDGES) for (const check of judge(step, this.history)) this.#apply(check)
+    const heartbeat = judgeOf(Node, (one) => this.#heartbeats.judge(one, change.at))
+    for (const judge of [...JUDGES, heartbeat])
+      for (const check of judge(step, this.history)) this.#apply(check)
   }
 
   /** Takes a fact that only the simulator knows. Without these, `fence` is never applied. */
@@ -97,6 +111,7 @@ export class ClusterJudge {
   }
 
   #apply({ rule, holds, text, objects }: Check): void {
+    if (this.#omitted.includes(rule)) return
     this.checks.set(rule, (this.checks.get(rule) ?? 0) + 1)
     if (holds) return
     const shown = objects.slice(0, SHOWN_MAX).map((object) => `\n  ${showObject(object)}`)

@@ -32,6 +32,8 @@ export const CLUSTER_FAULTS = [
   'slowRequests',
   'crashNode',
   'cutNode',
+  'skewNodeClock',
+  'skewPlaneClock',
   'crashStoreLeader',
   'isolateStoreLeader',
 ] as const
@@ -126,6 +128,11 @@ export const STRIKES: Readonly<Record<ClusterFault, (scene: ClusterScene) => voi
   slowRequests: ({ plane, lasts }) => lasts(3000, 15_000, plane.link?.latencyMs.change(800)),
   crashNode: ({ node, lasts }) => lasts(100, 10_000, node.crash()),
   cutNode: ({ node, lasts }) => lasts(2000, 80_000, cutOff(node)),
+  skewNodeClock: (scene) => skewClock(scene, scene.node),
+  skewPlaneClock: (scene) => {
+    // A process that starts with a clock over a minute ahead takes a Lease that is in use.
+    if (scene.cluster.isFenced) skewClock(scene, scene.plane)
+  },
   crashStoreLeader: (scene) => strikeStoreLeader('crash', scene),
   isolateStoreLeader: (scene) => strikeStoreLeader('isolate', scene),
 }
@@ -141,6 +148,10 @@ function crashPlane({ world, cluster, plane, lasts }: ClusterScene): void {
   const downMs = chance(world.random, 0.75) ? 1000 : 20_000
   lasts(downMs / 2, downMs, plane.crash())
   if (chance(world.random, 0.5)) cluster.reportGone(plane)
+}
+
+function skewClock({ world: { random }, lasts }: ClusterScene, process: KubeProcess): void {
+  lasts(5000, 60_000, process.skewClock(pick(random, [-90_000, -5000, 5000, 90_000])))
 }
 
 function drawWatch({ world: { random }, plane, node }: ClusterScene): {

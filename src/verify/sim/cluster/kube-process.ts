@@ -42,6 +42,13 @@ export class KubeProcess {
     return () => this.#member.resume()
   }
 
+  /** Steps the wall clock of its machine. Returns a function that steps it back. */
+  skewClock(milliseconds: number): () => void {
+    const { time } = this.#member
+    time.jumpWall(milliseconds)
+    return () => time.jumpWall(-milliseconds)
+  }
+
   get isPaused(): boolean {
     return this.#member.paused
   }

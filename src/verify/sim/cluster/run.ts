@@ -60,7 +60,7 @@ export async function runClusterSeed(
 }
 
 class ClusterRun {
-  readonly judge = new ClusterJudge()
+  readonly judge: ClusterJudge
   readonly faults: ClusterFaults
   users: ClusterUsers | undefined
   recoveryMs = 0
@@ -70,6 +70,7 @@ class ClusterRun {
   #user: ClientWorld | undefined
 
   constructor(world: World, options: ClusterRunOptions) {
+    this.judge = new ClusterJudge({ hasCommonClock: !options.faults.includes('skewPlaneClock') })
     this.#world = world
     this.#options = options
     this.#cluster = new KubeCluster(world, options)

@@ -1,0 +1,40 @@
+import type { Node } from '../../../kube/api/generated/core.ts'
+import { conditionOf } from '../../../kube/api/objects/conditions.ts'
+import type { Check } from './check.ts'
+import type { Step, StoreChange } from './history.ts'
+
+const LEASES = 'leases/kube-node-lease/'
+/** A node that renews its Lease every 10 s has missed a renewal after this long. */
+const SILENT_MS = 14_000
+/** A controller with a stale cache may act on a silence that ended this long ago. */
+const STALE_MS = 60_000
+
+/** A node becomes `Unknown` only after a silence on the observer's clock, whatever its own says. */
+export class HeartbeatJudge {
+  readonly #nodes = new Map<string, { readonly renewedAt: number; readonly silentAt: number }>()
+
+  /** Notes the renewals of nodes' Leases. */
+  note({ path, at }: StoreChange): void {
+    if (!path.startsWith(LEASES)) return
+    const name = path.slice(LEASES.length)
+    this.#nodes.set(name, { renewedAt: at, silentAt: this.#silentAt(name, at) })
+  }
+
+  *judge({ before, now }: Step<Node>, at: number): Iterable<Check> {
+    if (now === undefined || !isUnknown(now) || before === undefined || isUnknown(before)) return
+    const { name } = now.metadata
+    const holds = !this.#nodes.has(name) || at - this.#silentAt(name, at) <= STALE_MS
+    const text = `${name} became Unknown although it renewed its Lease`
+    yield { rule: 'heartbeat', holds, text, objects: [now] }
+  }
+
+  /** The last time at which the node was silent. */
+  #silentAt(name: string, at: number): number {
+    const { renewedAt = at, silentAt = -Infinity } = this.#nodes.get(name) ?? {}
+    return at - renewedAt >= SILENT_MS ? at : silentAt
+  }
+}
+
+function isUnknown({ status }: Node): boolean {
+  return conditionOf(status.conditions, 'Ready')?.status === 'Unknown'
+}
