@@ -5,7 +5,7 @@ import type { LeaseTerm } from './transport.ts'
 import type { ClientWorld } from './world.ts'
 
 const DURATION_S = 15
-/** A Lease with a renew time this old has expired, even allowing for clock skew. */
+/** At the first look, a renew time this old counts as expired, so that a restart need not wait. */
 const SURELY_EXPIRED_MS = 60_000
 
 /** Which Lease in kube-system a candidate competes for, and its name for itself. */
@@ -71,6 +71,7 @@ export class LeaderLease {
       if (isRaced && !isRepeat) return this.hold(term, true)
       throw error
     }
+    this.#renewal ||= `${holder} ${renewTime}`
     if (this.isGone === isGone) this.isGone = undefined
     return mayTake && { lease: name, holder, acquireTime }
   }
@@ -87,6 +88,7 @@ export class LeaderLease {
     const { clock } = this.#world
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = DURATION_S } = spec
     const renewal = `${holderIdentity} ${renewTime}`
+    const isFirstLook = this.#renewal === ''
     if (renewal !== this.#renewal) {
       this.#renewal = renewal
       this.#seenAt = clock.now()
@@ -94,6 +96,7 @@ export class LeaderLease {
     if (isGone?.(holderIdentity) === true) return true
     const durationMs = leaseDurationSeconds * 1000
     if (holderIdentity === '' || clock.now() - this.#seenAt >= durationMs) return true
+    if (!isFirstLook) return false
     return clock.wallTime() - Date.parse(renewTime) > Math.max(SURELY_EXPIRED_MS, durationMs * 2)
   }
 }
