@@ -19,7 +19,7 @@ export const CONTROLLERS: readonly Mutant[] = [
       instead: 'peer, signal }',
     },
     world: cluster(['deployments', 'jobs'], ['pauseControlPlane']),
-    seedsMax: 5,
+    seedsMax: 15,
   },
   {
     name: 'runs a fence that is checked before the transaction, and not in it',
@@ -34,7 +34,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   {
     name: 'runs a new leader whose warm caches have not caught up',
     patch: { file: 'kube/client/leader-election', find: 'informers.catchUp();', instead: ';' },
-    world: cluster(['deployments', 'jobs'], ['falseReport', 'lagWatch']),
+    world: cluster(many('deployments'), ['falseReport']),
     seedsMax: 20,
   },
   {

@@ -57,7 +57,7 @@ async function writesAfterPause(t: Test, isFenced: boolean): Promise<readonly st
   await world.settle(client.create(Deployment, { metadata: WEB, spec: { ...SPEC, replicas: 40 } }))
   let resume: (() => void) | undefined
   const disarm = present(holder.link).afterWrite.change(() => {
-    if (podCount() >= 16) resume ??= holder.pause()
+    if (podCount() >= 16) resume ??= holder.suspend()
   })
   await world.runUntil(() => resume !== undefined)
   disarm()

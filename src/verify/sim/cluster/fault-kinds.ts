@@ -90,7 +90,12 @@ export const STRIKES: Readonly<Record<ClusterFault, (scene: ClusterScene) => voi
   },
   /** Another control plane takes over, while the leader runs on until its next renewal. */
   falseReport: ({ cluster, plane, lasts }) => {
-    if (cluster.isFenced) lasts(0, 500, () => cluster.reportGone(plane))
+    if (!cluster.isFenced) return
+    // The standbys have not seen the leader's last pods by then.
+    for (const other of cluster.controlPlanes.filter((one) => one !== plane)) {
+      lasts(6000, 8000, other.link?.lagOf('pods').change(5000))
+    }
+    lasts(0, 5000, () => cluster.reportGone(plane))
   },
   /** The controllers lose their Lease if this lasts, and keep their caches. */
   cutControllers: ({ plane, lasts }) => lasts(1000, 25_000, cutOff(plane)),

@@ -35,6 +35,17 @@ export class KubeProcess {
     return this.#link
   }
 
+  /** Pauses it with its clocks, as a hypervisor may, so that none of its timeouts runs out. */
+  suspend(): (() => void) | undefined {
+    const resume = this.pause()
+    if (resume === undefined) return undefined
+    const wake = this.#member.time.setRate(0)
+    return () => {
+      wake()
+      resume()
+    }
+  }
+
   /** Pauses the process. Returns a function that resumes it, or undefined if it does not run. */
   pause(): (() => void) | undefined {
     if (this.#link === undefined || this.#member.paused) return undefined
