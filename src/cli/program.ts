@@ -18,6 +18,7 @@ import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
 import { certificateCommand } from './commands/certificate.ts'
 import { machineCommand } from './commands/machine.ts'
+import { volumeCommand } from './commands/volume.ts'
 import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
@@ -60,6 +61,7 @@ function commands(): readonly Command[] {
     tokenCommand(),
     joinCommand(),
     machineCommand(),
+    volumeCommand(),
     certificateCommand(),
     upgradeCommand(),
     resetCommand(),

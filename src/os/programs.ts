@@ -8,6 +8,9 @@ const SYSTEM_DIRS = ['/usr/local/sbin', '/usr/sbin', '/sbin']
 /** Options of {@link runProgram}. */
 export interface ProgramOptions {
   readonly input?: string | undefined
+  readonly cwd?: string | undefined
+  /** Replaces the environment of this process. */
+  readonly env?: NodeJS.ProcessEnv | undefined
   /** Kills the program. */
   readonly signal?: AbortSignal | undefined
 }
@@ -22,12 +25,12 @@ export function findProgram(name: string): string | undefined {
 /** Runs a program without a shell. Resolves with its output, or rejects with its error text. */
 export function runProgram(
   [name = '', ...args]: readonly string[],
-  { input, signal }: ProgramOptions = {},
+  { input, cwd, env, signal }: ProgramOptions = {},
 ): Promise<string> {
   const path = findProgram(name)
   if (path === undefined) return Promise.reject(new Error(`${name} is not installed`))
   return new Promise((resolve, reject) => {
-    const child = spawn(path, args, { signal, killSignal: 'SIGKILL' })
+    const child = spawn(path, args, { cwd, env, signal, killSignal: 'SIGKILL' })
     let output = ''
     let errors = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text))

@@ -5,6 +5,7 @@ import { backupName, expiredFiles, isOwn, keysName, listBackups } from './catalo
 import type { Backup, Origin } from './catalog.ts'
 import { Checksum, checksumOf, findFault } from './checksum.ts'
 import { packKeys } from './keys-archive.ts'
+import { encrypt, readPassword } from './password.ts'
 import { readAll, type Pieces, type Place } from './place.ts'
 
 /** The clocks of two members may differ by this much. */
@@ -29,6 +30,8 @@ export interface BackupOrder {
   readonly keep: number
   /** The folder of the Kubernetes API's keys, if they are kept too. */
   readonly keysDir: string | undefined
+  /** The file with the password that encrypts them. Without one they are plain. */
+  readonly passwordFile?: string | undefined
   /** Backups that do not count toward `keep`. */
   readonly damaged: readonly string[]
 }
@@ -66,7 +69,7 @@ export async function takeBackup(
   signal: AbortSignal,
 ): Promise<Survey> {
   const name = backupName(order.origin)
-  const keys = order.keysDir === undefined ? undefined : await packKeys(order.keysDir)
+  const keys = await keysOf(order)
   const sent = new Checksum()
   try {
     // The keys come first, so that no backup is ever seen without them.
@@ -95,6 +98,11 @@ async function* checked(snapshot: Pieces, sent: Checksum): AsyncGenerator<Uint8A
     yield piece
   }
   if (sent.sum === undefined) throw new BackupError('damaged', 'the snapshot broke off')
+}
+
+async function keysOf({ keysDir, passwordFile }: BackupOrder): Promise<Buffer | undefined> {
+  const keys = keysDir === undefined ? undefined : await packKeys(keysDir)
+  return keys && passwordFile ? encrypt(keys, await readPassword(passwordFile)) : keys
 }
 
 async function writeKeys(place: Place, name: string, keys: Buffer): Promise<void> {

@@ -33,6 +33,7 @@ import { serveShutdown } from './shutdown.ts'
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
 const STATUS_DELAY_MS = 1000
 
+type BackupHandler = NonNullable<AgentApiOptions['volumeBackups']>
 type NetworkSysctls = ConfigurerOptions['networkSysctls']
 
 /** The flags, and what stands for those that were left out. */
@@ -213,6 +214,7 @@ export class RealNode {
         this.#world.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
       },
       callDriver: (steps, request) => this.#csi.serve(steps, request),
+      volumeBackups: this.#backupsOnFirstUse(runtime, pods),
       cri: this.#cri,
       configz: configzOf(flags, address),
       stats: this.#statsOnFirstUse(runtime, pods),
@@ -229,6 +231,17 @@ export class RealNode {
       const advice = 'check --node-ip and --port, and that no other agent runs'
       throw new Error(`cannot serve HTTPS: ${errorText(error)}; ${advice}`, { cause: error })
     })
+  }
+
+  #backupsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): BackupHandler {
+    const { flags, name: nodeName } = this.#setup
+    const parts = { world: this.#world, nodeName, rootDir: flags.rootDir, runtime, pods }
+    let handler: Promise<BackupHandler> | undefined
+    return async (request) => {
+      handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
+      handler.catch(() => (handler = undefined))
+      return (await handler)(request)
+    }
   }
 
   #statsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): StatsReader {

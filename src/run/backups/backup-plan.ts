@@ -1,6 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { isS3Url, openPlace, readCredentials, type Location } from '../../backup/archive/index.ts'
+import { readPassword } from '../../backup/archive/index.ts'
 import { parseSchedule, type Schedule } from '../../backup/schedule/index.ts'
 import { errorText } from '../../base/index.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
@@ -13,10 +14,16 @@ export interface BackupPlan {
   readonly schedule: Schedule
   readonly keep: number
   readonly keepsKeys: boolean
+  readonly keepsVolumes: boolean
+  /** Absolute, or empty for none. */
+  readonly passwordFile: string
 }
 
 /** A location with the S3 settings of the flags. A path becomes absolute. */
-export function locationOf(url: string, settings: BackupSettings): Location {
+export function locationOf(
+  url: string,
+  settings: Pick<BackupSettings, 'backupS3Endpoint' | 'backupS3Region'>,
+): Location {
   const location = { url, s3Endpoint: settings.backupS3Endpoint, s3Region: settings.backupS3Region }
   // Refuses another scheme, which would pass as a path once it is resolved.
   openPlace(location, process.env)
@@ -32,6 +39,11 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
   const [first] = Object.keys(changed(BACKUP_SETTINGS, settings.given))
   if (url === '') throw new Error(`--${first} needs --backup-to`)
   if (keepsKeys && !hasApi) throw new Error('--backup-keys needs the Kubernetes API')
+  const { backupVolumes: keepsVolumes, backupPasswordFile } = settings
+  const passwordFile = backupPasswordFile && resolve(backupPasswordFile)
+  if (keepsVolumes && !hasApi) throw new Error('--backup-volumes needs the Kubernetes API')
+  if (keepsVolumes && !passwordFile) throw new Error('--backup-volumes needs --backup-password-file')
+  if (passwordFile) await checking('backup-password-file', () => readPassword(passwordFile))
   const schedule = await checking('backup-schedule', async () => {
     return parseSchedule(settings.backupSchedule, realClock.wallTime())
   })
@@ -45,7 +57,7 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
     }
     return found
   })
-  return { location, schedule, keep, keepsKeys }
+  return { location, schedule, keep, keepsKeys, keepsVolumes, passwordFile }
 }
 
 function checking<T>(name: keyof typeof BACKUP_SETTINGS, check: () => Promise<T>): Promise<T> {

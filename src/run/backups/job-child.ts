@@ -48,6 +48,9 @@ async function perform(order: Order, signal: AbortSignal): Promise<unknown> {
       signal,
     )
   }
+  if (order.type === 'volumes') {
+    return (await import('./volumes/scheduled.ts')).takeVolumes(order.input, signal)
+  }
   // The parent removes what these jobs leave.
   const giveUp = (): void => end({ failure: 'the restore was stopped' })
   if (order.type === 'stop' || signal.aborted) return giveUp()

@@ -1,6 +1,7 @@
 import type { BackupOrder, Location, Origin, Survey } from '../../backup/archive/index.ts'
 import type { RestoreOptions } from '../../backup/index.ts'
 import type { Ranges } from '../machine/ranges.ts'
+import type { VolumesOrder } from './volumes/scheduled.ts'
 
 /** The hidden command that runs one job in a child process. */
 export const BACKUP_JOB_COMMAND = 'backup-job'
@@ -32,6 +33,8 @@ export interface Jobs {
     readonly verified: string | undefined
   }) => Survey
   readonly take: (input: BackupOrder & { readonly location: Location }) => Survey
+  /** The result is the number of volumes that were saved. */
+  readonly volumes: (input: VolumesOrder) => number
   readonly inspect: (input: { readonly file: string }) => BackupContents
   readonly restore: (input: RestoreOptions) => { readonly revision: number }
 }

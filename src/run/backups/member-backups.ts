@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Origin } from '../../backup/archive/index.ts'
 import { writeBackup } from '../../backup/index.ts'
 import { BackupScheduler, type BackupJobs, type LastBackup } from '../../backup/schedule/index.ts'
-import { decodeJson, EMPTY_BYTES, encodeJson, showId, type Log } from '../../base/index.ts'
+import { decodeJson, EMPTY_BYTES, encodeJson, errorText, showId, type Log } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupFigures } from '../../server/http/index.ts'
@@ -25,6 +25,8 @@ interface MemberBackups {
 interface Folders {
   readonly folder: string
   readonly keysDir: string
+  /** Where the member serves that API, if it does. */
+  readonly apiUrl: string | undefined
 }
 
 /** Backups whose flags are checked. */
@@ -45,10 +47,27 @@ export async function planMemberBackups(
 async function startBackups(
   member: Member,
   plan: BackupPlan,
-  { folder, keysDir }: Folders,
+  { folder, keysDir, apiUrl }: Folders,
   log: Log,
 ): Promise<MemberBackups> {
-  const { location, schedule, keep } = plan
+  const { location, schedule, keep, passwordFile } = plan
+  let volumeFailures = 0
+  /** The store's backup is good by then, and stays so if this fails. */
+  const takeVolumes = async (backup: string, clusterId: string, signal: AbortSignal) => {
+    if (apiUrl === undefined) return
+    if (!plan.keepsVolumes) {
+      return log.info('the backup has no local volumes; see --backup-volumes', { file: backup })
+    }
+    try {
+      const order = { location, passwordFile, backup, clusterId, apiUrl, keysDir }
+      const volumes = await runJob('volumes', order, signal)
+      log.info('saved the local volumes', { file: backup, volumes })
+    } catch (error) {
+      if (signal.aborted) return
+      volumeFailures += 1
+      log.error('the backup lacks local volumes', { file: backup, error: errorText(error) })
+    }
+  }
   const record = join(folder, RECORD)
   const jobs: BackupJobs = {
     survey: async (verified, signal) => {
@@ -57,7 +76,10 @@ async function startBackups(
     take: async (damaged, signal) => {
       const origin = await present(member)
       const order = { origin, keep, damaged, keysDir: plan.keepsKeys ? keysDir : undefined }
-      return runJob('take', { ...order, location }, signal, snapshot(member, signal))
+      const input = { ...order, location, passwordFile }
+      const taken = await runJob('take', input, signal, snapshot(member, signal))
+      if (taken.newest) await takeVolumes(taken.newest.name, origin.clusterId, signal)
+      return taken
     },
     remember: (last) => replaceFile(record, encodeJson({ ...last, to: location.url })),
   }
@@ -71,7 +93,7 @@ async function startBackups(
       lastSuccessSeconds: scheduler.last.time / 1000,
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
-      failures: scheduler.failures,
+      failures: scheduler.failures + volumeFailures,
       intervalSeconds: schedule.longestGapMs / 1000,
     }),
     close: () => {

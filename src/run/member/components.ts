@@ -114,7 +114,7 @@ export async function startComponents(
     plan &&
     (await supervisor.start({
       name: 'the backups',
-      start: () => plan.start(member, { folder, keysDir }, log),
+      start: () => plan.start(member, { folder, keysDir, apiUrl: flags.listenObjectUrls[0] }, log),
       stop: close,
     }))
   const metrics = createMetrics(member, {

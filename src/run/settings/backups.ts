@@ -1,4 +1,4 @@
-import { absolutePath, bool, count, named } from './kinds.ts'
+import { absolutePath, bool, count, file, named } from './kinds.ts'
 import { declare, grouped, type Settings } from './setting.ts'
 
 /** The help of the flags that choose an S3 server. */
@@ -21,10 +21,9 @@ export const BACKUP_SETTINGS = grouped('Backups:', {
     'time between backups, or a cron expression in UTC such as "0 3 * * *"',
   ),
   'backup-keep': count('24', 'number of backups to keep; 0 keeps all'),
-  'backup-keys': bool(
-    'false',
-    "keep the Kubernetes API's private keys beside each backup, unencrypted",
-  ),
+  'backup-keys': bool('false', "keep the Kubernetes API's private keys beside each backup"),
+  'backup-volumes': bool('false', 'save the local volumes with each backup, by restic'),
+  'backup-password-file': file('', 'file with the password that encrypts saved keys and volumes'),
   'backup-s3-endpoint': named('<url>')('', S3_HELP.endpoint),
   'backup-s3-region': named('<name>')('', S3_HELP.region),
 })

@@ -9,7 +9,10 @@ import { FROZEN_FILE, LOCAL_DRIVER, nodeInfoOf } from './names.ts'
 export const localDriver: BuiltInDriver = {
   name: LOCAL_DRIVER,
   nodeInfo: nodeInfoOf,
-  load: async (place) => (await import('./driver.ts')).openLocalDriver(place),
+  load: async (place) => {
+    const { sharedStorage } = await import('./storage.ts')
+    return (await import('./driver.ts')).openLocalDriver(place, sharedStorage)
+  },
 }
 
 /** Thaws the pods of a copy during which the last agent died. It needs no API and no runtime. */

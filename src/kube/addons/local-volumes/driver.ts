@@ -30,8 +30,11 @@ const CONTROLLER_CAPABILITIES = [
 const NODE_CAPABILITIES = ['GET_VOLUME_STATS', 'SINGLE_NODE_MULTI_WRITER'] as const
 
 /** The CSI driver on local folders. Each node runs all three services, for its own volumes. */
-export async function openLocalDriver(options: StorageOptions): Promise<CsiHandlers> {
-  const storage = await openStorage(options)
+export async function openLocalDriver(
+  options: StorageOptions,
+  open: typeof openStorage = openStorage,
+): Promise<CsiHandlers> {
+  const storage = await open(options)
   return {
     GetPluginInfo: () => ({ name: LOCAL_DRIVER, vendorVersion: '1' }),
     GetPluginCapabilities: () => ({

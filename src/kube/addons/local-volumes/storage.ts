@@ -62,6 +62,16 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   return { nodeName, dir, world, volumes, snapshots, locks: new KeyedLock(), freezer }
 }
 
+const opened = new WeakMap<StorageOptions['world'], Promise<Storage>>()
+
+/** The one storage of an agent, so that its driver and its backups share the locks. */
+export function sharedStorage(options: StorageOptions): Promise<Storage> {
+  const storage = opened.get(options.world) ?? openStorage(options)
+  opened.set(options.world, storage)
+  storage.catch(() => opened.delete(options.world))
+  return storage
+}
+
 /** The record of a volume that must exist. */
 export async function existingVolume(storage: Storage, id: string): Promise<VolumeFacts> {
   const facts = await storage.volumes.get(id)

@@ -36,7 +36,8 @@ export async function relayCall(
   }
 }
 
-async function readMessage(request: IncomingMessage): Promise<object> {
+/** The JSON object in a request's body, which may hold secrets. Rejects with `HttpError`. */
+export async function readMessage(request: IncomingMessage): Promise<object> {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {

@@ -33,6 +33,8 @@ export interface AgentApiOptions extends AgentState {
   readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
   /** Answers `POST /csi/...` with JSON. Rejects with `HttpError`. */
   readonly callDriver?: (steps: readonly string[], request: IncomingMessage) => Promise<object>
+  /** Answers `POST /volume-backups` in the same way. */
+  readonly volumeBackups?: (request: IncomingMessage) => Promise<object>
   /** Registers a listener for new serving certificates and CAs, which later connections get. */
   readonly onCertificate?: ((listener: (tls: AgentApiOptions['tls']) => void) => void) | undefined
   /** Registers a listener for the cluster's revocations. */
@@ -106,6 +108,10 @@ async function serveRequest(
   if (STREAMS.has(route)) throw new HttpError(400, 'Upgrade request required')
   if (route === 'csi' && request.method === 'POST' && options.callDriver !== undefined) {
     const answer = JSON.stringify(await options.callDriver(steps, request))
+    return void response.setHeader('content-type', 'application/json').end(answer)
+  }
+  if (route === 'volume-backups' && request.method === 'POST' && options.volumeBackups) {
+    const answer = JSON.stringify(await options.volumeBackups(request))
     return void response.setHeader('content-type', 'application/json').end(answer)
   }
   if (request.method !== 'GET') throw new HttpError(405, '405: Method Not Allowed')

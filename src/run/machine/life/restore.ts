@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { chooseBackup, download, isS3Url, unpackKeys } from '../../../backup/archive/index.ts'
+import { decryptKeys } from '../../../backup/archive/index.ts'
 import { UsageError } from '../../../base/index.ts'
 import { makeFolder } from '../../../os/index.ts'
 import { locationOf } from '../../backups/backup-plan.ts'
@@ -44,7 +45,8 @@ export async function openBackup(
     throw new Error(`${dataDir} exists, and a restore never overwrites data`)
   }
   const chosen = await chooseBackup(from, process.env, signal)
-  const { place, keys, warnings } = chosen
+  const { place, warnings } = chosen
+  const keys = chosen.keys && (await decryptKeys(chosen.keys, flags.backupPasswordFile))
   for (const warning of warnings) tell(warning)
   tell(`restoring ${place.locate(chosen.name)}`)
   const file = isS3Url(from.url) ? join(stage, 'download.db') : place.locate(chosen.name)
@@ -84,7 +86,10 @@ export async function openBackup(
       const cluster = { initialCluster: `${name}=${peer}`, initialClusterToken: 'etcd-cluster' }
       const source = { file, skipHashCheck: false, bumpRevision: BUMP_REVISIONS }
       await runJob('restore', { ...source, ...member, ...cluster }, signal)
-      tell('a backup has no volumes or images; run keelson machine remove for each lost machine')
+      tell(
+        'volumes and images are not restored yet: run keelson volume restore if they were saved, ' +
+          'and only then keelson machine remove for each lost machine',
+      )
     },
   }
 }

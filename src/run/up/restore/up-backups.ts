@@ -29,7 +29,7 @@ export async function prepareBackups(
   const { signal } = stopping
   const { restore } = options
   const names = Object.keys(changed(BACKUP_SETTINGS, options.given))
-  const isOnlyRestore = restore !== undefined && names.every((name) => name.includes('-s3-'))
+  const isOnlyRestore = restore !== undefined && names.every((name) => /-(s3|password)-/.test(name))
   const backupTo = isOnlyRestore ? undefined : await checkFlags(options, signal)
   if (restore === undefined) return undefined
   if (restore === '') throw new Error('--restore needs a file, a folder or an S3 URL')
@@ -39,6 +39,7 @@ export async function prepareBackups(
     backupTo,
     cluster,
     hasEncryption: options.encryptionProviderConfig !== '',
+    passwordFile: options.backupPasswordFile,
     tell,
     signal,
   }).catch((cause: unknown) => {

@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   chooseBackup,
+  decryptKeys,
   download,
   isS3Url,
   keysName,
@@ -25,6 +26,8 @@ export interface UpRestoreOptions {
   readonly cluster: LocalClusterOptions
   /** Whether `--encryption-provider-config` is given. */
   readonly hasEncryption: boolean
+  /** For encrypted keys. Empty for none. */
+  readonly passwordFile: string
   readonly tell: (text: string) => void
   readonly signal: AbortSignal
 }
@@ -47,7 +50,9 @@ export async function restoreCluster(options: UpRestoreOptions): Promise<Restore
     if (isS3Url(from.url)) await download(place, name, copy)
     const file = isS3Url(from.url) ? copy : place.locate(name)
     const contents = await runJob('inspect', { file }, signal)
-    if (keys !== undefined && !folder.hasKeys) await unpackKeys(keys, join(folder.stage, KEYS_DIR))
+    if (keys !== undefined && !folder.hasKeys) {
+      await unpackKeys(await decryptKeys(keys, options.passwordFile), join(folder.stage, KEYS_DIR))
+    }
     await restoreMembers(await LocalCluster.open(folder.stage, options.cluster), file, signal)
     await rm(copy, { force: true })
     signal.throwIfAborted()
@@ -104,6 +109,7 @@ function losses(contents: BackupContents, { dir, hasEncryption }: UpRestoreOptio
     const images = lacks(REGISTRY_DIR) ? ', and pushed images must be pushed again' : ''
     const volumes = 'pods start again with empty volumes, or wait for their local volumes'
     lines.push(`a backup has no files of nodes: ${volumes}${images}`)
+    lines.push('keelson volume restore brings back the local volumes that were saved')
   }
   return lines
 }

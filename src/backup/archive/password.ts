@@ -1,0 +1,52 @@
+// Encrypts the archive of the keys in the format of `openssl enc -aes-256-cbc -pbkdf2 -iter N`.
+import { createCipheriv, createDecipheriv, pbkdf2Sync, randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { errorText } from '../../base/index.ts'
+import { ArchiveError } from './place.ts'
+
+const CIPHER = 'aes-256-cbc'
+const ITERATIONS = 600_000
+const MAGIC = Buffer.from('Salted__')
+const HEAD_BYTES = 16
+
+/** The first line of a file, without the spaces around it. Throws `noCredentials`. */
+export async function readPassword(file: string): Promise<string> {
+  const text = await readFile(file, 'utf8').catch((error: unknown) => {
+    throw new ArchiveError('noCredentials', `cannot read the password: ${errorText(error)}`)
+  })
+  const password = text.split('\n')[0]?.trim()
+  if (password) return password
+  throw new ArchiveError('noCredentials', `the first line of ${file} holds no password`)
+}
+
+/** Encrypts with a new salt. */
+export function encrypt(plain: Buffer, password: string): Buffer {
+  const salt = randomBytes(HEAD_BYTES - MAGIC.length)
+  const cipher = createCipheriv(CIPHER, ...keyAndIv(password, salt))
+  return Buffer.concat([MAGIC, salt, cipher.update(plain), cipher.final()])
+}
+
+/** A plain archive is returned as it is. Throws `noCredentials` without the right password. */
+export async function decryptKeys(archive: Buffer, passwordFile: string): Promise<Buffer> {
+  if (!archive.subarray(0, MAGIC.length).equals(MAGIC)) return archive
+  if (passwordFile === '') {
+    const advice = 'pass its --backup-password-file'
+    throw new ArchiveError('noCredentials', `the backup's keys are encrypted; ${advice}`)
+  }
+  const salt = archive.subarray(MAGIC.length, HEAD_BYTES)
+  const cipher = createDecipheriv(CIPHER, ...keyAndIv(await readPassword(passwordFile), salt))
+  try {
+    const plain = Buffer.concat([cipher.update(archive.subarray(HEAD_BYTES)), cipher.final()])
+    // One wrong password in 256 gives valid padding.
+    if (plain.subarray(0, 512).includes('ustar')) return plain
+  } catch {
+    // Reported below.
+  }
+  const causes = `the password in ${passwordFile} is wrong, or the archive is damaged`
+  throw new ArchiveError('noCredentials', `cannot decrypt the backup's keys: ${causes}`)
+}
+
+function keyAndIv(password: string, salt: Buffer): [Buffer, Buffer] {
+  const bytes = pbkdf2Sync(password, salt, ITERATIONS, 48, 'sha256')
+  return [bytes.subarray(0, 32), bytes.subarray(32)]
+}

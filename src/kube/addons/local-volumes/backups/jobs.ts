@@ -1,0 +1,60 @@
+import { errorText, KeyedLock } from '../../../../base/index.ts'
+import type { Answer, Order, Result } from './orders.ts'
+import { restoreVolume, saveVolumes, type Host } from './transfer.ts'
+
+/** Shorter than the time-outs of callers and proxies. */
+const ANSWER_MS = 10_000
+/** A job ends when its caller has not asked for this long. */
+const ABANDONED_MS = 60_000
+
+interface Job {
+  readonly results: Promise<readonly Result[]>
+  readonly ending: AbortController
+  askedAt: number
+}
+
+/** The backups and restores of a node. They take turns, and each may outlast many requests. */
+export class BackupJobs {
+  readonly #host: Host
+  readonly #jobs = new Map<string, Job>()
+  readonly #turns = new KeyedLock()
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  /** Starts the job of an order unless it is known, and waits a while for its end. */
+  async answer(order: Order): Promise<Answer> {
+    const { clock } = this.#host.storage.world
+    const job = this.#jobs.get(order.id) ?? this.#start(order)
+    job.askedAt = clock.now()
+    return new Promise((resolve) => {
+      const timer = clock.after(ANSWER_MS, () => resolve({}))
+      void job.results.then((results) => resolve({ results })).finally(() => timer.cancel())
+    })
+  }
+
+  #start(order: Order): Job {
+    const { clock } = this.#host.storage.world
+    const volumes = order.type === 'save' ? [...order.volumes] : [order.volume]
+    const ending = new AbortController()
+    const host = { ...this.#host, signal: AbortSignal.any([this.#host.signal, ending.signal]) }
+    const results = this.#turns
+      .hold(['the repository'], async () => {
+        return order.type === 'save' ? saveVolumes(host, order) : [await restoreVolume(host, order)]
+      })
+      .catch((cause: unknown) => {
+        const error = errorText(cause)
+        return volumes.map((volume): Result => ({ volume, outcome: 'failed', error }))
+      })
+    const job = { results, ending, askedAt: clock.now() }
+    const check = (): void => {
+      if (clock.now() - job.askedAt < ABANDONED_MS) return void clock.after(ABANDONED_MS, check)
+      ending.abort()
+      this.#jobs.delete(order.id)
+    }
+    check()
+    this.#jobs.set(order.id, job)
+    return job
+  }
+}

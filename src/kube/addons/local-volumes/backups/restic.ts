@@ -1,0 +1,57 @@
+import { runProgram } from '../../../../os/index.ts'
+import type { Repository } from './orders.ts'
+
+/** The folder in each snapshot that holds the volume's files. */
+export const DATA = 'data'
+/** The variables that say how this machine reaches a server. */
+const PASSED_ON = /^(https?_proxy|no_proxy|SSL_CERT_(FILE|DIR)|TMPDIR|PATH)$/i
+
+/** A snapshot of one volume in a repository. */
+export interface Saved {
+  readonly id: string
+  readonly volume: string
+  readonly backup: string
+  /** Unix milliseconds. */
+  readonly time: number
+}
+
+/** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
+export function restic(
+  { url, password, s3 }: Repository,
+  args: readonly string[],
+  options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined } = {},
+): Promise<string> {
+  const env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),
+    RESTIC_REPOSITORY: url,
+    RESTIC_PASSWORD: password,
+    ...(s3 && {
+      AWS_DEFAULT_REGION: s3.region,
+      AWS_ACCESS_KEY_ID: s3.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: s3.secretAccessKey,
+      AWS_SESSION_TOKEN: s3.sessionToken,
+    }),
+  }
+  return runProgram(['restic', '--no-cache', '--quiet', ...args], { ...options, env })
+}
+
+/** The arguments that make a snapshot which {@link listSaved} finds. */
+export function tagsFor(backup: string, volume: string): readonly string[] {
+  return [`--tag=backup=${backup}`, `--tag=volume=${volume}`]
+}
+
+/** The snapshots of volumes in a repository, the oldest first. */
+export async function listSaved(
+  repository: Repository,
+  signal?: AbortSignal,
+): Promise<readonly Saved[]> {
+  const text = await restic(repository, ['snapshots', '--json', '--no-lock'], { signal })
+  const all = JSON.parse(text) as readonly { id: string; time: string; tags?: string[] }[] | null
+  const saved = (all ?? []).flatMap(({ id, time, tags = [] }) => {
+    const tag = (key: string) => tags.find((one) => one.startsWith(key))?.slice(key.length)
+    const volume = tag('volume=')
+    const backup = tag('backup=')
+    return volume && backup ? [{ id, volume, backup, time: Date.parse(time) }] : []
+  })
+  return saved.toSorted((a, b) => a.time - b.time)
+}

@@ -1,0 +1,143 @@
+// Between the volumes of a node and a repository.
+import { mkdir, mkdtemp } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { errorText } from '../../../../base/index.ts'
+import { findProgram, runProgram } from '../../../../os/index.ts'
+import type { Pod } from '../../../api/generated/core.ts'
+import { copyTogether, writersOf } from '../copying.ts'
+import { removeFolders } from '../folder-store.ts'
+import { exclusively, existingVolume, type Storage } from '../storage.ts'
+import { hookOf, type Hook } from './hooks.ts'
+import type { Order, Result } from './orders.ts'
+import { DATA, restic, tagsFor } from './restic.ts'
+
+type Save = Order & { readonly type: 'save' }
+
+/** What a transfer needs of its agent. */
+export interface Host {
+  readonly storage: Storage
+  readonly signal: AbortSignal
+  readonly pods: () => readonly Pod[]
+  /** Resolves with the reason if the hook has failed. */
+  readonly runHook: (pod: Pod, hook: Hook) => Promise<string | undefined>
+}
+
+/** Volumes with the UIDs of the pods that write them. */
+interface Group {
+  readonly volumes: readonly string[]
+  readonly pods: readonly string[]
+}
+
+/** Saves volumes. Those that share a pod show one instant, and fail together. */
+export async function saveVolumes(host: Host, order: Save): Promise<readonly Result[]> {
+  // Before any pod is disturbed.
+  await checkRepository(host, order)
+  const results: Result[] = []
+  const singles: Group[] = []
+  for (const volume of order.volumes) {
+    try {
+      await existingVolume(host.storage, volume)
+      singles.push({ volumes: [volume], pods: writersOf(host.storage.volumes.dataDir(volume)) })
+    } catch (error) {
+      results.push({ volume, outcome: 'failed', error: errorText(error) })
+    }
+  }
+  for (const group of joinedByPods(singles)) {
+    const result = await saveGroup(host, order, group).then(
+      () => ({ outcome: 'saved' }) as const,
+      (error: unknown) => ({ outcome: 'failed', error: errorText(error) }) as const,
+    )
+    results.push(...group.volumes.map((volume) => ({ volume, ...result })))
+  }
+  return results
+}
+
+/** Makes a volume that the node lacks. No pod can mount it before it is complete and on disk. */
+export async function restoreVolume(
+  host: Host,
+  order: Order & { readonly type: 'restore' },
+): Promise<Result> {
+  const { storage, signal } = host
+  const { volume, snapshot, capacityBytes, repository } = order
+  return exclusively(storage, { volumes: [volume] }, async () => {
+    if ((await storage.volumes.get(volume)) !== undefined) return { volume, outcome: 'present' }
+    if (snapshot === undefined) throw new Error('the repository has no such backup of it')
+    await checkRepository(host, order)
+    await storage.volumes.create(volume, async (dir) => {
+      const args = ['restore', '--no-lock', `--target=${dirname(dir)}`, '--', snapshot]
+      await restic(repository, args, { signal })
+      await runProgram(['sync', '-f', dir])
+      return { capacityBytes }
+    })
+    return { volume, outcome: 'restored' }
+  })
+}
+
+/** Merges the groups that have a pod in common. */
+export function joinedByPods(groups: readonly Group[]): readonly Group[] {
+  let joined: readonly Group[] = []
+  for (const group of groups) {
+    const touches = ({ pods }: Group): boolean => pods.some((uid) => group.pods.includes(uid))
+    const parts = [...joined.filter(touches), group]
+    const volumes = parts.flatMap((part) => part.volumes)
+    const pods = [...new Set(parts.flatMap((part) => part.pods))]
+    joined = [...joined.filter((one) => !touches(one)), { volumes, pods }]
+  }
+  return joined
+}
+
+async function checkRepository({ storage, signal }: Host, { repository }: Order): Promise<void> {
+  const node = `the node ${storage.nodeName}`
+  if (findProgram('restic') === undefined) throw new Error(`restic is not installed on ${node}`)
+  await restic(repository, ['cat', 'config', '--no-lock'], { signal }).catch((cause: unknown) => {
+    throw new Error(`${node} cannot open ${repository.url}: ${errorText(cause)}`, { cause })
+  })
+}
+
+/** restic reads a copy, since files that change while they are read would not fit together. */
+async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Promise<void> {
+  const { storage, signal } = host
+  const stage = await mkdtemp(join(storage.dir, 'scratch', 'backup-'))
+  try {
+    for (const id of volumes) await mkdir(join(stage, id))
+    const copies = volumes.map((id) => {
+      return { from: storage.volumes.dataDir(id), to: join(stage, id, DATA) }
+    })
+    const writers = host.pods().filter(({ metadata }) => pods.includes(metadata.uid))
+    await betweenHooks(host, writers, () => {
+      return exclusively(storage, { volumes }, () => copyTogether(storage, copies))
+    })
+    for (const id of volumes) {
+      const args = ['backup', `--host=${storage.nodeName}`, ...tagsFor(order.backup, id), DATA]
+      await restic(order.repository, args, { cwd: join(stage, id), signal })
+    }
+  } finally {
+    await removeFolders([stage])
+  }
+}
+
+/** A post hook runs after a failure too, because it may undo what the pre hook did. */
+async function betweenHooks(
+  host: Host,
+  [pod, ...others]: readonly Pod[],
+  work: () => Promise<unknown>,
+): Promise<void> {
+  if (pod === undefined) return void (await work())
+  const hooks = { pre: hookOf(pod, 'pre'), post: hookOf(pod, 'post') }
+  const run = async (phase: keyof typeof hooks): Promise<void> => {
+    const hook = hooks[phase]
+    const problem = hook && (await host.runHook(pod, hook))
+    if (problem === undefined) return
+    const text = `the ${phase} hook of the pod ${pod.metadata.name} failed: ${problem}`
+    if (hook?.mayFail !== true) throw new Error(text)
+    host.storage.world.log.warn('a backup goes on after a failed hook', { error: text })
+  }
+  try {
+    await run('pre')
+    await betweenHooks(host, others, work)
+  } catch (error) {
+    await run('post').catch(() => undefined)
+    throw error
+  }
+  await run('post')
+}

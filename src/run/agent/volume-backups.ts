@@ -1,0 +1,45 @@
+import type { IncomingMessage } from 'node:http'
+import { join } from 'node:path'
+import { BackupJobs } from '../../kube/addons/local-volumes/backups/jobs.ts'
+import type { Order } from '../../kube/addons/local-volumes/backups/orders.ts'
+import { LOCAL_DRIVER } from '../../kube/addons/local-volumes/names.ts'
+import { sharedStorage } from '../../kube/addons/local-volumes/storage.ts'
+import type { Pod } from '../../kube/api/generated/core.ts'
+import type { ClientWorld } from '../../kube/client/world.ts'
+import type { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
+import { readMessage } from '../../kube/node/csi/relay.ts'
+import { HttpError } from '../../kube/node/streams/agent-api.ts'
+
+/** The parts of an agent that its backups use. */
+export interface BackupParts {
+  readonly world: ClientWorld
+  readonly nodeName: string
+  readonly rootDir: string
+  readonly runtime: CriRuntime
+  readonly pods: () => readonly Pod[]
+}
+
+/** The handler of `POST /volume-backups`. */
+export async function volumeBackups(
+  parts: BackupParts,
+): Promise<(request: IncomingMessage) => Promise<object>> {
+  const { world, nodeName, rootDir, runtime, pods } = parts
+  const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
+  const jobs = new BackupJobs({
+    storage: await sharedStorage({ nodeName, dir, world }),
+    signal: world.signal,
+    pods,
+    async runHook(pod, { container, command, timeoutMs }) {
+      const { runs } = await runtime.podState(pod.metadata.uid)
+      const run = runs.find(({ name, state }) => name === container && state === 'running')
+      if (run === undefined) return `the container ${container} is not running`
+      return runtime.runHook(run.id, { exec: { command } }, timeoutMs)
+    },
+  })
+  return async (request) => {
+    const order = (await readMessage(request)) as Order
+    const hasWork = order.type === 'save' ? Array.isArray(order.volumes) : order.type === 'restore'
+    if (hasWork && typeof order.id === 'string') return jobs.answer(order)
+    throw new HttpError(400, 'the request is no order to save or to restore volumes')
+  }
+}

@@ -1,0 +1,99 @@
+// The local volumes of a cluster, and the agents that have them.
+import { randomUUID } from 'node:crypto'
+import { errorText } from '../../../base/index.ts'
+import { BACKUPS_ROUTE } from '../../../kube/addons/local-volumes/backups/orders.ts'
+import type * as orders from '../../../kube/addons/local-volumes/backups/orders.ts'
+import { LOCAL_DRIVER, NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
+import { Event, PersistentVolume } from '../../../kube/api/generated/core.ts'
+import { isSimulated } from '../../../kube/api/objects/simulated.ts'
+import { timeText } from '../../../kube/api/times.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
+import { realClock } from '../../../os/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+
+/** What a backup or a restore of volumes works with. */
+export interface Session {
+  readonly client: KubeClient
+  readonly repository: orders.Repository
+  readonly signal: AbortSignal
+  readonly tell: (progress: string) => void
+}
+
+/** A PersistentVolume of the local driver. */
+export interface LocalVolume {
+  readonly object: PersistentVolume
+  readonly handle: string
+  readonly node: string
+}
+
+/** What became of a PersistentVolume. */
+export type Report = orders.Result & { readonly claim: string; readonly node: string }
+
+/** Undefined for a volume of another driver, and for a simulated one. */
+export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined {
+  const { csi, nodeAffinity } = object.spec
+  if (csi?.driver !== LOCAL_DRIVER || isSimulated(object)) return undefined
+  const needs = nodeAffinity?.required?.nodeSelectorTerms.flatMap((t) => t.matchExpressions ?? [])
+  const node = needs?.find(({ key }) => key === NODE_KEY)?.values?.[0]
+  return node === undefined ? undefined : { object, handle: csi.volumeHandle, node }
+}
+
+/** All local volumes but those that are about to be deleted. */
+export async function localVolumes(client: KubeClient): Promise<readonly LocalVolume[]> {
+  const isDoomed = ({ spec, status }: PersistentVolume): boolean =>
+    status.phase === 'Released' && spec.persistentVolumeReclaimPolicy === 'Delete'
+  const { items } = await client.list(PersistentVolume)
+  return items.filter((one) => !isDoomed(one)).flatMap((one) => localVolumeOf(one) ?? [])
+}
+
+/** Has an agent do some work. A failure to reach it is the result of each volume. */
+export async function askAgent(
+  { client, repository, signal }: Session,
+  node: string,
+  work: orders.Work,
+): Promise<readonly orders.Result[]> {
+  const order: orders.Order = { ...work, repository, id: randomUUID() }
+  const body = JSON.parse(JSON.stringify(order)) as JsonObject
+  const path = `/api/v1/nodes/${node}/proxy/${BACKUPS_ROUTE}`
+  try {
+    for (;;) {
+      signal.throwIfAborted()
+      const { results } = (await client.api.call('POST', path, body)) as orders.Answer
+      if (results !== undefined) return results
+    }
+  } catch (cause) {
+    const why = hasStatus(cause, 405) ? 'its agent is too old, so upgrade it' : errorText(cause)
+    const error = `cannot call the node ${node}: ${why}`
+    const volumes = work.type === 'save' ? work.volumes : [work.volume]
+    return volumes.map((volume) => ({ volume, outcome: 'failed', error }))
+  }
+}
+
+/** Tells the user of a result, and leaves an Event on the volume's claim if it has failed. */
+export async function report(
+  { client, tell }: Session,
+  { object, node }: LocalVolume,
+  result: orders.Result,
+  reason: 'VolumeBackupFailed' | 'VolumeRestoreFailed',
+): Promise<Report> {
+  const { apiVersion, kind, metadata, spec } = object
+  const { namespace = 'default', name } = spec.claimRef ?? {}
+  tell(`${metadata.name}: ${result.outcome === 'failed' ? result.error : result.outcome}`)
+  if (result.outcome === 'failed') {
+    const now = timeText(realClock.wallTime())
+    const event = {
+      metadata: { namespace, name: `${metadata.name.slice(0, 200)}.${randomUUID()}` },
+      involvedObject: spec.claimRef ?? { apiVersion, kind, name: metadata.name, uid: metadata.uid },
+      type: 'Warning',
+      reason,
+      message: result.error,
+      count: 1,
+      firstTimestamp: now,
+      lastTimestamp: now,
+      source: { component: 'keelson-backup' },
+    }
+    await client.create(Event, event).catch(() => undefined)
+  }
+  const claim = name === undefined ? '' : `${namespace}/${name}`
+  return { ...result, volume: metadata.name, claim, node }
+}

@@ -1,0 +1,58 @@
+// `keelson volume`.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { listSaved, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import { realClock } from '../../../os/index.ts'
+import { abortOnSignals } from '../../control-plane/remote-world.ts'
+import { commandClient } from '../../machine/discovery.ts'
+import { MEMBER_FILES } from '../../machine/machine.ts'
+import { locationOf } from '../backup-plan.ts'
+import { localVolumes, type Report, type Session } from './cluster.ts'
+import { repositoryAt } from './repository.ts'
+import { restoreVolumes, type RestoreChoice } from './restore.ts'
+import { saveVolumes } from './save.ts'
+
+/** The flags that all its subcommands have. */
+export interface VolumeFlags {
+  readonly dataDir: string
+  readonly kubeconfig?: string
+  readonly passwordFile: string
+  readonly s3Endpoint?: string
+  readonly s3Region?: string
+}
+
+/** Saves all local volumes now. No schedule deletes such a backup. */
+export async function backUp(place: string, flags: VolumeFlags): Promise<readonly Report[]> {
+  const session = await open(place, flags)
+  const stamp = new Date(realClock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  session.tell(`the name of this backup is manual-${stamp}`)
+  return saveVolumes(session, `manual-${stamp}`, await localVolumes(session.client))
+}
+
+/** Brings back the local volumes that their nodes lack. */
+export async function restore(
+  place: string,
+  flags: VolumeFlags,
+  choice: RestoreChoice,
+): Promise<readonly Report[]> {
+  return restoreVolumes(await open(place, flags), choice)
+}
+
+/** The saved volumes at a place. It needs no cluster. */
+export async function list(place: string, flags: VolumeFlags): Promise<readonly Saved[]> {
+  return listSaved(await repositoryOf(place, flags))
+}
+
+function repositoryOf(place: string, flags: VolumeFlags): Promise<Session['repository']> {
+  const s3 = { backupS3Endpoint: flags.s3Endpoint ?? '', backupS3Region: flags.s3Region ?? '' }
+  return repositoryAt(locationOf(place, s3), flags.passwordFile)
+}
+
+async function open(place: string, flags: VolumeFlags): Promise<Session> {
+  const own = join(flags.dataDir, MEMBER_FILES.kubeconfig)
+  const file = flags.kubeconfig ?? (existsSync(own) ? own : undefined)
+  const repository = await repositoryOf(place, flags)
+  const client = commandClient(await loadKubeconfig({ file, env: process.env }))
+  return { client, repository, signal: abortOnSignals(), tell: console.error }
+}

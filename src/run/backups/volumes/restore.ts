@@ -1,0 +1,95 @@
+import { UsageError } from '../../../base/index.ts'
+import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
+import { Lease } from '../../../kube/api/generated/coordination.ts'
+import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
+import type { Draft } from '../../../kube/api/objects/resource.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
+import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
+import { realClock } from '../../../os/index.ts'
+import { askAgent, localVolumeOf, localVolumes, report } from './cluster.ts'
+import type { Report, Session } from './cluster.ts'
+
+/** A running agent renews its Lease twice in this time. */
+const ALIVE_MS = 20_000
+/** Holds a PersistentVolume between its deletion and its creation, in case this process dies. */
+const MOVING = { namespace: 'kube-system', name: 'keelson-moving-volume' }
+
+/** What to restore, and where. */
+export interface RestoreChoice {
+  /** The name of a backup. Without it, each volume gets its newest. */
+  readonly backup: string | undefined
+  /** The new node for the volumes of each lost one. */
+  readonly moves: ReadonlyMap<string, string>
+}
+
+/** Brings back each local volume that its node lacks. It overwrites none, so it can be repeated. */
+export async function restoreVolumes(
+  session: Session,
+  { backup, moves }: RestoreChoice,
+): Promise<readonly Report[]> {
+  const { client, repository, signal, tell } = session
+  const all = await listSaved(repository, signal)
+  const saved = all.filter((one) => backup === undefined || one.backup === backup)
+  if (backup !== undefined && saved.length === 0) {
+    throw new UsageError(`${repository.url} has no volumes of the backup ${backup}`)
+  }
+  for (const [from, to] of moves) await checkMove(client, from, to)
+  await finishMove(client)
+  const reports: Report[] = []
+  for (const volume of await localVolumes(client)) {
+    const { object, handle } = volume
+    const node = moves.get(volume.node) ?? volume.node
+    const chosen = saved.findLast((one) => one.volume === handle)
+    tell(`${object.metadata.name}: on ${node}, from ${chosen?.backup ?? 'no backup'}`)
+    const capacityBytes = storageBytes(object.spec.capacity) ?? 0
+    const work = { type: 'restore', volume: handle, snapshot: chosen?.id, capacityBytes } as const
+    for (const result of await askAgent(session, node, work)) {
+      if (result.outcome !== 'failed' && node !== volume.node) await move(client, object, node)
+      reports.push(await report(session, { ...volume, node }, result, 'VolumeRestoreFailed'))
+    }
+  }
+  return reports
+}
+
+async function checkMove(client: KubeClient, from: string, to: string): Promise<void> {
+  if ((await client.get(Node, { name: to })) === undefined) {
+    throw new UsageError(`--move: there is no node ${to}`)
+  }
+  const lease = await client.get(Lease, { namespace: 'kube-node-lease', name: from })
+  if (realClock.wallTime() - Date.parse(lease?.spec?.renewTime ?? '') < ALIVE_MS) {
+    throw new UsageError(`--move: the node ${from} still runs, and has newer data than any backup`)
+  }
+}
+
+/** The node of a PersistentVolume cannot change, so a new one takes its name and its claim. */
+async function move(client: KubeClient, old: PersistentVolume, node: string): Promise<void> {
+  const { name, labels, annotations, finalizers } = old.metadata
+  const matchExpressions = [{ key: NODE_KEY, operator: 'In', values: [node] }]
+  const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } }
+  const metadata = { name, labels, annotations, finalizers }
+  const volume = JSON.stringify({ metadata, spec: { ...old.spec, nodeAffinity } })
+  await client.create(ConfigMap, { metadata: MOVING, data: { volume } })
+  await finishMove(client)
+}
+
+async function finishMove(client: KubeClient): Promise<void> {
+  const text = (await client.get(ConfigMap, MOVING))?.data?.['volume']
+  if (text === undefined) return
+  const wanted = JSON.parse(text) as PersistentVolume
+  const at = { name: wanted.metadata.name }
+  const found = await client.get(PersistentVolume, at)
+  if (found === undefined || localVolumeOf(found)?.node !== localVolumeOf(wanted)?.node) {
+    if (found !== undefined) await deleteAtOnce(client, found)
+    await client.create(PersistentVolume, wanted as Draft<PersistentVolume>)
+  }
+  await client.delete(ConfigMap, MOVING)
+}
+
+async function deleteAtOnce(client: KubeClient, { metadata }: PersistentVolume): Promise<void> {
+  await client.delete(PersistentVolume, metadata)
+  const patch = { metadata: { finalizers: null } }
+  await client.patch(PersistentVolume, metadata, patch).catch((error: unknown) => {
+    if (!hasStatus(error, 404)) throw error
+  })
+}

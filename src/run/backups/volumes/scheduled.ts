@@ -1,0 +1,60 @@
+import { listBackups, openPlace, type Location } from '../../../backup/archive/index.ts'
+import { sleep } from '../../../base/index.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import { ApiAuthority } from '../../../kube/pki/authority.ts'
+import { realClock } from '../../../os/index.ts'
+import { commandClient } from '../../machine/discovery.ts'
+import { localVolumes, type LocalVolume } from './cluster.ts'
+import { repositoryAt } from './repository.ts'
+import { pruneVolumes, saveVolumes } from './save.ts'
+
+/** The first backup of a member begins before its API server listens. */
+const API_ATTEMPTS = 30
+const API_PAUSE_MS = 1000
+const SUBJECT = { name: 'keelson-backup', groups: ['system:masters'], days: 7 }
+
+/** The volumes' part of a scheduled backup. */
+export interface VolumesOrder {
+  readonly location: Location
+  readonly passwordFile: string
+  /** The name of the store's file. */
+  readonly backup: string
+  readonly clusterId: string
+  /** Where the member's API server listens, and its keys. */
+  readonly apiUrl: string
+  readonly keysDir: string
+}
+
+/** Saves all local volumes and prunes old ones. Rejects if one has failed, after all were tried. */
+export async function takeVolumes(order: VolumesOrder, signal: AbortSignal): Promise<number> {
+  const { location, clusterId } = order
+  const { client, all } = await connect(order, signal)
+  const repository = await repositoryAt(location, order.passwordFile)
+  const session = { client, repository, signal, tell: () => {} }
+  const reports = await saveVolumes(session, order.backup, all)
+  const backups = (await listBackups(openPlace(location, process.env, signal))).map((b) => b.name)
+  await pruneVolumes(session, { clusterId, backups, volumes: all.map(({ handle }) => handle) })
+  const failures = reports.flatMap((one) => {
+    return one.outcome === 'failed' ? [`${one.claim || one.volume}: ${one.error}`] : []
+  })
+  if (failures.length > 0) throw new Error(failures.join('; '))
+  return reports.length
+}
+
+async function connect(
+  { apiUrl, keysDir }: VolumesOrder,
+  signal: AbortSignal,
+): Promise<{ readonly client: KubeClient; readonly all: readonly LocalVolume[] }> {
+  const url = apiUrl.replace('//0.0.0.0:', '//127.0.0.1:').replace('//[::]:', '//[::1]:')
+  const authority = await ApiAuthority.open(keysDir)
+  const pair = await authority.issue(SUBJECT)
+  const client = commandClient({ url, ca: authority.cert, credentials: { get: async () => pair } })
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return { client, all: await localVolumes(client) }
+    } catch (error) {
+      if (attempt === API_ATTEMPTS) throw error
+      await sleep(realClock, API_PAUSE_MS, signal)
+    }
+  }
+}

@@ -1,0 +1,124 @@
+// PostgreSQL outlives the loss of all machines, by the commands of docs/backup-and-restore.md.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { writeLocalImage } from '../../../src/verify/bench/index.ts'
+import { PATIENCE_MS, writeImage } from '../../promises/contents.ts'
+import { POSTGRES, postgresImage } from '../addons/volumes/postgres-image.ts'
+import { needsNodes } from '../pods/set-up.ts'
+import { temporaryDir, until } from '../processes.ts'
+import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
+
+t.setTimeout(600_000)
+
+const EXAMPLE = new URL('../../../../examples/addons/postgres.yaml', import.meta.url)
+const DATA = '/var/lib/postgresql'
+const HISTORY = 'select count(*) from pgbench_history'
+/** Each transaction of pgbench adds one amount to all four tables. */
+const BALANCED = `select count(distinct total) from (
+  select sum(abalance) as total from pgbench_accounts union all
+  select sum(tbalance) from pgbench_tellers union all
+  select sum(bbalance) from pgbench_branches union all
+  select sum(delta) from pgbench_history) as totals`
+const MODES = `stat -c '%n %u %g %a' ${DATA} ${DATA}/18/docker ${DATA}/18/docker/PG_VERSION`
+
+function inPod({ kubectl }: Host, script: string): Promise<string> {
+  return kubectl('-n=default exec -i postgres-0 -- sh -e', script)
+}
+
+function sql(host: Host, query: string): Promise<string> {
+  return inPod(host, `psql -U postgres -Atc '${query}'`)
+}
+
+function answers(host: Host): Promise<unknown> {
+  const isUp = () => inPod(host, 'pg_isready -h 127.0.0.1').then(Boolean, () => false)
+  return until('PostgreSQL answers', isUp, PATIENCE_MS)
+}
+
+function setHook({ kubectl }: Host, phase: string, script: string): Promise<string> {
+  const key = `${phase}.hook.backup.velero.io/command`
+  const patch = { metadata: { annotations: { [key]: JSON.stringify(['sh', '-c', script]) } } }
+  return kubectl('-n=default patch pod/postgres-0 -p ' + JSON.stringify(patch).replaceAll(' ', '\\u0020'))
+}
+
+void t.test('a database survives its machines', await needsNodes(POSTGRES, 'restic'), async (t) => {
+  const addHost = await startHosts(t)
+  const dir = temporaryDir(t)
+  const place = join(dir, 'backups')
+  const password = join(dir, 'password')
+  writeFileSync(password, 'correct horse\n')
+  const images = [await writeImage(dir), join(dir, 'postgres.tar')]
+  await writeLocalImage(join(dir, 'postgres.tar'), await postgresImage())
+  const install = async (host: Host, ...args: readonly string[]): Promise<void> => {
+    await host.keelson(...args, '--install', ...NODE_FLAGS)
+    for (const image of images) await host.keelson('image', 'load', image)
+  }
+  const volume = (host: Host, verb: string, ...args: readonly string[]) =>
+    host.keelson('volume', verb, place, `--password-file=${password}`, '--output=json', ...args)
+  const withPassword = `--backup-password-file=${password}`
+
+  const old = await addHost('old')
+  const flags = [`--backup-to=${place}`, '--backup-keys', '--backup-volumes']
+  await t.rejects(old.keelson('init', '--install', ...flags), /needs --backup-password-file/)
+  await install(old, 'init', ...flags, withPassword)
+  await old.kubectl('-n=default apply -f -', readFileSync(EXAMPLE, 'utf8'))
+  await answers(old)
+  const modes = await inPod(old, MODES)
+
+  await setHook(old, 'pre', 'echo not now; exit 3')
+  await setHook(old, 'post', `touch ${DATA}/after`)
+  await t.rejects(volume(old, 'backup'), /pre hook of the pod postgres-0 failed[^]*1 of 1 volumes/)
+  t.match(await old.kubectl('-n=default get events'), /VolumeBackupFailed .*data-postgres-0/)
+  await t.resolves(inPod(old, `rm ${DATA}/after`), 'the post hook runs after a failure too')
+  await setHook(old, 'pre', `rm -f ${DATA}/after; touch ${DATA}/before`)
+  t.match(JSON.parse(await volume(old, 'backup')), { volumes: [{ outcome: 'saved' }] })
+
+  await inPod(old, 'pgbench -U postgres -i postgres 2>&1')
+  await inPod(old, 'pgbench -U postgres -c 4 -R 100 -T 300 postgres >/dev/null 2>&1 &')
+  const often = ['--backup-schedule=10s', '--backup-keep=1']
+  await old.keelson('init', '--install', ...often)
+  const logged = (): readonly string[] => {
+    const lines = old.log().match(/.*saved the local volumes.*/g) ?? []
+    return lines.map((line) => /keelson-\w+-\w+-r\d+\.db/.exec(line)?.[0] ?? '')
+  }
+  const isLoaded = async () => Number(await sql(old, HISTORY).catch(() => 0)) > 0
+  await until('pgbench runs', isLoaded, PATIENCE_MS)
+  const acknowledged = Number(await sql(old, HISTORY))
+  // The next one may have begun already.
+  const count = logged().length + 2
+  await until('a later backup is complete', () => logged().length >= count, 2 * PATIENCE_MS)
+  t.ok(Number(await sql(old, HISTORY)) > acknowledged, 'the load went on')
+  await old.keelson('reset', '--yes')
+
+  const first = await addHost('first')
+  const worker = await addHost('worker')
+  const names = JSON.parse(await volume(first, 'list')).snapshots.map(
+    ({ backup }: { backup: string }) => backup,
+  )
+  t.match(names[0], /^manual-/, 'the schedule keeps a manual backup')
+  t.notOk(names.includes(logged()[count - 2]), 'and prunes its own')
+  const keys = readdirSync(place).find((name) => name.endsWith('.keys.tar')) ?? ''
+  t.notMatch(readFileSync(join(place, keys), 'latin1'), 'PRIVATE KEY')
+  const restore = ['init', `--restore=${place}`]
+  await t.rejects(first.keelson(...restore), /keys are encrypted; pass its --backup-password-file/)
+  await install(first, ...restore, withPassword)
+  await install(worker, ...(await first.keelson('token', 'create')).split(' ').slice(1))
+
+  await t.rejects(volume(first, 'restore', '--move=old=typo'), /there is no node typo/)
+  await t.rejects(volume(first, 'restore', '--move=worker=first'), /worker still runs/)
+  const isRestored = () =>
+    volume(first, 'restore', '--move=old=worker').then(
+      (text) => text.includes('"restored"'),
+      (error: Error) => (error.message.includes('old still runs') ? false : Promise.reject(error)),
+    )
+  await until('the volume is restored', isRestored, PATIENCE_MS)
+  await first.keelson('machine', 'remove', 'old', '--force')
+  await answers(first)
+  const node = await first.kubectl('-n=default get pod/postgres-0 -o=jsonpath={.spec.nodeName}')
+  t.equal(node, 'worker')
+  t.ok(Number(await sql(first, HISTORY)) >= acknowledged, `all ${acknowledged} rows are there`)
+  t.equal(await sql(first, BALANCED), '1', 'no transaction is there in part')
+  t.equal(await inPod(first, MODES), modes)
+  t.equal(await inPod(first, `ls ${DATA}`), '18\nbefore', 'the copy was made between the hooks')
+  t.match(JSON.parse(await volume(first, 'restore')), { volumes: [{ outcome: 'present' }] })
+})
