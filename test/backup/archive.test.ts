@@ -17,6 +17,8 @@ import type { Pieces } from '../../src/backup/archive/place.ts'
 import { s3Address } from '../../src/backup/archive/s3-address.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { at, inPieces, NEVER, order, summed } from './snapshot-files.ts'
+import { decryptKeys } from '../../src/backup/archive/password.ts'
+import { runProgram } from '../../src/os/index.ts'
 
 const FILE = summed(4096)
 
@@ -112,6 +114,28 @@ t.test('a backup from the future does not delay the next', async (t) => {
   const { place, take } = folder(t)
   await take(at(60, { revision: 1 }))
   t.equal((await surveyBackups(place, at(5), undefined)).newest, undefined)
+})
+
+t.test('a password encrypts the keys, and OpenSSL opens them too', async (t) => {
+  const { dir, location, take } = folder(t)
+  const keysDir = temporaryDir(t)
+  const passwordFile = join(temporaryDir(t), 'password')
+  writeFileSync(join(keysDir, 'ca.key'), 'secret')
+  writeFileSync(passwordFile, 'correct horse\n')
+  await take(at(1), { keysDir, passwordFile })
+  const { keys = Buffer.of() } = await chooseBackup(location, {}, NEVER)
+  t.notOk(keys.includes('secret'))
+  const plain = await decryptKeys(keys, passwordFile)
+  t.ok(plain.includes('secret'))
+  t.equal(await decryptKeys(plain, ''), plain, 'a plain archive needs no password')
+  const cipher = 'openssl enc -d -aes-256-cbc -pbkdf2 -iter 600000'.split(' ')
+  const files = ['-pass', `file:${passwordFile}`, '-in', join(dir, keysName(backupName(at(1))))]
+  t.equal(await runProgram([...cipher, ...files]), plain.toString())
+  await t.rejects(decryptKeys(keys, ''), /pass its --backup-password-file/)
+  writeFileSync(passwordFile, 'wrong')
+  await t.rejects(decryptKeys(keys, passwordFile), /is wrong, or the archive is damaged/)
+  writeFileSync(passwordFile, '\n')
+  await t.rejects(take(at(2), { keysDir, passwordFile }), /holds no password/)
 })
 
 t.test('keys are kept for the owner alone, and go with their backup', async (t) => {
