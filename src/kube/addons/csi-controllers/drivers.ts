@@ -42,6 +42,14 @@ export function nodeForVolume(view: View, volume: PersistentVolume): Node | unde
   return own.length === 1 ? own[0] : undefined
 }
 
+/** Whether a node-local volume has lost its Node object. A node that is down still has one. */
+export function isOrphaned(view: View, volume: PersistentVolume): boolean {
+  const { csi, nodeAffinity } = volume.spec
+  const required = nodeAffinity?.required
+  if (csi === undefined || required === undefined || !isNodeLocal(view, csi.driver)) return false
+  return !isSimulated(volume) && !view.list(Node).some((one) => nodeSelectorMatches(required, one))
+}
+
 /** Like {@link nodeForVolume}, but throws if there is none. */
 export function requireNode(view: View, volume: PersistentVolume): Node {
   const node = nodeForVolume(view, volume)

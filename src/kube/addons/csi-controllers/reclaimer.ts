@@ -5,13 +5,14 @@ import { PROVISIONED_BY } from '../../api/objects/volumes.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
 import { ATTACHMENTS_BY_VOLUME } from '../../client/cache/indexes.ts'
 import type { View } from '../../client/cache/view.ts'
+import { warning } from '../../client/events.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 import { secretData } from '../../csi-protocol/secrets.ts'
 import { driverOn, SIMULATED_DRIVER } from './agent-calls.ts'
 import { driverPlan } from './driver-task.ts'
-import { driverWatches, isManaged, requireNode } from './drivers.ts'
+import { driverWatches, isManaged, isOrphaned, requireNode } from './drivers.ts'
 import { attachedFinalizer, DELETION_SECRET, RECLAIMING } from './marks.ts'
 
 const FAILURE = { reason: 'VolumeFailedDelete', prefix: '' }
@@ -44,6 +45,11 @@ export const reclaimer: Controller = defineController({
     }
     if (!isReclaimed) return { writes: [removeFinalizer(PersistentVolume, volume, RECLAIMING)] }
     if (volume.status.phase !== 'Released' || isAttached) return {}
+    // Only on request, since the node may register again and then delete the files.
+    if (isDeleting(volume) && isOrphaned(context, volume)) {
+      const events = [warning('VolumeAbandoned', 'its node is gone, so its files stay there')]
+      return { writes: [removeFinalizer(PersistentVolume, volume, RECLAIMING)], events }
+    }
     return driverPlan(context, `delete the storage of ${metadata.name}`, FAILURE, (client) =>
       deleteVolume(client, context, volume),
     )

@@ -1,10 +1,11 @@
+import { Node } from '../../api/generated/core.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
 import { warning } from '../../client/events.ts'
 import type { Context, Plan } from '../../client/runner/controller.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
-import { isManaged } from '../csi-controllers/drivers.ts'
-import { areBound, CONTENT_PROTECTION, RELEASED } from './binding.ts'
+import { isManaged, isNodeLocal } from '../csi-controllers/drivers.ts'
+import { areBound, CONTENT_PROTECTION, MANAGED_BY, RELEASED } from './binding.ts'
 import { deleteSnapshot, lookUpSnapshot, takeSnapshot } from './driver-tasks.ts'
 import { VolumeSnapshot, VolumeSnapshotContent } from './resources.ts'
 
@@ -34,7 +35,16 @@ function planDeletion(content: VolumeSnapshotContent, context: Context): Content
   }
   const unprotect = removeFinalizer(VolumeSnapshotContent, content, CONTENT_PROTECTION)
   if (content.spec.deletionPolicy === 'Retain') return { writes: [unprotect] }
+  if (isOrphaned(content, context)) {
+    const events = [warning('SnapshotAbandoned', 'its node is gone, so its files stay there')]
+    return { writes: [unprotect], events }
+  }
   return { writes: [deleteSnapshot(content, context), unprotect] }
+}
+
+function isOrphaned({ metadata, spec }: VolumeSnapshotContent, view: View): boolean {
+  const name = metadata.labels?.[MANAGED_BY]
+  return name !== undefined && isNodeLocal(view, spec.driver) && !view.get(Node, { name })
 }
 
 function isInUse(content: VolumeSnapshotContent, view: View): boolean {

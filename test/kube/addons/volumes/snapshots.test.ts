@@ -278,3 +278,16 @@ void t.test('a simulated volume and its snapshot can be deleted without their no
   await client.delete(PersistentVolumeClaim, at)
   await Promise.all([gone(VolumeSnapshot, 'fake'), gone(PersistentVolume, name)])
 })
+
+void t.test('the snapshot of a node that is gone can be deleted', async (t) => {
+  await boundClaim('orphan')
+  await request('orphan')
+  const name = (await ready('orphan')).status?.boundVolumeSnapshotContentName ?? ''
+  t.ok(await client.get(VolumeSnapshotContent, { name }))
+  await client.delete(Node, { name: 'b' })
+  await client.delete(VolumeSnapshot, { namespace, name: 'orphan' })
+  await eventually('the snapshot and its content are gone', async () => {
+    const snapshot = await client.get(VolumeSnapshot, { namespace, name: 'orphan' })
+    return (snapshot ?? (await client.get(VolumeSnapshotContent, { name }))) ? undefined : true
+  })
+})
