@@ -1,0 +1,55 @@
+import t from 'tap'
+import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
+import { joinedByPods } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
+import type { Pod } from '../../../../src/kube/api/generated/core.ts'
+import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
+
+function preHook(values: Record<string, string>) {
+  const pairs = Object.entries(values).map(([key, v]) => [`pre.hook.backup.velero.io/${key}`, v])
+  const metadata = { name: 'db', annotations: Object.fromEntries(pairs) }
+  return hookOf({ metadata, spec: { containers: [{ name: 'main' }] } } as unknown as Pod, 'pre')
+}
+
+void t.test("hooks are read from Velero's annotations", async (t) => {
+  t.equal(preHook({}), undefined)
+  const plain = { container: 'main', command: ['sync'], timeoutMs: 30_000, mayFail: false }
+  t.same(preHook({ command: 'sync' }), plain)
+  t.same(preHook({ command: '["a","b"]', container: 'c', timeout: '2m', 'on-error': 'Continue' }), {
+    container: 'c',
+    command: ['a', 'b'],
+    timeoutMs: 120_000,
+    mayFail: true,
+  })
+  t.throws(() => preHook({ command: '[a]' }), /command of the pod db must be/)
+  t.throws(() => preHook({ command: 'a', timeout: 'soon' }), /must be a duration/)
+  t.throws(() => preHook({ command: 'a', 'on-error': 'no' }), /must be Fail or Continue/)
+})
+
+void t.test('volumes that share a pod are copied together', async (t) => {
+  const writers = { a: ['p'], b: ['q'], idle: [], c: ['p', 'q'] }
+  const groups = joinedByPods(Object.entries(writers).map(([v, pods]) => ({ volumes: [v], pods })))
+  t.same(
+    groups.map(({ volumes }) => volumes.join()),
+    ['idle', 'a,b,c'],
+  )
+})
+
+void t.test("retention takes only the cluster's own, and never a volume's last", async (t) => {
+  const clusterId = 'a'.repeat(16)
+  const name = (n: number, id = clusterId) => `keelson-${id}-20260102T03000${n}Z-r${n}.db`
+  const rows = [
+    ['manual', 'db', 'manual-20260101T000000Z'],
+    ['foreign', 'db', name(1, 'b'.repeat(16))],
+    ['old', 'db', name(1)],
+    ['of a deleted volume', 'deleted', name(1)],
+    ['last', 'failing', name(1)],
+    ['kept', 'db', name(2)],
+    ['newest', 'db', name(3)],
+  ] as const
+  const saved = rows.map(([id, volume, backup], time) => ({ id, volume, backup, time }))
+  const rules = { clusterId, backups: [name(2), name(3)], volumes: ['db', 'failing'] }
+  t.same(
+    expiredSnapshots(saved, rules).map(({ id }) => id),
+    ['old', 'of a deleted volume'],
+  )
+})
