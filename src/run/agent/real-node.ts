@@ -1,4 +1,5 @@
 import { assert, errorText } from '../../base/index.ts'
+import { watchSizes } from '../../kube/addons/local-volumes/built-in.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { NetworkWorld } from '../../kube/network/host/host-watch.ts'
@@ -116,6 +117,8 @@ export class RealNode {
         this.#csi.start(this.#devices.kinds)
         serveShutdown(this.#world.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
+        const place = { world: this.#world, nodeName: name, rootDir: flags.rootDir }
+        void watchSizes(place, () => pods.pods())
       },
       onNode: () => this.#csi.onChange(),
     })

@@ -24,6 +24,7 @@ const PACKAGES = {
   iptables: { apt: 'iptables', dnf: 'iptables-nft', pacman: 'iptables-nft' },
   conntrack: { apt: 'conntrack', dnf: 'conntrack-tools', pacman: 'conntrack-tools' },
   arping: { apt: 'iputils-arping', dnf: 'iputils', pacman: 'iputils' },
+  restic: { apt: 'restic' },
   slirp4netns: { apt: 'slirp4netns' },
   newuidmap: { apt: 'uidmap', dnf: 'shadow-utils', pacman: 'shadow' },
 } satisfies Record<string, Partial<Record<Manager, string>>>
@@ -36,6 +37,7 @@ const LOSSES: Partial<Record<Program, string>> = {
   iptables: 'a pod with a hostPort may not start',
   conntrack: 'UDP clients may keep sending to a pod that is gone',
   arping: 'load balancers cannot have addresses of the LAN',
+  restic: 'local volumes cannot be backed up',
   slirp4netns: 'pods have no way out',
   newuidmap: 'only root exists in containers',
   setpriv: "the agent's helpers may outlive it",

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { writeLocalImage } from '../../../src/verify/bench/index.ts'
-import { PATIENCE_MS, writeImage } from '../../promises/contents.ts'
+import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
 import { POSTGRES, postgresImage } from '../addons/volumes/postgres-image.ts'
 import { needsNodes } from '../pods/set-up.ts'
 import { temporaryDir, until } from '../processes.ts'
@@ -21,6 +21,21 @@ const BALANCED = `select count(distinct total) from (
   select sum(bbalance) from pgbench_branches union all
   select sum(delta) from pgbench_history) as totals`
 const MODES = `stat -c '%n %u %g %a' ${DATA} ${DATA}/18/docker ${DATA}/18/docker/PG_VERSION`
+const OVERRUN = `kind: PersistentVolumeClaim
+apiVersion: v1
+metadata: { name: small }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
+---
+kind: Pod
+apiVersion: v1
+metadata: { name: greedy }
+spec:
+  volumes: [{ name: data, persistentVolumeClaim: { claimName: small } }]
+  containers:
+    - name: main
+      image: ${IMAGE}
+      command: [sh, -c, 'head -c 2000000 /dev/urandom >/data/file; sleep 999']
+      volumeMounts: [{ name: data, mountPath: /data }]`
 
 function inPod({ kubectl }: Host, script: string): Promise<string> {
   return kubectl('-n=default exec -i postgres-0 -- sh -e', script)
@@ -121,4 +136,9 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   t.equal(await inPod(first, MODES), modes)
   t.equal(await inPod(first, `ls ${DATA}`), '18\nbefore', 'the copy was made between the hooks')
   t.match(JSON.parse(await volume(first, 'restore')), { volumes: [{ outcome: 'present' }] })
+
+  await first.kubectl('-n=default create -f -', OVERRUN)
+  const overruns = () => first.kubectl('-n=default get events --field-selector=reason=VolumeOverCapacity')
+  await until('an overrun is reported', async () => (await overruns()).includes('greedy'), 120_000)
+  t.notMatch(await overruns(), 'postgres-0')
 })
