@@ -27,6 +27,7 @@ install systemd-resolved iproute2
 mv "$root/tmp/resolv.conf" "$root/etc/resolv.conf"
 # The machine has no mirror, so what the .deb depends on and recommends waits in apt's cache.
 chroot "$root" apt-get clean
-install --download-only containernetworking-plugins conntrack iputils-arping slirp4netns uidmap
+install --download-only containernetworking-plugins conntrack iputils-arping restic \
+  slirp4netns uidmap
 ln -sf ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 rm "$root/usr/sbin/policy-rc.d"

@@ -42,7 +42,8 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
   const { backupVolumes: keepsVolumes, backupPasswordFile } = settings
   const passwordFile = backupPasswordFile && resolve(backupPasswordFile)
   if (keepsVolumes && !hasApi) throw new Error('--backup-volumes needs the Kubernetes API')
-  if (keepsVolumes && !passwordFile) throw new Error('--backup-volumes needs --backup-password-file')
+  if (keepsVolumes && !passwordFile)
+    throw new Error('--backup-volumes needs --backup-password-file')
   if (passwordFile) await checking('backup-password-file', () => readPassword(passwordFile))
   const schedule = await checking('backup-schedule', async () => {
     return parseSchedule(settings.backupSchedule, realClock.wallTime())

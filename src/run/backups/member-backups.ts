@@ -3,7 +3,14 @@ import { join } from 'node:path'
 import type { Origin } from '../../backup/archive/index.ts'
 import { writeBackup } from '../../backup/index.ts'
 import { BackupScheduler, type BackupJobs, type LastBackup } from '../../backup/schedule/index.ts'
-import { decodeJson, EMPTY_BYTES, encodeJson, errorText, showId, type Log } from '../../base/index.ts'
+import {
+  decodeJson,
+  EMPTY_BYTES,
+  encodeJson,
+  errorText,
+  showId,
+  type Log,
+} from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupFigures } from '../../server/http/index.ts'

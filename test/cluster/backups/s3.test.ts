@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { backupName } from '../../../src/backup/archive/catalog.ts'
@@ -10,7 +10,9 @@ import {
 } from '../../../src/backup/archive/index.ts'
 import { readAll } from '../../../src/backup/archive/place.ts'
 import { connect } from '../../../src/client/index.ts'
+import * as engine from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram, freePort } from '../../../src/os/index.ts'
+import { prepareRepository, repositoryAt } from '../../../src/run/backups/volumes/repository.ts'
 import { at, inPieces, NEVER, order, summed } from '../../backup/snapshot-files.ts'
 import { keelson } from '../../cli/run-keelson.ts'
 import { startProgram, temporaryDir, until } from '../processes.ts'
@@ -39,6 +41,23 @@ t.test('backups in a real S3 server', { skip }, async (t) => {
     const wrong = open('s3://bucket', { AWS_SECRET_ACCESS_KEY: 'wrong' })
     await t.rejects(wrong.list(), /GET s3:..bucket.: 403 SignatureDoesNotMatch/)
     await t.rejects(open('s3://missing').list(), /404 NoSuchBucket/)
+  })
+
+  const lacks = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
+  await t.test('restic keeps volumes under the same prefix', { skip: lacks }, async (t) => {
+    const cwd = temporaryDir(t)
+    mkdirSync(join(dir, 's3/other'))
+    writeFileSync(join(cwd, 'password'), 'correct horse')
+    writeFileSync(join(cwd, 'data'), 'rows')
+    const location = { url: 's3://other/prod', s3Endpoint, s3Region: 'test-1' }
+    const repository = await repositoryAt(location, join(cwd, 'password'), env)
+    await prepareRepository(repository, NEVER)
+    await engine.restic(repository, ['backup', ...engine.tagsFor('b', 'v'), 'data'], { cwd })
+    t.match(await engine.listSaved(repository), [{ backup: 'b', volume: 'v' }])
+    t.ok(existsSync(join(dir, 's3/other/prod/volumes/config')))
+    t.same(await listBackups(open(location.url)), [], "it is none of the store's backups")
+    const wrong = prepareRepository({ ...repository, password: 'wrong' }, NEVER)
+    await t.rejects(wrong, /wrong password/)
   })
 
   await t.test('large files go in parts, and a failed upload is aborted', async (t) => {

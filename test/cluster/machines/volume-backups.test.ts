@@ -53,7 +53,9 @@ function answers(host: Host): Promise<unknown> {
 function setHook({ kubectl }: Host, phase: string, script: string): Promise<string> {
   const key = `${phase}.hook.backup.velero.io/command`
   const patch = { metadata: { annotations: { [key]: JSON.stringify(['sh', '-c', script]) } } }
-  return kubectl('-n=default patch pod/postgres-0 -p ' + JSON.stringify(patch).replaceAll(' ', '\\u0020'))
+  return kubectl(
+    '-n=default patch pod/postgres-0 -p ' + JSON.stringify(patch).replaceAll(' ', '\\u0020'),
+  )
 }
 
 void t.test('a database survives its machines', await needsNodes(POSTGRES, 'restic'), async (t) => {
@@ -113,7 +115,7 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   t.match(names[0], /^manual-/, 'the schedule keeps a manual backup')
   t.notOk(names.includes(logged()[count - 2]), 'and prunes its own')
   const keys = readdirSync(place).find((name) => name.endsWith('.keys.tar')) ?? ''
-  t.notMatch(readFileSync(join(place, keys), 'latin1'), 'PRIVATE KEY')
+  t.notMatch(readFileSync(join(place, keys), 'latin1'), '-----BEGIN')
   const restore = ['init', `--restore=${place}`]
   await t.rejects(first.keelson(...restore), /keys are encrypted; pass its --backup-password-file/)
   await install(first, ...restore, withPassword)
@@ -138,7 +140,8 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   t.match(JSON.parse(await volume(first, 'restore')), { volumes: [{ outcome: 'present' }] })
 
   await first.kubectl('-n=default create -f -', OVERRUN)
-  const overruns = () => first.kubectl('-n=default get events --field-selector=reason=VolumeOverCapacity')
+  const overruns = () =>
+    first.kubectl('-n=default get events --field-selector=reason=VolumeOverCapacity')
   await until('an overrun is reported', async () => (await overruns()).includes('greedy'), 120_000)
   t.notMatch(await overruns(), 'postgres-0')
 })

@@ -8,21 +8,28 @@ import { restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 const FOLDER = 'volumes'
 
 /** The repository of the volumes at a place of backups. It may not exist yet. */
-export async function repositoryAt(location: Location, passwordFile: string): Promise<Repository> {
+export async function repositoryAt(
+  location: Location,
+  passwordFile: string,
+  env: NodeJS.ProcessEnv = process.env,
+): Promise<Repository> {
   const { url, s3Endpoint, s3Region } = location
   const password = await readPassword(passwordFile)
   if (!isS3Url(url)) return { url: join(url, FOLDER), password }
-  const { bucket, bucketUrl, prefix, region } = s3Address(url, s3Endpoint, s3Region, process.env)
+  const { bucket, bucketUrl, prefix, region } = s3Address(url, s3Endpoint, s3Region, env)
   // restic wants the bucket in the path, also at Amazon.
   const isInPath = new URL(bucketUrl).pathname !== '/'
   const base = isInPath ? bucketUrl : `${bucketUrl.replace(`//${bucket}.`, '//')}/${bucket}`
   // With these, restic asks no metadata service.
-  const s3 = { region, ...(await readCredentials(process.env)) }
+  const s3 = { region, ...(await readCredentials(env)) }
   return { url: `s3:${base}/${prefix}${FOLDER}`, password, s3 }
 }
 
 /** Creates the repository if there is none, and removes the locks of killed processes. */
-export async function prepareRepository(repository: Repository, signal: AbortSignal): Promise<void> {
+export async function prepareRepository(
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<void> {
   try {
     await restic(repository, ['unlock'], { signal })
   } catch (error) {

@@ -3,7 +3,6 @@ import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'
 import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
-import type { Draft } from '../../../kube/api/objects/resource.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
@@ -81,7 +80,7 @@ async function finishMove(client: KubeClient): Promise<void> {
   const found = await client.get(PersistentVolume, at)
   if (found === undefined || localVolumeOf(found)?.node !== localVolumeOf(wanted)?.node) {
     if (found !== undefined) await deleteAtOnce(client, found)
-    await client.create(PersistentVolume, wanted as Draft<PersistentVolume>)
+    await client.create(PersistentVolume, wanted)
   }
   await client.delete(ConfigMap, MOVING)
 }

@@ -48,7 +48,10 @@ export function expiredSnapshots(saved: readonly Saved[], rules: Retention): rea
 }
 
 /** Deletes the expired snapshots, and the data that only they had. */
-export async function pruneVolumes({ repository, signal }: Session, rules: Retention): Promise<void> {
+export async function pruneVolumes(
+  { repository, signal }: Session,
+  rules: Retention,
+): Promise<void> {
   const ids = expiredSnapshots(await listSaved(repository, signal), rules).map(({ id }) => id)
   if (ids.length > 0) await restic(repository, ['forget', '--prune', ...ids], { signal })
 }
