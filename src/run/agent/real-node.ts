@@ -17,7 +17,7 @@ import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
 import { stopPredecessors } from '../../kube/node/static/predecessors.ts'
 import { StaticPods } from '../../kube/node/static/static-pods.ts'
-import type { StatsReader } from '../../kube/node/streams/agent-api.ts'
+import { HttpError, type StatsReader } from '../../kube/node/streams/agent-api.ts'
 import { REVOCATION_LIST } from '../../kube/node/streams/revoked-callers.ts'
 import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
@@ -241,6 +241,8 @@ export class RealNode {
     const parts = { world: this.#world, nodeName, rootDir: flags.rootDir, runtime, pods }
     let handler: Promise<BackupHandler> | undefined
     return async (request) => {
+      // Without its pods, the agent would skip their hooks.
+      if (this.#pods === undefined) throw new HttpError(503, 'the agent is starting')
       handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
       handler.catch(() => (handler = undefined))
       return (await handler)(request)

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
@@ -44,7 +44,7 @@ void t.test('the local driver passes csi-sanity', await needsNodes('csi-sanity')
   t.ok(Number(summary?.[1]) >= 55, 'it has skipped none of the capabilities that the driver has')
 })
 
-void t.test('volumes on real nodes', await needsNodes(POSTGRES), async (t) => {
+void t.test('volumes on real nodes', await needsNodes(POSTGRES, 'restic'), async (t) => {
   const images = [TOOLS_IMAGE, await postgresImage()]
   const cluster = await clusterFor(t, { agents: 'keelson', nodes: NODES.length, images })
   const { dir } = cluster
@@ -70,11 +70,18 @@ void t.test('volumes on real nodes', await needsNodes(POSTGRES), async (t) => {
   await sql(box, 'insert into notes values (1002)')
   await expectNoRefusals(t, cluster.kubeconfig)
   await runProgram([process.execPath, MAIN, 'down', `--data-dir=${dir}`])
-  const up = await startUp(t, dir, ['--members=1', '--runtime=containerd', '--nodes=2'])
+  const place = temporaryDir(t)
+  const password = join(place, 'password')
+  writeFileSync(password, 'correct horse')
+  const backups = [`--backup-to=${place}`, '--backup-volumes', `--backup-password-file=${password}`]
+  const up = await startUp(t, dir, ['--members=1', '--runtime=containerd', '--nodes=2', ...backups])
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   box = new PodBox(t, 'db', await connectTo(up.kubeconfig, 'again', ending.signal))
   await keepsRows('keelson down and up', 1002)
+  const list = [process.execPath, MAIN, 'volume', 'list', place, `--password-file=${password}`]
+  const isSaved = async () => (await runProgram(list).catch(String)).includes('pvc-')
+  await box.until('the backup at the start has waited for the node', isSaved, 500)
 
   await sql(box, 'drop table notes')
   await box.kubectl(['scale', 'statefulset/postgres', '--replicas=0'])

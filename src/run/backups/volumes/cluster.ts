@@ -1,6 +1,6 @@
 // The local volumes of a cluster, and the agents that have them.
 import { randomUUID } from 'node:crypto'
-import { errorText } from '../../../base/index.ts'
+import { errorText, sleep } from '../../../base/index.ts'
 import { BACKUPS_ROUTE } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import type * as orders from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { LOCAL_DRIVER, NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
@@ -10,6 +10,10 @@ import { timeText } from '../../../kube/api/times.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
+
+/** A backup that was missed begins at the start of the cluster, before the agents answer. */
+const PATIENCE_MS = 30_000
+const RETRY_MS = 1000
 
 /** What a backup or a restore of volumes works with. */
 export interface Session {
@@ -55,18 +59,25 @@ export async function askAgent(
   const order: orders.Order = { ...work, repository, id: randomUUID() }
   const body = JSON.parse(JSON.stringify(order)) as JsonObject
   const path = `/api/v1/nodes/${node}/proxy/${BACKUPS_ROUTE}`
-  try {
-    for (;;) {
-      signal.throwIfAborted()
+  for (let answeredAt = realClock.now(); ;) {
+    signal.throwIfAborted()
+    try {
       const { results } = (await client.api.call('POST', path, body)) as orders.Answer
       if (results !== undefined) return results
+      answeredAt = realClock.now()
+    } catch (cause) {
+      const isFinal = [403, 404, 405].some((status) => hasStatus(cause, status))
+      if (isFinal || realClock.now() - answeredAt > PATIENCE_MS) return unreached(node, work, cause)
+      await sleep(realClock, RETRY_MS, signal)
     }
-  } catch (cause) {
-    const why = hasStatus(cause, 405) ? 'its agent is too old, so upgrade it' : errorText(cause)
-    const error = `cannot call the node ${node}: ${why}`
-    const volumes = work.type === 'save' ? work.volumes : [work.volume]
-    return volumes.map((volume) => ({ volume, outcome: 'failed', error }))
   }
+}
+
+function unreached(node: string, work: orders.Work, cause: unknown): readonly orders.Result[] {
+  const why = hasStatus(cause, 405) ? 'its agent is too old, so upgrade it' : errorText(cause)
+  const error = `cannot call the node ${node}: ${why}`
+  const volumes = work.type === 'save' ? work.volumes : [work.volume]
+  return volumes.map((volume) => ({ volume, outcome: 'failed', error }))
 }
 
 /** Tells the user of a result, and leaves an Event on the volume's claim if it has failed. */
