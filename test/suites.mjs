@@ -120,6 +120,7 @@ export const ALONE = [
   'cluster/server-process',
   'verify/bench/',
   'verify/chaos/chaos',
+  'verify/chaos/machines/faults',
   'verify/chaos/overload',
 ]
 

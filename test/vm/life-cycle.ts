@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { errorText } from '../../src/base/index.ts'
 import { findProgram, runProgram } from '../../src/os/index.ts'
-import { writeLocalImage } from '../../src/verify/bench/index.ts'
+import { writeLocalImage } from '../../src/verify/workloads/local-image.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { Vm } from './vm.ts'
 

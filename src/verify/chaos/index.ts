@@ -5,6 +5,7 @@
  * from a seeded schedule, heals the cluster, and passes the recorded history to the judges.
  *
  * - `faults/`: the schedule, and the faults of processes, network, disks and clocks.
+ * - `machines/`: `--machines`, a run on a whole cluster with real containers.
  * - `report/`: the evidence files and the HTML timeline.
  *
  * The schedule depends only on the seed, and every fault is undone. A failed run keeps its

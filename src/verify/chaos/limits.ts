@@ -54,3 +54,9 @@ export const SLOW_DISK_MS_MAX = 200
 
 /** The largest clock offset, in either direction. */
 export const CLOCK_MS_MAX = 3_600_000
+
+/** The most machines of a run. */
+export const MACHINES_MAX = 9
+
+/** The longest run on machines. Its judges keep every version of every object in memory. */
+export const MACHINE_MINUTES_MAX = 120

@@ -5,13 +5,15 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { errorText } from '../../base/index.ts'
 import type { Release } from '../../run/local-cluster/index.ts'
 import { showJudged, type Judged } from '../judge/judged-counts.ts'
-import { CLIENTS_MAX, RECOVERY_MS } from './limits.ts'
+import { CLIENTS_MAX, MACHINES_MAX, MACHINE_MINUTES_MAX, RECOVERY_MS } from './limits.ts'
+import { factsOf, type MachineResult } from './machines/result.ts'
+import { MACHINE_FAULT_KINDS } from './machines/schedule.ts'
 import { hasDesktop, openFile } from './report/open-file.ts'
 import { rejudge } from './rejudge.ts'
 import { verdictLines } from './report/verdict.ts'
 import { verdictOf, type ChaosResult, type Verdict } from './result.ts'
 import { runRounds } from './rounds.ts'
-import { FAULT_KINDS, OTHER_FLAGS, PROCESS_FAULTS, type FaultKind } from './faults/schedule.ts'
+import { FAULT_KINDS, OTHER_FLAGS, PROCESS_FAULTS } from './faults/schedule.ts'
 import { readEvidence, TIMELINE_FILE } from './report/timeline-evidence.ts'
 import { timelinePage } from './report/timeline-page.ts'
 import { etcdProgram, keelsonBuild, refuseFolder, wholeNumber } from './usage.ts'
@@ -29,7 +31,8 @@ Exit status:
   0  nothing was violated
   1  a check failed; the evidence is kept
   2  invalid arguments
-  3  inconclusive: too few operations were answered, or no fault was injected`
+  3  inconclusive: too few operations were answered, no fault was injected, or the machines
+     could not be set up`
 
 interface Flags {
   readonly seed?: number
@@ -37,7 +40,8 @@ interface Flags {
   readonly minutes?: number
   readonly members: number
   readonly clients: number
-  readonly faults?: readonly FaultKind[]
+  readonly machines?: number
+  readonly faults?: readonly string[]
   readonly report: string
   readonly peerBin?: string
   readonly otherBuild?: string
@@ -76,15 +80,25 @@ function program(end: (status: number) => void): Command {
         .conflicts('seconds'),
     )
     .option('--members <n>', 'number of members', wholeNumber, 3)
-    .option('--clients <n>', 'number of concurrent clients', clients, 6)
+    .option('--clients <n>', 'number of concurrent clients', upTo(CLIENTS_MAX), 6)
+    .addOption(
+      new Option(
+        '--machines <n>',
+        'test a Kubernetes cluster of this many machines in namespaces instead, with real ' +
+          'containers; needs root',
+      )
+        .argParser(upTo(MACHINES_MAX))
+        .conflicts(['members', 'clients', 'peerBin', 'auth']),
+    )
     .option(
       '--faults <kinds>',
-      `comma-separated faults: ${FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
+      `comma-separated faults: ${FAULT_KINDS.join(' ')}; with --machines: ` +
+        `${MACHINE_FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
       kinds,
     )
     .option(
       '--report <dir>',
-      'directory in which to create chaos-<seed>, the report folder',
+      'directory in which to create chaos-<seed> or machines-<seed>, the report folder',
       'artifacts',
     )
     .option(
@@ -124,9 +138,11 @@ function program(end: (status: number) => void): Command {
   return chaos
 }
 
-function clients(text: string): number {
-  if (wholeNumber(text) <= CLIENTS_MAX) return Number(text)
-  throw new InvalidArgumentError(`expected at most ${CLIENTS_MAX}`)
+function upTo(most: number): (text: string) => number {
+  return (text) => {
+    if (wholeNumber(text) <= most) return Number(text)
+    throw new InvalidArgumentError(`expected at most ${most}`)
+  }
 }
 
 function minutes(text: string): number {
@@ -134,13 +150,12 @@ function minutes(text: string): number {
   throw new InvalidArgumentError('expected a positive number')
 }
 
-function kinds(text: string): readonly FaultKind[] {
-  if (text === 'none') return []
-  return text.split(',').map((name) => {
-    const kind = FAULT_KINDS.find((known) => known === name)
-    if (kind === undefined) throw new InvalidArgumentError(`unknown fault ${name}; see --help`)
-    return kind
-  })
+function kinds(text: string): readonly string[] {
+  const names = text === 'none' ? [] : text.split(',')
+  const known: readonly string[] = [...FAULT_KINDS, ...MACHINE_FAULT_KINDS]
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown === undefined) return names
+  throw new InvalidArgumentError(`unknown fault ${unknown}; see --help`)
 }
 
 function summary(result: ChaosResult): string {
@@ -158,12 +173,23 @@ function summary(result: ChaosResult): string {
     `recovery     ${recovery} (limit ${RECOVERY_MS} ms)`,
     `faults       ${faults.join(', ') || 'none'}`,
     ...(result.keysUndecided.length === 0 ? [] : [`undecided    ${result.keysUndecided.join()}`]),
+    ...endLines(result),
+  ].join('\n')
+}
+
+function machineSummary(result: MachineResult): string {
+  const facts = Object.entries(factsOf(result)).map(([name, text]) => name.padEnd(13) + text)
+  return [...facts, ...endLines(result)].join('\n')
+}
+
+function endLines(result: ChaosResult | MachineResult): readonly string[] {
+  return [
     ...verdictLines(result),
     ...(verdictOf(result) === 'passed' || result.artifacts === undefined
       ? []
       : [`evidence in ${result.artifacts}`]),
     `timeline     ${resolve(result.timeline)}`,
-  ].join('\n')
+  ]
 }
 
 function alsoJudged(judged: Judged): string {
@@ -171,40 +197,84 @@ function alsoJudged(judged: Judged): string {
 }
 
 async function run(flags: Flags): Promise<number> {
-  const possible: readonly FaultKind[] = flags.peerBin === undefined ? FAULT_KINDS : PROCESS_FAULTS
-  const { faults = possible } = flags
-  const impossible = faults.filter((kind) => !possible.includes(kind))
-  if (impossible.length > 0) {
-    const text = `${impossible.join()} cannot be injected into etcd; supported: ${possible.join()}`
-    console.error(`keelson chaos: --faults: ${text}`)
-    return EXIT_USAGE
-  }
-  const wrong = refuseFolder(flags.report)
+  const wrong = (await refusalOf(flags))?.join(': ')
   if (wrong !== undefined) {
-    console.error(`keelson chaos: --report: ${wrong}`)
+    console.error(`keelson chaos: ${wrong}`)
     return EXIT_USAGE
   }
-  const stop = stopOnSignal()
-  const options = {
+  const { machines } = flags
+  const result = machines === undefined ? await onMembers(flags) : await onMachines(flags, machines)
+  if (result instanceof Error) {
+    console.error(`keelson chaos: ${result.message}`)
+    return EXIT_STATUSES.inconclusive
+  }
+  if (flags.output === 'json') console.log(JSON.stringify(result))
+  else console.log('machines' in result ? machineSummary(result) : summary(result))
+  if (flags.open ?? hasDesktop()) await openFile(resolve(result.timeline))
+  return EXIT_STATUSES[verdictOf(result)]
+}
+
+/** The flag with which a run is impossible, and the cause. */
+async function refusalOf(flags: Flags): Promise<readonly [string, string] | undefined> {
+  const [target, possible]: [string, readonly string[]] =
+    flags.machines !== undefined
+      ? ['machines', MACHINE_FAULT_KINDS]
+      : flags.peerBin === undefined
+        ? ['members', FAULT_KINDS]
+        : ['etcd', PROCESS_FAULTS]
+  const impossible = (flags.faults ?? []).filter((kind) => !possible.includes(kind)).join()
+  if (impossible !== '') {
+    const text = `${impossible} cannot be injected into ${target}; supported: ${possible.join()}`
+    return ['--faults', text]
+  }
+  const folder = refuseFolder(flags.report)
+  if (folder !== undefined) return ['--report', folder]
+  if (flags.machines === undefined) return undefined
+  if (secondsOf(flags) > MACHINE_MINUTES_MAX * 60) {
+    return ['--machines', `a run takes at most ${MACHINE_MINUTES_MAX} minutes; use more seeds`]
+  }
+  const obstacle = await (await import('./machines/site.ts')).siteObstacle()
+  return obstacle === undefined ? undefined : ['--machines', obstacle]
+}
+
+function secondsOf({ minutes: given, seconds }: Flags): number {
+  return given === undefined ? seconds : Math.ceil(given * 60)
+}
+
+/** The options of both kinds of run. */
+function commonOptions<Kind extends string>(flags: Flags, possible: readonly Kind[]) {
+  return {
     seed: flags.seed ?? randomInt(1, 1_000_000),
-    seconds: flags.minutes === undefined ? flags.seconds : Math.ceil(flags.minutes * 60),
+    seconds: secondsOf(flags),
+    kinds: possible.filter((kind) => flags.faults?.includes(kind) ?? true),
+    dir: flags.report,
+    keep: flags.keep === true,
+    signal: stopOnSignal(),
+  }
+}
+
+function onMembers(flags: Flags): Promise<ChaosResult> {
+  const options = {
+    ...commonOptions(flags, flags.peerBin === undefined ? FAULT_KINDS : PROCESS_FAULTS),
     members: flags.members,
     clients: flags.clients,
-    kinds: faults,
     program: flags.peerBin,
     other: flags.otherBuild === undefined ? OTHER_RELEASE : { program: flags.otherBuild },
     auth: flags.auth,
-    dir: flags.report,
-    keep: flags.keep === true,
-    signal: stop,
   }
-  const result = await runRounds(options, (round) => {
+  return runRounds(options, (round) => {
     if (flags.output === 'text') console.log(`${summary(round)}\n`)
   })
-  if (flags.output === 'json') console.log(JSON.stringify(result))
-  else console.log(summary(result))
-  if (flags.open ?? hasDesktop()) await openFile(resolve(result.timeline))
-  return EXIT_STATUSES[verdictOf(result)]
+}
+
+async function onMachines(flags: Flags, machines: number): Promise<MachineResult | Error> {
+  const { runMachineChaos } = await import('./machines/run.ts')
+  const options = commonOptions(flags, MACHINE_FAULT_KINDS)
+  const tell = (progress: string): void => console.error(`seed ${options.seed}: ${progress}`)
+  const { otherBuild } = flags
+  return runMachineChaos({ ...options, machines, otherBuild, preloads: [], tell }).catch(
+    (cause: unknown) => new Error(errorText(cause), { cause }),
+  )
 }
 
 /**

@@ -2,7 +2,12 @@ import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText, seededRandom, SILENT_LOG } from '../../base/index.ts'
-import type { MemberState, OperationRecord, WatchRecord } from '../judge/index.ts'
+import {
+  encodeRecord,
+  type MemberState,
+  type OperationRecord,
+  type WatchRecord,
+} from '../judge/index.ts'
 import type { Release } from '../../run/local-cluster/index.ts'
 import type { RunEvidence } from '../judge/run-evidence.ts'
 import { readAccess, readMember, runClient, type WorkloadContext } from '../workloads/index.ts'
@@ -109,7 +114,7 @@ class ChaosRun {
       nextId: () => (ids += 1),
       recorder: (record) => {
         this.#records.push(record)
-        this.#artifacts.record(record)
+        this.#artifacts.append(encodeRecord(record))
       },
     }
     const slowly = { ...context, thinkMs: SIDE_THINK_MS }

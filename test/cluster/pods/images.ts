@@ -1,4 +1,4 @@
-import type { LocalImage } from '../../../src/verify/bench/index.ts'
+import type { LocalImage } from '../../../src/verify/workloads/local-image.ts'
 
 /** busybox, socat, and a set-user-ID `id`. */
 export const TOOLS = 'keelson.test/tools:1'

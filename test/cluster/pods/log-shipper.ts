@@ -6,7 +6,7 @@ import type { Test } from 'tap'
 import { DaemonSet } from '../../../src/kube/api/generated/apps.ts'
 import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
 import { findProgram } from '../../../src/os/index.ts'
-import type { LocalImage } from '../../../src/verify/bench/index.ts'
+import type { LocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 
 /** rsyslogd, by the name that `.ci/tools` gives the one with the module for Kubernetes. */

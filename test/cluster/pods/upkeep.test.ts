@@ -12,7 +12,7 @@ import {
 import { isTrue } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady, isTerminal } from '../../../src/kube/api/objects/pods.ts'
 import { runProgram } from '../../../src/os/index.ts'
-import { writeLocalImage } from '../../../src/verify/bench/index.ts'
+import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { temporaryDir } from '../processes.ts'
 import { TOOLS, TOOLS_IMAGE } from './images.ts'
 import { onNode, SETTINGS_CHECKS, SETTINGS_FLAGS, type Check } from './node-settings.ts'

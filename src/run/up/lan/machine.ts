@@ -61,9 +61,10 @@ export class Machine {
   readonly ip: string
   /** Holds the logs and the machine's /var/lib. It has the same path inside. */
   readonly dir: string
+  /** The name of its port on the LAN's bridge. */
+  readonly link: string
   readonly #spec: MachineSpec
   readonly #host: MachineHost
-  readonly #link: string
   readonly #cgroups: readonly string[]
   readonly #services: MachineSpec['services']
   #boot: Boot | undefined
@@ -77,7 +78,7 @@ export class Machine {
     this.dir = dir
     this.#spec = spec
     this.#host = host
-    this.#link = `veth${spec.index}`
+    this.link = `veth${spec.index}`
     this.#cgroups = host.cgroups.folders.map((folder) => join(folder, spec.name))
     const containerd = ['containerd', '--config', containerdConfigFile(dir)]
     this.#services = { containerd, ...spec.services }
@@ -156,7 +157,7 @@ export class Machine {
 
   async #setIsolated(isIsolated: boolean): Promise<void> {
     if (this.#boot === undefined) throw new Error(`${this.name} is not running`)
-    await this.#ip(`link set ${this.#link} ${isIsolated ? 'nomaster' : `master ${BRIDGE}`}`)
+    await this.#ip(`link set ${this.link} ${isIsolated ? 'nomaster' : `master ${BRIDGE}`}`)
     this.#isIsolated = isIsolated
   }
 
@@ -214,8 +215,8 @@ export class Machine {
     const { sandboxImage, mirrorPort } = this.#spec
     const peer = `name eth0 address ${macOf(this.ip)} netns ${pid}`
     await this.#ip(
-      `link add ${this.#link} type veth peer ${peer}`,
-      `link set ${this.#link} master ${BRIDGE} up`,
+      `link add ${this.link} type veth peer ${peer}`,
+      `link set ${this.link} master ${BRIDGE} up`,
     )
     const folders = cgroups.scope === undefined ? this.#cgroups : [await cgroupOf(pid)]
     await Promise.all(folders.map(delegateControllers))
@@ -261,7 +262,7 @@ export class Machine {
     this.#isIsolated = false
     await Promise.all([
       // The kernel deletes the link too, but possibly after the next start needs its name.
-      this.#ip(`link delete ${this.#link}`).catch(() => undefined),
+      this.#ip(`link delete ${this.link}`).catch(() => undefined),
       runProgram(['sh', '-c', removalScript(this.#cgroups)]),
     ])
   }

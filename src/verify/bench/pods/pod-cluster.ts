@@ -12,7 +12,7 @@ import type { Contender } from '../contender.ts'
 import { assemble } from './assembled.ts'
 import { launchUp } from './keelson-up.ts'
 import type { Launched } from './launched.ts'
-import { writeLocalImage, type LocalImage } from './local-image.ts'
+import { writeLocalImage, type LocalImage } from '../../workloads/local-image.ts'
 
 /** Whose parts a cluster with real nodes is made of. With only Keelson's, it is `keelson up`. */
 export interface PodClusterSpec {

@@ -75,8 +75,8 @@ export type FaultKind = (typeof LANES)[number][number]
 export const FAULT_KINDS: readonly FaultKind[] = LANES.flat()
 
 /** One fault. */
-export interface FaultStep {
-  readonly kind: FaultKind
+export interface FaultStep<Kind extends string = FaultKind> {
+  readonly kind: Kind
   /** The pause before this fault, counted from when the lane's previous fault is fully undone. */
   readonly calmMs: number
   readonly lastsMs: number
@@ -101,19 +101,27 @@ export function makeSchedule(
 ): readonly Lane[] {
   return LANES.map((all: readonly FaultKind[], number) => {
     const wanted = all.filter((kind) => kinds.includes(kind))
-    return makeLane(seededRandom(seed * LANES.length + number), seconds * 1000, wanted)
+    const times = (random: Random) => ({
+      calmMs: between(random, CALM_MS),
+      lastsMs: between(random, FAULT_MS),
+    })
+    return makeLane(seededRandom(seed * LANES.length + number), seconds * 1000, wanted, times)
   })
 }
 
 /** Draws as many faults as fit before `endMs`, assuming that undoing takes no time. */
-function makeLane(random: Random, endMs: number, kinds: readonly FaultKind[]): FaultStep[] {
-  const steps: FaultStep[] = []
+export function makeLane<Kind extends string>(
+  random: Random,
+  endMs: number,
+  kinds: readonly Kind[],
+  times: (random: Random, drawn: number) => Pick<FaultStep, 'calmMs' | 'lastsMs'>,
+): FaultStep<Kind>[] {
+  const steps: FaultStep<Kind>[] = []
   // Every kind occurs once before any repeats.
-  let deck: FaultKind[] = []
+  let deck: Kind[] = []
   let timeMs = 0
   while (kinds.length > 0) {
-    const calmMs = between(random, CALM_MS)
-    const lastsMs = between(random, FAULT_MS)
+    const { calmMs, lastsMs } = times(random, steps.length)
     timeMs += calmMs + lastsMs
     if (timeMs > endMs) break
     if (deck.length === 0) deck = [...kinds]
@@ -124,6 +132,7 @@ function makeLane(random: Random, endMs: number, kinds: readonly FaultKind[]): F
   return steps
 }
 
-function between(random: Random, range: { shortest: number; longest: number }): number {
+/** A whole number in the range, without its upper end. */
+export function between(random: Random, range: { shortest: number; longest: number }): number {
   return range.shortest + random.below(range.longest - range.shortest)
 }

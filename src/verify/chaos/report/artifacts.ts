@@ -2,7 +2,6 @@ import { createWriteStream, mkdirSync, readdirSync, rmSync, type WriteStream } f
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
-import { encodeRecord, type OperationRecord } from '../../judge/index.ts'
 import { TIMELINE_FILE } from './timeline-evidence.ts'
 
 /** The directory that holds a run's evidence. */
@@ -18,9 +17,9 @@ export class Artifacts {
     this.#history = createWriteStream(join(dir, 'history.jsonl'))
   }
 
-  /** Appends to `history.jsonl` as the run goes on. */
-  record(record: OperationRecord): void {
-    this.#history.write(`${encodeRecord(record)}\n`)
+  /** Appends a line to `history.jsonl` as the run goes on. */
+  append(line: string): void {
+    this.#history.write(`${line}\n`)
   }
 
   /** Writes a JSON file, or one of JSON lines for a list. */

@@ -70,7 +70,7 @@ legend { float: left; margin-right: 1rem; color: var(--faint) }
 }
 @container (max-width: 2.6rem) { .bar span { display: none } }
 .leader { background: var(--leader) }
-.follower { background: var(--follower) }
+.follower, .ready { background: var(--follower) }
 .follower span, .silent span { color: var(--text) }
 .silent { background: var(--silent) }
 .paused { background: var(--paused) }

@@ -20,7 +20,7 @@ export interface TimelineEvent extends Stretch {
 
 /** An interval in the lane of a member or watch. */
 export interface Phase extends Stretch {
-  readonly look: ConditionChange['condition'] | 'late'
+  readonly look: ConditionChange['condition'] | 'late' | 'ready'
   readonly text: string
 }
 
@@ -36,6 +36,10 @@ export interface Timeline {
   /** Sorted by start time. */
   readonly happenings: readonly TimelineEvent[]
   readonly members: readonly Lane[]
+}
+
+/** A run on members, which also shows how late its watches were. */
+export interface MemberTimeline extends Timeline {
   readonly watches: readonly Lane[]
 }
 
@@ -71,7 +75,7 @@ const FAULTS: Readonly<Record<FaultKind, string>> = {
 }
 
 /** Builds the timeline from a run's evidence. */
-export function timelineOf(evidence: TimelineEvidence): Timeline {
+export function timelineOf(evidence: TimelineEvidence): MemberTimeline {
   const { faults, notes, records, result, stands, watches } = evidence
   const endMs = endOf(evidence)
   const happenings: readonly TimelineEvent[] = [

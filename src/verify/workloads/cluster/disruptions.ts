@@ -79,7 +79,10 @@ async function evictable(client: KubeClient): Promise<readonly Pod[]> {
 }
 
 /** The pauses let a budget's controller act between two evictions, on whatever it has seen. */
-async function evictAll({ client, clock, random }: User, pods: readonly Pod[]): Promise<void> {
+export async function evictAll(
+  { client, clock, random }: Pick<User, 'client' | 'clock' | 'random'>,
+  pods: readonly Pod[],
+): Promise<void> {
   for (const { metadata } of pods) {
     const { namespace, name, uid } = metadata
     const eviction = {

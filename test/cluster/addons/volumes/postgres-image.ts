@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram, runProgram } from '../../../../src/os/index.ts'
-import type { LocalImage } from '../../../../src/verify/bench/index.ts'
+import type { LocalImage } from '../../../../src/verify/workloads/local-image.ts'
 
 /** The server that `.ci/tools` installs. */
 export const POSTGRES = 'postgres18'

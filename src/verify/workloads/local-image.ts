@@ -11,8 +11,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { writeImageArchive } from '../../../kube/addons/images/write-archive.ts'
-import { findProgram, runProgram } from '../../../os/index.ts'
+import { writeImageArchive } from '../../kube/addons/images/write-archive.ts'
+import { findProgram, runProgram } from '../../os/index.ts'
 
 const BASE_FILES = {
   'etc/passwd': 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n',

@@ -1,0 +1,217 @@
+import { durationText, errorText, sleep } from '../../../base/index.ts'
+import { realClock, runProgram } from '../../../os/index.ts'
+import { MAIN } from '../../../run/program-path.ts'
+import type { FaultStep } from '../faults/schedule.ts'
+import { CLOCK_MS_MAX } from '../limits.ts'
+import type { Stretch } from '../service.ts'
+import { DISK, type Host, type Program } from './host.ts'
+import type { MachineFault } from './schedule.ts'
+import type { Site } from './site.ts'
+
+const REPAIR_MS = 120_000
+const LOOK_MS = 100
+const BALLAST = `${DISK}/ballast`
+const FILL_DISK = `free=$(df --output=avail -B1 ${DISK} | tail -1)
+fallocate --length $((free - 1000000)) ${BALLAST}
+cat /dev/zero >>${BALLAST} 2>/dev/null || true`
+
+/** A fault that was injected. */
+export interface MachineHit extends Stretch {
+  readonly kind: MachineFault
+  readonly machines: readonly string[]
+  readonly text: string
+}
+
+/** What a fault works with. */
+interface Scene {
+  readonly site: Site
+  /** The machines that are on, the chosen one first. */
+  readonly hosts: readonly [Host, ...Host[]]
+  readonly step: FaultStep<MachineFault>
+  /** Resolves when the fault has lasted its time, or the run ends. */
+  readonly hold: () => Promise<void>
+  /** The `main.js` that the next upgrade installs. */
+  readonly nextBuild: () => string
+}
+
+/** Injects a fault and undoes it. Resolves with what it did; with nothing if it had no target. */
+type Inject = (scene: Scene) => Promise<readonly [text: string, ...hosts: Host[]] | undefined>
+
+const TITLES: Readonly<Record<Program, string>> = {
+  service: 'the service',
+  controlPlane: 'the control plane',
+  agent: 'the agent',
+  containerd: 'containerd',
+}
+
+const FAULTS: Readonly<Record<MachineFault, Inject>> = {
+  killService: kill('service'),
+  killControlPlane: kill('controlPlane'),
+  killAgent: kill('agent'),
+  killContainerd: kill('containerd'),
+  pauseService: pause('service'),
+  pauseControlPlane: pause('controlPlane'),
+  pauseAgent: pause('agent'),
+  pauseContainerd: pause('containerd'),
+  isolate: partition('cut off', (own) => [`iifname ${own}`, `oifname ${own}`]),
+  mute: partition('mute', (own) => [`iifname ${own}`]),
+  deafen: partition('deafen', (own) => [`oifname ${own}`]),
+  splitPair: partition('split', (own, next) => [
+    `iifname ${own} oifname ${next}`,
+    `iifname ${next} oifname ${own}`,
+  ]),
+  flushFirewall,
+  async shiftClock({ hosts: [host], step, hold }) {
+    // The digits of `pick` that did not choose the machine.
+    const seconds = Math.round((((step.pick * 1000) % 2) - 1) * (CLOCK_MS_MAX / 1000))
+    await host.shiftClock(seconds * 1000)
+    await hold()
+    await host.shiftClock(0)
+    const by = `${durationText(Math.abs(seconds) * 1000)} ${seconds < 0 ? 'back' : 'ahead'}`
+    return [`shift the clock ${by} on`, host]
+  },
+  cutPower: ({ hosts: [host], hold }) => cutPower([host], hold),
+  cutAllPower: ({ hosts, hold }) => cutPower(hosts, hold),
+  async fillDisk({ hosts: [host], hold }) {
+    await host.shell(FILL_DISK)
+    await hold()
+    await host.shell(`rm ${BALLAST}`)
+    return ['fill the disk of', host]
+  },
+  upgrade,
+}
+
+/** Runs the lanes of a schedule against a site. */
+export class MachineFaults {
+  readonly hits: MachineHit[] = []
+  readonly #site: Site
+  readonly #builds: readonly string[]
+  readonly #now: () => number
+  #upgrades = 0
+
+  /** Upgrades go to `otherBuild` and back. Without it, they install this build again. */
+  constructor(site: Site, otherBuild: string | undefined, now: () => number) {
+    this.#site = site
+    this.#builds = [otherBuild ?? MAIN, MAIN]
+    this.#now = now
+  }
+
+  /** Injects one fault after the other until the signal aborts, and undoes each. */
+  async runLane(steps: readonly FaultStep<MachineFault>[], signal: AbortSignal): Promise<void> {
+    const wait = (ms: number) => sleep(realClock, ms, signal).catch(() => undefined)
+    const nextBuild = (): string => this.#builds[this.#upgrades++ % 2] ?? MAIN
+    for (const step of steps) {
+      await wait(step.calmMs)
+      while (!signal.aborted && !this.#site.hosts.some(({ isOn }) => isOn)) await wait(LOOK_MS)
+      const on = this.#site.hosts.filter(({ isOn }) => isOn)
+      const at = Math.floor(step.pick * on.length)
+      const [first, ...others] = [...on.slice(at), ...on.slice(0, at)]
+      if (signal.aborted || first === undefined) return
+      const hold = () => wait(step.lastsMs)
+      await this.#inject({ site: this.#site, hosts: [first, ...others], step, hold, nextBuild })
+    }
+  }
+
+  async #inject(scene: Scene): Promise<void> {
+    const { kind } = scene.step
+    const fromMs = this.#now()
+    const done = await FAULTS[kind](scene).catch((cause: unknown) => {
+      throw new Error(`the fault ${kind} failed: ${errorText(cause)}`, { cause })
+    })
+    if (done === undefined) return
+    const [action, ...hosts] = done
+    const machines = hosts.map(({ name }) => name)
+    const text = `${action} ${machines.join(' and ')}`
+    this.hits.push({ kind, fromMs, toMs: this.#now(), machines, text })
+  }
+}
+
+function kill(program: Program): Inject {
+  return async ({ hosts }) => {
+    const found = await find(hosts, program)
+    if (found === undefined) return undefined
+    signal(found.pid, 'SIGKILL')
+    return [`kill ${TITLES[program]} of`, found.host]
+  }
+}
+
+function pause(program: Program): Inject {
+  return async ({ hosts, hold }) => {
+    const found = await find(hosts, program)
+    if (found === undefined) return undefined
+    signal(found.pid, 'SIGSTOP')
+    await hold()
+    // After a power cut, the pid may be that of a stranger.
+    if ((await found.host.machine.pids()).includes(found.pid)) signal(found.pid, 'SIGCONT')
+    return [`pause ${TITLES[program]} of`, found.host]
+  }
+}
+
+async function find(
+  hosts: readonly Host[],
+  wanted: Program,
+): Promise<{ readonly host: Host; readonly pid: number } | undefined> {
+  for (const host of hosts) {
+    const found = (await host.processes()).find(({ program }) => program === wanted)
+    if (found !== undefined) return { host, pid: found.pid }
+  }
+  return undefined
+}
+
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name)
+  } catch {
+    // Another fault has just ended the process.
+  }
+}
+
+/** Drops frames between machines. The clients at the LAN's gateway still reach all of them. */
+function partition(action: string, matches: (own: string, next: string) => string[]): Inject {
+  return async ({ site: { lan }, hosts: [own, next], hold }) => {
+    if (next === undefined) return undefined
+    const nft = (input: string) => runProgram([...lan.enter, 'nft', '-f', '-'], { input })
+    const rules = matches(own.machine.link, next.machine.link).map((match) => `${match} drop;`)
+    const chain = `chain forward { type filter hook forward priority 0; ${rules.join(' ')} }`
+    await nft(`table bridge chaos { ${chain}; }\n`)
+    await hold()
+    await nft('delete table bridge chaos\n')
+    return action === 'split' ? [action, own, next] : [action, own]
+  }
+}
+
+/** Lasts until the agent has put the tables back, since policies do not hold until then. */
+async function flushFirewall({ hosts: [host] }: Scene): ReturnType<Inject> {
+  const tables = (): Promise<string[]> =>
+    host.shell('nft list tables').then(
+      (text) => text.split('\n').filter((line) => line.includes('keelson')),
+      () => [],
+    )
+  const before = await tables()
+  if (before.length === 0) return undefined
+  // A power cut may come first, and has the same effect.
+  await host.shell('nft flush ruleset').catch(() => undefined)
+  const end = realClock.now() + REPAIR_MS
+  while (realClock.now() < end) {
+    const now = await tables()
+    if (before.every((table) => now.includes(table))) break
+    await sleep(realClock, LOOK_MS)
+  }
+  return ['flush the firewall of', host]
+}
+
+async function cutPower(hosts: readonly Host[], hold: Scene['hold']): ReturnType<Inject> {
+  await Promise.all(hosts.map((host) => host.cutPower()))
+  await hold()
+  await Promise.all(hosts.map(({ machine }) => machine.start()))
+  return ['cut the power of', ...hosts]
+}
+
+/** The command refuses while another fault keeps a member down, and operators then insist. */
+async function upgrade({ site: { hosts }, nextBuild }: Scene): ReturnType<Inject> {
+  const build = nextBuild()
+  for (const host of hosts) {
+    await host.keelson(['upgrade'], build).catch(() => host.keelson(['upgrade', '--force'], build))
+  }
+  return ['upgrade', ...hosts]
+}

@@ -1,0 +1,26 @@
+// What pods leave on a machine if nobody cleans up.
+import { OWN_SOCKET } from '../../../run/containerd/own-containerd.ts'
+import { DISK, type Host } from './host.ts'
+
+/** Shell commands that list one kind of thing, a line each. */
+const LISTS = {
+  container: `ctr --address ${OWN_SOCKET} --namespace k8s.io containers list --quiet`,
+  link: "ip -oneline link show type veth | cut -d' ' -f2 | grep -v ^eth0",
+  'network namespace': 'ls /run/netns',
+  mount: `cut -d' ' -f5 /proc/self/mountinfo | grep -E '^(${DISK}/.*/|/run/keelson/containerd/)'`,
+  folder: `ls -d ${DISK}/pods/* ${DISK}/volumes/* /var/log/pods/* /var/log/containers/*`,
+  'reserved address': `find /var/lib/cni/networks /run/keelson ${DISK} -name '10.*.*.*' -type f`,
+  cgroup: "find /sys/fs/cgroup -type d -name '*pod*-*' -printf '%f\\n' | sort -u",
+  // The table of the policies alternates between two names.
+  'line of nft': "nft --stateless list ruleset | sed 's/policies-2 /policies /'",
+}
+
+/** One line for each thing that pods and Services make a machine hold, and for each process. */
+export async function inventoryOf(host: Host): Promise<readonly string[]> {
+  const processes = (await host.processes()).filter(({ line, program }) => line && !program)
+  const script = Object.entries(LISTS)
+    .map(([kind, list]) => `{ ${list}; } 2>/dev/null | sed -n 's/^\\s*\\(.\\)/${kind} \\1/p'`)
+    .join('\n')
+  const things = (await host.shell(script)).split('\n')
+  return [...things, ...processes.map(({ line }) => `process ${line}`)]
+}

@@ -1,0 +1,85 @@
+// The timeline of a run on machines. Pure.
+import { groupBy } from '../../../base/index.ts'
+import { bars, cuts, keyItem, lane, pageOf, phases, rates } from '../report/timeline-parts.ts'
+import type { Lane, Phase, Timeline } from '../report/timeline.ts'
+import { factsOf, type MachineEvidence, type MachineResult, type Sighting } from './result.ts'
+import { laneOf } from './schedule.ts'
+import type { Request } from './traffic.ts'
+
+const SLICES_MAX = 300
+const SLICE_MS_MIN = 1000
+
+/** Renders the run as a self-contained HTML page. */
+export function machinePage(result: MachineResult, evidence: MachineEvidence): string {
+  const { endMs, requests } = evidence
+  const timeline = timelineOf(evidence)
+  const holders = lanesOf(evidence.holders, endMs, (state) => (state ? 'leader' : 'silent'))
+  return pageOf({
+    title: `Chaos on machines ${result.seed}`,
+    findings: result,
+    facts: factsOf(result),
+    timeline,
+    lanes: [
+      lane('Processes', bars(timeline, 'process')),
+      lane('Network, clocks', bars(timeline, 'network')),
+      lane('Power, disks, upgrades', bars(timeline, 'machine')),
+      ...timeline.members.map((one) => lane(one.name, phases(one, endMs) + cuts(one, timeline))),
+      ...holders.map((one) => lane(one.name, phases(one, endMs))),
+      requestLane('Web requests', 'web', requests, endMs),
+      requestLane('Records', 'records', requests, endMs),
+    ],
+    legend: [
+      keyItem('ready', 'the Node is ready'),
+      keyItem('silent', 'the Node is not ready'),
+      keyItem('down', 'no power'),
+      keyItem('cut', 'affected by a fault of the network or its clock'),
+      keyItem('leader', "holds the controllers' Lease"),
+      keyItem('gap', 'failed requests'),
+    ],
+  })
+}
+
+function timelineOf({ endMs, hits, problems, nodes }: MachineEvidence): Timeline {
+  const happenings = [
+    ...hits.map((hit) => ({ ...hit, kind: laneOf(hit.kind), members: hit.machines })),
+    ...problems.map(({ atMs, text }) => {
+      return { kind: 'problem' as const, fromMs: atMs, toMs: atMs, text, members: [] }
+    }),
+  ]
+  const outages = (name: string): readonly Phase[] =>
+    hits
+      .filter(({ kind, machines }) => kind.endsWith('Power') && machines.includes(name))
+      .map(({ fromMs, toMs }) => ({ fromMs, toMs, look: 'down', text: 'no power' }))
+  const members = lanesOf(nodes, endMs, (state) => (state === 'ready' ? 'ready' : 'silent')).map(
+    (one) => ({ ...one, phases: [...one.phases, ...outages(one.name)] }),
+  )
+  return { endMs, happenings: happenings.toSorted((a, b) => a.fromMs - b.fromMs), members }
+}
+
+function lanesOf(
+  sightings: readonly Sighting[],
+  endMs: number,
+  lookOf: (state: string) => Phase['look'],
+): readonly Lane[] {
+  return [...groupBy(sightings, ({ subject }) => subject)].map(([name, all]) => ({
+    name,
+    phases: all.map(({ atMs, state }, at) => {
+      return { fromMs: atMs, toMs: all[at + 1]?.atMs ?? endMs, look: lookOf(state), text: state }
+    }),
+  }))
+}
+
+function requestLane(
+  name: string,
+  load: Request['load'],
+  requests: readonly Request[],
+  endMs: number,
+): string {
+  const count = Math.max(1, Math.min(SLICES_MAX, Math.floor(endMs / SLICE_MS_MIN)))
+  const slices = Array.from({ length: count }, () => ({ ok: 0, errors: 0 }))
+  for (const { atMs, isAnswered } of requests.filter((one) => one.load === load)) {
+    const slice = slices[Math.floor((atMs / endMs) * count)]
+    if (slice !== undefined) slice[isAnswered ? 'ok' : 'errors']++
+  }
+  return lane(name, rates(slices), 'tall')
+}

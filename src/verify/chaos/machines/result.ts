@@ -1,0 +1,100 @@
+import type { Findings } from '../result.ts'
+import type { MachineHit } from './faults.ts'
+import { isAfterFlush, type Entry, type Problem } from './judges.ts'
+import type { Request } from './traffic.ts'
+
+/** A change of what a lane of the timeline shows. */
+export interface Sighting {
+  readonly atMs: number
+  readonly subject: string
+  readonly state: string
+}
+
+/** What a run on machines has seen. Times count from the start of its workloads. */
+export interface MachineEvidence {
+  readonly endMs: number
+  readonly problems: readonly Problem[]
+  readonly hits: readonly MachineHit[]
+  readonly requests: readonly Request[]
+  readonly journal: readonly Entry[]
+  /** The condition Ready of each node. */
+  readonly nodes: readonly Sighting[]
+  /** The holder of the controllers' Lease. */
+  readonly holders: readonly Sighting[]
+  /** How often a rule of the cluster was applied. */
+  readonly checks: number
+}
+
+/** How much a run has judged. */
+export interface Counts extends Pick<MachineEvidence, 'checks'> {
+  readonly webAnswered: number
+  readonly webFailed: number
+  readonly recordsAcknowledged: number
+  readonly ordinalsStarted: number
+  readonly knocksAllowed: number
+  /** Denied requests that passed between a flush of the firewall and its repair. */
+  readonly knocksAfterFlush: number
+}
+
+/** The result of a run on machines, which `--output json` prints. */
+export interface MachineResult extends Findings, Counts {
+  readonly seed: number
+  readonly seconds: number
+  readonly machines: number
+  readonly faults: Readonly<Record<string, number>>
+  /** The changes of workloads that users made. */
+  readonly actions: number
+  /** Time from the last fault until the declared state. Undefined if that never came. */
+  readonly recoveryMs: number | undefined
+  readonly timeline: string
+  /** The evidence directory. Undefined if the evidence was deleted. */
+  readonly artifacts: string | undefined
+}
+
+/** Counts the requests and the journal's entries. */
+export function countsOf({ requests, journal, hits, checks }: MachineEvidence): Counts {
+  const sent = (load: Request['load'], isAnswered: boolean): number =>
+    requests.filter((one) => one.load === load && one.isAnswered === isAnswered).length
+  const noted = (event: string): readonly Entry[] => journal.filter((one) => one.event === event)
+  return {
+    checks,
+    webAnswered: sent('web', true),
+    webFailed: sent('web', false),
+    recordsAcknowledged: sent('records', true),
+    ordinalsStarted: noted('start').length,
+    knocksAllowed: noted('allowed').length,
+    knocksAfterFlush: noted('denied').filter((one) => isAfterFlush(one, hits)).length,
+  }
+}
+
+/** The reasons why an absence of problems would prove nothing. */
+export function missingEvidence(counts: Counts, lacksFaults: boolean): readonly string[] {
+  return [
+    counts.checks === 0 && 'no rule of the cluster was applied',
+    counts.webAnswered === 0 && 'no web request was answered',
+    counts.recordsAcknowledged === 0 && 'no record was acknowledged',
+    counts.ordinalsStarted === 0 && 'no pod of a StatefulSet started',
+    counts.knocksAllowed === 0 && 'not even an allowed request reached the isolated pod',
+    lacksFaults && 'no fault was injected',
+  ].filter((reason) => reason !== false)
+}
+
+/** The result as pairs of a name and a text, for the terminal and the page. */
+export function factsOf(result: MachineResult): Readonly<Record<string, string>> {
+  const { knocksAllowed, knocksAfterFlush, recoveryMs } = result
+  const faults = Object.entries(result.faults).map(([kind, count]) => `${kind} ${count}`)
+  const flushed = `${knocksAfterFlush} denied ones passed between a flush and its repair`
+  return {
+    seed: `${result.seed}: ${result.machines} machines, ${result.seconds} s under load`,
+    web: `${result.webAnswered} requests answered, ${result.webFailed} failed`,
+    records: `${result.recordsAcknowledged} acknowledged`,
+    ordinals: `${result.ordinalsStarted} starts of a container`,
+    policy: `${knocksAllowed} allowed requests${knocksAfterFlush > 0 ? `; ${flushed}` : ''}`,
+    objects: `${result.actions} changes by users, ${result.checks} checks of the cluster's rules`,
+    recovery:
+      recoveryMs === undefined
+        ? 'not observed'
+        : `within ${Math.ceil(recoveryMs / 1000)} s of the last fault`,
+    faults: faults.join(', ') || 'none',
+  }
+}

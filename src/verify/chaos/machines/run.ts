@@ -1,0 +1,75 @@
+import { copyFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { errorText, groupBy } from '../../../base/index.ts'
+import { Artifacts } from '../report/artifacts.ts'
+import { TIMELINE_FILE } from '../report/timeline-evidence.ts'
+import { verdictOf } from '../result.ts'
+import { machinePage } from './page.ts'
+import { countsOf, missingEvidence, type MachineResult } from './result.ts'
+import { SERVICE_LOG } from './service-manager.ts'
+import { Site, type SitePlan } from './site.ts'
+import { Trial, type TrialPlan } from './trial.ts'
+
+/** Options of {@link runMachineChaos}. */
+export interface MachineChaosOptions extends SitePlan, TrialPlan {
+  /** Gets the folder `machines-<seed>`. */
+  readonly dir: string
+  /** Keeps the evidence even if the run passes. */
+  readonly keep: boolean
+}
+
+/** Runs a cluster of machines under load and faults, and judges it. Rejects if it cannot start. */
+export async function runMachineChaos(options: MachineChaosOptions): Promise<MachineResult> {
+  const artifacts = new Artifacts(join(options.dir, `machines-${options.seed}`))
+  const site = await Site.open()
+  let keepsEvidence = true
+  try {
+    await site.install(options).catch((cause: unknown) => {
+      const text = `cannot set the machines up: ${errorText(cause)}; logs in ${artifacts.dir}`
+      throw new Error(text, { cause })
+    })
+    const result = await judge(site, options, artifacts)
+    keepsEvidence = result.artifacts !== undefined
+    return result
+  } finally {
+    for (const { name, machine } of site.hosts) {
+      const log = join(machine.dir, 'log', basename(SERVICE_LOG))
+      await copyFile(log, join(artifacts.dir, `${name}.log`)).catch(() => undefined)
+    }
+    await site.close()
+    await artifacts.close(keepsEvidence)
+  }
+}
+
+async function judge(
+  site: Site,
+  options: MachineChaosOptions,
+  artifacts: Artifacts,
+): Promise<MachineResult> {
+  const { seed, seconds, machines, kinds } = options
+  const trial = new Trial(site, options)
+  const evidence = await trial.run((change) => artifacts.append(JSON.stringify(change)))
+  const counts = countsOf(evidence)
+  const findings = {
+    problems: evidence.problems.map(({ text }) => text),
+    inconclusive: missingEvidence(counts, kinds.length > 0 && evidence.hits.length === 0),
+  }
+  const byKind = [...groupBy(evidence.hits, ({ kind }) => kind)]
+  const result: MachineResult = {
+    seed,
+    seconds,
+    machines,
+    ...findings,
+    ...counts,
+    faults: Object.fromEntries(byKind.map(([kind, hits]) => [kind, hits.length])),
+    actions: trial.actions,
+    recoveryMs: trial.recoveryMs,
+    timeline: join(artifacts.dir, TIMELINE_FILE),
+    artifacts: options.keep || verdictOf(findings) !== 'passed' ? artifacts.dir : undefined,
+  }
+  await artifacts.write('faults.jsonl', evidence.hits)
+  await artifacts.write('journal.jsonl', evidence.journal)
+  await artifacts.write('problems.jsonl', evidence.problems)
+  await artifacts.writeText(TIMELINE_FILE, machinePage(result, evidence))
+  return result
+}

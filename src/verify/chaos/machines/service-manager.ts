@@ -1,0 +1,47 @@
+// What stands in for systemd on a machine in namespaces, so that `--install` and `keelson upgrade`
+// work there. `npm run test:vm` has the real one.
+
+/** The output of the service, inside the machine. */
+export const SERVICE_LOG = '/var/log/keelson.log'
+
+/** The variables of the service, inside the machine. */
+export const ENVIRONMENT_FILE = '/etc/keelson/environment'
+
+/** A `systemctl` for the one unit. Like the unit, it restarts the service after two seconds. */
+export const SYSTEMCTL = `#!/bin/sh
+echo "$*" >>/var/log/systemctl.log
+runs() { [ -s /run/unit.loop ] && kill -0 "$(cat /run/unit.loop)" 2>/dev/null; }
+case $1 in
+  show) if runs; then echo ActiveState=active; else echo ActiveState=inactive; fi ;;
+  enable) touch /etc/systemd/system/enabled ;;
+  boot) [ ! -e /etc/systemd/system/enabled ] || "$0" start ;;
+  start)
+    ! runs || exit 0
+    touch /run/unit.wanted
+    setsid "$0" loop </dev/null >>${SERVICE_LOG} 2>&1 &
+    echo $! >/run/unit.loop ;;
+  loop)
+    line=$(sed -n 's/^ExecStart=//p' /etc/systemd/system/keelson.service)
+    set -a; [ ! -e ${ENVIRONMENT_FILE} ] || . ${ENVIRONMENT_FILE}; set +a
+    while [ -e /run/unit.wanted ]; do
+      sh -c "echo \\$\\$ >/run/unit.pid; exec $line"
+      rm /run/unit.pid
+      [ ! -e /run/unit.wanted ] || sleep 2
+    done ;;
+  stop | disable)
+    [ "$1" = stop ] || rm -f /etc/systemd/system/enabled
+    rm -f /run/unit.wanted
+    while runs; do
+      pid=$(cat /run/unit.pid 2>/dev/null)
+      [ "$pid" = "$told" ] || kill "$pid" 2>/dev/null
+      told=$pid
+      sleep 0.05
+    done ;;
+esac
+exit 0
+`
+
+/** Shell text for each boot. A machine would otherwise share /etc with the host. */
+export const OWN_ETC = `mkdir -p /run/systemd/system /var/lib/etc/upper /var/lib/etc/work
+mount -t overlay -o lowerdir=/etc,upperdir=/var/lib/etc/upper,workdir=/var/lib/etc/work overlay /etc
+mkdir -p /etc/systemd/system`

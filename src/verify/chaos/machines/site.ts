@@ -1,0 +1,160 @@
+import { mkdir, mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SILENT_LOG } from '../../../base/index.ts'
+import { connect, type Client } from '../../../client/index.ts'
+import { ApiClient } from '../../../kube/client/api-client.ts'
+import { Failover } from '../../../kube/client/http/failover.ts'
+import { KubeClient } from '../../../kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import { findProgram, freePort, realClock, realRandom } from '../../../os/index.ts'
+import { FILES } from '../../../run/machine/machine-dir.ts'
+import { MAIN } from '../../../run/program-path.ts'
+import { GATEWAY_IP } from '../../../run/up/lan/addresses.ts'
+import { Lan } from '../../../run/up/lan/lan.ts'
+import { removeLanDir } from '../../../run/up/lan/leftovers.ts'
+import { isRoot } from '../../../run/up/lan/namespaces.ts'
+import { publishTcp } from '../../../run/up/lan/published-ports.ts'
+import { findObstacle } from '../../../run/up/lan/requirements.ts'
+import { UpRegistry } from '../../../run/up/up-registry.ts'
+import { DISK, Host } from './host.ts'
+import { SANDBOX_IMAGE, storeImages } from './images.ts'
+
+/** The API's address, which the leader of the store holds. */
+export const API_ADDRESS = '10.243.0.200'
+
+const MIRROR_PORT = 5000
+const MEMBERS = 3
+const CALL_MS = 5000
+const DATA_DIR = `${DISK}/machine`
+const PROGRAMS = ['arping', 'busybox', 'fallocate', 'flock', 'losetup', 'mkfs.ext4', 'perl']
+
+const NODE_FLAGS = [
+  '--install',
+  `--sandbox-image=${SANDBOX_IMAGE}`,
+  `--registry-mirror=*=http://${GATEWAY_IP}:${MIRROR_PORT}`,
+  // A run would otherwise wait five minutes after each full disk.
+  '--eviction-pressure-transition-period=5s',
+]
+
+/** What to set up. */
+export interface SitePlan {
+  /** The first three are members. Of fewer than three, only the first is. */
+  readonly machines: number
+  /** The URLs of modules that each Node process of the machines imports first. */
+  readonly preloads: readonly string[]
+  readonly tell: (progress: string) => void
+}
+
+/** Why this host cannot run a site; undefined if it can. */
+export async function siteObstacle(): Promise<string | undefined> {
+  if (!isRoot()) return 'the disks of the machines are loop devices, which need root'
+  const missing = PROGRAMS.filter((name) => findProgram(name) === undefined)
+  return missing.length > 0 ? `install ${missing.join(', ')}` : findObstacle()
+}
+
+/** A LAN without a way out, with a registry, and machines that ran `init` and `join`. */
+export class Site {
+  readonly lan: Lan
+  readonly hosts: Host[] = []
+  /** A folder that all machines see, which no fault affects. */
+  readonly sharedDir: string
+  readonly #dir: string
+  readonly #closers: (() => unknown)[] = []
+
+  private constructor(lan: Lan, dir: string) {
+    this.lan = lan
+    this.#dir = dir
+    this.sharedDir = join(dir, 'shared')
+  }
+
+  /** Makes the LAN, which has no machines yet. */
+  static async open(): Promise<Site> {
+    const dir = await mkdtemp(join(tmpdir(), 'keelson-chaos-'))
+    const keptDirs = [dir, join(MAIN, '../../../..')]
+    return new Site(await Lan.start({ dir: join(dir, 'lan'), isOffline: true, keptDirs }), dir)
+  }
+
+  get members(): readonly Host[] {
+    return this.hosts.slice(0, this.hosts.length < MEMBERS ? 1 : MEMBERS)
+  }
+
+  /** Sets the cluster up as docs/machines.md says. Resolves when all nodes are ready. */
+  async install({ machines, preloads, tell }: SitePlan): Promise<void> {
+    await mkdir(this.sharedDir)
+    await this.#serveImages()
+    for (let index = 1; index <= machines; index++) {
+      this.hosts.push(await Host.start(this.lan, index, preloads))
+    }
+    const [first, ...others] = this.hosts as [Host, ...Host[]]
+    tell(`keelson init on ${first.name}`)
+    await first.keelson(['init', `--api-address=${API_ADDRESS}`, ...NODE_FLAGS])
+    for (const host of others) {
+      tell(`keelson join on ${host.name}`)
+      const role = this.members.includes(host) ? ['--control-plane'] : []
+      const [, ...line] = (await first.keelson(['token', 'create', ...role])).split(' ')
+      await host.keelson([...line, ...NODE_FLAGS])
+    }
+  }
+
+  /** The administrator's client, which uses whichever API server answers. */
+  async api(): Promise<KubeClient> {
+    const file = join(this.#dir, 'kubeconfig')
+    await this.hosts[0]?.shell('cp "$1" "$2"', `${DATA_DIR}/${FILES.kubeconfig}`, file)
+    const [url = '', ...others] = await this.#publish(6443)
+    const access = { ...(await loadKubeconfig({ file, env: {} })), url, serverName: 'kubernetes' }
+    const failover = new Failover(access, {
+      clock: realClock,
+      random: realRandom(),
+      log: SILENT_LOG,
+    })
+    failover.setServers([url, ...others])
+    const { transport } = failover
+    const name = 'keelson-chaos'
+    return new KubeClient(new ApiClient({ transport, clock: realClock, name, callMs: CALL_MS }))
+  }
+
+  /** A client of each member of the store. */
+  async stores(): Promise<readonly Client[]> {
+    const read = (file: string) => this.hosts[0]?.shell('cat "$1"', `${DATA_DIR}/${file}`)
+    const pair = await read(FILES.storeCertificate)
+    const tls = { ca: await read(`${FILES.storeKeys}/ca.crt`), cert: pair, key: pair }
+    return (await this.#publish(2379)).map((url, at) => {
+      const serverName = this.members[at]?.machine.ip
+      const client = connect({ endpoints: [url], tls: { ...tls, serverName } })
+      this.#closers.push(() => client.close())
+      return client
+    })
+  }
+
+  /** Kills the machines, and deletes their files. */
+  async close(): Promise<void> {
+    for (const close of this.#closers.toReversed()) await close()
+    await this.lan.stop()
+    await removeLanDir(join(this.#dir, 'lan'))
+    await removeLanDir(this.#dir)
+  }
+
+  async #serveImages(): Promise<void> {
+    await storeImages(this.#dir)
+    const registry = new UpRegistry({
+      dir: this.#dir,
+      anyPort: true,
+      isOffline: true,
+      isOwnerOnly: true,
+    })
+    await this.lan.listen(MIRROR_PORT, (socket) => registry.serveNode(socket))
+  }
+
+  /** URLs on this host's loopback that lead to a port of each member. */
+  async #publish(port: number): Promise<readonly string[]> {
+    const urls: string[] = []
+    for (const { machine } of this.members) {
+      const at = { address: '127.0.0.1', port: await freePort() }
+      const targets = () => [{ address: machine.ip, port }]
+      this.#closers.push(publishTcp(at, { lan: this.lan, targets }, () => undefined))
+      urls.push(`https://${at.address}:${at.port}`)
+    }
+    return urls
+  }
+}

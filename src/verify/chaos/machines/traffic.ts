@@ -1,0 +1,107 @@
+import { addAbortSignal } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { aborted, pick, sleep, type Random } from '../../../base/index.ts'
+import { realClock } from '../../../os/index.ts'
+import type { Host } from './host.ts'
+import type { Site } from './site.ts'
+import { LEDGERS, WEB_PORT } from './workloads.ts'
+
+const TIMEOUT_MS = 2000
+const WEB_EVERY_MS = 200
+const RECORD_EVERY_MS = 500
+
+/** One request to a node port. */
+export interface Request {
+  readonly load: 'web' | 'records'
+  readonly atMs: number
+  readonly isAnswered: boolean
+}
+
+/** A record that a pod has confirmed as synced to its volume. */
+export interface Acknowledged {
+  readonly pod: string
+  readonly record: string
+  readonly atMs: number
+}
+
+/** Clients on the LAN, which send requests to the node ports of any machine that is on. */
+export class Traffic {
+  readonly requests: Request[] = []
+  readonly acknowledged: Acknowledged[] = []
+  readonly #site: Site
+  readonly #random: Random
+  readonly #now: () => number
+  #records = 0
+
+  constructor(site: Site, random: Random, now: () => number) {
+    this.#site = site
+    this.#random = random
+    this.#now = now
+  }
+
+  /** Sends requests at a fixed rate until the signal aborts, and waits for the last answers. */
+  async run(signal: AbortSignal): Promise<void> {
+    const appends = LEDGERS.map(({ port }) =>
+      this.#repeat('records', RECORD_EVERY_MS, signal, (host) => this.#append(host, port)),
+    )
+    const web = this.#repeat('web', WEB_EVERY_MS, signal, (host) => this.isServed(host))
+    await Promise.all([web, ...appends])
+  }
+
+  /** Whether the web pods answer through this machine. */
+  async isServed(host: Host): Promise<boolean> {
+    return (await this.#get(host, WEB_PORT, '/')) === 'served\n'
+  }
+
+  /** The records on the volume of each pod that answers. */
+  async readRecords(host: Host): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+    const found = new Map<string, ReadonlySet<string>>()
+    for (const { name, port } of LEDGERS) {
+      const lines = (await this.#get(host, port, '/cgi-bin/records')).trim().split('\n')
+      if (lines[0] === `records of ${name}` && lines.at(-1)?.endsWith('end')) {
+        found.set(name, new Set(lines))
+      }
+    }
+    return found
+  }
+
+  async #append(host: Host, port: number): Promise<boolean> {
+    const record = `record-${++this.#records}`
+    const reply = await this.#get(host, port, `/cgi-bin/append?${record}`)
+    const pod = /^stored (\S+)\n$/.exec(reply)?.[1]
+    if (pod !== undefined) this.acknowledged.push({ pod, record, atMs: this.#now() })
+    return pod !== undefined
+  }
+
+  async #repeat(
+    load: Request['load'],
+    everyMs: number,
+    signal: AbortSignal,
+    send: (host: Host) => Promise<boolean>,
+  ): Promise<void> {
+    const underWay = new Set<Promise<unknown>>()
+    for (; !signal.aborted; await sleep(realClock, everyMs)) {
+      const atMs = this.#now()
+      const hosts = this.#site.hosts.filter(({ isOn }) => isOn)
+      const answer = hosts.length > 0 ? send(pick(this.#random, hosts)) : Promise.resolve(false)
+      const done = answer.then((isAnswered) => {
+        this.requests.push({ load, atMs, isAnswered })
+        underWay.delete(done)
+      })
+      underWay.add(done)
+    }
+    await Promise.all(underWay)
+  }
+
+  /** The body of the response, or nothing after any failure. */
+  async #get({ machine }: Host, port: number, path: string): Promise<string> {
+    const late = AbortSignal.timeout(TIMEOUT_MS)
+    const exchange = async (): Promise<string> => {
+      const socket = await this.#site.lan.connect(machine.ip, port)
+      addAbortSignal(late, socket).write(`GET ${path} HTTP/1.0\r\n\r\n`)
+      return text(socket)
+    }
+    const response = await Promise.race([exchange(), aborted(late)]).catch(() => '')
+    return response.split('\r\n\r\n')[1] ?? ''
+  }
+}

@@ -1,0 +1,216 @@
+import { uptime } from 'node:os'
+import { join } from 'node:path'
+import { errorText, seededRandom, sleep } from '../../../base/index.ts'
+import { Namespace, PersistentVolume } from '../../../kube/api/generated/core.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import { realClock, textOrEmpty } from '../../../os/index.ts'
+import { followStore } from '../../workloads/cluster/index.ts'
+import { MachineFaults } from './faults.ts'
+import { JOURNAL } from './images.ts'
+import { inventoryOf } from './inventory.ts'
+import {
+  judgePolicy,
+  judgeRecords,
+  judgeTwins,
+  leftovers,
+  parseJournal,
+  type Problem,
+} from './judges.ts'
+import type { MachineEvidence } from './result.ts'
+import { machineSchedule, type MachineFault } from './schedule.ts'
+import { API_ADDRESS, type Site } from './site.ts'
+import { Traffic } from './traffic.ts'
+import { runUsers } from './users.ts'
+import { StoreWatcher } from './watcher.ts'
+import { LEDGERS, NAMESPACE, workloads } from './workloads.ts'
+
+/** Allows for the longest back-off of a container, which is five minutes. */
+const SETTLE_MS = 420_000
+/** Allows for two rounds of the agent's housekeeping. */
+const CLEAN_UP_MS = 150_000
+const LOOK_MS = 1000
+
+/** What a trial does. */
+export interface TrialPlan {
+  readonly seed: number
+  readonly seconds: number
+  readonly kinds: readonly MachineFault[]
+  /** The `main.js` of the build that upgrades install. */
+  readonly otherBuild?: string | undefined
+  /** Ends the faults early. The run is still judged. */
+  readonly signal: AbortSignal
+  readonly tell: (progress: string) => void
+}
+
+/** The course of a run on a site that is installed: workloads, faults, recovery and clean-up. */
+export class Trial {
+  actions = 0
+  recoveryMs: number | undefined
+  readonly #site: Site
+  readonly #plan: TrialPlan
+  /** The pods tell the time by the host's uptime, which no fault shifts. */
+  readonly #beganMs = uptime() * 1000
+  readonly #now = (): number => uptime() * 1000 - this.#beganMs
+  readonly #watcher = new StoreWatcher(this.#now)
+  readonly #following = new AbortController()
+  readonly #problems: Problem[] = []
+  readonly #traffic: Traffic
+  readonly #faults: MachineFaults
+
+  constructor(site: Site, plan: TrialPlan) {
+    this.#site = site
+    this.#plan = plan
+    this.#traffic = new Traffic(site, seededRandom(plan.seed), this.#now)
+    this.#faults = new MachineFaults(site, plan.otherBuild, this.#now)
+  }
+
+  /** Never rejects: an error is a problem of the run. `record` gets each change of the store. */
+  async run(record: (change: object) => void): Promise<MachineEvidence> {
+    await this.#run(record).catch((error: unknown) => this.#report([errorText(error)]))
+    this.#following.abort()
+    return this.#evidence()
+  }
+
+  #evidence(): MachineEvidence {
+    const journal = parseJournal(textOrEmpty(join(this.#site.sharedDir, JOURNAL)), this.#beganMs)
+    const { hits } = this.#faults
+    const { nodes, holders, judge } = this.#watcher
+    const checks = [...judge.checks.values()].reduce((sum, count) => sum + count, 0)
+    const problems = [
+      ...this.#watcher.problems,
+      ...judgeTwins(journal),
+      ...judgePolicy(journal, hits),
+      ...this.#problems,
+    ]
+    const { requests } = this.#traffic
+    return { endMs: this.#now(), problems, hits, requests, journal, nodes, holders, checks }
+  }
+
+  async #run(record: (change: object) => void): Promise<void> {
+    const { tell } = this.#plan
+    const client = await this.#site.api()
+    await this.#follow(record)
+    const before = await Promise.all(this.#site.hosts.map(inventoryOf))
+    tell('starting the workloads')
+    for (const [resource, object] of workloads(this.#site.sharedDir)) {
+      await client.create(resource, object)
+    }
+    if (!(await this.#settle())) return this.#endJudging()
+    tell(`injecting faults for ${this.#plan.seconds} s`)
+    await this.#disturb(client)
+    tell('waiting for the declared state')
+    const healedMs = this.#now()
+    if (!(await this.#settle())) return this.#endJudging()
+    this.recoveryMs = this.#now() - healedMs
+    this.#endJudging()
+    // What a broken cluster leaves behind says little, and takes minutes to wait for.
+    if (this.#evidence().problems.length > 0) return
+    tell('deleting the workloads')
+    this.#report(await this.#cleanUp(client, before))
+  }
+
+  /** All members report the same changes, and the first to report one tells its time. */
+  async #follow(record: (change: object) => void): Promise<void> {
+    const { signal } = this.#following
+    let judged = 0
+    const feeds = (await this.#site.stores()).map((store) => {
+      let seen = 0
+      return followStore(store, realClock, signal, (change) => {
+        if (signal.aborted || ++seen <= judged) return
+        judged = seen
+        record({ ...change, atMs: Math.round(this.#now()) })
+        this.#watcher.see(change)
+      })
+    })
+    Promise.all(feeds).catch((error: unknown) => {
+      if (!signal.aborted) this.#report([`cannot follow the store: ${errorText(error)}`])
+    })
+  }
+
+  async #disturb(client: KubeClient): Promise<void> {
+    const { seed, seconds, kinds } = this.#plan
+    const [ending, healed] = [new AbortController(), new AbortController()]
+    const lanes = machineSchedule(seed, seconds, kinds).map((steps) =>
+      this.#faults.runLane(steps, ending.signal).catch((error: unknown) => {
+        this.#report([errorText(error)])
+      }),
+    )
+    const { sharedDir } = this.#site
+    const users = runUsers({ client, random: seededRandom(seed + 1), sharedDir }, ending.signal)
+    const traffic = this.#traffic.run(healed.signal)
+    await sleep(realClock, seconds * 1000, this.#plan.signal).catch(() => undefined)
+    ending.abort()
+    await Promise.all(lanes)
+    healed.abort()
+    await traffic
+    this.actions = await users
+  }
+
+  /** Waits until the objects and the machines are as declared, and then judges the records. */
+  async #settle(): Promise<boolean> {
+    const { judge } = this.#watcher
+    let found: Parameters<typeof judgeRecords>[1] = new Map()
+    const wrong = await patiently(SETTLE_MS, async () => {
+      // The objects may date from before the last fault, so the machines must agree.
+      const [first, ...others] = this.#site.hosts
+      if (first !== undefined) found = await this.#traffic.readRecords(first)
+      const served = await Promise.all(
+        [first ?? [], others].flat().map((host) => this.#traffic.isServed(host)),
+      )
+      const holders = await this.#holdersOfAddress()
+      return [
+        ...this.#site.hosts.flatMap(({ name }, at) =>
+          served[at] ? [] : `the web pods do not answer through ${name}`,
+        ),
+        ...LEDGERS.flatMap(({ name }) => (found.has(name) ? [] : `${name} does not answer`)),
+        ...(holders === 1 ? [] : [`${holders} machines hold the API's address`]),
+        ...(judge.isSettled() ? [] : ['the objects are not as declared']),
+      ]
+    })
+    this.#report(wrong.map((text) => `settled: ${text}`))
+    this.#problems.push(...judgeRecords(this.#traffic.acknowledged, found))
+    return wrong.length === 0
+  }
+
+  /** The cluster's rules do not allow for the deletion of a namespace. */
+  #endJudging(): void {
+    this.#watcher.expectSettled()
+    this.#following.abort()
+  }
+
+  async #holdersOfAddress(): Promise<number> {
+    const lists = await Promise.all(this.#site.hosts.map((host) => host.shell('ip -4 address')))
+    return lists.filter((list) => list.includes(` ${API_ADDRESS}/`)).length
+  }
+
+  /** Deletes the workloads, and resolves with what stays behind. */
+  #cleanUp(client: KubeClient, before: readonly (readonly string[])[]): Promise<readonly string[]> {
+    const at = { name: NAMESPACE }
+    return patiently(CLEAN_UP_MS, async () => {
+      const namespace = await client.get(Namespace, at)
+      if (namespace?.status.phase === 'Active') await client.delete(Namespace, at)
+      const { items } = await client.list(PersistentVolume)
+      const objects = [namespace ?? [], items].flat()
+      const names = objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`)
+      const onMachines = this.#site.hosts.map(async (host, index) =>
+        leftovers(host.name, before[index] ?? [], await inventoryOf(host)),
+      )
+      return [leftovers('the API', [], names), ...(await Promise.all(onMachines))].flat()
+    })
+  }
+
+  #report(texts: readonly string[]): void {
+    this.#problems.push(...texts.map((text) => ({ atMs: this.#now(), text })))
+  }
+}
+
+/** Looks until nothing is wrong or the time is up, and resolves with what is wrong then. */
+async function patiently(
+  limitMs: number,
+  look: () => Promise<readonly string[]>,
+): Promise<readonly string[]> {
+  for (const end = realClock.now() + limitMs; ; await sleep(realClock, LOOK_MS)) {
+    const wrong = await look().catch((error: unknown) => [errorText(error)])
+    if (wrong.length === 0 || realClock.now() > end) return wrong
+  }
+}

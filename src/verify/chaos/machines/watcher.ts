@@ -1,0 +1,50 @@
+import type { Lease } from '../../../kube/api/generated/coordination.ts'
+import type { Node } from '../../../kube/api/generated/core.ts'
+import { isTrue } from '../../../kube/api/objects/conditions.ts'
+import { ClusterJudge, type StoreChange } from '../../judge/cluster/index.ts'
+import type { Problem } from './judges.ts'
+import type { Sighting } from './result.ts'
+
+const CONTROLLERS_LEASE = 'leases/kube-system/kube-controller-manager'
+
+/** Judges the store's changes as they come, and keeps what the timeline shows of them. */
+export class StoreWatcher {
+  readonly judge: ClusterJudge = new ClusterJudge({ hasCommonClock: false })
+  readonly problems: Problem[] = []
+  readonly nodes: Sighting[] = []
+  readonly holders: Sighting[] = []
+  readonly #now: () => number
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
+
+  see(change: StoreChange): void {
+    this.judge.see(change)
+    this.#collect()
+    const { path, object } = change
+    if (object?.kind === 'Node') {
+      const isReady = isTrue((object as Node).status.conditions, 'Ready')
+      this.#sight(this.nodes, object.metadata.name, isReady ? 'ready' : 'not ready')
+    } else if (object !== undefined && path === CONTROLLERS_LEASE) {
+      const [holder = ''] = ((object as Lease).spec.holderIdentity ?? '').split('_')
+      this.#sight(this.holders, 'Controllers', holder)
+    }
+  }
+
+  /** Reports each difference from the declared state. No change may be seen afterwards. */
+  expectSettled(): void {
+    this.judge.expectSettled()
+    this.#collect()
+  }
+
+  #collect(): void {
+    const fresh = this.judge.violations.slice(this.problems.length)
+    this.problems.push(...fresh.map((text) => ({ atMs: this.#now(), text })))
+  }
+
+  #sight(all: Sighting[], subject: string, state: string): void {
+    if (all.findLast((one) => one.subject === subject)?.state === state) return
+    all.push({ atMs: Math.max(0, this.#now()), subject, state })
+  }
+}

@@ -1,0 +1,107 @@
+// The objects of a run's workloads. Pure.
+import { DaemonSet, Deployment, StatefulSet } from '../../../kube/api/generated/apps.ts'
+import type { Job } from '../../../kube/api/generated/batch.ts'
+import { Namespace, Service, type PodTemplateSpec } from '../../../kube/api/generated/core.ts'
+import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
+import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import { shortTolerations } from '../../workloads/cluster/templates.ts'
+import { IMAGES, VAULT_PORTS } from './images.ts'
+
+export const NAMESPACE = 'chaos'
+export const WEB_PORT = 30_080
+
+/** The pods that write records to their volumes, each behind a node port of its own. */
+export const LEDGERS: readonly { readonly name: string; readonly port: number }[] = [0, 1, 2].map(
+  (ordinal) => ({ name: `ledger-${ordinal}`, port: 30_100 + ordinal }),
+)
+
+/** An object to create. */
+export type Declared = readonly [Resource, Draft<KubeObject>]
+
+/**
+ * - `web`: a Deployment that serves a page.
+ * - `ledger`: a StatefulSet with local volumes, which bind its pods to their nodes.
+ * - `roamer`: a StatefulSet without volumes, whose pods move when a node fails.
+ * - `vault`: a pod behind a NetworkPolicy, at whose ports a `knocker` on each node knocks.
+ */
+export function workloads(sharedDir: string): readonly Declared[] {
+  const of = (app: string, command: string, port?: number) => ({
+    selector: { matchLabels: { app } },
+    template: template(app, [command], sharedDir, port),
+  })
+  const ledger = of('ledger', 'ordinal', 80)
+  const [container] = ledger.template.spec.containers
+  container?.volumeMounts.push({ name: 'data', mountPath: '/data' })
+  const claim = {
+    metadata: { name: 'data' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } },
+  }
+  const ledgers = { replicas: LEDGERS.length, podManagementPolicy: 'Parallel' }
+  const ingress = [{ ports: [{ port: VAULT_PORTS.allowed }] }]
+  return [
+    [Namespace, { metadata: { name: NAMESPACE } }],
+    declare(NetworkPolicy, 'vault', { podSelector: { matchLabels: { app: 'vault' } }, ingress }),
+    declare(Deployment, 'web', { replicas: 3, ...of('web', 'serve', 80) }),
+    declare(StatefulSet, 'ledger', { ...ledgers, ...ledger, volumeClaimTemplates: [claim] }),
+    declare(StatefulSet, 'roamer', { replicas: 2, ...of('roamer', 'ordinal', 80) }),
+    declare(Deployment, 'vault', of('vault', 'vault', VAULT_PORTS.allowed)),
+    declare(DaemonSet, 'knocker', of('knocker', 'knocker')),
+    nodePort('web', { app: 'web' }, WEB_PORT),
+    ...LEDGERS.map(({ name, port }) =>
+      nodePort(name, { 'statefulset.kubernetes.io/pod-name': name }, port),
+    ),
+  ]
+}
+
+/** A Job of three indexes, which outlasts any number of lost pods. */
+export function job(name: string, sharedDir: string): Draft<Job> {
+  const { metadata, spec } = template('job', ['sleep', '2'], sharedDir)
+  return {
+    metadata: { namespace: NAMESPACE, name },
+    spec: {
+      completionMode: 'Indexed',
+      completions: 3,
+      parallelism: 2,
+      backoffLimit: 1000,
+      // The back-off after failed pods would grow to six minutes.
+      podFailurePolicy: { rules: [{ action: 'Ignore', onPodConditions: [DISRUPTED] }] },
+      template: { metadata, spec: { ...spec, restartPolicy: 'Never' } },
+    },
+  }
+}
+
+const DISRUPTED = { type: 'DisruptionTarget', status: 'True' }
+
+function declare(resource: Resource, name: string, spec: object): Declared {
+  const object = { metadata: { namespace: NAMESPACE, name }, spec }
+  return [resource, object]
+}
+
+function nodePort(name: string, selector: object, port: number): Declared {
+  const ports = [{ port: 80, nodePort: port }]
+  return declare(Service, name, { type: 'NodePort', selector, ports })
+}
+
+function template(app: string, command: string[], sharedDir: string, port?: number) {
+  const field = (name: string, fieldPath: string) => ({
+    name,
+    valueFrom: { fieldRef: { fieldPath } },
+  })
+  const container = {
+    name: 'main',
+    image: IMAGES[0] ?? '',
+    command,
+    env: [field('NODE', 'spec.nodeName'), field('POD_IP', 'status.podIP')],
+    volumeMounts: [{ name: 'shared', mountPath: '/shared' }],
+    ...(port !== undefined && { readinessProbe: { tcpSocket: { port }, periodSeconds: 2 } }),
+  }
+  return {
+    metadata: { labels: { app } },
+    spec: {
+      containers: [container],
+      volumes: [{ name: 'shared', hostPath: { path: sharedDir } }],
+      terminationGracePeriodSeconds: 5,
+      tolerations: shortTolerations(5),
+    },
+  } satisfies Draft<PodTemplateSpec>
+}

@@ -1,0 +1,43 @@
+import t from 'tap'
+import type { MachineHit } from '../../../../src/verify/chaos/machines/faults.ts'
+import {
+  judgePolicy,
+  leftovers,
+  parseJournal,
+} from '../../../../src/verify/chaos/machines/judges.ts'
+import { countsOf, missingEvidence } from '../../../../src/verify/chaos/machines/result.ts'
+import {
+  MACHINE_FAULT_KINDS,
+  machineSchedule,
+} from '../../../../src/verify/chaos/machines/schedule.ts'
+
+void t.test('a flush excuses denied requests only on its node, and until the repair', async (t) => {
+  const machines = ['a']
+  const flush: MachineHit = { kind: 'flushFirewall', machines, fromMs: 2000, toMs: 3000, text: '' }
+  const judged = (line: string) => judgePolicy(parseJournal(line, 100_000), [flush]).length
+  t.equal(judged('102.5 denied vault a'), 0)
+  t.equal(judged('102.5 denied vault b'), 1)
+  t.equal(judged('101.5 denied vault a'), 1)
+  t.equal(judged('105.0 denied vault a'), 1)
+  t.equal(judged('105.0 allowed vault a'), 0)
+})
+
+void t.test('a second copy of a thing is left over', async (t) => {
+  t.strictSame(leftovers('a', ['nft monitor', 'link'], ['nft monitor']), [])
+  t.strictSame(leftovers('a', ['nft monitor'], ['nft monitor', 'nft monitor']), [
+    'left over: a still has 1\n  nft monitor',
+  ])
+})
+
+void t.test('a run that saw nothing is inconclusive', async (t) => {
+  const lists = { problems: [], hits: [], requests: [], journal: [], nodes: [], holders: [] }
+  t.equal(missingEvidence(countsOf({ ...lists, endMs: 1, checks: 0 }), true).length, 6)
+})
+
+void t.test('a seed decides the schedule, which has every kind', async (t) => {
+  const schedule = (seed: number) => machineSchedule(seed, 600, MACHINE_FAULT_KINDS)
+  t.strictSame(schedule(1), schedule(1))
+  t.strictNotSame(schedule(1), schedule(2))
+  const kinds = schedule(1).flatMap((lane) => lane.map(({ kind }) => kind))
+  t.strictSame(new Set(kinds), new Set(MACHINE_FAULT_KINDS))
+})

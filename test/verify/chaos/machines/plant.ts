@@ -1,0 +1,27 @@
+// Each Node process of a machine imports this first, and then runs with three bugs.
+import { register } from 'node:module'
+import type { Patch } from '../../mutants/patch.ts'
+
+const PATCHES: readonly Patch[] = [
+  // The bundle would not pass through the hooks.
+  { file: 'cli/bundle', find: 'if (!isBundled())', instead: 'if (true)' },
+  // A pod's object goes before its containers do.
+  { file: 'kube/apiserver/write/deletion', find: 'grace < 0 ? 1 : grace', instead: '0' },
+  // Each new pod finds its volume empty.
+  {
+    file: 'kube/node/volumes/claim',
+    find: 'const { fsGroup, fsGroupChangePolicy } =',
+    instead: `await (await import('node:fs/promises')).rm(path + '/records', { force: true })
+      const { fsGroup, fsGroupChangePolicy } =`,
+  },
+  // The node takes no notice of policies.
+  {
+    file: 'kube/network/policy/enforcer',
+    find: 'if (this.#policies.cache.list().length === 0)',
+    instead: 'if (true)',
+  },
+]
+
+for (const [at, data] of PATCHES.entries()) {
+  register(`../../mutants/plant-hooks.js?${at}`, import.meta.url, { data })
+}
