@@ -71,8 +71,8 @@ export async function checkRevocation(t: Test, [a, b]: readonly [Host, Host], de
   const api = `--server=https://${b.machine.ip}:6443`
   const agent = `--server=https://${b.machine.ip}:10250`
   const pod = await a.kubectl(`get pods -l=app=web --field-selector=spec.nodeName=b -o=name`)
-  const open = async ({ start }: Copy): Promise<Program> => {
-    const watch = start(`${api} get --raw /api/v1/namespaces/shop/configmaps?watch=true`)
+  const open = async (copy: Copy): Promise<Program> => {
+    const watch = copy.start(`${api} get --raw /api/v1/namespaces/shop/configmaps?watch=true`)
     await watch.says('ADDED', PATIENCE_MS)
     return watch
   }

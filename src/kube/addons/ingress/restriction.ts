@@ -1,6 +1,6 @@
 import { Deployment } from '../../api/generated/apps.ts'
 import { Secret, Service, type Container } from '../../api/generated/core.ts'
-import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { ruleFor, type Restriction, type WriteRule } from '../addon.ts'
 import { PROXY_LABEL } from './names.ts'
@@ -45,7 +45,9 @@ const CONFINED = {
 /** It writes only proxies, which get nothing else of `kube-system` or of their nodes. */
 export const INGRESS_RESTRICTION: Restriction = {
   writes: [
-    proxyRule(Secret, ({ type = 'Opaque' }) => (type === 'Opaque' ? [] : [`the type ${type}`])),
+    proxyRule(Secret, ({ type = 'Opaque' }: Draft<Secret>) =>
+      type === 'Opaque' ? [] : [`the type ${type}`],
+    ),
     proxyRule(Service, servicePowers),
     proxyRule(Deployment, podPowers),
   ],

@@ -1,4 +1,5 @@
 import { Secret } from '../../api/generated/core.ts'
+import type { Draft } from '../../api/objects/resource.ts'
 import { ruleFor, type Restriction } from '../addon.ts'
 
 /** It writes only its own Secrets. One of another type could be filled with an account's token. */
@@ -11,7 +12,8 @@ export const MESH_RESTRICTION: Restriction = {
   ],
 }
 
-function isOfMesh({ metadata: { namespace, name = '' }, type = '' }: Secret): boolean {
+function isOfMesh({ metadata, type = '' }: Draft<Secret>): boolean {
+  const { namespace, name = '' } = metadata ?? {}
   if (namespace === 'kube-system' && name === 'keelson-mesh-ca') return type === 'kubernetes.io/tls'
   return name.startsWith('keelson-mesh-') && type.startsWith('mesh.keelson.io/')
 }
