@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs'
 import { createServer, connect, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -8,6 +8,7 @@ import { findProgram } from '../../../src/os/index.ts'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
+import { LOG_BYTES_MAX } from '../../../src/run/up/lan/log-rotation.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
 import { openSocketPath } from '../../../src/rpc/index.ts'
 import { runningCommandOf, temporaryDir, until } from '../processes.ts'
@@ -90,6 +91,11 @@ t.test(
     t.equal(await greeting(lan, machine.ip), 'one')
     t.match(failures.join('\n'), 'broken exited with status 3: no such flag')
     await t.rejects(machine.kill('nothing'), /has no service nothing/)
+
+    const log = join(machine.dir, 'broken.log')
+    appendFileSync(log, Buffer.alloc(LOG_BYTES_MAX, '\n'))
+    await until('the log is rotated', () => statSync(log).size < LOG_BYTES_MAX)
+    t.ok(statSync(`${log}.1`).size > LOG_BYTES_MAX, 'the old lines are kept')
 
     await machine.restart()
     t.equal(await greeting(lan, machine.ip), 'one')

@@ -14,6 +14,7 @@ import {
 } from './cgroups.ts'
 import { containerdConfigFile, writeContainerdConfig } from './containerd-config.ts'
 import { initScript, pidFile } from './init-script.ts'
+import { keepRotating } from './log-rotation.ts'
 import { runIp, userFlags, type Namespaces } from './namespaces.ts'
 import { describeExit, processesBelow } from './processes.ts'
 import { quote, Script, withProgramDirs } from './script.ts'
@@ -176,6 +177,7 @@ export class Machine {
       await script.expectLine()
       this.#boot = boot
       void this.#reportFailures(boot)
+      this.#rotateLogs(boot)
     } catch (cause) {
       await script.finish()
       await this.#release()
@@ -232,10 +234,21 @@ export class Machine {
     })
   }
 
+  #rotateLogs({ script }: Boot): void {
+    const running = new AbortController()
+    void script.ended.then(() => running.abort())
+    const files = Object.keys(this.#services).map((service) => this.#logOf(service))
+    void keepRotating(files, running.signal)
+  }
+
+  #logOf(service: string): string {
+    return join(this.dir, `${service}.log`)
+  }
+
   async #reportFailures(boot: Boot): Promise<void> {
     for (let line; (line = await boot.script.nextLine()) !== undefined;) {
-      const [, service, status] = line.split(' ')
-      const how = await describeExit(Number(status), join(this.dir, `${service}.log`))
+      const [, service = '', status] = line.split(' ')
+      const how = await describeExit(Number(status), this.#logOf(service))
       if (this.#boot === boot) this.#spec.onFailure?.(`${service} ${how}`)
     }
     const errors = await boot.script.ended
