@@ -8,11 +8,11 @@ const LISTS = {
   link: "ip -oneline link show type veth | cut -d' ' -f2 | grep -v ^eth0",
   'network namespace': 'ls /run/netns',
   mount: `cut -d' ' -f5 /proc/self/mountinfo | grep -E '^(${DISK}/.*/|/run/keelson/containerd/)'`,
-  folder: `ls -d ${DISK}/pods/* ${DISK}/volumes/* /var/log/pods/* /var/log/containers/*`,
-  'reserved address': `find /var/lib/cni/networks /run/keelson ${DISK} -name '10.*.*.*' -type f`,
+  folder: `ls -d ${DISK}/pods/* ${DISK}/plugins/*/*/* /var/log/pods/* /var/log/containers/*`,
+  'reserved address': "find /var/lib/cni/networks -name '10.*'",
   cgroup: "find /sys/fs/cgroup -type d -name '*pod*-*' -printf '%f\\n' | sort -u",
-  // The table of the policies alternates between two names.
-  'line of nft': "nft --stateless list ruleset | sed 's/policies-2 /policies /'",
+  // The table of the policies gets a new number at each change.
+  'line of nft': "nft --stateless list ruleset | sed 's/policies-[0-9]* /policies /'",
 }
 
 /** One line for each thing that pods and Services make a machine hold, and for each process. */

@@ -9,10 +9,11 @@ const PATCHES: readonly Patch[] = [
   { file: 'kube/apiserver/write/deletion', find: 'grace < 0 ? 1 : grace', instead: '0' },
   // Each new pod finds its volume empty.
   {
-    file: 'kube/node/volumes/claim',
-    find: 'const { fsGroup, fsGroupChangePolicy } =',
-    instead: `await (await import('node:fs/promises')).rm(path + '/records', { force: true })
-      const { fsGroup, fsGroupChangePolicy } =`,
+    file: 'kube/addons/local-volumes/publishing',
+    find: 'await mkdir(path,',
+    instead: `const { rm } = await import('node:fs/promises')
+      await rm(storage.volumes.dataDir(id) + '/records', { force: true })
+      await mkdir(path,`,
   },
   // The node takes no notice of policies.
   {
