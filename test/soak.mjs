@@ -24,6 +24,7 @@ const PARTS = [
   ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
   ['chaos on machines', 'dist/src/verify/chaos/main.js --machines 3 --minutes 30 --no-open'],
   ['checks of long chaos and of the mutants', 'test/run.mjs chaos/rounds mutants/mutants'],
+  ['an hour of churn on machines', 'dist/src/verify/bench/measure/main.js leaks'],
   ['overload', 'dist/src/verify/bench/measure/main.js overload'],
   ['a short overload with fixed bounds', 'test/run.mjs chaos/overload'],
   [

@@ -9,6 +9,7 @@ import { measureDurability } from './durability.ts'
 import { measureFailover } from './failover-gap.ts'
 import { LARGE_WORKS, measureLargeStore, type LargeWork } from './large-store.ts'
 import { showJson, showTable, type Measurement } from './measurement.ts'
+import { measureLeaks, type LeakOptions } from './leaks/leaks.ts'
 import { measureLeases } from './lease-lateness.ts'
 import { measureMemory } from './memory-use.ts'
 import { measureObjects } from './object-figures.ts'
@@ -17,7 +18,7 @@ import { measureRestart } from './restart-time.ts'
 import { measureRevoke } from './revoke-stall.ts'
 import { etcdProgram, exitOnUsage, wholeNumber } from '../../chaos/usage.ts'
 
-interface Flags extends OverloadOptions {
+interface Flags extends OverloadOptions, LeakOptions {
   readonly tries: number
   readonly part: Part
   readonly pods: number
@@ -78,6 +79,10 @@ function program(): Command {
   add(measure, 'objects', api, ['pods', 100_000], (flags) => measureObjects(flags.pods))
   const stall = 'longest put during one large request to the Kubernetes API'
   add(measure, 'api-stall', stall, ['keys', 40_000], (flags) => measureApiStall(flags.keys))
+  const churn = 'growth of heap, descriptors, timers, nft rules and disk under churn; needs root'
+  add(measure, 'leaks', churn, ['minutes', 60], measureLeaks)
+    .option('--machines <n>', 'number of machines', wholeNumber, 3)
+    .option('--page <file>', 'the HTML page with the drawings', 'artifacts/leaks.html')
   const press = 'three members under overload, with many watchers and leases'
   add(measure, 'overload', press, ['seconds', 600], measureOverload)
     .option('--times <n>', 'offered load, as a multiple of the sustained rate', wholeNumber, 2)

@@ -1,0 +1,56 @@
+import { mkdir, writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { findProgram, realClock } from '../../../../os/index.ts'
+import { Site, siteObstacle } from '../../../chaos/machines/site.ts'
+import type { Measurement } from '../measurement.ts'
+import { churn } from './churn.ts'
+import { gaugesOf, type Gauges } from './gauges.ts'
+import { leakPage } from './page.ts'
+import { GROWTH_MAX, showGrowth, trendsOf } from './trends.ts'
+
+const PROBE = new URL('probe.js', import.meta.url).href
+
+/** Options of {@link measureLeaks}. */
+export interface LeakOptions {
+  readonly minutes: number
+  readonly machines: number
+  /** The HTML file that gets the drawings. */
+  readonly page: string
+}
+
+/** Churns a cluster of machines, and reads its figures after each round, when it is empty again. */
+export async function measureLeaks({ minutes, machines, page }: LeakOptions): Promise<Measurement> {
+  const obstacle = findProgram('kubectl') === undefined ? 'install kubectl' : await siteObstacle()
+  if (obstacle !== undefined) throw new Error(`cannot run machines: ${obstacle}`)
+  const site = await Site.open()
+  const samples: Gauges[] = []
+  const tell = (progress: string): void => console.error(progress)
+  try {
+    await site.install({ machines, preloads: [PROBE], tell })
+    const began = realClock.now()
+    for (let ms = 0; ms < minutes * 60_000;) {
+      samples.push(await runRound(site, samples.length))
+      ms = realClock.now() - began
+      await mkdir(dirname(page), { recursive: true })
+      await writeFile(page, leakPage(trendsOf(samples), samples.length, ms))
+      tell(`round ${samples.length} ended after ${Math.round(ms / 1000)} s`)
+    }
+  } finally {
+    await site.close()
+  }
+  const trends = trendsOf(samples)
+  return {
+    name: `leaks in ${samples.length} rounds of churn, drawn in ${resolve(page)}`,
+    columns: ['figure', 'at half time', 'at the end', 'growth'],
+    rows: trends.map((trend) => [trend.name, trend.atHalf, trend.atEnd, showGrowth(trend)]),
+    passed: trends.every(({ growth }) => growth <= GROWTH_MAX),
+  }
+}
+
+async function runRound({ members, hosts }: Site, round: number): Promise<Gauges> {
+  const member = members[round % members.length]
+  if (member !== undefined) await churn(member, round)
+  const all: Gauges[] = []
+  for (const host of hosts) all.push(await gaugesOf(host))
+  return Object.fromEntries(all.flatMap((gauges) => Object.entries(gauges)))
+}

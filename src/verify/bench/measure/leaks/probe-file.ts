@@ -1,0 +1,14 @@
+// What `probe.ts` and its reader agree on.
+
+/** Asks a process for a reading. Its default action is none, and Keelson has no use for it. */
+export const PROBE_SIGNAL = 'SIGURG'
+
+/** Where a process writes its reading, inside its machine. */
+export const PROBE_FILE = '/run/probe.json'
+
+/** What only a Node process can tell of itself. */
+export interface Reading {
+  /** The heap and the buffers after a full collection. */
+  readonly heapBytes: number
+  readonly timers: number
+}

@@ -1,0 +1,40 @@
+// Preloaded with `--import` into each Node process of a machine, which then answers `PROBE_SIGNAL`.
+import { renameSync, writeFileSync } from 'node:fs'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { isMainThread } from 'node:worker_threads'
+import { PROBE_FILE, PROBE_SIGNAL, type Reading } from './probe-file.ts'
+
+/** Node lists only the timers that keep a process alive, so the probe keeps its own list. */
+const timers = new Set<NodeJS.Timeout & { readonly _destroyed?: boolean }>()
+
+function listed<Start extends object>(start: Start): Start {
+  return new Proxy(start, {
+    apply(target, self, args) {
+      const timer = Reflect.apply(target as () => unknown, self, args) as NodeJS.Timeout
+      timers.add(timer)
+      return timer
+    },
+  })
+}
+
+function read(): Reading {
+  for (const timer of timers) if (timer['_destroyed'] === true) timers.delete(timer)
+  // Not at the start, because V8 rejects the bundle's code cache while a flag is set.
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
+  // The second collection frees what the finalizers of the first have released.
+  collect()
+  collect()
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  return { heapBytes: heapUsed + arrayBuffers, timers: timers.size }
+}
+
+if (isMainThread) {
+  globalThis.setTimeout = listed(setTimeout)
+  globalThis.setInterval = listed(setInterval)
+  process.on(PROBE_SIGNAL, () => {
+    writeFileSync(`${PROBE_FILE}.new`, JSON.stringify(read()))
+    renameSync(`${PROBE_FILE}.new`, PROBE_FILE)
+  })
+}

@@ -1,0 +1,29 @@
+// The measurement of leaks works. Its verdict needs an hour, which the soak gives it.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { measureLeaks } from '../../../../src/verify/bench/measure/leaks/leaks.ts'
+import { trendsOf } from '../../../../src/verify/bench/measure/leaks/trends.ts'
+import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import { temporaryDir } from '../../../cluster/processes.ts'
+
+t.setTimeout(600_000)
+
+const skip = (await siteObstacle()) ?? false
+
+void t.test('steady growth counts, and neither a warm-up nor a spike does', async (t) => {
+  const samples = Array.from({ length: 60 }, (_, at) => {
+    return { leak: 100 + at, warmUp: Math.min(at, 15), spike: at === 59 ? 900 : 100 }
+  })
+  const growths = trendsOf(samples).map(({ growth }) => growth.toFixed(2))
+  t.strictSame(growths, ['0.24', '0.00', '0.00'])
+})
+
+void t.test('one round on one machine reads every figure', { skip }, async (t) => {
+  const page = join(temporaryDir(t), 'leaks.html')
+  const { rows } = await measureLeaks({ minutes: 0.001, machines: 1, page })
+  const unread = rows.filter(([, , atEnd]) => !(Number(atEnd) > 0))
+  t.strictSame(unread, [])
+  t.equal(rows.length, 13, 'three of each Node process, one of containerd, three of the machine')
+  t.match(readFileSync(page, 'utf8'), /machine-1 controlPlane: heap, KB: \d+/)
+})
