@@ -31,8 +31,8 @@ Exit status:
   0  nothing was violated
   1  a check failed; the evidence is kept
   2  invalid arguments
-  3  inconclusive: too few operations were answered, no fault was injected, or the machines
-     could not be set up`
+  3  inconclusive: too few operations were answered, no fault was injected,
+     or the machines could not be set up`
 
 interface Flags {
   readonly seed?: number

@@ -250,10 +250,8 @@ void t.test('over HTTP/2 the user is that of a trusted and current certificate',
 
   const kept = clientOn(httpTransport(access))
   await userOf(kept)
-  server.replaceTls({
-    ...(await other.issue({ name: 'api', hosts: ['127.0.0.1'] })),
-    ca: other.cert,
-  })
+  const serving = await other.issue({ name: 'api', hosts: ['127.0.0.1'] })
+  server.replaceTls({ ...serving, ca: `${ca}\n${other.cert}` })
   t.equal(await userOf(kept), 'ann', 'an open connection survives the renewal')
   await t.rejects(userOf(clientOn(httpTransport(access))), { message: /certificate/ })
   t.equal(await userOf(clientOn(httpTransport({ ...access, ca: other.cert, credentials }))), 'ann')
@@ -261,6 +259,9 @@ void t.test('over HTTP/2 the user is that of a trusted and current certificate',
   const { now } = Date
   Date.now = () => now() + 400 * 86_400_000
   await t.rejects(userOf(kept), { code: 'Forbidden' }).finally(() => (Date.now = now))
+
+  server.replaceTls({ ...serving, ca: other.cert })
+  await t.rejects(userOf(kept), 'an open connection ends with its CA')
 })
 
 void t.test('the TLS port serves HTTP/1.1 too, with upgrades', async (t) => {
