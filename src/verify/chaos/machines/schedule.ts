@@ -56,7 +56,8 @@ export function machineSchedule(
         drawn >= wanted.length && chance(random, LONG_SHARE) ? LONG_MS : SHORT_MS,
       ),
     })
-    return makeLane(seededRandom(seed * 3 + number), seconds * 1000, wanted, times)
+    // A kill or a flush takes less than its time, so a lane needs steps to spare.
+    return makeLane(seededRandom(seed * 3 + number), 3 * seconds * 1000, wanted, times)
   })
 }
 

@@ -29,6 +29,9 @@ const CALL_MS = 5000
 const DATA_DIR = `${DISK}/machine`
 const PROGRAMS = ['arping', 'busybox', 'fallocate', 'flock', 'losetup', 'mkfs.ext4', 'perl']
 
+/** With the default failover time, no fault would last long enough to move a pod. */
+const CLUSTER_FLAGS = [`--api-address=${API_ADDRESS}`, '--node-failover-time=20s']
+
 const NODE_FLAGS = [
   '--install',
   `--sandbox-image=${SANDBOX_IMAGE}`,
@@ -88,7 +91,7 @@ export class Site {
     }
     const [first, ...others] = this.hosts as [Host, ...Host[]]
     tell(`keelson init on ${first.name}`)
-    await first.keelson(['init', `--api-address=${API_ADDRESS}`, ...NODE_FLAGS])
+    await first.keelson(['init', ...CLUSTER_FLAGS, ...NODE_FLAGS])
     for (const host of others) {
       tell(`keelson join on ${host.name}`)
       const role = this.members.includes(host) ? ['--control-plane'] : []

@@ -4,7 +4,6 @@ import type { Job } from '../../../kube/api/generated/batch.ts'
 import { Namespace, Service, type PodTemplateSpec } from '../../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
-import { shortTolerations } from '../../workloads/cluster/templates.ts'
 import { IMAGES, VAULT_PORTS } from './images.ts'
 
 export const NAMESPACE = 'chaos'
@@ -101,7 +100,6 @@ function template(app: string, command: string[], sharedDir: string, port?: numb
       containers: [container],
       volumes: [{ name: 'shared', hostPath: { path: sharedDir } }],
       terminationGracePeriodSeconds: 5,
-      tolerations: shortTolerations(5),
     },
   } satisfies Draft<PodTemplateSpec>
 }

@@ -1,4 +1,4 @@
-import type { PodTemplateSpec, Toleration } from '../../../kube/api/generated/core.ts'
+import type { PodTemplateSpec } from '../../../kube/api/generated/core.ts'
 import type { Draft } from '../../../kube/api/objects/resource.ts'
 
 /** The CPU of a simulated node, in thousandths of a core. */
@@ -35,19 +35,14 @@ export function podTemplate(shape: PodShape): Draft<PodTemplateSpec> {
       containers: [{ name: 'main', image: `${app}:${version}`, resources: { requests } }],
       restartPolicy: exit === undefined ? 'Always' : 'Never',
       terminationGracePeriodSeconds: 5,
-      tolerations: shortTolerations(15),
+      tolerations: ['not-ready', 'unreachable'].map((problem) => ({
+        key: `node.kubernetes.io/${problem}`,
+        operator: 'Exists',
+        effect: 'NoExecute',
+        tolerationSeconds: 15,
+      })),
     },
   }
-}
-
-/** Lets a pod stay for only this long on a node that has failed. */
-export function shortTolerations(tolerationSeconds: number): Toleration[] {
-  return ['not-ready', 'unreachable'].map((problem) => ({
-    key: `node.kubernetes.io/${problem}`,
-    operator: 'Exists',
-    effect: 'NoExecute',
-    tolerationSeconds,
-  }))
 }
 
 /** The version in a template's image. */

@@ -5,8 +5,14 @@ import type { Patch } from '../../mutants/patch.ts'
 const PATCHES: readonly Patch[] = [
   // The bundle would not pass through the hooks.
   { file: 'cli/bundle', find: 'if (!isBundled())', instead: 'if (true)' },
-  // A pod's object goes before its containers do.
+  // A pod's object goes long before its containers do.
   { file: 'kube/apiserver/write/deletion', find: 'grace < 0 ? 1 : grace', instead: '0' },
+  {
+    file: 'kube/node/cri/containers',
+    find: 'await cache.end(containerId, stop)',
+    instead: `await new Promise((resolve) => setTimeout(resolve, 20_000))
+      await cache.end(containerId, stop)`,
+  },
   // Each new pod finds its volume empty.
   {
     file: 'kube/addons/local-volumes/publishing',
