@@ -28,7 +28,7 @@ export function volumeCommand(): Command {
     const choice = { backup: flags.backup, moves: flags.move ?? new Map() }
     await showReports(await (await load()).restore(place, flags, choice), flags)
   })
-    .option('--backup <name>', "the backup to restore (default: each volume's newest)")
+    .option('--backup <name>', 'the backup to restore (default: the newest complete one)')
     .option('--move <old=new>', 'put the volumes of a lost node on another; repeatable', readMove)
   return new Command('volume')
     .description('back up and restore local volumes')

@@ -1,5 +1,5 @@
 import { UsageError } from '../../../base/index.ts'
-import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { listSaved, newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'
 import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
@@ -16,7 +16,7 @@ const MOVING = { namespace: 'kube-system', name: 'keelson-moving-volume' }
 
 /** What to restore, and where. */
 export interface RestoreChoice {
-  /** The name of a backup. Without it, each volume gets its newest. */
+  /** The name of a backup. Without it, each volume gets its newest complete one. */
   readonly backup: string | undefined
   /** The new node for the volumes of each lost one. */
   readonly moves: ReadonlyMap<string, string>
@@ -35,11 +35,13 @@ export async function restoreVolumes(
   }
   for (const [from, to] of moves) await checkMove(client, from, to)
   await finishMove(client)
+  const newest = newestComplete(saved)
   const reports: Report[] = []
   for (const volume of await localVolumes(client)) {
     const { object, handle } = volume
     const node = moves.get(volume.node) ?? volume.node
-    const chosen = saved.findLast((one) => one.volume === handle)
+    const chosen =
+      backup === undefined ? newest.get(handle) : saved.findLast((one) => one.volume === handle)
     tell(`${object.metadata.name}: on ${node}, from ${chosen?.backup ?? 'no backup'}`)
     const capacityBytes = storageBytes(object.spec.capacity) ?? 0
     const work = { type: 'restore', volume: handle, snapshot: chosen?.id, capacityBytes } as const

@@ -1,5 +1,9 @@
 import { originOf } from '../../../backup/archive/index.ts'
-import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import {
+  listSaved,
+  newestComplete,
+  restic,
+} from '../../../kube/addons/local-volumes/backups/restic.ts'
 import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
 import { prepareRepository } from './repository.ts'
@@ -35,14 +39,18 @@ export interface Retention {
 }
 
 /**
- * The cluster's scheduled snapshots whose backup is gone. The newest of a volume that exists stays,
- * so that a run of failures does not leave it without any. Takes the oldest first.
+ * The cluster's scheduled snapshots whose backup is gone. What a restore would take for a volume
+ * that exists stays with its group, so a run of failures leaves it one. Takes the oldest first.
  */
 export function expiredSnapshots(saved: readonly Saved[], rules: Retention): readonly Saved[] {
-  const newest = new Map(saved.map(({ volume, id }) => [volume, id]))
-  return saved.filter(({ id, volume, backup }) => {
+  const newest = newestComplete(saved)
+  const needed = rules.volumes.flatMap((volume) => {
+    const last = newest.get(volume) ?? saved.findLast((one) => one.volume === volume)
+    return last ? [volume, ...last.group].map((one) => `${last.backup}/${one}`) : []
+  })
+  return saved.filter(({ volume, backup }) => {
     if (originOf(backup)?.clusterId !== rules.clusterId) return false
-    if (rules.volumes.includes(volume) && newest.get(volume) === id) return false
+    if (needed.includes(`${backup}/${volume}`)) return false
     return !rules.backups.includes(backup)
   })
 }

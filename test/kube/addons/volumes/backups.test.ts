@@ -1,5 +1,6 @@
 import t from 'tap'
 import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
+import { newestComplete } from '../../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { joinedByPods } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
@@ -46,10 +47,35 @@ void t.test("retention takes only the cluster's own, and never a volume's last",
     ['kept', 'db', name(2)],
     ['newest', 'db', name(3)],
   ] as const
-  const saved = rows.map(([id, volume, backup], time) => ({ id, volume, backup, time }))
+  const saved = rows.map(([id, volume, backup], time) => ({
+    id,
+    volume,
+    backup,
+    group: [volume],
+    time,
+  }))
   const rules = { clusterId, backups: [name(2), name(3)], volumes: ['db', 'failing'] }
   t.same(
     expiredSnapshots(saved, rules).map(({ id }) => id),
     ['old', 'of a deleted volume'],
   )
+})
+
+void t.test("restore and retention take a pod's volumes from one backup", async (t) => {
+  const clusterId = 'a'.repeat(16)
+  const saved = ['data 1', 'wal 1', 'data 2', 'wal 2', 'data 3'].map((id, time) => {
+    const [volume = '', n] = id.split(' ')
+    const backup = `keelson-${clusterId}-20260102T03000${n}Z-r${n}.db`
+    return { id, volume, backup, group: ['data', 'wal'], time }
+  })
+  t.same(
+    [...newestComplete(saved).values()].map(({ id }) => id),
+    ['data 2', 'wal 2'],
+  )
+  const expired = (all: typeof saved, volumes: readonly string[]) => {
+    return expiredSnapshots(all, { clusterId, backups: [], volumes }).map(({ id }) => id)
+  }
+  t.same(expired(saved, ['data', 'wal']), ['data 1', 'wal 1', 'data 3'])
+  t.same(expired(saved, ['data']), ['data 1', 'wal 1', 'data 3'], 'also if one was deleted')
+  t.same(expired(saved.slice(-1), ['data', 'wal']), [], "a volume's only snapshot stays")
 })

@@ -11,6 +11,8 @@ export interface Saved {
   readonly id: string
   readonly volume: string
   readonly backup: string
+  /** The volumes that were copied at the same instant. Each has a snapshot of its own. */
+  readonly group: readonly string[]
   /** Unix milliseconds. */
   readonly time: number
 }
@@ -36,8 +38,13 @@ export function restic(
 }
 
 /** The arguments that make a snapshot which {@link listSaved} finds. */
-export function tagsFor(backup: string, volume: string): readonly string[] {
-  return [`--tag=backup=${backup}`, `--tag=volume=${volume}`]
+export function tagsFor(
+  backup: string,
+  volume: string,
+  group: readonly string[],
+): readonly string[] {
+  const tags = [`backup=${backup}`, `volume=${volume}`, ...group.map((one) => `group=${one}`)]
+  return tags.map((tag) => `--tag=${tag}`)
 }
 
 /** The snapshots of volumes in a repository, the oldest first. */
@@ -48,10 +55,21 @@ export async function listSaved(
   const text = await restic(repository, ['snapshots', '--json', '--no-lock'], { signal })
   const all = JSON.parse(text) as readonly { id: string; time: string; tags?: string[] }[] | null
   const saved = (all ?? []).flatMap(({ id, time, tags = [] }) => {
-    const tag = (key: string) => tags.find((one) => one.startsWith(key))?.slice(key.length)
-    const volume = tag('volume=')
-    const backup = tag('backup=')
-    return volume && backup ? [{ id, volume, backup, time: Date.parse(time) }] : []
+    const values = (key: string) =>
+      tags.filter((one) => one.startsWith(key)).map((one) => one.slice(key.length))
+    const [volume] = values('volume=')
+    const [backup] = values('backup=')
+    const group = values('group=')
+    return volume && backup ? [{ id, volume, backup, group, time: Date.parse(time) }] : []
   })
   return saved.toSorted((a, b) => a.time - b.time)
+}
+
+/** Each volume's newest snapshot whose whole group was saved. Takes the oldest first. */
+export function newestComplete(saved: readonly Saved[]): ReadonlyMap<string, Saved> {
+  const present = new Set(saved.map(({ backup, volume }) => `${backup}/${volume}`))
+  const complete = saved.filter(({ backup, group }) => {
+    return group.every((volume) => present.has(`${backup}/${volume}`))
+  })
+  return new Map(complete.map((one) => [one.volume, one]))
 }

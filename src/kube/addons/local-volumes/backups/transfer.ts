@@ -61,7 +61,7 @@ export async function restoreVolume(
   const { volume, snapshot, capacityBytes, repository } = order
   return exclusively(storage, { volumes: [volume] }, async () => {
     if ((await storage.volumes.get(volume)) !== undefined) return { volume, outcome: 'present' }
-    if (snapshot === undefined) throw new Error('the repository has no such backup of it')
+    if (snapshot === undefined) throw new Error('the repository has no complete backup of it')
     await checkRepository(host, order)
     await storage.volumes.create(volume, async (dir) => {
       const args = ['restore', '--no-lock', `--target=${dirname(dir)}`, '--', snapshot]
@@ -108,7 +108,8 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
       return exclusively(storage, { volumes }, () => copyTogether(storage, copies))
     })
     for (const id of volumes) {
-      const args = ['backup', `--host=${storage.nodeName}`, ...tagsFor(order.backup, id), DATA]
+      const tags = tagsFor(order.backup, id, volumes)
+      const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA]
       await restic(order.repository, args, { cwd: join(stage, id), signal })
     }
   } finally {
