@@ -1,8 +1,14 @@
-import { statfs } from 'node:fs/promises'
+import { randomUUID } from 'node:crypto'
+import { constants, copyFile, rm, statfs, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { CsiError } from '../../csi-protocol/driver.ts'
 import { readMountTable, runProgram } from '../../../os/index.ts'
 import { mountsOf, podOf } from './mounts.ts'
 import type { Storage } from './storage.ts'
+
+/** The highest default eviction threshold of a disk, that of `imagefs.available`. */
+const RESERVED_SHARE = 0.15
+const SMALL_SHARE = 0.05
 
 /**
  * Copies a volume's or a snapshot's files durably, and resolves with the time that the copy shows.
@@ -23,13 +29,13 @@ export async function copyTogether(
 ): Promise<number> {
   const { clock, log } = storage.world
   const sources = copies.map(({ from }) => from)
-  await checkRoom(sources, storage.dir)
+  const reflink = await reflinkMode(sources, storage.dir)
   const pods = [...new Set(sources.flatMap(writersOf))]
   return storage.freezer.whileFrozen(pods, async () => {
     const startedAt = clock.now()
     const time = clock.wallTime()
     for (const { from, to } of copies) {
-      await runProgram(['cp', '-a', '--reflink=auto', '--', from, to])
+      await runProgram(['cp', '-a', `--reflink=${reflink}`, '--', from, to])
     }
     const fields = { from: sources.join(), ms: Math.round(clock.now() - startedAt) }
     if (pods.length > 0) log.info('copied a volume while its pods were frozen', fields)
@@ -55,13 +61,38 @@ export function writersOf(dir: string): readonly string[] {
   return [...new Set(pods)]
 }
 
-/** Otherwise each retry would freeze the pods and fill the disk that they write to. */
-async function checkRoom(sources: readonly string[], dir: string): Promise<void> {
+/**
+ * The bytes that a copy may take: what is above the eviction threshold. A small share of the rest
+ * is always allowed, because a node on a fuller disk may have a lower threshold.
+ */
+export function roomForCopy(available: number, capacity: number): number {
+  return Math.floor(Math.max(available - RESERVED_SHARE * capacity, SMALL_SHARE * available))
+}
+
+/**
+ * The `--reflink` of `cp` with which the copy fits. Throws if there is none: otherwise each retry
+ * would freeze the pods and fill the disk that they write to.
+ */
+async function reflinkMode(sources: readonly string[], dir: string): Promise<'auto' | 'always'> {
   let needed = 0
   for (const source of sources) needed += await usedBytes(source)
-  const { bavail, bsize } = await statfs(dir)
-  if (needed > bavail * bsize) {
-    const room = `${bavail * bsize} are free`
-    throw new CsiError('ResourceExhausted', `the copy needs ${needed} bytes, and ${room}`)
+  const { bavail, blocks, bsize } = await statfs(dir)
+  const room = roomForCopy(bavail * bsize, blocks * bsize)
+  if (needed <= room) return 'auto'
+  if (await hasReflinks(join(dir, 'scratch'))) return 'always'
+  const limit = `may take ${room} of the ${bavail * bsize} free ones, so that no pod is evicted`
+  throw new CsiError('ResourceExhausted', `the copy needs ${needed} bytes, and ${limit}`)
+}
+
+async function hasReflinks(scratch: string): Promise<boolean> {
+  const file = join(scratch, `reflink-${randomUUID()}`)
+  try {
+    await writeFile(file, 'probe')
+    await copyFile(file, `${file}.copy`, constants.COPYFILE_FICLONE_FORCE)
+    return true
+  } catch {
+    return false
+  } finally {
+    for (const one of [file, `${file}.copy`]) await rm(one, { force: true })
   }
 }

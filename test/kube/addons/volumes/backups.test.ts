@@ -2,7 +2,9 @@ import t from 'tap'
 import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
 import { newestComplete } from '../../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { joinedByPods } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
+import { roomForCopy } from '../../../../src/kube/addons/local-volumes/copying.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
+import * as eviction from '../../../../src/kube/node/upkeep/thresholds.ts'
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
 
 function preHook(values: Record<string, string>) {
@@ -78,4 +80,12 @@ void t.test("restore and retention take a pod's volumes from one backup", async 
   t.same(expired(saved, ['data', 'wal']), ['data 1', 'wal 1', 'data 3'])
   t.same(expired(saved, ['data']), ['data 1', 'wal 1', 'data 3'], 'also if one was deleted')
   t.same(expired(saved.slice(-1), ['data', 'wal']), [], "a volume's only snapshot stays")
+})
+
+void t.test('a copy leaves the disk above the default eviction thresholds', async (t) => {
+  const defaults = eviction.parseThresholds(eviction.DEFAULT_THRESHOLDS)
+  const signals = ['nodefs.available', 'imagefs.available'] as const
+  const least = Math.max(...signals.map((one) => eviction.leastOf(defaults.get(one), 1000)))
+  t.equal(280 - roomForCopy(280, 1000), least)
+  t.equal(roomForCopy(100, 1000), 5, 'a small copy fits on a disk that is below them already')
 })
