@@ -29,11 +29,11 @@ export async function volumeBackups(
     storage: await sharedStorage({ nodeName, dir, world }),
     signal: world.signal,
     pods,
-    async runHook(pod, { container, command, timeoutMs }) {
+    async runHook(pod, { container, command, timeoutMs }, signal) {
       const { runs } = await runtime.podState(pod.metadata.uid)
       const run = runs.find(({ name, state }) => name === container && state === 'running')
       if (run === undefined) return `the container ${container} is not running`
-      return runtime.runHook(run.id, { exec: { command } }, timeoutMs)
+      return runtime.runHook(run.id, { exec: { command } }, timeoutMs, signal)
     },
   })
   return async (request) => {

@@ -3,14 +3,7 @@ import { join } from 'node:path'
 import type { Origin } from '../../backup/archive/index.ts'
 import { writeBackup } from '../../backup/index.ts'
 import { BackupScheduler, type BackupJobs, type LastBackup } from '../../backup/schedule/index.ts'
-import {
-  decodeJson,
-  EMPTY_BYTES,
-  encodeJson,
-  errorText,
-  showId,
-  type Log,
-} from '../../base/index.ts'
+import { decodeJson, EMPTY_BYTES, encodeJson, showId, type Log } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupFigures } from '../../server/http/index.ts'
@@ -18,6 +11,7 @@ import { STORAGE_VERSION } from '../../server/index.ts'
 import type { BackupSettings } from '../settings/backups.ts'
 import { planBackups, type BackupPlan } from './backup-plan.ts'
 import { runJob } from './run-job.ts'
+import { BackgroundVolumes } from './volumes/background.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
 const RECORD = 'last-backup.json'
@@ -58,22 +52,15 @@ async function startBackups(
   log: Log,
 ): Promise<MemberBackups> {
   const { location, schedule, keep, passwordFile } = plan
-  let volumeFailures = 0
+  const volumes = new BackgroundVolumes(log)
   /** The store's backup is good by then, and stays so if this fails. */
-  const takeVolumes = async (backup: string, clusterId: string, signal: AbortSignal) => {
+  const startVolumes = (backup: string, clusterId: string, signal: AbortSignal): void => {
     if (apiUrl === undefined) return
     if (!plan.keepsVolumes) {
       return log.info('the backup has no local volumes; see --backup-volumes', { file: backup })
     }
-    try {
-      const order = { location, passwordFile, backup, clusterId, apiUrl, keysDir }
-      const volumes = await runJob('volumes', order, signal)
-      log.info('saved the local volumes', { file: backup, volumes })
-    } catch (error) {
-      if (signal.aborted) return
-      volumeFailures += 1
-      log.error('the backup lacks local volumes', { file: backup, error: errorText(error) })
-    }
+    const order = { location, passwordFile, backup, clusterId, apiUrl, keysDir }
+    volumes.start(backup, signal, () => runJob('volumes', order, signal))
   }
   const record = join(folder, RECORD)
   const jobs: BackupJobs = {
@@ -85,7 +72,7 @@ async function startBackups(
       const order = { origin, keep, damaged, keysDir: plan.keepsKeys ? keysDir : undefined }
       const input = { ...order, location, passwordFile }
       const taken = await runJob('take', input, signal, snapshot(member, signal))
-      if (taken.newest) await takeVolumes(taken.newest.name, origin.clusterId, signal)
+      if (taken.newest) startVolumes(taken.newest.name, origin.clusterId, signal)
       return taken
     },
     remember: (last) => replaceFile(record, encodeJson({ ...last, to: location.url })),
@@ -100,12 +87,13 @@ async function startBackups(
       lastSuccessSeconds: scheduler.last.time / 1000,
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
-      failures: scheduler.failures + volumeFailures,
+      failures: scheduler.failures + volumes.failures,
       intervalSeconds: schedule.longestGapMs / 1000,
     }),
-    close: () => {
+    close: async () => {
       unsubscribe()
-      return scheduler.close()
+      await scheduler.close()
+      await volumes.ended()
     },
   }
 }

@@ -137,6 +137,7 @@ export async function runAgainst(
   containerId: string,
   handler: Probe | LifecycleHandler,
   timeoutMs: number,
+  execSignal?: AbortSignal,
 ): Promise<string | undefined> {
   const uid = cache.ownerOf(containerId)
   const record = uid === undefined ? undefined : await cache.get(uid)
@@ -152,7 +153,8 @@ export async function runAgainst(
     container: readAnnotations(container.status.annotations),
     async exec(cmd, limitMs) {
       const request = { containerId, cmd, timeout: Math.ceil(limitMs / 1000) }
-      const reply = await call('ExecSync', request, { timeoutMs: limitMs + CALL_TIMEOUT_MS })
+      const options = { timeoutMs: limitMs + CALL_TIMEOUT_MS, signal: execSignal }
+      const reply = await call('ExecSync', request, options)
       const output = [reply.stdout, reply.stderr].map((bytes) => bytes?.toString() ?? '').join('')
       return { exitCode: reply.exitCode ?? 0, output }
     },

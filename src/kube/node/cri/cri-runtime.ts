@@ -184,8 +184,13 @@ export class CriRuntime implements Runtime {
     return containers.resizeContainer(this.#parts, bareId(id), { pod, container })
   }
 
-  runHook(id: string, handler: LifecycleHandler, timeoutMs: number): Promise<string | undefined> {
-    return containers.runAgainst(this.#parts, bareId(id), handler, timeoutMs)
+  runHook(
+    id: string,
+    handler: LifecycleHandler,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<string | undefined> {
+    return containers.runAgainst(this.#parts, bareId(id), handler, timeoutMs, signal)
   }
 
   async probe(runId: string, kind: ProbeKind, probe: Probe): Promise<string | undefined> {

@@ -1,11 +1,22 @@
 import t from 'tap'
+import { aborted, SILENT_LOG } from '../../../../src/base/index.ts'
 import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
 import { newestComplete } from '../../../../src/kube/addons/local-volumes/backups/restic.ts'
-import { joinedByPods } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
+import {
+  betweenHooks,
+  joinedByPods,
+  type Host,
+} from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { roomForCopy } from '../../../../src/kube/addons/local-volumes/copying.ts'
+import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../../src/kube/node/upkeep/thresholds.ts'
+import { realClock } from '../../../../src/os/index.ts'
+import { BackgroundVolumes } from '../../../../src/run/backups/volumes/background.ts'
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
+import { temporaryDir } from '../../../cluster/processes.ts'
+
+const world = { clock: realClock, log: SILENT_LOG }
 
 function preHook(values: Record<string, string>) {
   const pairs = Object.entries(values).map(([key, v]) => [`pre.hook.backup.velero.io/${key}`, v])
@@ -23,6 +34,7 @@ void t.test("hooks are read from Velero's annotations", async (t) => {
     timeoutMs: 120_000,
     mayFail: true,
   })
+  t.equal(preHook({ command: 'a', timeout: '1000h' })?.timeoutMs, 600_000)
   t.throws(() => preHook({ command: '[a]' }), /command of the pod db must be/)
   t.throws(() => preHook({ command: 'a', timeout: 'soon' }), /must be a duration/)
   t.throws(() => preHook({ command: 'a', 'on-error': 'no' }), /must be Fail or Continue/)
@@ -88,4 +100,48 @@ void t.test('a copy leaves the disk above the default eviction thresholds', asyn
   const least = Math.max(...signals.map((one) => eviction.leastOf(defaults.get(one), 1000)))
   t.equal(280 - roomForCopy(280, 1000), least)
   t.equal(roomForCopy(100, 1000), 5, 'a small copy fits on a disk that is below them already')
+})
+
+void t.test('an abort ends the pre hook, and the post hook still runs', async (t) => {
+  const annotations = {
+    'pre.hook.backup.velero.io/command': 'lock',
+    'pre.hook.backup.velero.io/on-error': 'Continue',
+    'post.hook.backup.velero.io/command': 'unlock',
+  }
+  const pod = { metadata: { name: 'db', annotations }, spec: { containers: [] } } as unknown as Pod
+  const ending = new AbortController()
+  const steps: string[] = []
+  const runHook: Host['runHook'] = async (_, { command }, signal) => {
+    ending.abort()
+    steps.push(`${command.join()} ${signal?.aborted ? 'is ended' : 'runs'}`)
+    return signal?.aborted ? 'cancelled' : undefined
+  }
+  const storage = await openStorage({ nodeName: 'a', dir: temporaryDir(t), world })
+  const host = { storage, signal: ending.signal, runHook }
+  await t.rejects(
+    betweenHooks(host, [pod], async () => steps.push('copy')),
+    /aborted/,
+  )
+  t.same(steps, ['lock is ended', 'unlock runs'])
+})
+
+void t.test('volumes are skipped with a failure while an earlier job runs', async (t) => {
+  const errors: unknown[] = []
+  const volumes = new BackgroundVolumes({
+    ...SILENT_LOG,
+    error: (_, fields) => errors.push(fields),
+  })
+  const leading = new AbortController()
+  const saved: string[] = []
+  const save = (file: string) =>
+    volumes.start(file, new AbortController().signal, async () => saved.push(file))
+  volumes.start('first', leading.signal, () => aborted(leading.signal))
+  save('second')
+  leading.abort()
+  await volumes.ended()
+  save('third')
+  await volumes.ended()
+  t.same(saved, ['third'])
+  t.same(errors, [{ file: 'second', error: 'the volumes of first are still being saved' }])
+  t.equal(volumes.failures, 1)
 })

@@ -3,6 +3,8 @@ import { parseDuration, unlessThrown } from '../../../../base/index.ts'
 import type { Pod } from '../../../api/generated/core.ts'
 
 const TIMEOUT = '30s'
+/** The other volumes of the node wait for a hook. */
+const TIMEOUT_MS_MAX = 10 * 60_000
 
 /** A command that runs in a container of a pod. */
 export interface Hook {
@@ -29,7 +31,8 @@ export function hookOf({ metadata, spec }: Pod, phase: 'pre' | 'post'): Hook | u
   const onError = read('on-error') ?? 'Fail'
   if (onError !== 'Fail' && onError !== 'Continue') return refuse('on-error', 'Fail or Continue')
   const container = read('container') ?? spec.containers[0]?.name ?? ''
-  return { container, command, timeoutMs, mayFail: onError === 'Continue' }
+  const mayFail = onError === 'Continue'
+  return { container, command, timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX), mayFail }
 }
 
 function isCommand(value: unknown): value is readonly string[] {

@@ -18,8 +18,8 @@ export interface Host {
   readonly storage: Storage
   readonly signal: AbortSignal
   readonly pods: () => readonly Pod[]
-  /** Resolves with the reason if the hook has failed. */
-  readonly runHook: (pod: Pod, hook: Hook) => Promise<string | undefined>
+  /** Resolves with the reason if the hook has failed. The signal ends it. */
+  readonly runHook: (pod: Pod, hook: Hook, signal?: AbortSignal) => Promise<string | undefined>
 }
 
 /** Volumes with the UIDs of the pods that write them. */
@@ -117,17 +117,19 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
   }
 }
 
-/** A post hook runs after a failure too, because it may undo what the pre hook did. */
-async function betweenHooks(
-  host: Host,
+/** A post hook runs after a failure or an abort too, because it may undo what the pre hook did. */
+export async function betweenHooks(
+  host: Omit<Host, 'pods'>,
   [pod, ...others]: readonly Pod[],
   work: () => Promise<unknown>,
 ): Promise<void> {
+  host.signal.throwIfAborted()
   if (pod === undefined) return void (await work())
   const hooks = { pre: hookOf(pod, 'pre'), post: hookOf(pod, 'post') }
   const run = async (phase: keyof typeof hooks): Promise<void> => {
     const hook = hooks[phase]
-    const problem = hook && (await host.runHook(pod, hook))
+    const signal = phase === 'pre' ? host.signal : undefined
+    const problem = hook && (await host.runHook(pod, hook, signal))
     if (problem === undefined) return
     const text = `the ${phase} hook of the pod ${pod.metadata.name} failed: ${problem}`
     if (hook?.mayFail !== true) throw new Error(text)
