@@ -85,9 +85,10 @@ export class Components {
     const own = this.#worldOf(API_SERVER_USER)
     this.#startedAt = own.clock.now()
     await bootstrapCluster(own, addresses)
-    const seconds = this.#options.nodeFailoverSeconds?.toString()
-    if (seconds) await recordData(own, 'the node failover time', NODE_FAILOVER_AT, { seconds })
     if (own.signal.aborted) return
+    // Not awaited: a webhook may refuse these writes until the controllers have started its pods.
+    const seconds = this.#options.nodeFailoverSeconds?.toString()
+    if (seconds) void recordData(own, 'the node failover time', NODE_FAILOVER_AT, { seconds })
     if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const standby = followDepartures(this.#server.main.client, own)

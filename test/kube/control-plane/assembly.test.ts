@@ -24,6 +24,7 @@ import {
   ServiceAccount,
 } from '../../../src/kube/api/generated/core.ts'
 import { ClusterRoleBinding } from '../../../src/kube/api/generated/rbac.ts'
+import { NODE_FAILOVER_AT } from '../../../src/kube/api/objects/node-failover.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
@@ -51,7 +52,7 @@ const OWN = 'keelson-controllers'
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-type Choice = Pick<ComponentOptions, 'holder' | 'controllers' | 'runsScheduler' | 'addons'>
+type Choice = Omit<ComponentOptions, 'addresses' | 'authorities'>
 
 function assemble(t: Test, openChannel: () => Channel, choice?: Choice) {
   const addresses = { serviceAddress: '10.0.0.1', networks: ['10.0.0.0/24'], port: 6443 }
@@ -121,6 +122,25 @@ void t.test("the components act under upstream's Leases, and release them", asyn
 
   await close()
   t.same(await holders(assemble(t, open).client), leases(''))
+})
+
+void t.test('the controllers start while the failover time cannot be stored', async (t) => {
+  const { openStore } = await startUnloaded(t)
+  let isRefused = true
+  const { client } = assemble(t, () => openStore(true), {
+    holder: 'a',
+    controllers: [],
+    runsScheduler: false,
+    nodeFailoverSeconds: 40,
+    wrapTransport: (transport) => (request) => {
+      const fails = isRefused && request.path.includes(`/${NODE_FAILOVER_AT.name}`)
+      return fails ? Promise.reject(new Error('the webhook is down')) : transport(request)
+    },
+  })
+  await eventually('its own Lease is held', async () => (await holders(client))[OWN])
+  isRefused = false
+  const stored = await eventually('it is stored', () => client.get(ConfigMap, NODE_FAILOVER_AT))
+  t.same(stored.data, { seconds: '40' })
 })
 
 void t.test("without controllers and scheduler, upstream's Leases stay free", async (t) => {
