@@ -15,6 +15,9 @@ const KUBECONFIG = [
   "kubeconfig file (default: this member's keys, or kubectl's)",
 ] as const
 
+const EARLIER_ADMINS = `warning: each start writes admin.kubeconfig with a new certificate, so copies
+from other starts still work. To revoke them all: keelson certificate revoke --user admin`
+
 const TO_RENEW = `The old keys still work. Before you drop them, renew what Keelson cannot:
   - copies of admin.kubeconfig, and the files of keelson kubeconfig
   - copies of service account tokens, and certificates from signing requests
@@ -72,6 +75,7 @@ async function revokeCertificate(
   if (what === undefined || (file && user)) throw new UsageError('want either a file or --user')
   const { revoke } = await import('../../run/machine/certificates/revoke.ts')
   const json = await revoke(what, flags)
+  if ('serial' in json && json.name === 'admin') console.error(EARLIER_ADMINS)
   const which = 'serial' in json ? `the certificate ${json.serial}` : 'all present certificates'
   const done = `revoked ${which} of ${printable(json.name)}`
   await show({ json, head: ['done'], rows: [[done]] }, flags.output)

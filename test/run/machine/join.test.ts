@@ -192,3 +192,16 @@ await t.test('an agent remembers the endpoints of the Service kubernetes', async
   const both = 'https://203.0.113.1:6443,https://203.0.113.2:6443'
   t.same(seen, ['', both, both])
 })
+
+await t.test("revoking one admin.kubeconfig warns of the member's other ones", async (t) => {
+  const warningsFor = async (name: string): Promise<string> => {
+    const file = join(temporaryDir(t), 'copy')
+    writeFileSync(file, await kubeconfigText(rig.keysDir, url, { ...subject, name }))
+    const own = `--kubeconfig=${join(first, 'admin.kubeconfig')}`
+    const program = startKeelson(t, ['certificate', 'revoke', file, own])
+    t.equal((await program.exited).code, 0)
+    return program.stderr
+  }
+  t.match(await warningsFor('admin'), 'keelson certificate revoke --user admin')
+  t.notMatch(await warningsFor('ann'), 'warning')
+})
