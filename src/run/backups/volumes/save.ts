@@ -1,5 +1,6 @@
 import { originOf } from '../../../backup/archive/index.ts'
 import {
+  idOf,
   listSaved,
   newestComplete,
   restic,
@@ -15,11 +16,12 @@ export async function saveVolumes(
   all: readonly LocalVolume[],
 ): Promise<readonly Report[]> {
   await prepareRepository(session.repository, session.signal)
+  const repositoryId = await idOf(session.repository, session.signal)
   const jobs = [...new Set(all.map(({ node }) => node))].map(async (node) => {
     const own = all.filter((volume) => volume.node === node)
     const volumes = [...new Set(own.map(({ handle }) => handle))]
     session.tell(`saving the volumes of ${node}`)
-    const results = await askAgent(session, node, { type: 'save', backup, volumes })
+    const results = await askAgent(session, node, { type: 'save', backup, volumes, repositoryId })
     const reports = results.flatMap((result) => {
       const meant = own.filter(({ handle }) => handle === result.volume)
       return meant.map((volume) => report(session, volume, result, 'VolumeBackupFailed'))

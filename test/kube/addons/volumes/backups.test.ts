@@ -1,20 +1,30 @@
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import t from 'tap'
 import { aborted, SILENT_LOG } from '../../../../src/base/index.ts'
 import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
-import { newestComplete } from '../../../../src/kube/addons/local-volumes/backups/restic.ts'
+import {
+  idOf,
+  listSaved,
+  newestComplete,
+} from '../../../../src/kube/addons/local-volumes/backups/restic.ts'
 import {
   betweenHooks,
   joinedByPods,
+  saveVolumes,
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { roomForCopy } from '../../../../src/kube/addons/local-volumes/copying.ts'
 import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../../src/kube/node/upkeep/thresholds.ts'
-import { realClock } from '../../../../src/os/index.ts'
+import { findProgram, realClock } from '../../../../src/os/index.ts'
 import { BackgroundVolumes } from '../../../../src/run/backups/volumes/background.ts'
+import { prepareRepository } from '../../../../src/run/backups/volumes/repository.ts'
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
+
+t.setTimeout(120_000)
 
 const world = { clock: realClock, log: SILENT_LOG }
 
@@ -144,4 +154,23 @@ void t.test('volumes are skipped with a failure while an earlier job runs', asyn
   t.same(saved, ['third'])
   t.same(errors, [{ file: 'second', error: 'the volumes of first are still being saved' }])
   t.equal(volumes.failures, 1)
+})
+
+const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
+void t.test("a node saves only into its caller's repository", { skip }, async (t) => {
+  const dir = temporaryDir(t)
+  const { signal } = new AbortController()
+  const repository = { url: join(dir, 'repository'), password: 'correct horse' }
+  await prepareRepository(repository, signal)
+  const storage = await openStorage({ nodeName: 'a', dir: join(dir, 'driver'), world })
+  await storage.volumes.create('v', async (data) => {
+    await mkdir(join(data, 'folder'), { recursive: true })
+    return { capacityBytes: 1 }
+  })
+  const host = { storage, signal, pods: () => [], runHook: async () => undefined }
+  const order = { type: 'save', id: '1', backup: 'b', volumes: ['v'], repository } as const
+  const save = (repositoryId: string) => saveVolumes(host, { ...order, repositoryId })
+  await t.rejects(save('0'.repeat(64)), /the node a has another repository at/)
+  t.same(await save(await idOf(repository, signal)), [{ volume: 'v', outcome: 'saved' }])
+  t.match(await listSaved(repository), [{ volume: 'v', backup: 'b', group: ['v'] }])
 })

@@ -12,7 +12,13 @@ export interface Repository {
 
 /** What an agent does with its volumes, which are named by their handles. */
 export type Work =
-  | { readonly type: 'save'; readonly backup: string; readonly volumes: readonly string[] }
+  | {
+      readonly type: 'save'
+      readonly backup: string
+      readonly volumes: readonly string[]
+      /** Of the repository that the caller sees. The node may have another at the same path. */
+      readonly repositoryId: string
+    }
   | {
       readonly type: 'restore'
       readonly volume: string

@@ -37,6 +37,12 @@ export function restic(
   return runProgram(['restic', '--no-cache', '--quiet', ...args], { ...options, env })
 }
 
+/** The random id that a repository got when it was made. */
+export async function idOf(repository: Repository, signal: AbortSignal): Promise<string> {
+  const text = await restic(repository, ['cat', 'config', '--no-lock'], { signal })
+  return (JSON.parse(text) as { readonly id: string }).id
+}
+
 /** The arguments that make a snapshot which {@link listSaved} finds. */
 export function tagsFor(
   backup: string,

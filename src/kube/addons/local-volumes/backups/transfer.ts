@@ -9,7 +9,7 @@ import { removeFolders } from '../folder-store.ts'
 import { exclusively, existingVolume, type Storage } from '../storage.ts'
 import { hookOf, type Hook } from './hooks.ts'
 import type { Order, Result } from './orders.ts'
-import { DATA, restic, tagsFor } from './restic.ts'
+import { DATA, idOf, restic, tagsFor } from './restic.ts'
 
 type Save = Order & { readonly type: 'save' }
 
@@ -86,12 +86,17 @@ export function joinedByPods(groups: readonly Group[]): readonly Group[] {
   return joined
 }
 
-async function checkRepository({ storage, signal }: Host, { repository }: Order): Promise<void> {
+async function checkRepository({ storage, signal }: Host, order: Order): Promise<void> {
+  const { repository } = order
   const node = `the node ${storage.nodeName}`
   if (findProgram('restic') === undefined) throw new Error(`restic is not installed on ${node}`)
-  await restic(repository, ['cat', 'config', '--no-lock'], { signal }).catch((cause: unknown) => {
+  const id = await idOf(repository, signal).catch((cause: unknown) => {
     throw new Error(`${node} cannot open ${repository.url}: ${errorText(cause)}`, { cause })
   })
+  if (order.type === 'save' && order.repositoryId !== id) {
+    const advice = 'all machines need one shared folder, or S3'
+    throw new Error(`${node} has another repository at ${repository.url}; ${advice}`)
+  }
 }
 
 /** restic reads a copy, since files that change while they are read would not fit together. */
