@@ -62,8 +62,8 @@ async function listCertificates(flags: { readonly dataDir: string } & Output): P
   })
   await show({ json, head: ['file', 'subject', 'issuer', 'expires', 'left'], rows }, flags.output)
   if (json.rotation === null) return
-  const rest = json.rotation === 'renew' ? ' --finish' : ''
-  console.error(`a rotation is not finished; run keelson certificate rotate${rest} on a member`)
+  const rest = json.rotation === 'renew' ? ', or with --finish if that has succeeded' : ''
+  console.error(`a rotation is not finished; run keelson certificate rotate on a member${rest}`)
 }
 
 async function revokeCertificate(

@@ -72,6 +72,7 @@ export async function rotate(flags: RotateFlags, tell: Run['tell']): Promise<Rot
     await carryOut(run, order)
     order = { ...order, phase: 'sign', sealed: undefined }
   }
+  if (run.finish && order.phase !== 'finish') await assertRenewed(run, order)
   let immutableSecrets: readonly string[] = []
   if (order.phase === 'sign') await carryOut(run, order)
   if (order.phase !== 'finish') {
@@ -84,6 +85,14 @@ export async function rotate(flags: RotateFlags, tell: Run['tell']): Promise<Rot
     await dropFormerTokens(await clientOf(run))
   }
   return { finished: run.finish ?? false, caHash: caHashOf(order.newCa), immutableSecrets }
+}
+
+/** Pods and operators need time between the renewal and the end of the old keys. */
+async function assertRenewed(run: Run, order: Order): Promise<void> {
+  const missing = await missingOf(run, { ...order, phase: 'renew' })
+  if (missing.length === 0) return
+  const advice = 'the renewal is not complete, so run this without --finish first:'
+  throw new UsageError([advice, ...missing].join('\n  '))
 }
 
 /** After a restore the store may be ahead of the keys, or behind them. The keys decide. */
