@@ -35,6 +35,7 @@ interface Waiter {
 }
 
 const ADMISSION_TIMEOUT_MS = 20_000
+const RUNTIME_PATIENCE_MS = 1000
 const UNFILTERED =
   'The kernel lacks br_netfilter, so isolated pods have no direct traffic with the pods of their ' +
   'node, even if a policy allows it; run modprobe br_netfilter'
@@ -169,12 +170,18 @@ export class PolicyEnforcer {
     })
   }
 
-  /** While the runtime is down its pods keep their addresses, and policies must still change. */
+  /**
+   * While the runtime is down or hangs, its pods keep their addresses. Policies must still change,
+   * and flushed rules must come back. Only a new pod needs a fresh list.
+   */
   async #listAttachments(): Promise<readonly Attachment[]> {
-    this.#attachments = await this.#options.listAttachments().catch((error: unknown) => {
-      if (this.#attachments === undefined || this.#waiters.size > 0) throw error
-      return this.#attachments
-    })
+    const known = this.#waiters.size > 0 ? undefined : this.#attachments
+    const listed = this.#options.listAttachments()
+    if (known === undefined) return (this.#attachments = await listed)
+    const late = deferred<readonly Attachment[]>()
+    const timer = this.#world.clock.after(RUNTIME_PATIENCE_MS, () => late.resolve(known))
+    this.#attachments = await Promise.race([listed.catch(() => known), late.promise])
+    timer.cancel()
     return this.#attachments
   }
 

@@ -57,6 +57,7 @@ async function startNode(t: Test, unwatchable?: string) {
     ip: '10.244.1.2',
     link,
   }
+  const runtime = { hangs: false }
   const start = (own: KubeWorld): PolicyEnforcer =>
     new PolicyEnforcer(withHostWatch(own, 'n'), {
       nodeName: 'n',
@@ -64,9 +65,9 @@ async function startNode(t: Test, unwatchable?: string) {
       dnsAddress: undefined,
       hasTunnel: false,
       families: ['IPv4'],
-      listAttachments: async () => [attachment],
+      listAttachments: async () => (runtime.hangs ? new Promise(() => {}) : [attachment]),
     })
-  return { dir, world, client, watches, start }
+  return { dir, world, client, watches, runtime, start }
 }
 
 if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
@@ -111,6 +112,16 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     await client.delete(NetworkPolicy, DENY.metadata)
     await start(world).admit('s')
     t.ok(await hasOnlyGuard())
+  })
+
+  void t.test('flushed rules come back while the runtime hangs', async (t) => {
+    const { world, client, runtime, start } = await startNode(t)
+    await client.create(NetworkPolicy, DENY)
+    await start(world).admit('s')
+    runtime.hangs = true
+    await runProgram(['nft', 'flush', 'ruleset'])
+    await eventually('the rules are back', async () => (await ruleset()).includes('goto'))
+    t.match(await ruleset(), '10.244.1.2 : goto')
   })
 
   void t.test('a pod waits for a policy that a broken watch has not brought', async (t) => {
