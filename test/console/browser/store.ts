@@ -42,7 +42,8 @@ export const STORE_SCENARIOS: Scenarios = {
     await button(page, 'Review and save').click()
     await store.put('/edit/app/config', '{"size":9}')
     await button(dialog, 'Save').click()
-    await dialog.waitFor({ state: 'detached' })
+    // A closing dialog loses its role before its lines.
+    await page.locator('.diff .added', { hasText: '3' }).waitFor({ state: 'detached' })
     t.equal(await stored(), '{"size":9}', 'the other write stands')
     t.strictSame(await changedLines(page, '9'), ['- "size": 2', '+ "size": 9'])
     await row(page, 'other').click()
