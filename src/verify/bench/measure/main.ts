@@ -18,7 +18,7 @@ import { measureRestart } from './restart-time.ts'
 import { measureRevoke } from './revoke-stall.ts'
 import { etcdProgram, exitOnUsage, wholeNumber } from '../../chaos/usage.ts'
 
-interface Flags extends OverloadOptions, LeakOptions {
+interface Flags extends OverloadOptions, Omit<LeakOptions, 'tell'> {
   readonly tries: number
   readonly part: Part
   readonly pods: number
@@ -80,7 +80,9 @@ function program(): Command {
   const stall = 'longest put during one large request to the Kubernetes API'
   add(measure, 'api-stall', stall, ['keys', 40_000], (flags) => measureApiStall(flags.keys))
   const churn = 'growth of heap, descriptors, timers, nft rules and disk under churn; needs root'
-  add(measure, 'leaks', churn, ['minutes', 60], measureLeaks)
+  add(measure, 'leaks', churn, ['minutes', 60], (flags) =>
+    measureLeaks({ ...flags, tell: (line) => console.error(line) }),
+  )
     .option('--machines <n>', 'number of machines', wholeNumber, 3)
     .option('--page <file>', 'the HTML page with the drawings', 'artifacts/leaks.html')
   const press = 'three members under overload, with many watchers and leases'

@@ -21,7 +21,12 @@ void t.test('steady growth counts, and neither a warm-up nor a spike does', asyn
 
 void t.test('one round on one machine reads every figure', { skip }, async (t) => {
   const page = join(temporaryDir(t), 'leaks.html')
-  const { rows } = await measureLeaks({ minutes: 0.001, machines: 1, page })
+  const { rows } = await measureLeaks({
+    minutes: 0.001,
+    machines: 1,
+    page,
+    tell: (line) => t.comment(line),
+  })
   const unread = rows.filter(([, , atEnd]) => !(Number(atEnd) > 0))
   t.strictSame(unread, [])
   t.equal(rows.length, 13, 'three of each Node process, one of containerd, three of the machine')

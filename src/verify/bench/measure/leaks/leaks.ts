@@ -16,15 +16,16 @@ export interface LeakOptions {
   readonly machines: number
   /** The HTML file that gets the drawings. */
   readonly page: string
+  readonly tell: (progress: string) => void
 }
 
 /** Churns a cluster of machines, and reads its figures after each round, when it is empty again. */
-export async function measureLeaks({ minutes, machines, page }: LeakOptions): Promise<Measurement> {
+export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
+  const { minutes, machines, page, tell } = options
   const obstacle = findProgram('kubectl') === undefined ? 'install kubectl' : await siteObstacle()
   if (obstacle !== undefined) throw new Error(`cannot run machines: ${obstacle}`)
   const site = await Site.open()
   const samples: Gauges[] = []
-  const tell = (progress: string): void => console.error(progress)
   try {
     await site.install({ machines, preloads: [PROBE], tell })
     const began = realClock.now()
