@@ -171,7 +171,11 @@ const beyondQuota: Scenario = {
       conditionOf(box.get(ReplicationController, 'web')?.status.conditions, 'ReplicaFailure')
     await box.create(ResourceQuota, { metadata: { name: 'few' }, spec: { hard: { pods: '2' } } })
     await box.until('the quota is counted', () => used() === '0')
-    await createWeb(box, ReplicationController, 3)
+    // kube-apiserver charges a pod before it stores it, and a recount in between frees its place.
+    await createWeb(box, ReplicationController, 2)
+    await box.running(2)
+    await box.until('both pods are counted', () => used() === '2')
+    await box.patch(ReplicationController, 'web', { spec: { replicas: 3 } })
     await box.until('a condition names the quota', () =>
       failure()?.message?.includes('exceeded quota: few, requested: pods=1'),
     )
