@@ -54,7 +54,8 @@ export class Host {
   static async start(lan: Lan, index: number, preloads: readonly string[]): Promise<Host> {
     const name = `machine-${index}`
     const dir = lan.dirOf(name)
-    const [systemctl, disk] = [join(dir, 'bin/systemctl'), join(dir, 'disk')]
+    const systemctl = join(dir, 'bin/systemctl')
+    const disk = join(dir, 'disk')
     await mkdir(dirname(systemctl), { recursive: true })
     await writeFile(systemctl, SYSTEMCTL, { mode: 0o755 })
     await writeFile(join(dir, 'clock'), '0')

@@ -129,7 +129,8 @@ export class Trial {
 
   async #disturb(client: KubeClient): Promise<void> {
     const { seed, seconds, kinds } = this.#plan
-    const [ending, healed] = [new AbortController(), new AbortController()]
+    const ending = new AbortController()
+    const healed = new AbortController()
     const lanes = machineSchedule(seed, seconds, kinds).map((steps) =>
       this.#faults.runLane(steps, ending.signal).catch((error: unknown) => {
         this.#report([errorText(error)])
@@ -152,14 +153,13 @@ export class Trial {
     let found: Parameters<typeof judgeRecords>[1] = new Map()
     const wrong = await patiently(SETTLE_MS, async () => {
       // The objects may date from before the last fault, so the machines must agree.
-      const [first, ...others] = this.#site.hosts
+      const { hosts } = this.#site
+      const [first] = hosts
       if (first !== undefined) found = await this.#traffic.readRecords(first)
-      const served = await Promise.all(
-        [first ?? [], others].flat().map((host) => this.#traffic.isServed(host)),
-      )
+      const served = await Promise.all(hosts.map((host) => this.#traffic.isServed(host)))
       const holders = await this.#holdersOfAddress()
       return [
-        ...this.#site.hosts.flatMap(({ name }, at) =>
+        ...hosts.flatMap(({ name }, at) =>
           served[at] ? [] : `the web pods do not answer through ${name}`,
         ),
         ...LEDGERS.flatMap(({ name }) => (found.has(name) ? [] : `${name} does not answer`)),

@@ -25,7 +25,8 @@ export function trendsOf(samples: readonly Gauges[]): readonly Trend[] {
     const values = samples.flatMap((sample) => sample[name] ?? [])
     const before = (end: number): number =>
       median(values.slice(Math.max(0, end - Math.ceil(values.length / 6)), end))
-    const [atHalf, atEnd] = [before(Math.ceil(values.length / 2)), before(values.length)]
+    const atHalf = before(Math.ceil(values.length / 2))
+    const atEnd = before(values.length)
     return { name, values, atHalf, atEnd, growth: (atEnd - atHalf) / Math.max(1, atHalf) }
   })
 }
