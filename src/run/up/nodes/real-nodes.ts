@@ -29,8 +29,6 @@ const DISK_FLAGS = [
   '--image-gc-high-threshold=98',
   '--image-gc-low-threshold=95',
 ]
-const ROOT_WARNING =
-  'the store has no login, so every user of this machine can now run pods as root'
 /** A service that keeps failing is reported again after this time. */
 const REPEAT_MS = 60_000
 
@@ -72,7 +70,6 @@ export class RealNodes {
   static async start(options: RealNodesOptions): Promise<RealNodes> {
     const { dir, names, ranges, isOffline, registry, apiPorts, serveApi, warn } = options
     const pauseImage = buildPauseImage(options)
-    if (process.getuid?.() === 0) warn(ROOT_WARNING)
     const lan = await Lan.start({
       dir: join(dir, MACHINES_DIR),
       isOffline,
