@@ -4,6 +4,7 @@ import type { ConsoleLink } from '../../../src/run/console/links.ts'
 import { ask } from '../../../src/run/json-socket.ts'
 import type { PodCluster } from '../../../src/verify/bench/index.ts'
 import { launchBrowser } from '../../console/browser/rig.ts'
+import { until } from '../processes.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
 
@@ -61,7 +62,9 @@ async function checkTerminal(t: Test, page: Page): Promise<void> {
   await screen.getByText('42 in talker').waitFor()
   const wide = await columns('wide')
   await page.setViewportSize({ width: 900, height: 700 })
-  await page.waitForFunction("document.querySelector('.xterm-screen').clientWidth < 700")
+  // The page's policy forbids the `eval` with which `waitForFunction` polls.
+  const width = async () => (await page.locator('.xterm-screen').boundingBox())?.width ?? Infinity
+  await until('the terminal is narrow', async () => (await width()) < 700)
   t.ok((await columns('narrow')) < wide, `the shell has fewer than its first ${wide} columns`)
 
   await page.keyboard.press('Shift+Tab')
