@@ -63,6 +63,7 @@ interface RigOptions {
   /** Delays each message of the store's watches, so that the cache lags. */
   readonly beforeEvent?: () => Promise<void>
   readonly host?: string
+  readonly wallTime?: () => number
   readonly prepare?: () => Promise<void>
   readonly limits?: ApiServerOptions['limits']
   readonly audit?: ApiServerOptions['audit']
@@ -92,6 +93,7 @@ export async function startUnloaded(
     onAnswer = async () => {},
     beforeEvent,
     host = '127.0.0.1',
+    wallTime = Date.now,
     prepare = async () => {},
     limits,
     audit,
@@ -101,7 +103,7 @@ export async function startUnloaded(
     frontProxy = { cert: '', key: '' },
   }: RigOptions = {},
 ): Promise<Unloaded> {
-  const clock = realClock
+  const clock = { ...realClock, wallTime }
   const random = realRandom()
   const log = SILENT_LOG
   const openStore = await startStore(t, isTrusted === undefined ? FOREIGN : undefined)

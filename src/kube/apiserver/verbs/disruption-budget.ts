@@ -36,7 +36,7 @@ export async function spendBudget(
   }
   if (isSpare(pod, found.budget)) return false
   const target = serverTarget(found.path, found.budget, 'status', context.clock, isDryRun)
-  const spend = adjustment(target, (budget) => spent(budget, nameOf(pod), target.writer.time))
+  const spend = adjustment(target, (budget) => spent(budget, pod, target.writer.time))
   await write({ ...context, ...context.main }, target, spend)
   return true
 }
@@ -67,7 +67,7 @@ function isSpare(pod: JsonObject, budget: JsonObject): boolean {
 }
 
 /** Records one disruption in a budget's status. Throws `ApiError` if none is allowed. */
-function spent(budget: JsonObject, pod: string, time: string): JsonObject {
+function spent(budget: JsonObject, pod: JsonObject, time: string): JsonObject {
   const status = partOf(budget, 'status')
   const name = nameOf(budget)
   const generation = Number(metadataOf(budget)['generation'] ?? 0)
@@ -89,7 +89,10 @@ function spent(budget: JsonObject, pod: string, time: string): JsonObject {
     throw new ApiError('Forbidden', message, details)
   }
   const left = { ...status, disruptionsAllowed: allowed - 1 }
-  const disruptedPods = { ...pending, [pod]: time }
+  // A server with a fast clock may have stamped the pod, and the controller takes a pod that is
+  // younger than the eviction for a healthy successor.
+  const createdAt = textIn(metadataOf(pod), 'creationTimestamp')
+  const disruptedPods = { ...pending, [nameOf(pod)]: createdAt > time ? createdAt : time }
   return { ...budget, status: { ...(allowed === 1 ? exhausted(left, time) : left), disruptedPods } }
 }
 

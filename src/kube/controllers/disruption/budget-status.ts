@@ -2,7 +2,6 @@ import type { Pod } from '../../api/generated/core.ts'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/generated/policy.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { scaledCount } from '../../api/objects/int-or-percent.ts'
-import { controllerOf } from '../../api/objects/owners.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 
@@ -22,17 +21,11 @@ export function openEvictions({ status }: PodDisruptionBudget, pods: readonly Po
   return pods.flatMap((pod) => {
     const grantedAt = granted.get(pod.metadata.name)
     if (grantedAt === undefined || isDeleting(pod)) return []
-    if (isSuccessor(pod, grantedAt)) return []
+    // A StatefulSet reuses the name of an evicted pod, perhaps within the same second.
+    const createdAt = pod.metadata.creationTimestamp
+    if (createdAt > grantedAt || (createdAt === grantedAt && !isReady(pod))) return []
     return [{ pod, grantedAt, expiresAt: Date.parse(grantedAt) + DELETION_TIMEOUT_MS }]
   })
-}
-
-/** A StatefulSet reuses the name of an evicted pod, perhaps within the same second. */
-function isSuccessor(pod: Pod, grantedAt: string): boolean {
-  // The two times may come from different clocks, and a ReplicaSet never reuses a name.
-  if (controllerOf(pod)?.kind === 'ReplicaSet') return false
-  const createdAt = pod.metadata.creationTimestamp
-  return createdAt > grantedAt || (createdAt === grantedAt && !isReady(pod))
 }
 
 /** The number of ready pods that are neither being deleted nor about to be. */

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { objectsOf, valueAt } from '../../../../src/kube/api/json.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
-import { POD_SPEC, startSandbox, type Sandbox } from './upstream-rig.ts'
+import { startApi } from '../api-rig.ts'
+import { POD_SPEC, Sandbox, startSandbox } from './upstream-rig.ts'
 
 // kube-apiserver 1.34.3 gives the same answers.
 
@@ -145,6 +146,22 @@ void t.test('an eviction is charged to the budget, and refused when that is spen
   t.match(await evict(box, 'a'), { code: 201 }, 'a terminating pod is free')
   await box.create('policy/poddisruptionbudgets', 'q', { spec: { selector } })
   t.match(await evict(box, 'b'), { code: 500, message: 'more than one PodDisruptionBudget' })
+})
+
+void t.test('an eviction is not older than its pod, even if clocks differ', async (t) => {
+  let aheadMs = 60_000
+  const wallTime = () => Date.now() + aheadMs
+  const box = new Sandbox(await startApi(t, undefined, { wallTime }), 'skewed')
+  await box.create('/api/v1/namespaces', box.name)
+  await box.create('serviceaccounts', 'default')
+  await runningPod(box, 'a', 'True')
+  const createdAt = valueAt(await box.get('pods/a'), 'metadata.creationTimestamp')
+  aheadMs = 0
+  const budget = 'policy/poddisruptionbudgets/p'
+  await box.create('policy/poddisruptionbudgets', 'p', { spec: { selector, minAvailable: 0 } })
+  await box.patch(`${budget}/status`, { status: { observedGeneration: 1, disruptionsAllowed: 1 } })
+  t.match(await evict(box, 'a'), { code: 201 })
+  t.same(valueAt(await box.get(budget), 'status.disruptedPods'), { a: createdAt })
 })
 
 void t.test('an unready pod is evicted if its budget is met, or always allows that', async (t) => {

@@ -89,11 +89,6 @@ const CASES: Record<string, [PodDisruptionBudget, Pod[], counts: string, events?
     [pod('a', db, { metadata: { creationTimestamp: ago(5) } }), ...others],
     '3 2 3 1',
   ],
-  "a ReplicaSet's pod that a fast clock has stamped stays evicted": [
-    evicted(10),
-    [pod('a', newSet, { metadata: { creationTimestamp: ago(5) } }), ...others],
-    '3 2 2 0',
-  ],
 }
 
 for (const [name, [one, pods, counts, events = '']] of Object.entries(CASES)) {
