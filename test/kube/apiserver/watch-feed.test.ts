@@ -132,6 +132,35 @@ t.test('who is too far behind is sent away, and nobody else', (t) => {
   t.end()
 })
 
+t.test('old changes are dropped, but the last hundred of each resource stay', (t) => {
+  const cache = new ObjectCache()
+  cache.restart(new ObjectIndex(), 1)
+  const firstAfter = (prefix: string, revision: number) => {
+    const query = new URLSearchParams({ resourceVersion: String(revision) })
+    const options = readWatchOptions(query, { prefix, labels: [], fields: [] }, 1000)
+    return new WatchFeed(cache, options).next()
+  }
+  const change = (path: string, count: number): void => {
+    for (const end = cache.revision + count; cache.revision < end;) {
+      cache.change(cache.revision + 1, [{ path, now: made(path, cache.revision + 1, {}) }])
+    }
+  }
+  change('secrets/a/a', 1)
+  change('pods/a/a', 198)
+  cache.logs.age(0, cache.revision)
+  change('pods/a/a', 200)
+  cache.logs.age(149_000, cache.revision)
+  t.match(firstAfter('pods/', 2), { stored: { revision: 3 } })
+  cache.logs.age(150_000, cache.revision)
+  t.throws(() => firstAfter('pods/', 199), { code: 'Expired' })
+  t.match(firstAfter('pods/', 200), { stored: { revision: 201 } })
+  cache.logs.age(300_000, cache.revision)
+  t.throws(() => firstAfter('pods/', 299), { code: 'Expired' })
+  t.match(firstAfter('pods/', 300), { stored: { revision: 301 } })
+  t.match(firstAfter('secrets/', 1), { stored: { revision: 2 } })
+  t.end()
+})
+
 t.test('a change is encoded and read once for all, as long as it is new', (t) => {
   const cache = new ObjectCache()
   cache.restart(new ObjectIndex(), 1)

@@ -10,6 +10,8 @@ export interface ObjectEvent {
 
 /** Encodings are cached for this many of the latest events. */
 const FRESH = 256
+/** As in kube-apiserver, this many events stay at any age, for clients that take no bookmarks. */
+const KEPT_MIN = 100
 
 /**
  * The recent changes, in order. Each watcher keeps a position in this log instead of a queue, so a
@@ -96,10 +98,21 @@ export class EventLog {
   /** Drops the older half by size, so that the cost of copying is amortized. */
   forgetHalf(): void {
     const left = this.#bytes / 2
+    this.#forgetWhile(() => this.#bytes > left)
+  }
+
+  /** Drops the events up to `revision` but for the newest ones, and all cached encodings. */
+  forgetUpTo(revision: number): void {
+    const last = Math.min(revision, (this.#events.at(-KEPT_MIN)?.revision ?? 0) - 1)
+    this.#forgetWhile((event) => event.revision <= last)
+    this.#encoded.clear()
+  }
+
+  #forgetWhile(isDue: (event: ObjectEvent) => boolean): void {
     let count = 0
     for (const event of this.#events) {
       // The events of one revision are dropped together.
-      if (this.#bytes <= left && event.revision > this.#forgotten) break
+      if (!isDue(event) && event.revision > this.#forgotten) break
       this.#bytes -= sizeOf(event)
       this.#forgotten = event.revision
       this.#encoded.delete(this.#first + count)

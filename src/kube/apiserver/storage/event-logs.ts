@@ -1,5 +1,8 @@
 import { EventLog, type ObjectEvent } from './event-log.ts'
 
+/** A change stays for this long, and for twice as long at most while changes keep coming. */
+const KEPT_MS = 150_000
+
 /**
  * One event log per first path segment, under a shared byte limit. The largest log is trimmed
  * first, so that pod churn does not expire watches on namespaces.
@@ -9,6 +12,8 @@ export class EventLogs {
   readonly #bytesMax: number
   readonly #logs = new Map<string, EventLog>()
   #bytes = 0
+  /** The changes up to this revision were there at this time. */
+  #mark = { at: -Infinity, revision: 0 }
 
   constructor(startRevision: number, bytesMax: number) {
     this.#startRevision = startRevision
@@ -34,6 +39,18 @@ export class EventLogs {
     if (this.#bytes <= this.#bytesMax) return
     const logs = [...this.#logs.values()]
     logs.reduce((longest, one) => (one.bytes > longest.bytes ? one : longest)).forgetHalf()
-    this.#bytes = logs.reduce((sum, { bytes }) => sum + bytes, 0)
+    this.#recount()
+  }
+
+  /** Drops old changes. Without this, even an idle cluster's Leases would fill the byte limit. */
+  age(now: number, revision: number): void {
+    if (now - this.#mark.at < KEPT_MS) return
+    for (const log of this.#logs.values()) log.forgetUpTo(this.#mark.revision)
+    this.#mark = { at: now, revision }
+    this.#recount()
+  }
+
+  #recount(): void {
+    this.#bytes = [...this.#logs.values()].reduce((sum, { bytes }) => sum + bytes, 0)
   }
 }

@@ -193,6 +193,7 @@ export class WatchCache extends ObjectCache {
       // object's dependents.
       return type === 'put' && now === undefined ? [] : [{ path, now }]
     })
+    this.logs.age(this.#options.clock.now(), this.revision)
     this.change(revision, changes)
   }
 
