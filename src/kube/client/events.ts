@@ -101,8 +101,9 @@ export class EventRecorder {
     similar.lastAt = now
     this.#recent.delete(key)
     this.#recent.set(key, similar)
-    if (this.#recent.size > REMEMBERED_MAX) {
-      const [oldest = ''] = this.#recent.keys()
+    // A series holds its whole object, which may be long gone.
+    for (const [oldest, { lastAt }] of this.#recent) {
+      if (this.#recent.size <= REMEMBERED_MAX && now - lastAt <= SIMILAR_MS) break
       this.#recent.delete(oldest)
     }
     return similar
