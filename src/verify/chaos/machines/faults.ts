@@ -40,6 +40,7 @@ type Inject = (scene: Scene) => Promise<readonly [text: string, ...hosts: Host[]
 const TITLES: Readonly<Record<Program, string>> = {
   service: 'the service',
   controlPlane: 'the control plane',
+  console: 'the console',
   agent: 'the agent',
   containerd: 'containerd',
 }

@@ -1,6 +1,7 @@
 import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { runProgram } from '../../../os/index.ts'
+import { CONSOLE_COMMAND } from '../../../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../../../run/control-plane/messages.ts'
 import { NODE_COMMAND } from '../../../run/machine/machine.ts'
 import { MAIN } from '../../../run/program-path.ts'
@@ -26,6 +27,7 @@ const DROP_UNSYNCED = 'open(D, "<", $ARGV[0]) && ioctl(D, 0x8004587D, $f = pack(
 const PROGRAMS = {
   service: /^keelson join|^\S+ \S+ (init|join) --config=/,
   controlPlane: new RegExp(` ${CONTROL_PLANE_COMMAND}$`),
+  console: new RegExp(` ${CONSOLE_COMMAND}$`),
   agent: new RegExp(` ${NODE_COMMAND}$`),
   containerd: new RegExp(`^\\S*containerd --config ${DISK}/`),
 }

@@ -46,6 +46,8 @@ export interface SitePlan {
   readonly machines: number
   /** The URLs of modules that each Node process of the machines imports first. */
   readonly preloads: readonly string[]
+  /** More flags for `init` and `join --control-plane`. */
+  readonly memberFlags?: readonly string[]
   readonly tell: (progress: string) => void
 }
 
@@ -83,7 +85,7 @@ export class Site {
   }
 
   /** Sets the cluster up as docs/machines.md says. Resolves when all nodes are ready. */
-  async install({ machines, preloads, tell }: SitePlan): Promise<void> {
+  async install({ machines, preloads, memberFlags = [], tell }: SitePlan): Promise<void> {
     await mkdir(this.sharedDir)
     await this.#serveImages()
     for (let index = 1; index <= machines; index++) {
@@ -91,12 +93,13 @@ export class Site {
     }
     const [first, ...others] = this.hosts as [Host, ...Host[]]
     tell(`keelson init on ${first.name}`)
-    await first.keelson(['init', ...CLUSTER_FLAGS, ...NODE_FLAGS])
+    await first.keelson(['init', ...CLUSTER_FLAGS, ...NODE_FLAGS, ...memberFlags])
     for (const host of others) {
       tell(`keelson join on ${host.name}`)
-      const role = this.members.includes(host) ? ['--control-plane'] : []
+      const isMember = this.members.includes(host)
+      const role = isMember ? ['--control-plane'] : []
       const [, ...line] = (await first.keelson(['token', 'create', ...role])).split(' ')
-      await host.keelson([...line, ...NODE_FLAGS])
+      await host.keelson([...line, ...NODE_FLAGS, ...(isMember ? memberFlags : [])])
     }
   }
 

@@ -11,12 +11,13 @@ t.setTimeout(600_000)
 
 const skip = (await siteObstacle()) ?? false
 
-void t.test('steady growth counts, and neither a warm-up nor a spike does', async (t) => {
+void t.test('steady growth counts, and no warm-up, cycle or spike does', async (t) => {
   const samples = Array.from({ length: 60 }, (_, at) => {
-    return { leak: 100 + at, warmUp: Math.min(at, 15), spike: at === 59 ? 900 : 100 }
+    const spike = at === 59 ? 900 : 100
+    return { leak: 100 + at, warmUp: Math.min(at, 15), cycle: 100 + (at % 25), spike }
   })
   const growths = trendsOf(samples).map(({ growth }) => growth.toFixed(2))
-  t.strictSame(growths, ['0.24', '0.00', '0.00'])
+  t.strictSame(growths, ['0.23', '0.00', '0.00', '0.00'])
 })
 
 void t.test('one round on one machine reads every figure', { skip }, async (t) => {
@@ -29,6 +30,6 @@ void t.test('one round on one machine reads every figure', { skip }, async (t) =
   })
   const unread = rows.filter(([, , atEnd]) => !(Number(atEnd) > 0))
   t.strictSame(unread, [])
-  t.equal(rows.length, 13, 'three of each Node process, one of containerd, three of the machine')
+  t.equal(rows.length, 16, 'three of each Node process, one of containerd, three of the machine')
   t.match(readFileSync(page, 'utf8'), /machine-1 controlPlane: heap, KB: \d+/)
 })

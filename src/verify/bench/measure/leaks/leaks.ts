@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { sleep } from '../../../../base/index.ts'
 import { findProgram, realClock } from '../../../../os/index.ts'
 import { Site, siteObstacle } from '../../../chaos/machines/site.ts'
 import type { Measurement } from '../measurement.ts'
@@ -9,6 +10,10 @@ import { leakPage } from './page.ts'
 import { GROWTH_MAX, showGrowth, trendsOf } from './trends.ts'
 
 const PROBE = new URL('probe.js', import.meta.url).href
+/** What is kept for a time depends on the rate of churn, so the rate is fixed. */
+const ROUND_MS = 15_000
+/** History and Events stay for an hour by default, and until then they would look like leaks. */
+const MEMBER_FLAGS = ['--event-ttl=5m', '--server-flag=--auto-compaction-retention=5m']
 
 /** Options of {@link measureLeaks}. */
 export interface LeakOptions {
@@ -27,9 +32,10 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
   const site = await Site.open()
   const samples: Gauges[] = []
   try {
-    await site.install({ machines, preloads: [PROBE], tell })
+    await site.install({ machines, preloads: [PROBE], memberFlags: MEMBER_FLAGS, tell })
     const began = realClock.now()
     for (let ms = 0; ms < minutes * 60_000;) {
+      await sleep(realClock, Math.max(0, samples.length * ROUND_MS - ms))
       samples.push(await runRound(site, samples.length))
       ms = realClock.now() - began
       await mkdir(dirname(page), { recursive: true })
@@ -42,7 +48,7 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
   const trends = trendsOf(samples)
   return {
     name: `leaks in ${samples.length} rounds of churn, drawn in ${resolve(page)}`,
-    columns: ['figure', 'at half time', 'at the end', 'growth'],
+    columns: ['figure', 'first half', 'second half', 'growth'],
     rows: trends.map((trend) => [trend.name, trend.atHalf, trend.atEnd, showGrowth(trend)]),
     passed: trends.every(({ growth }) => growth <= GROWTH_MAX),
   }

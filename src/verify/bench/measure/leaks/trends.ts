@@ -1,5 +1,4 @@
 // How the figures of a run develop. Pure.
-import { median } from '../../figures.ts'
 import type { Gauges } from './gauges.ts'
 
 /** The share by which a figure may grow in the second half of a run. */
@@ -16,19 +15,22 @@ export interface Trend {
 }
 
 /**
- * Compares the last sixth of the run with the sixth before its middle. Each is taken at its median,
- * because compactions and connections come and go.
+ * Compares the two halves of the run. Each is taken near its peak, at the 95th percentile, because
+ * files and caches grow and shrink in cycles.
  */
 export function trendsOf(samples: readonly Gauges[]): readonly Trend[] {
   const names = new Set(samples.flatMap((sample) => Object.keys(sample)))
   return [...names].map((name) => {
     const values = samples.flatMap((sample) => sample[name] ?? [])
-    const before = (end: number): number =>
-      median(values.slice(Math.max(0, end - Math.ceil(values.length / 6)), end))
-    const atHalf = before(Math.ceil(values.length / 2))
-    const atEnd = before(values.length)
+    const half = Math.ceil(values.length / 2)
+    const atHalf = nearPeak(values.slice(0, half))
+    const atEnd = nearPeak(values.slice(-half))
     return { name, values, atHalf, atEnd, growth: (atEnd - atHalf) / Math.max(1, atHalf) }
   })
+}
+
+function nearPeak(values: readonly number[]): number {
+  return values.toSorted((a, b) => b - a)[Math.floor(values.length / 20)] ?? Number.NaN
 }
 
 /** The growth with its sign, in per cent. */
