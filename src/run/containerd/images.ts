@@ -11,6 +11,7 @@ import {
   parseImageReference,
 } from '../../kube/api/objects/image-reference.ts'
 import { CRI_NAMESPACE, CriClient } from '../../kube/node/cri/client.ts'
+import { flushImages } from '../../kube/node/cri/flush-images.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { isAnswering } from './own-containerd.ts'
 
@@ -45,6 +46,8 @@ export class RuntimeImages {
     )
     const [first] = images
     if (first === undefined) throw new Error('the archive names no image; save it by its tag')
+    const cri = new CriClient(this.#socket)
+    await flushImages(cri).finally(() => cri.close())
     if (name === undefined) return images
     if (images.some(({ digest }) => digest !== first.digest)) {
       throw new Error('the archive has several images, which were loaded under their own names')

@@ -33,6 +33,8 @@ export interface ImageOptions {
    * none of a pod's, and a pull that fails with a pod's is tried with the runtime's.
    */
   readonly runtimeLogsIn?: boolean | undefined
+  /** Makes what a pull has unpacked durable. Never rejects. */
+  readonly flush?: () => Promise<void>
 }
 
 /** Finds and pulls images: a few at a time, and one pull of each name at a time. */
@@ -41,6 +43,8 @@ export class Images {
   readonly #secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>
   readonly #localRegistry: string | undefined
   readonly #runtimeLogsIn: boolean
+  readonly #flush: (() => Promise<void>) | undefined
+  #hasSandboxImage = false
   /** By name and credentials: a pod shares a pull only if it could have made it itself. */
   readonly #pulls = new Map<string, Pull>()
   /** The pulls that the runtime works on, by name. They never reject. */
@@ -49,10 +53,11 @@ export class Images {
   constructor(
     call: Call,
     secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>,
-    { localRegistry, runtimeLogsIn = false }: ImageOptions = {},
+    { localRegistry, runtimeLogsIn = false, flush }: ImageOptions = {},
   ) {
     this.#runtimeLogsIn = runtimeLogsIn
     this.#localRegistry = localRegistry
+    this.#flush = flush
     this.#call = call
     this.#secretOf = secretOf
   }
@@ -92,6 +97,12 @@ export class Images {
     })
   }
 
+  /** The runtime pulls the image of its first sandbox by itself. */
+  noteSandbox(): void {
+    if (!this.#hasSandboxImage) void this.#flush?.()
+    this.#hasSandboxImage = true
+  }
+
   /** Cancels the pulls that only this pod waits for. */
   abandon(podUid: string): void {
     for (const [key, { podUids, cancel }] of this.#pulls) {
@@ -114,7 +125,10 @@ export class Images {
     const known = this.#pulls.get(key)
     if (known !== undefined) return known
     const cancel = new AbortController()
-    const imageId = this.#inTurn(name, () => this.#pullWith(name, credentials, cancel.signal))
+    const imageId = this.#inTurn(name, () => {
+      // A pull that fails keeps the layers that it has finished.
+      return this.#pullWith(name, credentials, cancel.signal).finally(this.#flush)
+    })
     const pull = { podUids: new Set<string>(), cancel, imageId }
     this.#pulls.set(key, pull)
     const end = (): unknown => cancel.signal.aborted || this.#pulls.delete(key)

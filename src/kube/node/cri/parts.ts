@@ -10,6 +10,7 @@ import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
 import { CgroupfsDriver } from './cgroupfs-driver.ts'
 import type { CriClient } from './client.ts'
+import { flushImages } from './flush-images.ts'
 import { Images, type ImageOptions } from './images.ts'
 import { linkRunLog } from './logs.ts'
 import { ShimSweeper } from './orphaned-shims.ts'
@@ -73,6 +74,10 @@ export async function assemble(
     none: () => undefined,
   }
   const cgroups = drivers[kind]()
+  const flush = (): Promise<void> =>
+    flushImages(options.cri).catch((error: unknown) => {
+      log.warn('cannot write the images to disk', { error: errorText(error) })
+    })
   return {
     ...options,
     clock,
@@ -89,7 +94,7 @@ export async function assemble(
         }),
       oomKills: (uid) => cgroups?.oomKills(uid) ?? 0,
     }),
-    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), options),
+    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), { ...options, flush }),
     shims: new ShimSweeper({ clock, log, signal }, options.cri),
     cgroups,
   }

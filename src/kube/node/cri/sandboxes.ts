@@ -35,6 +35,7 @@ export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promi
     const { podSandboxId = '' } = await call('RunPodSandbox', request)
     cache.own(podSandboxId, uid)
   })
+  parts.images.noteSandbox()
 }
 
 /** Kills what runs in a sandbox, and frees its address. */
