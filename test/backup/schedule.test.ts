@@ -15,6 +15,7 @@ function world(schedule: string) {
   const clock = new ManualClock()
   const state = { attempts: [] as number[], taken: [] as string[], errors: [] as unknown[] }
   const faults = { cause: '' }
+  const keys = { changedAt: 0 }
   let newest: GoodBackup | undefined
   const member = (name: string): BackupScheduler => {
     const jobs: BackupJobs = {
@@ -29,13 +30,14 @@ function world(schedule: string) {
         newest = { name: file, time, bytes: 1 }
         return { newest, damaged: [], warnings: [] }
       },
+      keysChangedAt: () => keys.changedAt,
       remember: async () => {},
     }
     const log = { ...SILENT_LOG, error: (_: string, fields = {}) => state.errors.push(fields) }
     const last = { time: 0, bytes: 0 }
     return new BackupScheduler(parseSchedule(schedule, 0), jobs, last, { clock, log })
   }
-  return { clock, member, faults, ...state }
+  return { clock, member, faults, keys, ...state }
 }
 
 t.test('a schedule knows its next backup and its longest gap', (t) => {
@@ -79,6 +81,16 @@ t.test('the schedule goes on across leaders, and missed backups are made up once
   t.same(taken, ['one at 430', 'one at 480'])
   await one.close()
   t.equal(clock.pending, 0)
+})
+
+t.test('new keys make one backup due, but not before their time', async (t) => {
+  const { clock, member, keys, attempts } = world('24h')
+  const one = member('one')
+  one.setLeading(true)
+  keys.changedAt = HOUR
+  await clock.advanceAtRest(3 * HOUR)
+  t.same(attempts, [0, 3601])
+  await one.close()
 })
 
 t.test('a backup that loses its leader is no failure, and the next leader takes it', async (t) => {

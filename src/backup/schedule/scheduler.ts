@@ -12,6 +12,8 @@ export interface BackupJobs {
   /** Finds the newest good backup. `verified` names one that need not be read again. */
   survey(verified: string | undefined, signal: AbortSignal): Promise<Survey>
   take(damaged: readonly string[], signal: AbortSignal): Promise<Survey>
+  /** When the keys that are saved with a backup last changed. */
+  keysChangedAt?(): number
   /** Keeps the newest good backup for the next start of this member. */
   remember(last: LastBackup): Promise<void>
 }
@@ -106,7 +108,11 @@ export class BackupScheduler {
     const due = last === undefined ? 0 : this.#schedule.next(last.time)
     for (;;) {
       signal.throwIfAborted()
-      const left = due - this.#clock.wallTime()
+      const now = this.#clock.wallTime()
+      const changedAt = this.#jobs.keysChangedAt?.() ?? 0
+      // A time in the future would make every backup seem outdated.
+      if (changedAt > (last?.time ?? 0) && changedAt <= now) return
+      const left = due - now
       if (left <= 0 || left > this.#schedule.longestGapMs + WAIT_MAX_MS) return
       await sleep(this.#clock, Math.min(left, WAIT_MAX_MS), signal)
     }

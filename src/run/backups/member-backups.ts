@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Origin } from '../../backup/archive/index.ts'
@@ -75,6 +76,10 @@ async function startBackups(
       if (taken.newest) startVolumes(taken.newest.name, origin.clusterId, signal)
       return taken
     },
+    keysChangedAt: () => {
+      const ca = plan.keepsKeys && statSync(join(keysDir, 'ca.crt'), { throwIfNoEntry: false })
+      return ca ? wholeSeconds(ca.mtimeMs) : 0
+    },
     remember: (last) => replaceFile(record, encodeJson({ ...last, to: location.url })),
   }
   const last = await recall(record, location.url)
@@ -98,13 +103,18 @@ async function startBackups(
   }
 }
 
+/** The name of a backup has no finer time. */
+function wholeSeconds(milliseconds: number): number {
+  return Math.floor(milliseconds / 1000) * 1000
+}
+
 function leads(member: Member): boolean {
   return member.leader() === member.identity.id
 }
 
 /** Resolves once this member has applied every write that was acknowledged before `time`. */
 async function present(member: Member): Promise<Origin> {
-  const time = Math.floor(realClock.wallTime() / 1000) * 1000
+  const time = wholeSeconds(realClock.wallTime())
   await member.linearizable()
   return { clusterId: showId(member.identity.clusterId), time, revision: member.store.revision }
 }
