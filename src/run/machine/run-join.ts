@@ -80,6 +80,10 @@ export async function prepareJoin(url: string, given: JoinSettings): Promise<Pre
   return prepare(flags, async (machine) => {
     const client = await readPair(join(machine.dir, FILES.client))
     const isEnrolled = client !== undefined && expiryOf(client) > realClock.wallTime()
+    // Not at each boot, when the API may be down for long.
+    if (isEnrolled && token !== undefined && (flags.install || flags.controlPlane)) {
+      await (await import('./enrol.ts')).assertStillEnrolled(url, known ?? '', client)
+    }
     if (isEnrolled && !flags.controlPlane) {
       await prepareMachine(machine.flags)
       return { machine, url, record: undefined }
@@ -120,7 +124,7 @@ async function createCluster(machine: Machine, flags: InitSettings): Promise<Enr
   const given = await mergeServerFlags(NEW_CLUSTER_FLAGS, serverFlagsOf(flags))
   const apiAddress = await apiAddressOf(machine, flags.apiAddress)
   const backup = await (await import('./life/restore.ts')).openBackup(machine, flags, console.error)
-  const ranges = backup
+  const ranges = backup?.contents.hasObjects
     ? await restoredRanges(backup.contents.ranges, flags)
     : chooseRanges(givenRanges(given), await hostNetworks())
   const serverFlags = await mergeServerFlags(given, rangeFlags(ranges))
