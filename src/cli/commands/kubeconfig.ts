@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Command, InvalidArgumentError } from 'commander'
+import { installedDir } from '../../run/machine/installed-dir.ts'
 import { between, directory, httpsUrl } from '../flags/read-argument.ts'
 
+const UP_DIR = 'data'
 const DAYS_MAX = 3650
 /** X.509's limit of a common name and of an organization. */
 const NAME = /^\P{Cc}{1,64}$/u
@@ -12,7 +14,7 @@ interface KubeconfigFlags {
   readonly group?: readonly string[]
   readonly days: number
   readonly file?: string
-  readonly dataDir: string
+  readonly dataDir?: string
   readonly objectKeysDir?: string
   readonly server?: string
 }
@@ -34,7 +36,11 @@ export function kubeconfigCommand(): Command {
       365,
     )
     .option('--file <path>', 'write it to this new file instead of standard output')
-    .option('--data-dir <dir>', 'directory of a cluster of keelson up or init', directory, 'data')
+    .option(
+      '--data-dir <dir>',
+      "directory of up or init (default: data, or the machine's)",
+      directory,
+    )
     .option('--object-keys-dir <dir>', "directory of another cluster's CA", directory)
     .option('--server <url>', 'URL under which the user reaches the API server', httpsUrl)
     .action(write)
@@ -45,14 +51,20 @@ function name(text: string): string {
   throw new InvalidArgumentError('Expected 1 to 64 characters, without control characters')
 }
 
+async function defaultDir(): Promise<string> {
+  const installed = await installedDir()
+  return existsSync(UP_DIR) || !existsSync(installed) ? UP_DIR : installed
+}
+
 async function write(flags: KubeconfigFlags): Promise<void> {
   const { user: name, group: groups = [], days, file } = flags
   if (flags.objectKeysDir !== undefined && flags.server === undefined) {
     throw new InvalidArgumentError('--object-keys-dir needs --server')
   }
   if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
+  const dataDir = flags.dataDir ?? (await defaultDir())
   const { issueForUser } = await import('../../run/control-plane/kubeconfigs.ts')
-  const text = await issueForUser({ name, groups, days }, flags)
+  const text = await issueForUser({ name, groups, days }, { ...flags, dataDir })
   if (groups.includes('system:masters')) {
     console.error('warning: system:masters may do everything, and no binding can take that away')
   }

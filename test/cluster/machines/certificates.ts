@@ -43,12 +43,7 @@ function copyTo(t: Test, { machine }: Host, text: string): Copy {
 
 /** The text of an administrator's kubeconfig that no removal of a machine revokes. */
 export function kubeconfigFor(member: Host, user: string): Promise<string> {
-  return member.keelson(
-    'kubeconfig',
-    `--user=${user}`,
-    '--group=system:masters',
-    `--data-dir=${DIR}`,
-  )
+  return member.keelson('kubeconfig', `--user=${user}`, '--group=system:masters')
 }
 
 function refused(what: string, call: () => Promise<unknown>, how = /Unauthorized|logged in/) {
