@@ -46,6 +46,8 @@ async function removeMachine(
     const also = claim === null ? '' : `, and deletes its claim ${claim}`
     return `this gives up the local volume ${volume}${also}`
   })
+  if (losses.length > 0)
+    losses.push('to keep those with a backup, run keelson volume restore --move first')
   await confirmLosses(losses, flags.yes ?? false)
   await removal.run((progress) => console.error(printable(progress)))
   if (removal.isMember) {

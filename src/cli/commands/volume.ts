@@ -20,7 +20,7 @@ export function volumeCommand(): Command {
   const list = subcommand('list', 'list the saved volumes', async (place, flags) => {
     const saved = await (await load()).list(place, flags)
     const snapshots = saved.map((one) => ({ ...one, time: new Date(one.time).toISOString() }))
-    const head = ['volume', 'time', 'backup'] as const
+    const head = ['volume', 'claim', 'time', 'backup'] as const
     const rows = snapshots.map((one) => head.map((key) => printable(one[key])))
     await show({ json: { snapshots }, head, rows }, flags.output)
   })

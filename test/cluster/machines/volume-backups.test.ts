@@ -112,6 +112,7 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   const names = JSON.parse(await volume(first, 'list')).snapshots.map(
     ({ backup }: { backup: string }) => backup,
   )
+  t.match(await volume(first, 'list'), 'default/data-postgres-0')
   t.match(names[0], /^manual-/, 'the schedule keeps a manual backup')
   t.notOk(names.includes(logged()[count - 2]), 'and prunes its own')
   const keys = readdirSync(place).find((name) => name.endsWith('.keys.tar')) ?? ''
@@ -122,6 +123,7 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   await install(worker, ...(await first.keelson('token', 'create')).split(' ').slice(1))
 
   await t.rejects(volume(first, 'restore', '--move=old=typo'), /there is no node typo/)
+  await t.rejects(volume(first, 'restore', '--move=typo=worker'), /there is no node typo/)
   await t.rejects(volume(first, 'restore', '--move=worker=first'), /worker still runs/)
   const isRestored = () =>
     volume(first, 'restore', '--move=old=worker').then(
@@ -144,4 +146,10 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
     first.kubectl('-n=default get events --field-selector=reason=VolumeOverCapacity')
   await until('an overrun is reported', async () => (await overruns()).includes('greedy'), 120_000)
   t.notMatch(await overruns(), 'postgres-0')
+
+  await t.rejects(first.keelson('machine', 'remove', 'worker'), /volume restore --move first/)
+  await first.keelson('machine', 'remove', 'worker', '--force', '--yes')
+  const [, ...line] = (await first.keelson('token', 'create', '--control-plane')).split(' ')
+  await t.rejects(worker.keelson(...line, '--install'), /machine remove; run keelson reset/)
+  t.notMatch(await first.keelson('member', 'list'), worker.machine.ip)
 })

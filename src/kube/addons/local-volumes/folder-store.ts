@@ -73,6 +73,14 @@ export class FolderStore<Facts extends object> {
     return writeDurably(join(this.#folder(id), RECORD), facts)
   }
 
+  /** Frees an id, and keeps its files for an operator. Resolves with their folder. */
+  async setAside(id: string): Promise<string> {
+    const aside = await mkdtemp(`${this.#folder(id)}.replaced-`)
+    await rename(this.#folder(id), aside)
+    await syncFolder(this.#dir)
+    return aside
+  }
+
   async remove(id: string): Promise<void> {
     const bin = await mkdtemp(join(this.#scratch, 'old-'))
     await rename(this.#folder(id), join(bin, id))

@@ -28,6 +28,8 @@ export interface LocalVolume {
   readonly object: PersistentVolume
   readonly handle: string
   readonly node: string
+  /** `NAMESPACE/NAME`; empty if it has none. */
+  readonly claim: string
 }
 
 /** What became of a PersistentVolume. */
@@ -35,11 +37,13 @@ export type Report = orders.Result & { readonly claim: string; readonly node: st
 
 /** Undefined for a volume of another driver, and for a simulated one. */
 export function localVolumeOf(object: PersistentVolume): LocalVolume | undefined {
-  const { csi, nodeAffinity } = object.spec
+  const { csi, nodeAffinity, claimRef } = object.spec
   if (csi?.driver !== LOCAL_DRIVER || isSimulated(object)) return undefined
   const needs = nodeAffinity?.required?.nodeSelectorTerms.flatMap((t) => t.matchExpressions ?? [])
   const node = needs?.find(({ key }) => key === NODE_KEY)?.values?.[0]
-  return node === undefined ? undefined : { object, handle: csi.volumeHandle, node }
+  const { namespace = 'default', name } = claimRef ?? {}
+  const claim = name === undefined ? '' : `${namespace}/${name}`
+  return node === undefined ? undefined : { object, handle: csi.volumeHandle, node, claim }
 }
 
 /** All local volumes but those that are about to be deleted. */
@@ -83,12 +87,12 @@ function unreached(node: string, work: orders.Work, cause: unknown): readonly or
 /** Tells the user of a result, and leaves an Event on the volume's claim if it has failed. */
 export async function report(
   { client, tell }: Session,
-  { object, node }: LocalVolume,
+  { object, node, claim }: LocalVolume,
   result: orders.Result,
   reason: 'VolumeBackupFailed' | 'VolumeRestoreFailed',
 ): Promise<Report> {
   const { apiVersion, kind, metadata, spec } = object
-  const { namespace = 'default', name } = spec.claimRef ?? {}
+  const namespace = spec.claimRef?.namespace ?? 'default'
   tell(`${metadata.name}: ${result.outcome === 'failed' ? result.error : result.outcome}`)
   if (result.outcome === 'failed') {
     const now = timeText(realClock.wallTime())
@@ -104,7 +108,8 @@ export async function report(
       source: { component: 'keelson-backup' },
     }
     await client.create(Event, event).catch(() => undefined)
+  } else if (result.setAside !== undefined) {
+    tell(`${metadata.name}: an older copy on ${node} is now in ${result.setAside}`)
   }
-  const claim = name === undefined ? '' : `${namespace}/${name}`
   return { ...result, volume: metadata.name, claim, node }
 }

@@ -22,7 +22,7 @@ export interface RestoreChoice {
   readonly moves: ReadonlyMap<string, string>
 }
 
-/** Brings back each local volume that its node lacks. It overwrites none, so it can be repeated. */
+/** Brings back each local volume that its node lacks. It deletes none, so it can be repeated. */
 export async function restoreVolumes(
   session: Session,
   { backup, moves }: RestoreChoice,
@@ -45,8 +45,9 @@ export async function restoreVolumes(
     tell(`${object.metadata.name}: on ${node}, from ${chosen?.backup ?? 'no backup'}`)
     const capacityBytes = storageBytes(object.spec.capacity) ?? 0
     const work = { type: 'restore', volume: handle, snapshot: chosen?.id, capacityBytes } as const
-    for (const result of await askAgent(session, node, work)) {
-      if (result.outcome !== 'failed' && node !== volume.node) await move(client, object, node)
+    const isMoved = node !== volume.node
+    for (const result of await askAgent(session, node, { ...work, isMoved })) {
+      if (result.outcome !== 'failed' && isMoved) await move(client, object, node)
       reports.push(await report(session, { ...volume, node }, result, 'VolumeRestoreFailed'))
     }
   }
@@ -56,6 +57,10 @@ export async function restoreVolumes(
 async function checkMove(client: KubeClient, from: string, to: string): Promise<void> {
   if ((await client.get(Node, { name: to })) === undefined) {
     throw new UsageError(`--move: there is no node ${to}`)
+  }
+  const isKnown = (await client.get(Node, { name: from })) !== undefined
+  if (!isKnown && !(await localVolumes(client)).some(({ node }) => node === from)) {
+    throw new UsageError(`--move: there is no node ${from}, and no volume names it`)
   }
   const lease = await client.get(Lease, { namespace: 'kube-node-lease', name: from })
   if (realClock.wallTime() - Date.parse(lease?.spec?.renewTime ?? '') < ALIVE_MS) {

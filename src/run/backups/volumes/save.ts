@@ -21,7 +21,9 @@ export async function saveVolumes(
     const own = all.filter((volume) => volume.node === node)
     const volumes = [...new Set(own.map(({ handle }) => handle))]
     session.tell(`saving the volumes of ${node}`)
-    const results = await askAgent(session, node, { type: 'save', backup, volumes, repositoryId })
+    const claims = Object.fromEntries(own.map(({ handle, claim }) => [handle, claim]))
+    const work = { type: 'save', backup, volumes, claims, repositoryId } as const
+    const results = await askAgent(session, node, work)
     const reports = results.flatMap((result) => {
       const meant = own.filter(({ handle }) => handle === result.volume)
       return meant.map((volume) => report(session, volume, result, 'VolumeBackupFailed'))

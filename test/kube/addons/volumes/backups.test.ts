@@ -1,4 +1,4 @@
-import { mkdir } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { aborted, SILENT_LOG } from '../../../../src/base/index.ts'
@@ -11,6 +11,7 @@ import {
 import {
   betweenHooks,
   joinedByPods,
+  restoreVolume,
   saveVolumes,
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
@@ -75,6 +76,7 @@ void t.test("retention takes only the cluster's own, and never a volume's last",
     id,
     volume,
     backup,
+    claim: '',
     group: [volume],
     time,
   }))
@@ -90,7 +92,7 @@ void t.test("restore and retention take a pod's volumes from one backup", async 
   const saved = ['data 1', 'wal 1', 'data 2', 'wal 2', 'data 3'].map((id, time) => {
     const [volume = '', n] = id.split(' ')
     const backup = `keelson-${clusterId}-20260102T03000${n}Z-r${n}.db`
-    return { id, volume, backup, group: ['data', 'wal'], time }
+    return { id, volume, backup, claim: '', group: ['data', 'wal'], time }
   })
   t.same(
     [...newestComplete(saved).values()].map(({ id }) => id),
@@ -157,7 +159,7 @@ void t.test('volumes are skipped with a failure while an earlier job runs', asyn
 })
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
-void t.test("a node saves only into its caller's repository", { skip }, async (t) => {
+void t.test("a node saves into its caller's repository, and restores", { skip }, async (t) => {
   const dir = temporaryDir(t)
   const { signal } = new AbortController()
   const repository = { url: join(dir, 'repository'), password: 'correct horse' }
@@ -169,8 +171,20 @@ void t.test("a node saves only into its caller's repository", { skip }, async (t
   })
   const host = { storage, signal, pods: () => [], runHook: async () => undefined }
   const order = { type: 'save', id: '1', backup: 'b', volumes: ['v'], repository } as const
-  const save = (repositoryId: string) => saveVolumes(host, { ...order, repositoryId })
+  const save = (repositoryId: string) =>
+    saveVolumes(host, { ...order, claims: { v: 'n/c' }, repositoryId })
   await t.rejects(save('0'.repeat(64)), /the node a has another repository at/)
   t.same(await save(await idOf(repository, signal)), [{ volume: 'v', outcome: 'saved' }])
-  t.match(await listSaved(repository), [{ volume: 'v', backup: 'b', group: ['v'] }])
+  const saved = await listSaved(repository)
+  t.match(saved, [{ volume: 'v', claim: 'n/c', backup: 'b', group: ['v'] }])
+  await t.rejects(listSaved({ ...repository, password: 'x' }), /^restic failed: Fatal: wrong pass/)
+
+  await mkdir(join(storage.volumes.dataDir('v'), 'stale'))
+  const work = { id: '2', volume: 'v', snapshot: saved[0]?.id, capacityBytes: 1, repository }
+  const restore = (isMoved: boolean) => restoreVolume(host, { type: 'restore', ...work, isMoved })
+  t.match(await restore(false), { outcome: 'present' })
+  const { setAside } = (await restore(true)) as { setAside: string }
+  t.same(await readdir(storage.volumes.dataDir('v')), ['folder'], 'a moved one is the backup')
+  t.same(await readdir(join(setAside, 'data')), ['folder', 'stale'])
+  t.equal((await storage.volumes.list()).length, 1)
 })

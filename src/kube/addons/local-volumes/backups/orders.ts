@@ -16,6 +16,8 @@ export type Work =
       readonly type: 'save'
       readonly backup: string
       readonly volumes: readonly string[]
+      /** The claim of each volume that has one, as `NAMESPACE/NAME`. */
+      readonly claims?: Readonly<Record<string, string>>
       /** Of the repository that the caller sees. The node may have another at the same path. */
       readonly repositoryId: string
     }
@@ -25,6 +27,8 @@ export type Work =
       readonly capacityBytes: number
       /** restic's id. Undefined if the repository has none, which matters if the volume is lost. */
       readonly snapshot: string | undefined
+      /** The volume was last on another node, so a copy on this one is outdated. */
+      readonly isMoved?: boolean
     }
 
 /** The caller repeats an order until it has an answer with results. `id` makes that one job. */
@@ -32,7 +36,7 @@ export type Order = Work & { readonly id: string; readonly repository: Repositor
 
 /** What became of one volume. A restore leaves a volume that is `present` as it is. */
 export type Result = { readonly volume: string } & (
-  | { readonly outcome: 'saved' | 'restored' | 'present' }
+  | { readonly outcome: 'saved' | 'restored' | 'present'; readonly setAside?: string | undefined }
   | { readonly outcome: 'failed'; readonly error: string }
 )
 

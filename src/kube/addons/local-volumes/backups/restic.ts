@@ -1,3 +1,4 @@
+import { errorText, parseRecord } from '../../../../base/index.ts'
 import { runProgram } from '../../../../os/index.ts'
 import type { Repository } from './orders.ts'
 
@@ -11,6 +12,8 @@ export interface Saved {
   readonly id: string
   readonly volume: string
   readonly backup: string
+  /** `NAMESPACE/NAME`; empty if it had none. */
+  readonly claim: string
   /** The volumes that were copied at the same instant. Each has a snapshot of its own. */
   readonly group: readonly string[]
   /** Unix milliseconds. */
@@ -34,7 +37,15 @@ export function restic(
       AWS_SESSION_TOKEN: s3.sessionToken,
     }),
   }
-  return runProgram(['restic', '--no-cache', '--quiet', ...args], { ...options, env })
+  return runProgram(['restic', '--no-cache', '--quiet', ...args], { ...options, env }).catch(
+    inPlainText,
+  )
+}
+
+/** With `--json`, restic prints its errors as JSON too. */
+function inPlainText(cause: unknown): never {
+  const message = parseRecord(/\{.*\}$/.exec(errorText(cause))?.[0] ?? '')?.['message']
+  throw typeof message === 'string' ? new Error(`restic failed: ${message}`, { cause }) : cause
 }
 
 /** The random id that a repository got when it was made. */
@@ -48,8 +59,10 @@ export function tagsFor(
   backup: string,
   volume: string,
   group: readonly string[],
+  claim?: string,
 ): readonly string[] {
   const tags = [`backup=${backup}`, `volume=${volume}`, ...group.map((one) => `group=${one}`)]
+  if (claim) tags.push(`claim=${claim}`)
   return tags.map((tag) => `--tag=${tag}`)
 }
 
@@ -65,8 +78,9 @@ export async function listSaved(
       tags.filter((one) => one.startsWith(key)).map((one) => one.slice(key.length))
     const [volume] = values('volume=')
     const [backup] = values('backup=')
+    const [claim = ''] = values('claim=')
     const group = values('group=')
-    return volume && backup ? [{ id, volume, backup, group, time: Date.parse(time) }] : []
+    return volume && backup ? [{ id, volume, claim, backup, group, time: Date.parse(time) }] : []
   })
   return saved.toSorted((a, b) => a.time - b.time)
 }

@@ -58,18 +58,21 @@ export async function restoreVolume(
   order: Order & { readonly type: 'restore' },
 ): Promise<Result> {
   const { storage, signal } = host
-  const { volume, snapshot, capacityBytes, repository } = order
+  const { volume, snapshot, capacityBytes, repository, isMoved } = order
   return exclusively(storage, { volumes: [volume] }, async () => {
-    if ((await storage.volumes.get(volume)) !== undefined) return { volume, outcome: 'present' }
+    const isPresent = (await storage.volumes.get(volume)) !== undefined
+    if (isPresent && (!isMoved || snapshot === undefined)) return { volume, outcome: 'present' }
     if (snapshot === undefined) throw new Error('the repository has no complete backup of it')
     await checkRepository(host, order)
+    let setAside: string | undefined
     await storage.volumes.create(volume, async (dir) => {
       const args = ['restore', '--no-lock', `--target=${dirname(dir)}`, '--', snapshot]
       await restic(repository, args, { signal })
       await runProgram(['sync', '-f', dir])
+      if (isPresent) setAside = await storage.volumes.setAside(volume)
       return { capacityBytes }
     })
-    return { volume, outcome: 'restored' }
+    return { volume, outcome: 'restored', setAside }
   })
 }
 
@@ -113,7 +116,7 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
       return exclusively(storage, { volumes }, () => copyTogether(storage, copies))
     })
     for (const id of volumes) {
-      const tags = tagsFor(order.backup, id, volumes)
+      const tags = tagsFor(order.backup, id, volumes, order.claims?.[id])
       const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA]
       await restic(order.repository, args, { cwd: join(stage, id), signal })
     }
