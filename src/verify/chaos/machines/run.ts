@@ -46,7 +46,7 @@ async function judge(
   options: MachineChaosOptions,
   artifacts: Artifacts,
 ): Promise<MachineResult> {
-  const { seed, seconds, machines, kinds } = options
+  const { seed, machines, kinds } = options
   const trial = new Trial(site, options)
   const evidence = await trial.run((change) => artifacts.append(JSON.stringify(change)))
   const counts = countsOf(evidence)
@@ -57,7 +57,7 @@ async function judge(
   const byKind = [...groupBy(evidence.hits, ({ kind }) => kind)]
   const result: MachineResult = {
     seed,
-    seconds,
+    seconds: trial.seconds,
     machines,
     ...findings,
     ...counts,

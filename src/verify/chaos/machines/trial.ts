@@ -45,6 +45,8 @@ export interface TrialPlan {
 /** The course of a run on a site that is installed: workloads, faults, recovery and clean-up. */
 export class Trial {
   actions = 0
+  /** How long the faults went on, which after Ctrl-C is less than planned. */
+  seconds = 0
   recoveryMs: number | undefined
   readonly #site: Site
   readonly #plan: TrialPlan
@@ -139,7 +141,9 @@ export class Trial {
     const { sharedDir } = this.#site
     const users = runUsers({ client, random: seededRandom(seed + 1), sharedDir }, ending.signal)
     const traffic = this.#traffic.run(healed.signal)
+    const beganMs = this.#now()
     await sleep(realClock, seconds * 1000, this.#plan.signal).catch(() => undefined)
+    this.seconds = Math.min(seconds, Math.round((this.#now() - beganMs) / 1000))
     ending.abort()
     await Promise.all(lanes)
     healed.abort()
