@@ -1,7 +1,7 @@
 import type { Probe } from '../../api/generated/core.ts'
 import type { ProbeKind } from '../runtime/runtime.ts'
 import { probeKey, type ContainerView } from './containers.ts'
-import type { Memory, ProbeState, Step } from './model.ts'
+import type { Memory, Observation, ProbeState, Step } from './model.ts'
 
 /** Adds one result. The verdict changes when enough results in a row agree. */
 export function afterProbe(
@@ -18,7 +18,7 @@ export function afterProbe(
 /** The next run of each probe of `kinds`. The startup probe holds back the other two. */
 export function probeSteps(
   { spec, run, postStart, isStarted }: ContainerView,
-  { probes }: Memory,
+  { memory: { probes }, now }: Observation,
   kinds: readonly ProbeKind[],
 ): readonly Step[] {
   if (run?.state !== 'running' || postStart !== undefined) return []
@@ -29,8 +29,10 @@ export function probeSteps(
     const key = probeKey(id, kind)
     const last = probes.get(key)
     const firstAt = startedAt + (probe.initialDelaySeconds ?? 0) * 1000
-    const at = last === undefined ? firstAt : last.at + probe.periodSeconds * 1000
-    return [{ action: { type: 'probe', key, id, name, kind, probe }, at }]
+    const action = { type: 'probe', key, id, name, kind, probe } as const
+    if (last === undefined) return [{ action, at: firstAt }]
+    // A clock that was set back must not suspend the probes until it has caught up.
+    return [{ action, at: last.at > now ? now : last.at + probe.periodSeconds * 1000 }]
   })
 }
 

@@ -60,7 +60,7 @@ export function stoppingSteps(
     ...stopSteps(view, grace, seen).filter(
       ({ action }) => action.type === 'hook' || next.includes(view),
     ),
-    ...probeSteps(view, memory, ['readiness']),
+    ...probeSteps(view, seen, ['readiness']),
   ])
 }
 

@@ -15,7 +15,7 @@ export function superviseSteps(view: ContainerView, seen: Observation): readonly
   if (shallResize && needsRestart(view)) return replace(view, 'resize requires restart', seen)
   const condemned = failureSteps(view, id, seen)
   if (condemned !== undefined) return condemned
-  const steps = [...probeSteps(view, seen.memory, ['startup', 'liveness', 'readiness'])]
+  const steps = [...probeSteps(view, seen, ['startup', 'liveness', 'readiness'])]
   const handler = spec.lifecycle?.postStart
   if (handler !== undefined && view.postStart === 'due') {
     const hook = { id, name, kind: 'postStart', handler, timeoutMs: TIMER_MS_MAX } as const
