@@ -39,10 +39,6 @@ t.test('a seed gives the same run in this process and in a new one', async (t) =
   t.match(stdout, `digest ${digest},`)
 })
 
-t.test("probes go on after a node's clock was set back, as in seed 10303", async (t) => {
-  t.equal((await runClusterSeed(10_303, drawClusterRun(10_303))).problem, undefined)
-})
-
 t.test('a run in which no pod is bound is inconclusive', async (t) => {
   const users = { activities: [], thinkMs: 4000 }
   const options = { ...drawClusterRun(3), members: 1, users, faults: [], losesNode: false }

@@ -26,7 +26,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `heartbeat`: a node became `Unknown` although it renewed its Lease.
  * - `fence`: a write of a controller or the scheduler was stored after its Lease was lost.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
- * - `quiet`: the settled cluster wrote something other than a Lease.
+ * - `quiet`: the settled cluster wrote something other than a Lease or a failing probe's Event.
  */
 export type ClusterRule =
   | 'surge'

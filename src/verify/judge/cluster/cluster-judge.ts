@@ -1,6 +1,6 @@
 import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
-import { Node, Pod, Secret } from '../../../kube/api/generated/core.ts'
+import { Node, Pod, Secret, type Event } from '../../../kube/api/generated/core.ts'
 import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
@@ -81,7 +81,7 @@ export class ClusterJudge {
     if (this.#isQuiet) {
       const text = `the settled cluster wrote ${change.path}`
       const objects = change.object === undefined ? [] : [change.object]
-      this.#apply({ rule: 'quiet', holds: isLease, text, objects })
+      this.#apply({ rule: 'quiet', holds: isLease || isProbeEvent(change), text, objects })
     }
     if (isLease) return
     this.lastWriteAt = change.at
@@ -117,4 +117,9 @@ export class ClusterJudge {
     const shown = objects.slice(0, SHOWN_MAX).map((object) => `\n  ${showObject(object)}`)
     this.violations.push(`${rule}: ${text}, at revision ${this.#revision}${shown.join('')}`)
   }
+}
+
+/** A probe that keeps failing raises the count of its Event every few minutes, as with kubelet. */
+function isProbeEvent({ path, object }: StoreChange): boolean {
+  return path.startsWith('events/') && (object as Event | undefined)?.reason === 'Unhealthy'
 }
