@@ -90,6 +90,10 @@ class Bench {
     return this.#worker
   }
 
+  setClockBack(seconds: number): void {
+    this.#clock.wallTime = () => this.#clock.now() - seconds * 1000
+  }
+
   async pass(seconds: number): Promise<this> {
     await this.#clock.advanceAtRest(seconds * 1000)
     await setImmediate()
@@ -334,6 +338,14 @@ void t.test('readiness follows the annotation, the probe and the gates', async (
   t.equal(conditionOf(conditions, 'Ready')?.reason, 'ReadinessGatesNotReady')
   gated.change({ status: { conditions: [...conditions, { type: 'g', status: 'True' }] } })
   t.ok(isReady((await gated.pass(1)).pod))
+})
+
+void t.test('probes go on after the clock was set back', async (t) => {
+  const containers = [container('app', { readinessProbe: probe })]
+  const bench = await new Bench(podWith({}, { containers })).pass(200)
+  bench.setClockBack(100)
+  await bench.change({ metadata: { annotations: annotationsOf({ ready: 'false' }) } }).pass(9)
+  t.notOk(isReady(bench.pod))
 })
 
 void t.test('a changed image restarts the container at once', async (t) => {
