@@ -125,9 +125,13 @@ export class Images {
     const known = this.#pulls.get(key)
     if (known !== undefined) return known
     const cancel = new AbortController()
-    const imageId = this.#inTurn(name, () => {
-      // A pull that fails keeps the layers that it has finished.
-      return this.#pullWith(name, credentials, cancel.signal).finally(this.#flush)
+    const imageId = this.#inTurn(name, async () => {
+      try {
+        return await this.#pullWith(name, credentials, cancel.signal)
+      } finally {
+        // A pull that fails keeps the layers that it has finished.
+        await this.#flush?.()
+      }
     })
     const pull = { podUids: new Set<string>(), cancel, imageId }
     this.#pulls.set(key, pull)
