@@ -301,7 +301,8 @@ void t.test('three machines', { skip }, async (t) => {
     t.equal(await health(), 'ok', 'a node that is no member has followed')
     t.match(await leaving.keelson('join', '--install'), /is ready/, 'with its old --ca-hash')
     t.equal(await health(), 'ok')
-    const isSaved = `cd ${DIR}; tar -xOf "$(ls backups/*.tar | tail -1)" ca.crt | cmp - keys/ca.crt`
+    const saved = `tar -xOf "$(ls ${DIR}/backups/*.tar | tail -1)" ./ca.crt`
+    const isSaved = `${saved} | cmp - ${DIR}/keys/ca.crt`
     await soon('a backup has the new keys', () => kept.shell(isSaved).then(() => true))
   })
 
