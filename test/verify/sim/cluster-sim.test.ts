@@ -39,6 +39,11 @@ t.test('a seed gives the same run in this process and in a new one', async (t) =
   t.match(stdout, `digest ${digest},`)
 })
 
+t.test('a DaemonSet keeps its available pod although the clocks differ', async (t) => {
+  const seed = 306_459_600
+  t.equal((await runClusterSeed(seed, drawClusterRun(seed))).problem, undefined)
+})
+
 t.test('a run in which no pod is bound is inconclusive', async (t) => {
   const users = { activities: [], thinkMs: 4000 }
   const options = { ...drawClusterRun(3), members: 1, users, faults: [], losesNode: false }

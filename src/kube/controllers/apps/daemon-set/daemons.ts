@@ -47,7 +47,9 @@ function keptOn(site: Site, maySurge: boolean, { isUpdated, isAvailable }: PodTe
   const active = site.mayStay ? site.pods.filter(isActive) : []
   const eligible = maySurge ? active : active.slice(0, 1)
   const updated = eligible.find(isUpdated)
-  const outdated = eligible.find((pod) => !isUpdated(pod))
+  // Age alone does not tell which one serves, because the servers' clocks may differ.
+  const old = eligible.filter((pod) => !isUpdated(pod))
+  const outdated = old.find(isAvailable) ?? old[0]
   const isReplaced = updated && outdated && (isAvailable(updated) || !isReady(outdated))
   return { site, updated, outdated: isReplaced ? undefined : outdated }
 }
