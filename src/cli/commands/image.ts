@@ -6,10 +6,9 @@ import type { ImageStore } from '../../kube/addons/images/store.ts'
 import type { NamedImage, RuntimeImages } from '../../run/containerd/images.ts'
 import { bytesText } from '../ctl/output/go-text.ts'
 import { showProgress } from '../ctl/output/progress.ts'
+import { UP_DIR } from '../../run/machine/installed-dir.ts'
 import { directory } from '../flags/read-argument.ts'
 import { show, write, type OutputForm, type View } from '../printer.ts'
-
-const UP_DIR = 'data'
 
 interface ImageFlags {
   readonly dataDir?: string
@@ -110,7 +109,7 @@ async function remove(names: readonly string[], flags: ImageFlags): Promise<void
 }
 
 async function openMachine({ dataDir }: ImageFlags): Promise<RuntimeImages | undefined> {
-  return (await import('../../run/machine/machine-images.ts')).machineImages(dataDir, UP_DIR)
+  return (await import('../../run/machine/machine-images.ts')).machineImages(dataDir)
 }
 
 function report(lines: readonly string[], view: View, output: OutputForm): Promise<void> {

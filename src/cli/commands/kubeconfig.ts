@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Command, InvalidArgumentError } from 'commander'
-import { installedDir } from '../../run/machine/installed-dir.ts'
+import { upOrInstalledDir } from '../../run/machine/installed-dir.ts'
 import { between, directory, httpsUrl } from '../flags/read-argument.ts'
 
-const UP_DIR = 'data'
 const DAYS_MAX = 3650
 /** X.509's limit of a common name and of an organization. */
 const NAME = /^\P{Cc}{1,64}$/u
@@ -51,18 +50,13 @@ function name(text: string): string {
   throw new InvalidArgumentError('Expected 1 to 64 characters, without control characters')
 }
 
-async function defaultDir(): Promise<string> {
-  const installed = await installedDir()
-  return existsSync(UP_DIR) || !existsSync(installed) ? UP_DIR : installed
-}
-
 async function write(flags: KubeconfigFlags): Promise<void> {
   const { user: name, group: groups = [], days, file } = flags
   if (flags.objectKeysDir !== undefined && flags.server === undefined) {
     throw new InvalidArgumentError('--object-keys-dir needs --server')
   }
   if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
-  const dataDir = flags.dataDir ?? (await defaultDir())
+  const dataDir = flags.dataDir ?? (await upOrInstalledDir())
   const { issueForUser } = await import('../../run/control-plane/kubeconfigs.ts')
   const text = await issueForUser({ name, groups, days }, { ...flags, dataDir })
   if (groups.includes('system:masters')) {

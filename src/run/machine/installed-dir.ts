@@ -1,6 +1,17 @@
+import { existsSync } from 'node:fs'
 import { textOrEmpty } from '../../os/index.ts'
 import { CONFIG_FILE, MACHINE_DIR } from './machine.ts'
 import { configOf, UNIT_FILE } from './life/unit.ts'
+
+/** The default data directory of `keelson up`. */
+export const UP_DIR = 'data'
+
+/** For a command that serves both: the directory of `up`, unless only a machine's exists. */
+export async function upOrInstalledDir(): Promise<string> {
+  if (existsSync(UP_DIR)) return UP_DIR
+  const installed = await installedDir()
+  return existsSync(installed) ? installed : UP_DIR
+}
 
 /** The data directory of this host's machine, by the config file of its service. */
 export async function installedDir(): Promise<string> {

@@ -10,7 +10,7 @@ import { leakPage } from './page.ts'
 import { GROWTH_MAX, showGrowth, trendsOf } from './trends.ts'
 
 const PROBE = new URL('probe.js', import.meta.url).href
-/** What is kept for a time depends on the rate of churn, so the rate is fixed. */
+/** What is kept for a time depends on the rate of churn, so the rate has a limit. */
 const ROUND_MS = 15_000
 /** History and Events stay for an hour by default, and until then they would look like leaks. */
 const MEMBER_FLAGS = ['--event-ttl=5m', '--server-flag=--auto-compaction-retention=5m']
