@@ -126,11 +126,14 @@ export class Images {
     if (known !== undefined) return known
     const cancel = new AbortController()
     const imageId = this.#inTurn(name, async () => {
+      const had = (await this.status(name))?.id
+      let id: string | undefined
       try {
-        return await this.#pullWith(name, credentials, cancel.signal)
+        id = await this.#pullWith(name, credentials, cancel.signal)
+        return id
       } finally {
         // A pull that fails keeps the layers that it has finished.
-        await this.#flush?.()
+        if (id === undefined || id !== had) await this.#flush?.()
       }
     })
     const pull = { podUids: new Set<string>(), cancel, imageId }

@@ -212,6 +212,7 @@ void t.test(
   async (t) => {
     const cri = new FakeContainerd()
     const tried: string[] = []
+    cri.handlers.ImageStatus = () => ({})
     cri.handlers.PullImage = ({ image, auth }) => {
       tried.push(`${image?.image} ${auth?.username}`)
       if (auth?.username === 'good') return { imageRef: 'sha256:1' }
@@ -240,15 +241,37 @@ void t.test(
 
 void t.test('four pulls run at once, and an abandoned one makes room', async (t) => {
   const cri = new FakeContainerd()
-  cri.handlers.PullImage = (_, signal) => aborted(signal ?? AbortSignal.abort())
+  let pulls = 0
+  cri.handlers.ImageStatus = () => ({})
+  cri.handlers.PullImage = (_, signal) => {
+    pulls++
+    return aborted(signal ?? AbortSignal.abort())
+  }
   const images = new Images(callsOf(cri), async () => undefined)
   const [first] = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) =>
     images.pull(podOf(name), containerOf(name)),
   )
-  await eventually('pulls begin', () => cri.calls.length > 0)
-  t.equal(cri.calls.length, 4)
+  await eventually('pulls begin', () => pulls > 0)
+  t.equal(pulls, 4)
   images.abandon('a')
   await t.rejects(Promise.resolve(first))
-  await eventually('another begins', () => cri.calls.length > 4)
-  t.equal(cri.calls.length, 5)
+  await eventually('another begins', () => pulls > 4)
+  t.equal(pulls, 5)
+})
+
+void t.test('a pull syncs the disk, unless the node had that image already', async (t) => {
+  const cri = new FakeContainerd()
+  let flushes = 0
+  const images = new Images(callsOf(cri), async () => undefined, {
+    flush: async () => void flushes++,
+  })
+  cri.handlers.ImageStatus = () => ({ image: { id: 'sha256:1' } })
+  for (const [imageRef, expected] of [
+    ['sha256:1', 0],
+    ['sha256:2', 1],
+  ] as const) {
+    cri.handlers.PullImage = () => ({ imageRef })
+    await images.pull(podOf('a'), containerOf('app'))
+    t.equal(flushes, expected)
+  }
 })
