@@ -258,6 +258,7 @@ void t.test('deadlines', async (t) => {
   const before = seen.aborts.length
   const late = await unary(client, range('slow'), { deadline: new Date(Date.now() + 80) })
   t.equal(late.code, 4)
+  t.ok(await until(() => seen.aborts.length === before + 1), 'the handler is told')
   const inAMonth = new Date(Date.now() + 40 * 86_400_000)
   t.equal((await unary(client, range('short'), { deadline: inAMonth })).code, 0, 'far ones hold')
 
@@ -271,7 +272,7 @@ void t.test('deadlines', async (t) => {
   )
   t.equal(headers['grpc-status'], '4')
   t.equal(decodeURIComponent(String(headers['grpc-message'])), 'context deadline exceeded')
-  t.ok(await until(() => seen.aborts.length === before + 2), 'both handlers are told')
+  t.ok(await until(() => seen.aborts.length === before + 2), 'this handler too')
   t.match(seen.aborts.at(-1), { code: 'DeadlineExceeded', message: 'context deadline exceeded' })
   session.destroy()
 })

@@ -64,7 +64,8 @@ export class CallScope implements CallContext {
   // grpc-js emits `cancelled` after a successful call too.
   #cancelled(): void {
     if (!this.end()) return
-    const late = Number(this.#call.getDeadline()) <= Date.now()
+    // The library's timer and the date round differently, so the timer can fire 1 ms early.
+    const late = Number(this.#call.getDeadline()) <= Date.now() + 1
     this.abort(
       late
         ? new RpcError('DeadlineExceeded', 'context deadline exceeded')
