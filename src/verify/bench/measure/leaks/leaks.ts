@@ -12,8 +12,16 @@ import { GROWTH_MAX, showGrowth, trendsOf } from './trends.ts'
 const PROBE = new URL('probe.js', import.meta.url).href
 /** What is kept for a time depends on the rate of churn, so the rate has a limit. */
 const ROUND_MS = 15_000
-/** History and Events stay for an hour by default, and until then they would look like leaks. */
-const MEMBER_FLAGS = ['--event-ttl=5m', '--server-flag=--auto-compaction-retention=5m']
+/**
+ * By default, history and Events stay for an hour, and the log has up to 15,000 entries. Until they
+ * reach these sizes, they would look like leaks.
+ */
+const MEMBER_FLAGS = [
+  '--event-ttl=5m',
+  '--server-flag=--auto-compaction-retention=5m',
+  '--server-flag=--snapshot-count=1000',
+  '--server-flag=--snapshot-catchup-entries=500',
+]
 
 /** Options of {@link measureLeaks}. */
 export interface LeakOptions {
