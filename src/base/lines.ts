@@ -9,20 +9,30 @@
 export async function* splitLines(
   chunks: AsyncIterable<Uint8Array | string>,
 ): AsyncGenerator<string, void, void> {
-  const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
-  let pending = ''
-  for await (const chunk of chunks) {
-    const text = typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true })
-    let start = 0
-    for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', start)) {
-      yield withoutCarriageReturn(pending + text.slice(start, end))
-      pending = ''
-      start = end + 1
-    }
-    pending += text.slice(start)
+  const splitter = new LineSplitter()
+  for await (const chunk of chunks) for (const line of splitter.add(chunk)) yield line
+  yield* splitter.end()
+}
+
+/** {@link splitLines}, for a caller that reads the chunks itself. */
+export class LineSplitter {
+  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+  #pending = ''
+
+  /** The lines that this chunk completes. */
+  add(chunk: Uint8Array | string): readonly string[] {
+    const text = typeof chunk === 'string' ? chunk : this.#decoder.decode(chunk, { stream: true })
+    const lines = text.split('\n')
+    lines[0] = this.#pending + (lines[0] ?? '')
+    this.#pending = lines.pop() ?? ''
+    return lines.map(withoutCarriageReturn)
   }
-  pending += decoder.decode()
-  if (pending !== '') yield withoutCarriageReturn(pending)
+
+  /** The last line, if it has no terminator. */
+  end(): readonly string[] {
+    const rest = this.#pending + this.#decoder.decode()
+    return rest === '' ? [] : [withoutCarriageReturn(rest)]
+  }
 }
 
 function withoutCarriageReturn(line: string): string {

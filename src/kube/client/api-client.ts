@@ -1,15 +1,16 @@
 import {
   goJson,
   KeelsonError,
+  LineSplitter,
   parseRecord,
   sleep,
-  splitLines,
   type Clock,
 } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { partOf, textIn } from '../api/json.ts'
 import {
   TransportError,
+  type Chunk,
   type LeaseTerm,
   type Transport,
   type TransportRequest,
@@ -101,8 +102,7 @@ export class ApiClient {
       term,
       signal: ending.signal,
     }
-    const text = await this.#inTime(request, ending, this.#send(request, true).then(readText))
-    const answer = parseRecord(text) as JsonObject | undefined
+    const answer = await this.#inTime(request, ending, this.#send(request, true).then(readObject))
     if (answer === undefined) throw new Error(`the response to ${method} ${path} is not JSON`)
     return answer
   }
@@ -121,10 +121,12 @@ export class ApiClient {
     signal.addEventListener('abort', end)
     try {
       const { body } = await this.#inTime(request, ending, this.#send(request, false))
-      for await (const line of splitLines(body)) {
-        const event = JSON.parse(line) as JsonObject
-        yield { type: textIn(event, 'type'), object: partOf(event, 'object') }
+      const splitter = new LineSplitter()
+      for await (const chunk of body) {
+        if (chunk.value !== undefined) yield eventOf(chunk.value)
+        else for (const line of splitter.add(chunk)) yield eventOf(JSON.parse(line) as JsonObject)
       }
+      for (const line of splitter.end()) yield eventOf(JSON.parse(line) as JsonObject)
     } finally {
       signal.removeEventListener('abort', end)
       end()
@@ -151,7 +153,7 @@ export class ApiClient {
       const path = sendsTimeout ? withTimeout(request.path, leftMs) : request.path
       const response = await this.#transport({ ...request, path })
       if (response.status < 300) return response
-      const refusal = refusalOf(response, await readText(response))
+      const refusal = refusalOf(response, Buffer.concat(await readChunks(response)).toString())
       const waitMs = refusal.status === 429 ? (refusal.retryAfterMs ?? Infinity) : Infinity
       leftMs = Math.floor(end - this.#clock.now() - waitMs)
       if (retries === RETRIES_MAX || leftMs <= 0) throw refusal
@@ -166,10 +168,21 @@ function withTimeout(path: string, milliseconds: number): string {
   return `${path}${path.includes('?') ? '&' : '?'}timeout=${milliseconds}ms`
 }
 
-async function readText({ body }: TransportResponse): Promise<string> {
-  const chunks: Uint8Array[] = []
+function eventOf(event: JsonObject): ApiEvent {
+  return { type: textIn(event, 'type'), object: partOf(event, 'object') }
+}
+
+async function readChunks({ body }: TransportResponse): Promise<readonly Chunk[]> {
+  const chunks: Chunk[] = []
   for await (const chunk of body) chunks.push(chunk)
-  return Buffer.concat(chunks).toString()
+  return chunks
+}
+
+async function readObject(response: TransportResponse): Promise<JsonObject | undefined> {
+  const chunks = await readChunks(response)
+  return (
+    chunks[0]?.value ?? (parseRecord(Buffer.concat(chunks).toString()) as JsonObject | undefined)
+  )
 }
 
 /** A proxy in front of the server may answer with something other than a Status. */

@@ -1,4 +1,5 @@
 import { KeelsonError } from '../../base/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
 
 /** HTTP headers by lower-case name. */
 export type HeaderMap = Readonly<Record<string, string | readonly string[] | undefined>>
@@ -23,12 +24,21 @@ export interface TransportRequest {
   readonly signal: AbortSignal
 }
 
+/** A part of a body. */
+export interface Chunk extends Uint8Array {
+  /**
+   * In memory, a chunk that is a whole JSON document may bring its value. The server and its other
+   * clients share the value's parts, so they must not be modified.
+   */
+  readonly value?: JsonObject | undefined
+}
+
 /** A response of any status. The caller reads `body` to its end, or aborts the request. */
 export interface TransportResponse {
   readonly status: number
   readonly headers: HeaderMap
   /** Throws if the response breaks off. Chunks may be shared, and must not be modified. */
-  readonly body: AsyncIterable<Uint8Array>
+  readonly body: AsyncIterable<Chunk>
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream'
+import type { JsonObject } from '../../../proto/index.ts'
 import type { ShownCertificate } from '../../api/objects/revocations.ts'
 import type { HeaderMap, LeaseTerm } from '../../client/transport.ts'
 import type { User } from '../authn/user.ts'
@@ -46,10 +47,13 @@ export interface ApiRequest {
   readonly signal: GoneSignal
 }
 
+/** Gives the value of a JSON document, which is cheaper than parsing it. */
+export type ReadValue = () => JsonObject
+
 /** Where a transport takes a streamed body. */
 export interface BodySink {
   /** The sink may keep `chunk`, and other sinks may get the same one. */
-  write(chunk: Uint8Array): void
+  write(chunk: Uint8Array, read?: ReadValue): void
   /** Whether the client is applying backpressure. */
   isFull(): boolean
   /** Calls `listener` whenever the sink is no longer full. */
@@ -77,7 +81,11 @@ export interface TakeoverBody {
 
 /** The body of a response. After an upgrade, the transport joins the client to `backend`. */
 export type ResponseBody =
-  | { readonly type: 'whole'; readonly pieces: readonly Uint8Array[] }
+  | {
+      readonly type: 'whole'
+      readonly pieces: readonly Uint8Array[]
+      readonly read?: ReadValue | undefined
+    }
   | StreamBody
   | TakeoverBody
   | { readonly type: 'upgrade'; readonly backend: Duplex }

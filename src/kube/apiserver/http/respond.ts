@@ -1,7 +1,14 @@
 import { deferred, unlessThrown } from '../../../base/index.ts'
 import type { ApiError } from '../api-error.ts'
 import type { Deadline } from '../flow/deadline.ts'
-import type { ApiRequest, ApiResponse, ResponseBody, StreamBody, TakeoverBody } from './message.ts'
+import type {
+  ApiRequest,
+  ApiResponse,
+  ReadValue,
+  ResponseBody,
+  StreamBody,
+  TakeoverBody,
+} from './message.ts'
 import { readAccept, type Form } from './negotiate.ts'
 import { metaAnswer, type Answer } from './response.ts'
 import { warningHeaders } from './warning-headers.ts'
@@ -13,7 +20,7 @@ const CACHE_CONTROL = 'no-cache, private'
 export function respond(
   request: ApiRequest,
   deadline: Deadline,
-  { status, type, pieces, rest, etag }: Answer,
+  { status, type, pieces, read, rest, etag }: Answer,
 ): ApiResponse {
   const headers: Record<string, string | readonly string[]> = {
     'content-type': type,
@@ -24,7 +31,7 @@ export function respond(
     headers['vary'] = 'Accept'
     if (request.headers['if-none-match'] === etag) return { status: 304, headers, body: whole([]) }
   }
-  const body = rest === undefined ? whole(pieces) : streamOf(rest, deadline, false)
+  const body = rest === undefined ? whole(pieces, read) : streamOf(rest, deadline, false)
   return { status, headers, body }
 }
 
@@ -89,8 +96,8 @@ export function streamOf(
   return { type: 'stream', isLive, run }
 }
 
-function whole(pieces: readonly Uint8Array[]): ResponseBody {
-  return { type: 'whole', pieces }
+function whole(pieces: readonly Uint8Array[], read?: ReadValue): ResponseBody {
+  return { type: 'whole', pieces, read }
 }
 
 /** Errors use the encoding of the Accept header, or JSON if that is unsupported. */

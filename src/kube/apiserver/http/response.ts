@@ -6,6 +6,7 @@ import { encodeObject } from '../../api/protobuf/protobuf.ts'
 import type { TypeSchema } from '../../api/schema.ts'
 import { ApiError } from '../api-error.ts'
 import type { Shown } from '../tables/columns.ts'
+import type { ReadValue } from './message.ts'
 import { MEDIA_TYPES, type Form } from './negotiate.ts'
 import { partialOf, tableOf } from '../tables/table.ts'
 import { textOf } from '../../api/json.ts'
@@ -18,6 +19,8 @@ export interface Answer {
   readonly status: number
   readonly type: string
   readonly pieces: readonly Uint8Array[]
+  /** The value of `pieces`, if they are JSON. */
+  readonly read?: ReadValue | undefined
   /** A body that is produced while it is sent. */
   readonly rest?: AsyncIterable<Uint8Array>
   /** For clients that cache the response. */
@@ -37,13 +40,15 @@ export function objectAnswer(
 }
 
 /** A response with an object that is encoded already, and not indented. */
-export function encodedAnswer(status: number, pieces: readonly Uint8Array[], form: Form): Answer {
-  const { encoding } = form
-  return {
-    status,
-    type: MEDIA_TYPES[encoding],
-    pieces: encoding === 'json' ? [...pieces, LINE_END] : pieces,
-  }
+export function encodedAnswer(
+  status: number,
+  pieces: readonly Uint8Array[],
+  { encoding }: Form,
+  read?: ReadValue,
+): Answer {
+  const type = MEDIA_TYPES[encoding]
+  if (encoding !== 'json') return { status, type, pieces }
+  return { status, type, pieces: [...pieces, LINE_END], read }
 }
 
 /** A response with a meta object such as a `Status`, which is never converted to a Table. */

@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../../proto/index.ts'
 import { partOf } from '../../api/json.ts'
 import type { LeaseTerm } from '../../client/transport.ts'
 import { ApiError } from '../api-error.ts'
@@ -83,7 +84,13 @@ export class Fences {
   }
 }
 
+/** Each fenced write reads its Lease. */
+const specs = new WeakMap<StoredObject, JsonObject>()
+
 function isIn(term: LeaseTerm, lease: StoredObject | undefined): lease is StoredObject {
-  const { holderIdentity, acquireTime } = partOf(lease?.read() ?? {}, 'spec')
+  if (lease === undefined) return false
+  const spec = specs.get(lease) ?? partOf(lease.read(), 'spec')
+  specs.set(lease, spec)
+  const { holderIdentity, acquireTime } = spec
   return holderIdentity === term.holder && acquireTime === term.acquireTime
 }

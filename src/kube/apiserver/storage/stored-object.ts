@@ -2,6 +2,8 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { partOf, setField, withFields } from '../../api/json.ts'
 import { checkJsonNesting } from '../../api/nesting.ts'
 import { closingAt } from '../../api/json-tokens.ts'
+import { withMetadata } from '../../api/metadata.ts'
+import { noteValue, recentValue } from './recent-values.ts'
 
 const METADATA = Buffer.from('"metadata":{')
 
@@ -48,12 +50,11 @@ export class StoredObject {
     return true
   }
 
-  /** Parses the object on each call, and adds its `resourceVersion`. */
+  /** The object with its `resourceVersion`. Its parts may be shared, and must not be modified. */
   read(): JsonObject {
-    const object = JSON.parse(this.text.toString()) as JsonObject
-    const version = { resourceVersion: String(this.revision) }
-    // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-    return Object.assign(object, { metadata: Object.assign(partOf(object, 'metadata'), version) })
+    const { text } = this
+    const object = recentValue(this.path, text) ?? (JSON.parse(text.toString()) as JsonObject)
+    return withMetadata(object, { resourceVersion: String(this.revision) })
   }
 
   /** The JSON with its `resourceVersion`, in pieces that need not be joined. */
@@ -80,13 +81,29 @@ export function unshared(bytes: Buffer): Buffer {
  * `MalformedObjectError` if it is nested too deeply.
  */
 export function textToStore(object: JsonObject): Buffer {
+  return textOf(storedForm(object))
+}
+
+/** Like {@link textToStore}, for a write to `path`. Its readers get the value without parsing. */
+export function textToWrite(path: string, object: JsonObject): Buffer {
+  const value = storedForm(object)
+  const text = textOf(value)
+  noteValue(path, text, value)
+  return text
+}
+
+function storedForm(object: JsonObject): JsonObject {
   const metadata = withFields(partOf(object, 'metadata'), { resourceVersion: undefined })
   const ordered = { kind: object['kind'] ?? '', apiVersion: object['apiVersion'] ?? '', metadata }
   for (const name in object) {
     const value = object[name]
     if (value !== undefined && !Object.hasOwn(ordered, name)) setField(ordered, name, value)
   }
-  const text = JSON.stringify(ordered)
+  return ordered
+}
+
+function textOf(value: JsonObject): Buffer {
+  const text = JSON.stringify(value)
   // Successive patches could nest an object too deeply to be read back.
   checkJsonNesting(text)
   return Buffer.from(text)

@@ -6,6 +6,7 @@ import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import type { Indexed } from './indexed.ts'
 import { indexed } from './object-index.ts'
+import { noteValue, recentValue } from './recent-values.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
 
 /** The prefix of the values that this server writes. */
@@ -45,7 +46,11 @@ export function markForRewrite(stored: StoredObject): void {
 /** Decodes a stored value and extracts its index keys. */
 export function indexedObject(path: string, kv: KeyValue, encryption: Encryption): Indexed {
   const stored = storedObject(path, kv, encryption)
-  return indexed(stored, JSON.parse(stored.text.toString()) as JsonObject)
+  const { text } = stored
+  let value = recentValue(path, text)
+  if (value === undefined)
+    noteValue(path, text, (value = JSON.parse(text.toString()) as JsonObject))
+  return indexed(stored, value)
 }
 
 function readForeign(bytes: Buffer): JsonObject {

@@ -1,7 +1,18 @@
 import { errorText, Fifo } from '../../../base/index.ts'
-import { TransportError, type HeaderMap, type Transport } from '../../client/transport.ts'
+import {
+  TransportError,
+  type Chunk,
+  type HeaderMap,
+  type Transport,
+} from '../../client/transport.ts'
 import { authenticatedUser, type User } from '../authn/user.ts'
-import type { ApiRequest, BodySink, RequestHandler, StreamBody } from '../http/message.ts'
+import type {
+  ApiRequest,
+  BodySink,
+  ReadValue,
+  RequestHandler,
+  StreamBody,
+} from '../http/message.ts'
 
 const NO_BODY = new Uint8Array(0)
 /** A stream pauses while this much is unread. */
@@ -21,7 +32,8 @@ export function inMemoryTransport(api: RequestHandler, user: User): Transport {
       if (body.type === 'upgrade') body.backend.destroy()
       throw new Error('an in-memory transport cannot upgrade its protocol')
     }
-    const chunks = body.type === 'whole' ? eachOf(body.pieces) : new Pipe(body).read(signal)
+    const chunks =
+      body.type === 'whole' ? eachOf(body.pieces, body.read) : new Pipe(body).read(signal)
     signal.throwIfAborted()
     return { status, headers, body: chunks }
   }
@@ -39,13 +51,22 @@ function received(given: HeaderMap): Pick<ApiRequest, 'headers' | 'rawHeaders'> 
   return { headers, rawHeaders }
 }
 
-async function* eachOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const piece of pieces) yield piece
+async function* eachOf(
+  pieces: readonly Uint8Array[],
+  read: ReadValue | undefined,
+): AsyncGenerator<Chunk, void, void> {
+  if (read !== undefined) yield withValue(Buffer.concat(pieces), read)
+  else for (const piece of pieces) yield piece
+}
+
+/** A new view, because other watches share the bytes. */
+function withValue({ buffer, byteOffset, length }: Uint8Array, read: ReadValue): Chunk {
+  return Object.assign(new Uint8Array(buffer, byteOffset, length), { value: read() })
 }
 
 /** A bounded buffer between a streamed body and its reader. */
 class Pipe implements BodySink {
-  readonly #unread = new Fifo<Uint8Array>()
+  readonly #unread = new Fifo<Chunk>()
   #unreadBytes = 0
   #outcome: 'open' | 'complete' | TransportError = 'open'
   #wakeReader = (): void => {}
@@ -61,8 +82,8 @@ class Pipe implements BodySink {
     )
   }
 
-  write(chunk: Uint8Array): void {
-    this.#unread.push(chunk)
+  write(chunk: Uint8Array, read?: ReadValue): void {
+    this.#unread.push(read === undefined ? chunk : withValue(chunk, read))
     this.#unreadBytes += chunk.length
     this.#wakeReader()
   }
@@ -76,7 +97,7 @@ class Pipe implements BodySink {
   }
 
   /** An abort ends the body, which in turn wakes this reader. */
-  async *read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
+  async *read(signal: AbortSignal): AsyncGenerator<Chunk, void, void> {
     for (;;) {
       signal.throwIfAborted()
       const chunk = this.#take()
@@ -87,7 +108,7 @@ class Pipe implements BodySink {
     }
   }
 
-  #take(): Uint8Array | undefined {
+  #take(): Chunk | undefined {
     const wasFull = this.isFull()
     const chunk = this.#unread.shift()
     this.#unreadBytes -= chunk?.length ?? 0

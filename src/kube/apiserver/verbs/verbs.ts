@@ -61,7 +61,7 @@ export function writeOutcome(
   const answer =
     pieces === undefined
       ? objectResponse(context, call, object, isNew)
-      : encodedAnswer(isNew ? 201 : 200, pieces, form)
+      : encodedAnswer(isNew ? 201 : 200, pieces, form, () => object)
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
   return { answer, warnings: [...own, ...precisionWarnings(object)] }
 }

@@ -10,7 +10,7 @@ import { ApiError } from '../api-error.ts'
 import { POLICY_HOMES } from '../authz/policy.ts'
 import { equalIgnoringTimestamps } from '../merge/apply/apply.ts'
 import type { Attachment, WriteResult } from '../storage/object-store.ts'
-import { textToStore, type StoredObject } from '../storage/stored-object.ts'
+import { textToWrite, type StoredObject } from '../storage/stored-object.ts'
 import { needsRewrite } from '../storage/stored-value.ts'
 import type { WriteContext, WriteTarget, Written } from './target.ts'
 
@@ -87,7 +87,7 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
     return done(isDeletion ? withMetadata(next, { resourceVersion }) : next)
   }
   const kept = isDeletion ? next : convertObject(next, storedAs)
-  const result = await put(context, path, step, textToStore(kept))
+  const result = await put(context, path, step, textToWrite(path, kept))
   if (result.type === 'changed') return result
   const { stored } = result
   await showToAdmission(context, target, stored.revision)

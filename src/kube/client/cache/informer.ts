@@ -196,10 +196,8 @@ export class Informer<Type extends KubeObject> {
 
   /** Drops `managedFields`, which is often the largest part and which no controller reads. */
   #trimmed(object: Type): Type {
-    // The object was parsed for this informer alone, so it needs no copy.
-    const metadata: { managedFields?: unknown } = object.metadata
-    metadata.managedFields = undefined
-    if (this.#options.metadataOnly !== true) return object
+    const metadata = { ...object.metadata, managedFields: undefined }
+    if (this.#options.metadataOnly !== true) return { ...object, metadata }
     const { apiVersion, kind } = this.#resource
     return { apiVersion, kind, metadata: { ...metadata, annotations: undefined } } as Type
   }

@@ -1,4 +1,6 @@
 import { Fifo, sleep, type Clock, type Setting } from '../../../base/index.ts'
+import type { Chunk } from '../../../kube/client/transport.ts'
+import type { JsonValue } from '../../../proto/index.ts'
 
 /** Aborting a watch with this reason makes it end as one whose resourceVersion is too old. */
 export const EXPIRED: Error = new Error('too old resource version')
@@ -9,16 +11,16 @@ const EXPIRED_EVENT = Buffer.from(`${JSON.stringify({ type: 'ERROR', object: STA
 interface Arrival {
   readonly dueAt: number
   /** A chunk, the error that broke the body, or undefined at its end. */
-  readonly content: Uint8Array | Error | undefined
+  readonly content: Chunk | Error | undefined
 }
 
 /** Delivers the body of a watch in order, each chunk after the lag that held when it was sent. */
 export async function* lagging(
-  body: AsyncIterable<Uint8Array>,
+  body: AsyncIterable<Chunk>,
   lagMs: Setting<number>,
   clock: Clock,
   signal: AbortSignal,
-): AsyncGenerator<Uint8Array, void, void> {
+): AsyncGenerator<Chunk, void, void> {
   const arrivals = new Fifo<Arrival>()
   let wake = (): void => {}
   const add = (content: Arrival['content']): void => {
@@ -26,7 +28,10 @@ export async function* lagging(
     wake()
   }
   const receive = async (): Promise<undefined> => {
-    for await (const chunk of body) add(chunk)
+    for await (const chunk of body) {
+      freeze(chunk.value)
+      add(chunk)
+    }
   }
   receive().then(add, add)
   signal.addEventListener('abort', () => wake())
@@ -45,4 +50,10 @@ export async function* lagging(
   }
   if (signal.reason !== EXPIRED) throw signal.reason
   yield EXPIRED_EVENT
+}
+
+/** The API server and its clients share values, so code that modifies one shall fail. */
+function freeze(value: JsonValue | undefined): void {
+  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return
+  for (const part of Object.values(Object.freeze(value))) freeze(part)
 }

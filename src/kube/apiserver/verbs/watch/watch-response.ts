@@ -4,7 +4,7 @@ import { convertObject } from '../../../api/convert.ts'
 import type { Kind } from '../../../api/kinds.ts'
 import { encodeWatchEvent } from '../../../api/protobuf/protobuf.ts'
 import { encoded, formed } from '../../http/response.ts'
-import type { BodySink } from '../../http/message.ts'
+import type { BodySink, ReadValue } from '../../http/message.ts'
 import type { Call } from '../../http/request.ts'
 import { MEDIA_TYPES, type Form } from '../../http/negotiate.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
@@ -30,7 +30,10 @@ export function watchSink(
   const names = { ADDED: `ADDED${key}`, MODIFIED: `MODIFIED${key}`, DELETED: `DELETED${key}` }
   return {
     send: (event) => {
-      stream.write(eventChunk(event, kind, form, names, clock, isFirst))
+      stream.write(
+        eventChunk(event, kind, form, names, clock, isFirst),
+        readerOf(event, kind, form),
+      )
       isFirst = false
     },
     isFull: () => stream.isFull(),
@@ -74,6 +77,12 @@ function eventChunk(
       : framePieces(type, pieces, form)
   shared?.set(name, bytes)
   return bytes
+}
+
+function readerOf(event: WatchEvent, kind: Kind, form: Form): ReadValue | undefined {
+  if (event.type === 'BOOKMARK' || form.encoding !== 'json' || form.as !== 'object')
+    return undefined
+  return () => ({ type: event.type, object: convertObject(event.stored.read(), kind) })
 }
 
 /** The encoded object, if its form can be made from the stored text. */
