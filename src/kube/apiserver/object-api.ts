@@ -127,7 +127,7 @@ export class ObjectApi implements RequestHandler {
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
     else if (url.pathname === '/apis') await this.#options.prepareDiscovery?.(user)
-    return await this.#flow.run(user, action, deadline, async () => {
+    return await this.#flow.run(user, info, deadline, async () => {
       if (url.pathname === '/metrics/slis') {
         return respond(request, deadline, metricsAnswer(this.#health.metrics()))
       }

@@ -164,8 +164,12 @@ export class ApiClient {
 
 /** Tells the server when to give up, unless the caller has done so. */
 function withTimeout(path: string, milliseconds: number): string {
-  if (/[?&]timeout=/.test(path)) return path
-  return `${path}${path.includes('?') ? '&' : '?'}timeout=${milliseconds}ms`
+  return /[?&]timeout=/.test(path) ? path : withParameter(path, `timeout=${milliseconds}ms`)
+}
+
+/** A path with one more `name=value` in its query. */
+export function withParameter(path: string, parameter: string): string {
+  return `${path}${path.includes('?') ? '&' : '?'}${parameter}`
 }
 
 function eventOf(event: JsonObject): ApiEvent {

@@ -54,6 +54,8 @@ const REFILL_MS = 300_000
 const REMEMBERED_MAX = 4096
 /** Events are best effort: beyond this backlog, new ones are dropped. */
 const WAITING_MAX = 10_000
+/** Older Events no longer give way to other requests, so that a lasting load leaves no backlog. */
+const FRESH_MS = 5000
 const SENDERS_MAX = 16
 const ATTEMPTS_MAX = 6
 const RETRY: Backoff = { firstMs: 500, maxMs: 10_000 }
@@ -146,7 +148,8 @@ export class EventRecorder {
   }
 
   async #write(series: Series): Promise<void> {
-    const { client } = this.#world
+    const isFresh = this.#world.clock.wallTime() - series.lastAt < FRESH_MS
+    const client = isFresh ? this.#world.client.inBackground() : this.#world.client
     const { about, notice, message, count } = series
     const { type, reason, fieldPath } = notice
     const { namespace, name, uid, resourceVersion } = about.metadata

@@ -3,7 +3,7 @@ import { objectsOf } from '../api/json.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { versionPath } from '../api/kinds.ts'
 import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
-import { ApiRefusal, type ApiClient } from './api-client.ts'
+import { ApiRefusal, withParameter, type ApiClient } from './api-client.ts'
 import type { LeaseTerm } from './transport.ts'
 
 /** The requests that a {@link KubeClient} is built on. */
@@ -51,6 +51,8 @@ export interface DeleteOptions {
 }
 
 const PAGE_ITEMS = 1000
+/** Other API servers ignore this parameter. */
+const BACKGROUND = 'keelsonBackground=true'
 
 /** A typed client of any Kubernetes API server. An error response rejects with `ApiRefusal`. */
 export class KubeClient {
@@ -67,6 +69,15 @@ export class KubeClient {
     return new KubeClient({
       call: (method, path, body, type) => api.call(method, path, body, type, termOf()),
       watch: (path, signal, metadataOnly) => api.watch(path, signal, metadataOnly),
+    })
+  }
+
+  /** A client whose calls Keelson's API server may hold back for seconds while it is busy. */
+  inBackground(): KubeClient {
+    const { api } = this
+    return new KubeClient({
+      call: (method, path, ...rest) => api.call(method, withParameter(path, BACKGROUND), ...rest),
+      watch: (...args) => api.watch(...args),
     })
   }
 

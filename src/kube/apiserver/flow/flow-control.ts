@@ -4,6 +4,8 @@ import { tooManyRequests } from '../api-error.ts'
 import type { User } from '../authn/user.ts'
 import type { Action } from '../authz/action.ts'
 import { componentOf } from '../authz/component-refusals.ts'
+import type { RequestInfo } from '../http/request-info.ts'
+import { Background } from './background.ts'
 import { classify, distinguisherOf, type FlowConfiguration, type Schema } from './classify.ts'
 import type { Deadline } from './deadline.ts'
 import { Levels, type Level } from './levels.ts'
@@ -40,6 +42,7 @@ export class FlowControl {
   readonly #levels: Levels
   readonly #suspended: Seats
   readonly #pacer: Pacer
+  readonly #background: Background
   readonly #unseated = { exempt: 0, long: 0 }
   readonly #dispatched = new Map<string, number>()
   readonly #rejected = { 'concurrency-limit': 0, 'queue-full': 0, 'time-out': 0 }
@@ -58,6 +61,7 @@ export class FlowControl {
       queueLength: 0,
     })
     this.#pacer = new Pacer(clock)
+    this.#background = new Background(clock)
   }
 
   /** The FlowSchema of a request. */
@@ -69,13 +73,21 @@ export class FlowControl {
    * Runs `work` when it is the request's turn, or rejects with a 429. The seat is held until the
    * work has settled and the request has ended: work that outlives its timeout is still load.
    */
-  async run<T>(user: User, action: Action, deadline: Deadline, work: () => Promise<T>): Promise<T> {
+  async run<T>(
+    user: User,
+    { action, isBackground }: Pick<RequestInfo, 'action' | 'isBackground'>,
+    deadline: Deadline,
+    work: () => Promise<T>,
+  ): Promise<T> {
     deadline.check()
     const { timeoutMs } = deadline
     let release: () => void
     if (timeoutMs === undefined) release = this.#runUnseated('long')
     else if (isExempt(action)) release = this.#runUnseated('exempt')
     else {
+      if (isBackground) await this.#background.countInLull(deadline)
+      else this.#background.count(deadline)
+      deadline.check()
       // Again, because the schemas may have changed while the request was authorized.
       const schema = this.classify(user, action)
       const place = this.#placeOf(schema, user, action)

@@ -15,6 +15,8 @@ export interface RequestInfo {
   readonly isWatch: boolean
   /** A watch or a stream, which has no timeout and takes no seat. */
   readonly isLong: boolean
+  /** The client lets the request wait while the server is busy. */
+  readonly isBackground: boolean
 }
 
 /** Throws `ApiError` for a malformed URL. */
@@ -36,6 +38,7 @@ export function readRequestInfo({ method, url: text, headers }: ApiRequest): Req
     action: actionOf(method, { path: url.pathname, query }, named, isWatch),
     isWatch,
     isLong: isWatch || isStream,
+    isBackground: query.get('keelsonBackground') === 'true',
   }
 }
 

@@ -2,15 +2,17 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Deployment } from '../../../kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { runSimulatedNodes } from '../../../kube/node/simulated-nodes.ts'
+import type { JsonObject } from '../../../proto/index.ts'
 import { median, type Figures } from '../figures.ts'
 import { cpuMs, residentMb } from '../usage.ts'
 import type { Stack } from './stack.ts'
 import { until } from './until.ts'
 
 const namespace = 'default'
-/** Events are written after the change that they report, and their cost belongs to it. */
 const TAIL_MS = 2000
+const QUIET_MS = 1000
 const SINGLE_PODS = 100
 
 const spec = {
@@ -47,12 +49,23 @@ export async function measureRollout(
   })
   await until(world, Deployment, (web) => web?.status.availableReplicas === replicas)
   const available = (performance.now() - begin) / 1000
-  await wait(TAIL_MS)
+  await untilNoEvents(client)
   const figures = { available, cpuSeconds: (cpuMs(pids) - cpuBefore) / 1000, rss: residentMb(pids) }
   await client.delete(Deployment, metadata)
   await until(world, Pod, () => informers.of(Pod).cache.list().length === 0)
   await wait(TAIL_MS)
   return figures
+}
+
+/** Events are written after the change that they report, and their cost belongs to it. */
+async function untilNoEvents({ api }: KubeClient): Promise<void> {
+  for (let before = -1; ;) {
+    const { metadata } = await api.call('GET', `/api/v1/namespaces/${namespace}/events?limit=1`)
+    const count = 1 + Number((metadata as JsonObject)['remainingItemCount'] ?? 0)
+    if (count === before) return
+    before = count
+    await wait(QUIET_MS)
+  }
 }
 
 /** Creates pods one at a time, and measures the time until a watch shows each on a node. */

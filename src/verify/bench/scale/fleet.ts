@@ -29,7 +29,7 @@ export interface Count {
 export class Fleet {
   readonly bound: Count = { pods: 0, lastAt: 0 }
   readonly ready: Count = { pods: 0, lastAt: 0 }
-  /** The latencies of all writes of the fleet's clients, with their retries after a 429. */
+  /** The latencies of the clients' writes but for Events, with their retries after a 429. */
   writes: Tally = new Tally()
   /** The writes that ended in a 429, a server error or no response. */
   failedWrites = 0
@@ -62,7 +62,10 @@ export class Fleet {
     const api = new ApiClient({ transport, clock: realClock, name: 'bench' })
     return new KubeClient({
       watch: (...args) => api.watch(...args),
-      call: (...args) => (args[0] === 'GET' ? api.call(...args) : this.#timed(api.call(...args))),
+      call: (method, path, ...rest) => {
+        const response = api.call(method, path, ...rest)
+        return method === 'GET' ? response : this.#timed(response, !path.includes('/events'))
+      },
     })
   }
 
@@ -70,7 +73,7 @@ export class Fleet {
     for (const agent of this.#agents) agent.abort()
   }
 
-  async #timed<Result>(write: Promise<Result>): Promise<Result> {
+  async #timed<Result>(write: Promise<Result>, isAwaited: boolean): Promise<Result> {
     const begin = performance.now()
     try {
       return await write
@@ -78,7 +81,7 @@ export class Fleet {
       if (isOutcomeUnknown(error) || hasStatus(error, 429)) this.failedWrites++
       throw error
     } finally {
-      this.writes.add(performance.now() - begin)
+      if (isAwaited) this.writes.add(performance.now() - begin)
     }
   }
 

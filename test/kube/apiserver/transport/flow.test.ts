@@ -1,13 +1,17 @@
+import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { FlowSchema } from '../../../../src/kube/api/generated/flowcontrol.ts'
 import { DEFAULT_LEVELS } from '../../../../src/kube/api/objects/flow-defaults.ts'
 import { authenticatedUser } from '../../../../src/kube/apiserver/authn/user.ts'
 import { resourceAction, type Action } from '../../../../src/kube/apiserver/authz/action.ts'
+import { Background } from '../../../../src/kube/apiserver/flow/background.ts'
+import { Deadline } from '../../../../src/kube/apiserver/flow/deadline.ts'
 import { classify, flowConfiguration } from '../../../../src/kube/apiserver/flow/classify.ts'
 import { FLOW_LIMITS } from '../../../../src/kube/apiserver/flow/flow-control.ts'
 import { Levels, type Level } from '../../../../src/kube/apiserver/flow/levels.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { flowDefaults } from '../../../../src/kube/controllers/apiserver/flow-defaults.ts'
+import { realClock } from '../../../../src/os/index.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
 import { eventually, runEach, worldOf } from '../../client/world-rig.ts'
 import { startApi } from '../api-rig.ts'
@@ -99,6 +103,38 @@ t.test('levels borrow idle seats, give them back, and share one bounded queue', 
   levels.configure(new Map([...DEFAULT_LEVELS].filter(([name]) => name !== 'workload-low')))
   t.notOk(levels.all.has('workload-low'))
   t.end()
+})
+
+void t.test('a background request waits for a lull, but not for long', async (t) => {
+  const timers = new Map<() => void, number>()
+  const after = (ms: number, fire: () => void) => {
+    timers.set(fire, ms)
+    return { cancel: () => void timers.delete(fire) }
+  }
+  const background = new Background({ after })
+  const request = () => new Deadline(realClock, undefined)
+  const others = Array.from({ length: 17 }, request)
+  for (const one of others) background.count(one)
+  const started: string[] = []
+  const events = ['a', 'b', 'c', 'd'].map((name) => {
+    const deadline = request()
+    void background.countInLull(deadline).then(() => started.push(name))
+    return deadline
+  })
+  const startedAfter = async (act: () => void) => {
+    act()
+    await setImmediate()
+    return started.splice(0)
+  }
+  t.same(await startedAfter(() => others.pop()?.end()), [], 'sixteen are still under way')
+  t.same(await startedAfter(() => others.pop()?.end()), ['a'], 'one takes the free place')
+  t.same(await startedAfter(() => events[0]?.end()), ['b'], 'and passes it on')
+  t.same(await startedAfter(() => events[3]?.end()), ['d'], 'one that has ended leaves the queue')
+  t.same([...timers.values()], [5000])
+  t.same(await startedAfter(() => [...timers.keys()][0]?.()), ['c'], 'the last is overdue')
+  for (const one of [...events, ...others.splice(1)]) one.end()
+  for (let at = 0; at < 16; at++) void background.countInLull(request())
+  t.equal(timers.size, 1, 'the count is right: fifteen start beside the one that is left')
 })
 
 void t.test('built-in schemas are put back, unless their annotation says no', async (t) => {
