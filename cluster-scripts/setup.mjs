@@ -89,14 +89,18 @@ function compile(...projects) {
 }
 
 async function bundle() {
-  const { isBundled } = await import('../dist/src/cli/bundle.js')
+  const { codeCacheOf, isBundled } = await import('../dist/src/cli/bundle.js')
   const changedAt = (path) => statSync(root + path).mtimeMs
   const styles = 'src/console/page/styles/'
   const sheets = readdirSync(root + styles).map((name) => styles + name)
   // The bundle contains packages and style sheets too, which the compiler does not see.
   const inputs = ['node_modules/.package-lock.json', ...sheets]
+  const entry = () => `${root}dist/bundle/${readFileSync(`${root}dist/bundle/entry`, 'utf8')}`
+  // Each version of Node needs code caches of its own.
   const isCurrent =
-    isBundled() && inputs.every((path) => changedAt(path) < changedAt('dist/bundle/entry'))
+    isBundled() &&
+    existsSync(codeCacheOf(entry())) &&
+    inputs.every((path) => changedAt(path) < changedAt('dist/bundle/entry'))
   if (!isCurrent) run('bundling', process.execPath, [`${root}cluster-scripts/bundle.mjs`])
 }
 

@@ -56,7 +56,7 @@ export const QUICK = [
   'tidy/tidy',
 ]
 
-/** `npm test -- --smoke`, which CI runs on a second version of Node. */
+/** `npm test -- --smoke`, which CI runs on the older versions of Node. */
 export const SMOKE = [
   'kube/client/client',
   'kube/apiserver/transport/transports',
