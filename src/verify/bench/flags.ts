@@ -7,12 +7,35 @@ export const EXIT_USAGE = 2
 /** The flags that a benchmark which runs only as a whole does not take. */
 const WHOLE_ONLY = ['only', 'side', 'nodeFlags', 'chart', 'api', 'draw']
 
+/** The benchmarks that run only as a whole, and the further flags that each does not take. */
+const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[] }>> = {
+  cluster: { help: 'benchmark the control plane instead, beside the Kubernetes on PATH' },
+  pods: { help: 'benchmark real pods instead, beside the Kubernetes on PATH; needs root' },
+  idle: { help: 'measure an idle machine instead, beside the Kubernetes on PATH; needs root' },
+  services: { help: 'measure a node with 5,000 Services instead, beside kube-proxy; needs root' },
+  start: { help: 'measure the start of keelson/testing instead, beside etcd and kube-apiserver' },
+  takeover: {
+    help: "measure how long controllers pause after their machine's death instead; needs root",
+    refuses: ['peerBin'],
+  },
+  authorization: {
+    help: 'measure what RBAC adds to the CPU of a get instead',
+    refuses: ['peerBin'],
+  },
+  scale: {
+    help: 'measure a large cluster of simulated nodes instead; with --peer-bin, beside Kubernetes',
+    refuses: ['quick', 'rounds', 'seconds'],
+  },
+}
+
 /** The flags of `npm run bench`. */
 export interface Flags {
   readonly quick?: true
   readonly api?: true
   readonly cluster?: true
   readonly pods?: true
+  readonly idle?: true
+  readonly services?: true
   readonly start?: true
   readonly takeover?: true
   readonly authorization?: true
@@ -32,7 +55,7 @@ export interface Flags {
 
 /** Parses the command line, or exits. */
 export function parseFlags(): Flags {
-  return new Command('bench')
+  const command = new Command('bench')
     .description('Benchmarks Keelson, and etcd if available, under the same load on this machine.')
     .option('--quick', 'run one short round of the main cases, in under two minutes')
     .option(
@@ -52,47 +75,6 @@ export function parseFlags(): Flags {
       '--api',
       'benchmark requests to the Kubernetes API instead, beside the Kubernetes on PATH',
     )
-    .addOption(
-      new Option(
-        '--cluster',
-        'benchmark the control plane instead, beside the Kubernetes on PATH',
-      ).conflicts(WHOLE_ONLY),
-    )
-    .addOption(
-      new Option(
-        '--pods',
-        'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
-      ).conflicts([...WHOLE_ONLY, 'cluster']),
-    )
-    .addOption(
-      new Option(
-        '--start',
-        'measure the start of keelson/testing instead, beside etcd and kube-apiserver',
-      ).conflicts([...WHOLE_ONLY, 'cluster', 'pods', 'authorization', 'scale']),
-    )
-    .addOption(
-      new Option(
-        '--takeover',
-        "measure how long controllers pause after their machine's death instead; needs root",
-      ).conflicts([...WHOLE_ONLY, 'cluster', 'pods', 'start', 'authorization', 'scale', 'peerBin']),
-    )
-    .addOption(
-      new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts(
-        [...WHOLE_ONLY, 'cluster', 'pods', 'peerBin'],
-      ),
-    )
-    .addOption(
-      new Option('--scale', 'measure a large cluster of simulated nodes instead').conflicts([
-        ...WHOLE_ONLY,
-        'quick',
-        'rounds',
-        'seconds',
-        'cluster',
-        'pods',
-        'authorization',
-        'peerBin',
-      ]),
-    )
     .option('--scale-nodes <count>', 'the nodes of --scale', wholeNumber, 1000)
     .option('--scale-pods <count>', 'the pods of --scale', wholeNumber, 30_000)
     .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
@@ -100,8 +82,13 @@ export function parseFlags(): Flags {
     .option('--chart <file.svg>', 'draw a chart of the results relative to the peer')
     .option('--draw <files...>', 'measure nothing, and draw --chart from these files of --json')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
-    .parse()
-    .opts()
+  for (const [name, { help, refuses = [] }] of Object.entries(WHOLE)) {
+    const others = Object.keys(WHOLE).filter((other) => other !== name)
+    command.addOption(
+      new Option(`--${name}`, help).conflicts([...WHOLE_ONLY, ...others, ...refuses]),
+    )
+  }
+  return command.parse().opts()
 }
 
 function pattern(text: string): RegExp {

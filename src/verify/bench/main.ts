@@ -19,7 +19,10 @@ import { etcd, keelson, withNodeFlags, type Contender } from './contender.ts'
 import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
 import { PODS } from './pods/cases.ts'
+import { IDLE_MACHINE } from './pods/idle-machine.ts'
+import { MANY_SERVICES } from './pods/many-services.ts'
 import { resultJson, showClusterResult, showResult } from './report.ts'
+import { scaleBesidePeer } from './scale/beside.ts'
 import { measureScale, sizeProblem } from './scale/measure.ts'
 import { scaleReport, showScale } from './scale/report.ts'
 import { isInMemory } from './usage.ts'
@@ -51,10 +54,12 @@ async function main(): Promise<void> {
   if (flags.draw !== undefined) return draw(flags.draw)
   exitOnSignals()
   if (flags.api === true) return benchApi(other)
-  if (flags.scale === true) return benchScale()
+  if (flags.scale === true) return benchScale(other)
   if (flags.authorization === true) return benchAuthorization()
   if (flags.start === true) return benchCluster(FIRST_WRITE, other)
   if (flags.takeover === true) return benchTakeover()
+  if (flags.idle === true) return benchCluster(IDLE_MACHINE, other)
+  if (flags.services === true) return benchCluster(MANY_SERVICES, other)
   if (flags.pods === true) return benchCluster(PODS, other)
   return flags.cluster === true ? benchCluster(CONTROL_PLANE, other) : benchStore(other)
 }
@@ -109,10 +114,11 @@ async function benchAuthorization(): Promise<void> {
   if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(costs)}\n`)
 }
 
-async function benchScale(): Promise<void> {
+async function benchScale(store: Contender | undefined): Promise<void> {
   const size = { nodes: flags.scaleNodes, pods: flags.scalePods }
   const problem = sizeProblem(size)
   if (problem !== undefined) return refuse(problem)
+  if (flags.peerBin !== undefined) return benchCluster(scaleBesidePeer(size), store)
   const begin = performance.now()
   const report = scaleReport(await measureScale(size, (text) => progress(text, begin)))
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)

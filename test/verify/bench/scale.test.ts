@@ -38,7 +38,7 @@ t.test('the marks and the growth follow from the two steps', (t) => {
     ...small,
     nodes: 1124,
     addedPods: 1024,
-    scheduledPerSecond: 199,
+    scheduledPerSecond: 149,
     cpuMsPerPod: { controlPlane: 3, member: 2, agents: 9 },
     memoryMbBefore: each(300),
     memoryMb: each(320),
@@ -48,7 +48,7 @@ t.test('the marks and the growth follow from the two steps', (t) => {
   const report = scaleReport({ small, large, lostNodes: 1 })
   t.same(
     report.marks.map(({ value, isMet }) => `${value} ${isMet}`),
-    ['1 false', '100 true', '199 false', '1.25 true'],
+    ['1 false', '100 true', '149 false', '1.25 true'],
   )
   t.same(report.growth, {
     idleCpuMsPerNode: each(0.5),
@@ -56,7 +56,7 @@ t.test('the marks and the growth follow from the two steps', (t) => {
     memoryKbPerPod: each(20),
     storeKbPerPod: 10,
   })
-  t.match(showScale(report), /pods scheduled a second\W+199\W+200\W+missed/)
+  t.match(showScale(report), /pods scheduled a second\W+149\W+150\W+missed/)
   t.end()
 })
 

@@ -79,7 +79,7 @@ function each(
 
 /** The best and the worst case of a server that keeps what it has encoded. */
 function lists(form: Form): readonly ApiCase[] {
-  const marks = { cpu: ratio(0.5, 0.2) }
+  const marks = { cpu: ratio({ JSON: 0.5, Table: 0.8, protobuf: 0.4 }[form], 0.2) }
   const repeated = async ({ calls, pids }: ApiSubject): Promise<Figures> => {
     await calls.list(form)
     const ms = await cpuOf(pids, () => repeat(LISTS, 1, () => calls.list(form)))

@@ -3,7 +3,7 @@ import type { Progress } from '../compare.ts'
 import type { Contender } from '../contender.ts'
 import { middle, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
-import type { Mark } from '../marks.ts'
+import { ratio } from '../marks.ts'
 import type { ClusterBench } from './compare.ts'
 import { addNodes, measureBinding, measureRollout } from './rollout.ts'
 import { Stack } from './stack.ts'
@@ -11,8 +11,11 @@ import { Stack } from './stack.ts'
 const NODES = 100
 const PODS = 1000
 
-const half: Mark = { on: 'ratio', must: 0.5 }
-const rollout = { members: 1, keys: KEYS, marks: { available: half, cpuSeconds: half } }
+const rollout = {
+  members: 1,
+  keys: KEYS,
+  marks: { available: ratio(0.3, 0.15), cpuSeconds: ratio(0.5, 0.25) },
+}
 
 const CASES: readonly Titled[] = [
   { ...rollout, name: 'first Deployment of 1,000 pods on 100 nodes' },

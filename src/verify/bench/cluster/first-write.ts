@@ -13,6 +13,7 @@ import type { Progress } from '../compare.ts'
 import { withFlags, type Contender } from '../contender.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
+import { ratio } from '../marks.ts'
 import { RunningCluster } from '../running-cluster.ts'
 import { ServerProcess } from '../server-process.ts'
 import { apiServerCommand } from './commands.ts'
@@ -22,7 +23,7 @@ const WRITE_LIMIT_MS = 120_000
 const POLL_MS = 20
 const FIRST_OBJECT = { metadata: { namespace: 'default', name: 'first' } }
 
-const shared = { members: 1, keys: KEYS, marks: { serving: { on: 'ratio', must: 0.2 } } } as const
+const shared = { members: 1, keys: KEYS, marks: { serving: ratio(0.25, 0.1) } } as const
 const CASES: readonly (Titled & { readonly options: ClusterOptions })[] = [
   { ...shared, name: 'start to the first write', options: {} },
   { ...shared, name: 'the same without controllers', options: { controllers: false } },

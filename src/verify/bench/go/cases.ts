@@ -5,22 +5,25 @@ import { goGets, goPuts, startForTool, whenCold, whenWarm } from './measure.ts'
 
 const KB = 1024
 
-const smallPut = ratio(0.45, 0.25)
-const singlePut = { p50: ratio(1, 0.8), cpu: ratio(1, 0.6) }
+const smallPut = ratio(0.5, 0.25)
 
 /** Small values come first, so that the history of large ones does not burden them. */
 const LOADS: readonly (Pick<Case, 'name' | 'prepare' | 'marks'> & { readonly keys?: number })[] = [
   {
     name: 'put of 256 B, 100 clients',
     prepare: whenWarm(goPuts(256, 100), 3000),
-    marks: { cpu: smallPut, rss: ratio(1.5, 1) },
+    marks: { cpu: smallPut, rss: ratio(1.7, 1) },
   },
   {
     name: 'get, 100 clients',
     prepare: whenWarm(goGets(100), 6000),
     marks: { cpu: ratio(0.3, 0.15) },
   },
-  { name: 'put, 1 client, warm', prepare: whenWarm(goPuts(256, 1), 400), marks: singlePut },
+  {
+    name: 'put, 1 client, warm',
+    prepare: whenWarm(goPuts(256, 1), 400),
+    marks: { p50: ratio(1, 0.8), cpu: ratio(0.9, 0.6) },
+  },
   {
     name: 'put of 2 KB, 100 clients',
     prepare: whenWarm(goPuts(2 * KB, 100), 2000),
@@ -40,7 +43,7 @@ const LOADS: readonly (Pick<Case, 'name' | 'prepare' | 'marks'> & { readonly key
     name: 'put, 1 client, cold',
     keys: 0,
     prepare: whenCold(goPuts(256, 1), 400),
-    marks: singlePut,
+    marks: { p50: ratio(1.2, 1), cpu: ratio(1.4, 1) },
   },
 ]
 

@@ -28,6 +28,7 @@ interface Assembly {
   readonly agents: 'keelson' | 'upstream'
   readonly nodes: number
   readonly hasCoreDns?: boolean
+  readonly apiServerFlags: readonly string[]
 }
 
 /** Runs a cluster with parts of Kubernetes on the same machines and registry as `keelson up`. */
@@ -36,7 +37,7 @@ export async function assemble(
   store: ImageStore,
   assembly: Assembly,
 ): Promise<Launched> {
-  const { upstreamApiOn, nodes } = assembly
+  const { upstreamApiOn, nodes, apiServerFlags } = assembly
   const lan = await Lan.start({
     dir: join(dir, 'machines'),
     isOffline: true,
@@ -49,6 +50,7 @@ export async function assemble(
     const sandboxImage = await ensurePauseImage(store)
     const stack = await Stack.start({
       upstreamApiOn,
+      apiServerFlags,
       controllers: upstreamApiOn === undefined ? 'keelson' : 'upstream',
       lan: { address: GATEWAY_IP, egressSocket: lan.egressSocket },
       onServing: async (serving) => {

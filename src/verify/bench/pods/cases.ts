@@ -10,15 +10,23 @@ import { median, type Figures, type MetricName } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { idleUsage } from '../usage.ts'
 import { startPodCluster, type PodCluster } from './pod-cluster.ts'
-import { deletePod, exposePod, IMAGE, runJob, serveConfigMap, startPod } from './timings.ts'
+import {
+  deletePod,
+  exposePod,
+  IMAGE,
+  inTurn,
+  namesOf,
+  PERIOD_MS,
+  runJob,
+  serveConfigMap,
+  startPod,
+} from './timings.ts'
 
 const SAMPLES_PER_ROUND = 5
 const BURST = 30
 /** Both sides still collect garbage and finish their start during this time. */
 const SETTLE_MS = 30_000
 const IDLE_MS_PER_ROUND = 20_000
-/** The period of upstream's timers for pods and Services. */
-const PERIOD_MS = 1000
 
 function row(name: string, ratios: { readonly [Name in MetricName]?: number }): Titled {
   const marks = Object.entries(ratios).map(([metric, must]) => [metric, { on: 'ratio', must }])
@@ -73,24 +81,6 @@ async function measure(
   } finally {
     await cluster.stop()
   }
-}
-
-function namesOf(prefix: string, count: number): readonly string[] {
-  return Array.from({ length: count }, (_, at) => `${prefix}-${at}`)
-}
-
-async function inTurn(
-  prefix: string,
-  count: number,
-  work: (name: string) => Promise<unknown>,
-): Promise<Figures> {
-  const times: number[] = []
-  for (const [at, name] of namesOf(prefix, count).entries()) {
-    // A sample ends on a tick, so equal pauses would meet the timers at one phase only.
-    await wait(PERIOD_MS * (1 + (at + 0.5) / count))
-    times.push(await timed(() => work(name)))
-  }
-  return { p50: median(times) }
 }
 
 async function coldStart(cluster: PodCluster): Promise<Figures> {

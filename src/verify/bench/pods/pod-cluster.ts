@@ -24,6 +24,8 @@ export interface PodClusterSpec {
   readonly images: readonly LocalImage[]
   /** Runs CoreDNS on upstream's nodes. */
   readonly hasCoreDns?: boolean
+  /** The CIDR of cluster IPs. */
+  readonly serviceRange?: string
   /** More flags of `keelson up`. */
   readonly upFlags?: readonly string[]
 }
@@ -47,11 +49,12 @@ export async function startPodCluster(spec: PodClusterSpec): Promise<PodCluster>
   }
   try {
     const store = await fillRegistry(dir, spec.images)
+    const rangeFlags = spec.serviceRange ? [`--service-cluster-ip-range=${spec.serviceRange}`] : []
     const startedAt = performance.now()
     const isUp = spec.upstreamApiOn === undefined && spec.agents === 'keelson'
     launched = isUp
-      ? await launchUp(dir, spec.nodes, spec.upFlags)
-      : await assemble(dir, store, spec)
+      ? await launchUp(dir, spec.nodes, [...(spec.upFlags ?? []), ...rangeFlags])
+      : await assemble(dir, store, { ...spec, apiServerFlags: rangeFlags })
     const connection = await connectTo(launched.kubeconfig, 'pods', ending.signal)
     const { cache } = connection.world.informers.of(Node)
     const isOpen = (node: Node): boolean =>

@@ -14,14 +14,19 @@ import { isReady } from '../../../kube/api/objects/pods.ts'
 import type { Draft } from '../../../kube/api/objects/resource.ts'
 import { egressDialer } from '../../../kube/apiserver/connect/dialer.ts'
 import { until } from '../cluster/until.ts'
+import { median, type Figures } from '../figures.ts'
+import { timed } from '../timing.ts'
 import type { PodCluster } from './pod-cluster.ts'
 
 /** The image of all measured pods. */
 export const IMAGE = 'keelson.test/busybox:1'
 const namespace = 'default'
-const PORT = 8080
+/** The period of upstream's timers for pods and Services. */
+export const PERIOD_MS = 1000
+/** Where the pods serve HTTP. */
+export const PORT = 8080
 /** Process 1 ignores a signal for which it has no handler. */
-const SERVE = `echo ok >/tmp/value; trap "exit 0" TERM; httpd -f -p ${PORT} -h \${SITE:-/tmp} & wait`
+const SERVE = `echo \${VALUE:-ok} >/tmp/value; trap "exit 0" TERM; httpd -f -p ${PORT} -h \${SITE:-/tmp} & wait`
 const ANSWER_MS = 180_000
 const TRY_MS = 1000
 
@@ -35,6 +40,11 @@ export async function startPod({ world }: PodCluster, name: string, spec = specO
   const { cache } = world.informers.of(Pod)
   await until(world, Pod, (pod) => pod?.metadata.name === name && isReady(pod))
   return cache.get(`${namespace}/${name}`) as Pod
+}
+
+/** Starts a pod that answers with its name. */
+export function serveValue(cluster: PodCluster, name: string): Promise<Pod> {
+  return startPod(cluster, name, specOf({ env: [{ name: 'VALUE', value: name }] }))
 }
 
 /** Resolves when a watch shows that the pod is gone. */
@@ -86,8 +96,31 @@ export async function serveConfigMap(
   }
 }
 
-/** The tries overlap, because a SYN that is sent before a rule exists may be lost. */
-async function answer(
+/** `prefix-0`, `prefix-1` and so on. */
+export function namesOf(prefix: string, count: number): readonly string[] {
+  return Array.from({ length: count }, (_, at) => `${prefix}-${at}`)
+}
+
+/** The median time of `work`, which runs once for each name, with pauses. */
+export async function inTurn(
+  prefix: string,
+  count: number,
+  work: (name: string) => Promise<unknown>,
+): Promise<Figures> {
+  const times: number[] = []
+  for (const [at, name] of namesOf(prefix, count).entries()) {
+    // A sample ends on a tick, so equal pauses would meet the timers at one phase only.
+    await wait(PERIOD_MS * (1 + (at + 0.5) / count))
+    times.push(await timed(() => work(name)))
+  }
+  return { p50: median(times) }
+}
+
+/**
+ * Resolves at the first answer that is `wanted`. The tries overlap, because a SYN that is sent
+ * before a rule exists may be lost.
+ */
+export async function answer(
   { egressSocket }: PodCluster,
   host = '',
   port = 0,

@@ -5,6 +5,7 @@ import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import { Stack } from '../cluster/stack.ts'
 import type { Progress } from '../compare.ts'
+import type { Contender } from '../contender.ts'
 import { Tally } from '../load/tally.ts'
 import { combined, type ByProcess, type ScaleResult, type Size, type Stage } from './figures.ts'
 import { Fleet } from './fleet.ts'
@@ -35,12 +36,23 @@ export function sizeProblem({ nodes, pods }: Size): string | undefined {
   return `${nodes} nodes cannot hold ${pods} pods, at ${PODS_PER_NODE} each: lower --scale-pods`
 }
 
-/** Grows one cluster to the small size and then to `size`, and measures both steps. */
-export async function measureScale(size: Size, progress: Progress): Promise<ScaleResult> {
+/**
+ * Grows one cluster to the small size and then to `size`, and measures both steps. With
+ * `upstreamApiOn`, the control plane is Kubernetes' on that store.
+ */
+export async function measureScale(
+  size: Size,
+  progress: Progress,
+  upstreamApiOn?: Contender,
+): Promise<ScaleResult> {
   const nodes = Math.min(SMALL.nodes, Math.ceil(size.nodes / 2))
   const pods = Math.min(SMALL.pods, Math.floor(size.pods / 2))
   const apiServerFlags = ['--service-cluster-ip-range=10.0.0.0/16']
-  const stack = await Stack.start({ controllers: 'keelson', apiServerFlags })
+  const stack = await Stack.start({
+    upstreamApiOn,
+    controllers: upstreamApiOn ? 'upstream' : 'keelson',
+    apiServerFlags,
+  })
   const fleet = await Fleet.open(stack.place)
   const meter = new Meter(stack)
   try {

@@ -15,7 +15,7 @@ export interface Reading {
   readonly storeMb: number
 }
 
-/** Reads the usage of a stack of one Keelson member. */
+/** Reads the usage of a stack with one member. */
 export class Meter {
   readonly #stack: Stack
   readonly #store: Client

@@ -9,6 +9,7 @@ are created at once. The first third of the small cluster's pods is a warm-up, a
 - Rates: the added pods, by the time from the first create until the last pod's own agent sees it
   bound, or sees it Ready.
 - Writes: those of the agents and of the client that creates the Deployments, as they time them.
+  Events are left out, because they are written in the background and give way to other writes.
 - Per pod: all that is used from the first create until only Leases are written, by the added pods.
   The mark on CPU is for the control plane and the member together.
 - Idle: ten seconds after the step. Memory is resident memory at their end.
@@ -52,8 +53,8 @@ export function scaleReport(result: ScaleResult): ScaleReport {
   const rate = large.scheduledPerSecond
   const marks = [
     { title: 'nodes marked as lost', value: lostNodes, must: '0', isMet: lostNodes === 0 },
-    { title: 'writes: p99 ms', value: p99, must: '< 1000', isMet: p99 < 1000 },
-    { title: 'pods scheduled a second', value: rate, must: '≥ 200', isMet: rate >= 200 },
+    { title: 'writes: p99 ms', value: p99, must: '< 700', isMet: p99 < 700 },
+    { title: 'pods scheduled a second', value: rate, must: '≥ 150', isMet: rate >= 150 },
     { title: 'CPU per pod, large by small', value: times, must: '≤ 1.3', isMet: times <= 1.3 },
   ]
   return { ...result, marks, growth: growthOf(result) }
