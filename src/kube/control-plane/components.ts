@@ -35,6 +35,7 @@ import {
 import { OWN_LEASE, runControllers } from './controllers.ts'
 import { followDepartures } from './departures.ts'
 import { withRootCa } from './root-ca.ts'
+import { seedRoles } from './seed-roles.ts'
 
 /** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
 export const API_SERVER_USER = 'keelson-controllers'
@@ -84,7 +85,7 @@ export class Components {
     const { holder, controllers, runsScheduler, addresses, authorities } = this.#options
     const own = this.#worldOf(API_SERVER_USER)
     this.#startedAt = own.clock.now()
-    await bootstrapCluster(own, addresses)
+    await bootstrapCluster(own, addresses, await seedRoles(this.#server, own, API_SERVER_USER))
     if (own.signal.aborted) return
     // Not awaited: a webhook may refuse these writes until the controllers have started its pods.
     const seconds = this.#options.nodeFailoverSeconds?.toString()

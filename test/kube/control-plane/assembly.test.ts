@@ -25,6 +25,7 @@ import {
 } from '../../../src/kube/api/generated/core.ts'
 import { ClusterRoleBinding } from '../../../src/kube/api/generated/rbac.ts'
 import { NODE_FAILOVER_AT } from '../../../src/kube/api/objects/node-failover.ts'
+import { defaultPolicy } from '../../../src/kube/api/rbac/default-roles/default-policy.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
@@ -122,6 +123,30 @@ void t.test("the components act under upstream's Leases, and release them", asyn
 
   await close()
   t.same(await holders(assemble(t, open).client), leases(''))
+})
+
+void t.test('a new cluster gets its roles in one step, as a create would store them', async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const choice = { holder: 'a', controllers: [], runsScheduler: false }
+  const { client, ready, api } = assemble(t, () => openStore(true), choice)
+  await ready
+  await client.get(Namespace, { name: 'default' })
+  const transport = inMemoryTransport(api, { name: OWN, groups: ['system:masters'] })
+  const own = new KubeClient(new ApiClient({ transport, clock, name: OWN }))
+  const timeless = (object: unknown) =>
+    JSON.stringify(object, (key, value) =>
+      ['uid', 'resourceVersion', 'creationTimestamp', 'time'].includes(key) ? '' : value,
+    )
+  const versions = new Set<string>()
+  const wanted = defaultPolicy().filter(({ resource }) => !resource.isNamespaced)
+  for (const { resource, object } of wanted) {
+    const seeded = await own.get(resource, object.metadata)
+    versions.add(seeded?.metadata.resourceVersion ?? 'missing')
+    await own.delete(resource, object.metadata)
+    await own.create(resource, object)
+    t.equal(timeless(seeded), timeless(await own.get(resource, object.metadata)))
+  }
+  t.ok(wanted.length > 100 && versions.size <= 3, `${versions.size} revisions`)
 })
 
 void t.test('the controllers start while the failover time cannot be stored', async (t) => {

@@ -3,6 +3,7 @@ import { Namespace, Service } from '../../api/generated/core.ts'
 import { ServiceCIDR } from '../../api/generated/networking.ts'
 import { PriorityClass } from '../../api/generated/scheduling.ts'
 import type { Draft, KubeObject, ObjectName, Resource } from '../../api/objects/resource.ts'
+import { defaultPolicy, type DefaultObject } from '../../api/rbac/default-roles/default-policy.ts'
 import { SYSTEM_PRIORITY_CLASSES } from '../../api/system-priority-classes.ts'
 import { ApiRefusal } from '../../client/api-client.ts'
 import type { ClientWorld } from '../../client/world.ts'
@@ -31,6 +32,7 @@ export interface ClusterAddresses {
 export async function bootstrapCluster(
   world: ClientWorld,
   addresses: ClusterAddresses,
+  policy: readonly DefaultObject[] = defaultPolicy(),
 ): Promise<void> {
   const { clock, log, signal } = world
   const warnings = new ThrottledLog(clock, log)
@@ -53,7 +55,7 @@ export async function bootstrapCluster(
   const namespaces = Promise.all(
     NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
   )
-  const roles = ensureRoles(world, namespaces)
+  const roles = ensureRoles(world, namespaces, policy)
   await Promise.all([
     namespaces,
     ...SYSTEM_PRIORITY_CLASSES.map((priorityClass) => ensure(PriorityClass, priorityClass)),
@@ -67,11 +69,15 @@ export async function bootstrapCluster(
  * Resolves after the first attempt, and retries in the background. A webhook may refuse the roles
  * while its pod is down, and only the controllers, which wait for this, can bring that back.
  */
-function ensureRoles(world: ClientWorld, namespaces: Promise<unknown>): Promise<void> {
+function ensureRoles(
+  world: ClientWorld,
+  namespaces: Promise<unknown>,
+  policy: readonly DefaultObject[],
+): Promise<void> {
   const { client, clock, random, log, signal } = world
   const warnings = new ThrottledLog(clock, log)
   const attempt = (number: number): Promise<void> =>
-    reconcileDefaultRoles(client, namespaces).catch((error: unknown) => {
+    reconcileDefaultRoles(client, namespaces, policy).catch((error: unknown) => {
       if (signal.aborted) return
       warnings.warn('cannot reconcile the default roles; retrying', { error: errorText(error) })
       const retry = (): Promise<void> => attempt(number + 1)

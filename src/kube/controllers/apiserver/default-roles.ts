@@ -20,8 +20,8 @@ type Stored = KubeObject & PolicyObject
 export async function reconcileDefaultRoles(
   client: KubeClient,
   namespaces: Promise<unknown>,
+  wanted: readonly DefaultObject[] = defaultPolicy(),
 ): Promise<void> {
-  const wanted = defaultPolicy()
   const stored = new Map<Resource, ReadonlyMap<string, Stored>>()
   const list = async (resource: Resource): Promise<void> => {
     const { items } = await client.list(resource, { labelSelector: 'kubernetes.io/bootstrapping' })

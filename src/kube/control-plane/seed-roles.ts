@@ -1,0 +1,40 @@
+import { errorText } from '../../base/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
+import { ClusterRoleBinding } from '../api/generated/rbac.ts'
+import {
+  defaultPolicy,
+  LAST_BINDING,
+  type DefaultObject,
+} from '../api/rbac/default-roles/default-policy.ts'
+import { seedObjects, type ApiServer } from '../apiserver/index.ts'
+import type { ClientWorld } from '../client/world.ts'
+
+/**
+ * Stores the default ClusterRoles and their bindings in one step, if the cluster is new. One by one
+ * they would take a quarter of its start. Resolves with the default objects that are left.
+ */
+export async function seedRoles(
+  { main, places }: ApiServer,
+  { clock, random, log }: Omit<ClientWorld, 'client'>,
+  fieldManager: string,
+): Promise<readonly DefaultObject[]> {
+  const all = defaultPolicy()
+  const { registry } = main
+  await registry.reached(1)
+  if (places.length > 1 || registry.index.count('') > 0) return all
+  const objects = all.filter(isSeeded).map(({ resource: { apiVersion, kind }, object }) => {
+    return { apiVersion, kind, ...object } as unknown as JsonObject
+  })
+  try {
+    const isDone = await seedObjects(main, objects, { fieldManager, clock, random })
+    return isDone ? all.filter((one) => !isSeeded(one)) : all
+  } catch (error) {
+    log.debug('cannot store the default roles in one step', { error: errorText(error) })
+    return all
+  }
+}
+
+function isSeeded({ resource, object }: DefaultObject): boolean {
+  const isLast = resource === ClusterRoleBinding && object.metadata.name === LAST_BINDING
+  return !resource.isNamespaced && !isLast
+}
