@@ -100,6 +100,7 @@ function makeTree(tree, work) {
   cpSync(join(here, 'keelson'), join(tree, 'bin/keelson'))
   run(tree, 'node/bin/node', '--input-type=module', '--eval', MAKE_CODE_CACHES, ...bundle)
   installDependencies(tree)
+  run(tree, 'node/bin/node', join(here, '../warm-caches.mjs'), tree)
   writeFileSync(join(tree, 'LICENSES'), licenseText(root, tree, { prefix, packages }))
   // The checkout's files have the modes of its owner's umask.
   run(tree, 'chmod', '-R', 'u+w,go-w,a+rX', '.')

@@ -11,6 +11,9 @@ type PlaceOf = (file: string) => string
 const dist = fileURLToPath(new URL('../../', import.meta.url))
 const folder = `${dist}bundle/`
 
+/** The loaded chunks by file. `cluster-scripts/warm-caches.mjs` saves what V8 has compiled. */
+export const scripts: Map<string, Script> = new Map()
+
 /**
  * Loads the bundled program, which `cluster-scripts/bundle.mjs` builds. Loading hundreds of modules
  * instead would take several times as long as a typical command runs. Returns undefined if there is
@@ -47,6 +50,7 @@ function loadFile(filename: string): Load {
   const code = codeCacheOf(filename)
   const cachedData = existsSync(code) ? readFileSync(code) : undefined
   const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData })
+  scripts.set(filename, script)
   return script.runInThisContext() as Load
 }
 
