@@ -5,6 +5,8 @@ import { LeaderLease, type Candidacy } from './leader-lease.ts'
 import type { LeaseTerm } from './transport.ts'
 
 const RENEW_MS = 3000
+/** A timer may fire a little early, which must not cause a second renewal. */
+const TIMER_SLACK_MS = 50
 /** A leader that has not renewed for this long stops, before another candidate may take over. */
 const RENEW_DEADLINE_MS = 10_000
 const RETRY_MS = 1000
@@ -96,7 +98,7 @@ async function lead(
   let outcome: boolean | Error = true
   for (let askedAt = heldAt; !leading.aborted;) {
     // Counted from the request, as the deadline is, so a slow renewal leaves time for the next.
-    const dueInMs = Math.max(0, askedAt + RENEW_MS - clock.now())
+    const dueInMs = Math.max(0, renewalAfter(askedAt) - clock.now())
     await sleep(clock, outcome === true ? dueInMs : RETRY_MS, leading).catch(() => undefined)
     if (leading.aborted) break
     askedAt = clock.now()
@@ -111,6 +113,11 @@ async function lead(
   if (signal.aborted) return
   const late = outcome instanceof Error ? outcome.message : 'the process was too slow to renew it'
   log.warn('lost the Lease', { cause: lease.hasSeenAnother ? 'another candidate took it' : late })
+}
+
+/** All Leases of a process are renewed at the same times, so that they share one write to disk. */
+function renewalAfter(askedAt: number): number {
+  return Math.ceil((askedAt + TIMER_SLACK_MS) / RENEW_MS) * RENEW_MS
 }
 
 /** The outcome of a request, or an error if it fails or takes too long. */

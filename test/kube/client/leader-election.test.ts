@@ -61,6 +61,19 @@ function compete(api: LeaseApi, holder: string, clock: Clock, standby?: Standby)
   return { terms, notes, warnings, stop: () => ending.abort() }
 }
 
+void t.test('leaders that began at different times renew at the same times', async (t) => {
+  const clock = new ManualClock()
+  const apis = [new LeaseApi(), new LeaseApi()]
+  for (const api of apis) {
+    t.teardown(compete(api, 'me', clock).stop)
+    await clock.advanceAtRest(700)
+  }
+  await clock.advanceAtRest(30_000)
+  const [one, other] = apis.map(({ lease = {} }) => partOf(lease, 'spec'))
+  t.not(one?.['acquireTime'], other?.['acquireTime'])
+  t.equal(one?.['renewTime'], other?.['renewTime'])
+})
+
 void t.test('a leader that cannot renew stops before its Lease expires, and returns', async (t) => {
   const clock = new ManualClock()
   const api = new LeaseApi()
