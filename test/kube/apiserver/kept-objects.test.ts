@@ -1,12 +1,31 @@
 import t from 'tap'
 import { indexed, ObjectIndex } from '../../../src/kube/apiserver/storage/object-index.ts'
 import { parseFieldSelector } from '../../../src/kube/api/selector.ts'
-import { StoredObject, textToStore } from '../../../src/kube/apiserver/storage/stored-object.ts'
+import {
+  StoredObject,
+  textToStore,
+  textToWrite,
+} from '../../../src/kube/apiserver/storage/stored-object.ts'
 
 t.test('a text keeps no memory but its own, and is copied only once for that', async (t) => {
   const { text } = new StoredObject('pods/a/a', 1, Buffer.from('..{"kind":""}..').subarray(2, -2))
   t.equal(Buffer.from(text.buffer).toString(), '{"kind":""}')
   t.equal(new StoredObject('pods/a/a', 2, text).text.buffer, text.buffer)
+})
+
+t.test("a version shares its writer's value while it is recent and has that text", async (t) => {
+  const spec = { nodeName: 'a' }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', resourceVersion: '1' }, spec }
+  const stored = new StoredObject('pods/a/a', 2, textToWrite('pods/a/a', pod))
+  const expected = { ...pod, metadata: { name: 'a', resourceVersion: '2' } }
+  t.strictSame(stored.read(), expected)
+  t.equal(stored.read()['spec'], spec)
+  textToWrite('pods/a/a', { ...pod, spec: { nodeName: 'b' } })
+  t.strictSame(stored.read(), expected, 'a write that is not stored changes no version')
+  textToWrite('pods/a/a', pod)
+  for (let at = 0; at < 30; at++) textToWrite(`pods/a/${at}`, { spec: 'x'.repeat(100_000) })
+  t.not(stored.read()['spec'], spec, 'the memory for values is bounded')
+  t.strictSame(stored.read(), expected)
 })
 
 t.test('a pod is looked for on its node alone, whatever else is called alike', async (t) => {

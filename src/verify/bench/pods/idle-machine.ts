@@ -23,9 +23,9 @@ const COUNTED = /^(node|etcd.*|kube.*)$/
 /** `npm run bench -- --idle`. */
 export const IDLE_MACHINE: ClusterBench = {
   method:
-    'One machine of keelson init with its add-ons, and no pod. Kubernetes is etcd, kube-apiserver, ' +
-    'the controller manager, the scheduler, kubelet and kube-proxy. containerd counts for neither. ' +
-    'Each round is a minute, and the bytes of an hour are projected from all rounds.',
+    'One machine of keelson init with its add-ons, and no pod. Kubernetes is etcd, ' +
+    'kube-apiserver, the controller manager, the scheduler, kubelet and kube-proxy. containerd ' +
+    'counts for neither. Each round is a minute, and the bytes of an hour are projected from them.',
   cases: [
     {
       name: 'idle machine',

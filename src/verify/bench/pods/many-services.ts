@@ -20,8 +20,8 @@ const namespace = 'default'
 /** `npm run bench -- --services`. */
 export const MANY_SERVICES: ClusterBench = {
   method:
-    'One real node. Each Service has two endpoints. The endpoint of one more Service changes from ' +
-    'one pod to another, until its node port gives the new answer. kube-proxy uses nftables.',
+    'One real node. Each Service has two endpoints. The endpoint of one more Service changes ' +
+    'from one pod to another, until its node port gives the new answer. kube-proxy uses nftables.',
   cases: ['endpoint to rule, one Service', 'endpoint to rule, 5,000 Services'].map((name) => {
     return { name, members: 1, keys: KEYS, marks: { p50: { on: 'ratio', must: 1 } } }
   }),
@@ -62,7 +62,7 @@ async function measure(
   }
 }
 
-/** Starts two pods. The result points a Service at the other one, and resolves when that answers. */
+/** Starts two pods. The result points a Service at the other, and waits for its answer. */
 async function serveInTurn(cluster: PodCluster): Promise<() => Promise<void>> {
   const { client } = cluster.world
   const name = 'measured'

@@ -11,8 +11,8 @@ export function scaleBesidePeer(size: Size): ClusterBench {
   const marks = { available: ahead, cpuSeconds: ahead, p99: ahead, rss: ahead }
   return {
     method:
-      'The last step of --scale, once on each side. The nodes are simulated, and their CPU is not ' +
-      'counted. Client rate limits are lifted. p99 is that of all writes but Events.',
+      'The last step of --scale, once on each side. The nodes are simulated, and their CPU is ' +
+      'not counted. Client rate limits are lifted. p99 is that of all writes but Events.',
     cases: [{ name, members: 1, keys: KEYS, marks }],
     async measure(etcd, _, progress) {
       const { large, lostNodes } = await measureScale(size, progress, etcd)
