@@ -37,6 +37,14 @@ export function sleep(clock: Clock, milliseconds: number, signal?: AbortSignal):
   })
 }
 
+/**
+ * How long to sleep before a date. Timers do not follow a clock that is set, so a long wait checks
+ * the date every minute. Infinity stays.
+ */
+export function delayUntil(date: number, wallTime: number): number {
+  return date === Infinity ? date : Math.min(date - wallTime, 60_000)
+}
+
 /** Resolves after `ms`, when the signal aborts, or at a call of the function that `onWake` gets. */
 export function nap(
   clock: Clock,

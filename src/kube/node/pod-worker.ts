@@ -1,4 +1,4 @@
-import { errorText } from '../../base/index.ts'
+import { delayUntil, errorText } from '../../base/index.ts'
 import type { Pod, PodStatus } from '../api/generated/core.ts'
 import { isReady } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
@@ -106,7 +106,7 @@ export class PodWorker {
     for (const action of plan.actions) void this.#perform(action, pod)
     const holdMs = pending.size + plan.actions.length > 0 ? this.#holdMs(pod) : 0
     this.planned = holdMs > 0 ? undefined : { pod, status: plan.status }
-    return Math.min(plan.wakeAt - now, holdMs > 0 ? holdMs : Infinity)
+    return Math.min(delayUntil(plan.wakeAt, now), holdMs > 0 ? holdMs : Infinity)
   }
 
   /** A pod that gets traffic must show a failure soon. */

@@ -348,6 +348,15 @@ void t.test('probes go on after the clock was set back', async (t) => {
   t.notOk(isReady(bench.pod))
 })
 
+void t.test('a back-off ends although the clock was an hour behind for a moment', async (t) => {
+  const bench = await new Bench(podWith({ 'exit-code': '1' })).pass(15)
+  bench.setClockBack(3600)
+  await bench.change({}).pass(1)
+  t.equal(bench.pod.status.containerStatuses?.[0]?.restartCount, 2)
+  bench.setClockBack(0)
+  t.equal((await bench.pass(60)).pod.status.containerStatuses?.[0]?.restartCount, 3)
+})
+
 void t.test('a changed image restarts the container at once', async (t) => {
   const bench = await new Bench(podWith({})).pass(1)
   const containers = [container('app', { image: 'app:2' })]
