@@ -1,6 +1,6 @@
 import { errorText } from '../../base/index.ts'
-import type { JsonObject } from '../../proto/index.ts'
 import { ClusterRoleBinding } from '../api/generated/rbac.ts'
+import { asJson, type KubeObject } from '../api/objects/resource.ts'
 import {
   defaultPolicy,
   LAST_BINDING,
@@ -23,7 +23,7 @@ export async function seedRoles(
   await registry.reached(1)
   if (places.length > 1 || registry.index.count('') > 0) return all
   const objects = all.filter(isSeeded).map(({ resource: { apiVersion, kind }, object }) => {
-    return { apiVersion, kind, ...object } as unknown as JsonObject
+    return asJson({ apiVersion, kind, ...object } as KubeObject)
   })
   try {
     const isDone = await seedObjects(main, objects, { fieldManager, clock, random })
