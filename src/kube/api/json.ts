@@ -41,6 +41,11 @@ export function withFields(
   return copy
 }
 
+/** Unlike `structuredClone`, this also separates a value that occurs twice, such as a mount. */
+export function deepCopy<Value extends JsonValue>(value: Value): Value {
+  return JSON.parse(JSON.stringify(value)) as Value
+}
+
 /** Sets a field of any name. An assignment to `__proto__` would change the prototype instead. */
 export function setField(
   object: { [name: string]: JsonValue },

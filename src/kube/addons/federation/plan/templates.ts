@@ -1,7 +1,7 @@
 import jsonPatch, { type Operation } from 'fast-json-patch'
 import { errorText, KeelsonError } from '../../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { isObject, isSameJson, partOf, textIn, valueAt } from '../../../api/json.ts'
+import { deepCopy, isObject, isSameJson, partOf, textIn, valueAt } from '../../../api/json.ts'
 import type { Resource } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
 import { selectorMatches } from '../../../api/objects/selectors.ts'
@@ -85,8 +85,8 @@ function overridden(
   resource: Resource,
   namespace: string,
 ): JsonObject {
-  let result = structuredClone(object)
-  for (const operation of structuredClone(patch)) {
+  let result = deepCopy(object)
+  for (const operation of deepCopy(patch)) {
     const op = textIn(operation, 'op')
     const path = textIn(operation, 'path')
     if (!OPERATIONS.includes(op)) throw new Error(`op must be one of ${OPERATIONS.join(', ')}`)

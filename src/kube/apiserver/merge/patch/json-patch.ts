@@ -1,7 +1,7 @@
 import jsonPatch, { type Operation } from 'fast-json-patch'
 import { errorText } from '../../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { entryOf, isObject, textIn } from '../../../api/json.ts'
+import { deepCopy, entryOf, isObject, textIn } from '../../../api/json.ts'
 import { FailedTestError, PatchError } from './errors.ts'
 
 const OPERATIONS_MAX = 10_000
@@ -17,10 +17,10 @@ export function applyJsonPatch(live: JsonObject, patch: JsonValue): JsonObject {
     const what = `The allowed maximum operations in a JSON patch is ${OPERATIONS_MAX}`
     throw new PatchError('tooLarge', `${what}, got ${patch.length}`)
   }
-  let document = unshared(live)
+  let document = deepCopy(live)
   let copied = 0
   // An operation may change a value that an earlier one added, and a retry reuses the patch.
-  for (const operation of unshared<readonly JsonObject[]>(patch)) {
+  for (const operation of deepCopy<readonly JsonObject[]>(patch)) {
     if (operation['op'] === 'copy' || operation['op'] === 'move') {
       copied += JSON.stringify(valueAt(document, textIn(operation, 'from')) ?? null).length
       if (copied > COPIED_BYTES_MAX) {
@@ -31,11 +31,6 @@ export function applyJsonPatch(live: JsonObject, patch: JsonValue): JsonObject {
     document = applyOperation(document, operation)
   }
   return document
-}
-
-/** Unlike `structuredClone`, this also separates a value that occurs twice, such as a mount. */
-function unshared<Value extends JsonValue>(value: Value): Value {
-  return JSON.parse(JSON.stringify(value)) as Value
 }
 
 function applyOperation(document: JsonObject, operation: JsonObject): JsonObject {
