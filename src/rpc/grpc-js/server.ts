@@ -67,7 +67,9 @@ export class GrpcJsServer implements RpcServer {
   async #close(graceMs: number): Promise<void> {
     this.#acceptor.close()
     const cut = setTimeout(() => this.#cut(), graceMs)
-    await new Promise((resolve) => this.#server.tryShutdown(resolve))
+    // On Node 24 the library calls back at once, although calls are still open.
+    this.#server.tryShutdown(() => {})
+    await Promise.all([...this.#sockets].map((one) => new Promise((end) => one.once('close', end))))
     clearTimeout(cut)
     this.#cut()
   }
