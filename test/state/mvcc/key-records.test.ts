@@ -81,11 +81,11 @@ t.test('lists of older writes are those of arrays, short and long', (t) => {
     const writes = new OlderWrites()
     const lists = Array.from({ length: 200 }, () => ({ place: 0, all: [] as number[] }))
     for (let step = 0; step < 30_000; step++) {
-      // Two of them grow long.
+      // Two of them grow long. The first forgets nothing, so that it is long with any seed.
       const isLong = random.below(2) === 0
       const list = lists[isLong ? random.below(2) : 2 + random.below(198)]
       if (list === undefined) throw new Error('there is none')
-      if (random.below(isLong ? 10_000 : 10) === 0) {
+      if (random.below(isLong ? 10_000 : 10) === 0 && list !== lists[0]) {
         const gone = random.below(list.all.length + 1)
         list.place = writes.forget(list.place, list.all.length, gone)
         list.all.splice(0, gone)
