@@ -12,7 +12,7 @@ export function scaleBesidePeer(size: Size): ClusterBench {
   return {
     method:
       'The last step of --scale, once on each side. The nodes are simulated, and their CPU is ' +
-      'not counted. Client rate limits are lifted. p99 is that of all writes but Events.',
+      'not counted. Client rate limits are lifted. p99 is that of all writes other than Events.',
     cases: [{ name, members: 1, keys: KEYS, marks }],
     async measure(etcd, _, progress) {
       const { large, lostNodes } = await measureScale(size, progress, etcd)

@@ -29,7 +29,7 @@ export interface Count {
 export class Fleet {
   readonly bound: Count = { pods: 0, lastAt: 0 }
   readonly ready: Count = { pods: 0, lastAt: 0 }
-  /** The latencies of the clients' writes but for Events, with their retries after a 429. */
+  /** The latencies of the clients' writes, without Events, with their retries after a 429. */
   writes: Tally = new Tally()
   /** The writes that ended in a 429, a server error or no response. */
   failedWrites = 0
