@@ -38,8 +38,8 @@ export function sleep(clock: Clock, milliseconds: number, signal?: AbortSignal):
 }
 
 /**
- * How long to sleep before a date. Timers do not follow a clock that is set, so a long wait checks
- * the date every minute. Infinity stays.
+ * How long to sleep before a date. Timers miss a change of the clock and a suspend, so a long wait
+ * checks the date every minute. A date of Infinity gives Infinity.
  */
 export function delayUntil(date: number, wallTime: number): number {
   return date === Infinity ? date : Math.min(date - wallTime, 60_000)

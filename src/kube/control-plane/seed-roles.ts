@@ -1,9 +1,8 @@
 import { errorText } from '../../base/index.ts'
-import { ClusterRoleBinding } from '../api/generated/rbac.ts'
 import { asJson, type KubeObject } from '../api/objects/resource.ts'
 import {
   defaultPolicy,
-  LAST_BINDING,
+  isLastBinding,
   type DefaultObject,
 } from '../api/rbac/default-roles/default-policy.ts'
 import { seedObjects, type ApiServer } from '../apiserver/index.ts'
@@ -11,7 +10,7 @@ import type { ClientWorld } from '../client/world.ts'
 
 /**
  * Stores the default ClusterRoles and their bindings in one step, if the cluster is new. One by one
- * they would take a quarter of its start. Resolves with the default objects that are left.
+ * they would take a fifth of its start. Resolves with the default objects that are left.
  */
 export async function seedRoles(
   { main, places }: ApiServer,
@@ -34,7 +33,6 @@ export async function seedRoles(
   }
 }
 
-function isSeeded({ resource, object }: DefaultObject): boolean {
-  const isLast = resource === ClusterRoleBinding && object.metadata.name === LAST_BINDING
-  return !resource.isNamespaced && !isLast
+function isSeeded(one: DefaultObject): boolean {
+  return !one.resource.isNamespaced && !isLastBinding(one)
 }

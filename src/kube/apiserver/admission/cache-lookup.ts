@@ -1,12 +1,10 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
-import type { StoredObject } from '../storage/stored-object.ts'
+import { keptValue, type StoredObject } from '../storage/stored-object.ts'
 import type { AdmissionServices, Lifecycle, Lookup, StoreHook } from './plugin.ts'
 
-/** Every pod create reads the same few objects, so each version is parsed once. */
-const parsed = new WeakMap<StoredObject, JsonObject>()
-/** Kept apart from `parsed`, because CRDs are too large to keep. */
+/** Only the lifecycle of a guarded object is kept, because CRDs are too large to keep. */
 const lifecycles = new WeakMap<StoredObject, Lifecycle>()
 
 /** The lookups of one attempt to write. */
@@ -29,7 +27,7 @@ export class CacheLookup implements Lookup {
     // A guarded version may be newer than the cached one, and is the one that the commit checks.
     const guarded = this.guarded.find((one) => one.path === path)
     const stored = guarded ?? this.#cached(path) ?? (await this.#storage.store.read(path))
-    return stored === undefined ? undefined : objectOf(stored)
+    return stored === undefined ? undefined : keptValue(stored)
   }
 
   list(prefix: string): readonly JsonObject[] {
@@ -59,16 +57,10 @@ export class CacheLookup implements Lookup {
 export function listCached(storage: ObjectStorage, prefix: string): readonly JsonObject[] {
   const found: JsonObject[] = []
   storage.registry.index.visit({ prefix }, ({ stored }) => {
-    found.push(objectOf(stored))
+    found.push(keptValue(stored))
     return true
   })
   return found
-}
-
-function objectOf(stored: StoredObject): JsonObject {
-  const object = parsed.get(stored) ?? stored.read()
-  parsed.set(stored, object)
-  return object
 }
 
 function lifecycleOf(stored: StoredObject): Lifecycle {

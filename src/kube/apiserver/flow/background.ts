@@ -7,8 +7,8 @@ const WAIT_MS = 5000
 const WAITING_MAX = 5000
 
 /**
- * Holds back the requests that nobody waits for, such as the writes of Events, while the server is
- * busy. The wait is bounded, so a lasting load delays them but loses none.
+ * Holds back background requests, such as the writes of Events, while the server is busy. After a
+ * bounded wait they compete for seats like any other request.
  */
 export class Background {
   readonly #clock: Pick<Clock, 'after'>

@@ -1,9 +1,8 @@
-import type { JsonObject } from '../../../proto/index.ts'
 import { partOf } from '../../api/json.ts'
 import type { LeaseTerm } from '../../client/transport.ts'
 import { ApiError } from '../api-error.ts'
 import type { ObjectAccess, WriteResult } from './object-store.ts'
-import type { StoredObject } from './stored-object.ts'
+import { keptValue, type StoredObject } from './stored-object.ts'
 
 /** The storage path of Leases. */
 export const LEASES = 'leases/'
@@ -84,13 +83,8 @@ export class Fences {
   }
 }
 
-/** Each fenced write reads its Lease. */
-const specs = new WeakMap<StoredObject, JsonObject>()
-
 function isIn(term: LeaseTerm, lease: StoredObject | undefined): lease is StoredObject {
   if (lease === undefined) return false
-  const spec = specs.get(lease) ?? partOf(lease.read(), 'spec')
-  specs.set(lease, spec)
-  const { holderIdentity, acquireTime } = spec
+  const { holderIdentity, acquireTime } = partOf(keptValue(lease), 'spec')
   return holderIdentity === term.holder && acquireTime === term.acquireTime
 }

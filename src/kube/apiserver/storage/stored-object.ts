@@ -67,6 +67,15 @@ export class StoredObject {
   }
 }
 
+const kept = new WeakMap<StoredObject, JsonObject>()
+
+/** Like `read`, but keeps the value as long as the version. It suits what many requests read. */
+export function keptValue(stored: StoredObject): JsonObject {
+  const object = kept.get(stored) ?? stored.read()
+  kept.set(stored, object)
+  return object
+}
+
 /**
  * Copies bytes out of a shared allocation. Node slices small buffers from 8 KB pools, and one
  * long-lived slice would retain its whole pool.

@@ -47,9 +47,10 @@ export function markForRewrite(stored: StoredObject): void {
 export function indexedObject(path: string, kv: KeyValue, encryption: Encryption): Indexed {
   const stored = storedObject(path, kv, encryption)
   const { text } = stored
-  let value = recentValue(path, text)
-  if (value === undefined)
-    noteValue(path, text, (value = JSON.parse(text.toString()) as JsonObject))
+  const recent = recentValue(path, text)
+  if (recent !== undefined) return indexed(stored, recent)
+  const value = JSON.parse(text.toString()) as JsonObject
+  noteValue(path, text, value)
   return indexed(stored, value)
 }
 

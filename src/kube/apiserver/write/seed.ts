@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../../base/index.ts'
+import { assert, type Clock, type Random } from '../../../base/index.ts'
 import { compare, op } from '../../../client/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
@@ -11,7 +11,7 @@ import { serverTarget } from './server-target.ts'
 /** etcd's default for `--max-txn-ops`. */
 const OBJECTS_PER_TXN = 128
 
-/** Who seeds, and when. */
+/** The field manager of seeded objects, and the sources of their times and UIDs. */
 export interface Seeder {
   readonly fieldManager: string
   readonly clock: Clock
@@ -51,5 +51,6 @@ async function createdForm(
   const target = { ...server, path, writer: { ...server.writer, name: fieldManager } }
   const given = canonicalObject(kind.schema(), object)
   const created = await creation(target, given, random).propose(undefined)
-  return { path, text: textToWrite(path, created ?? given) }
+  assert(created !== undefined, 'a create proposes an object')
+  return { path, text: textToWrite(path, created) }
 }

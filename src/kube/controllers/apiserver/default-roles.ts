@@ -1,10 +1,10 @@
-import { ClusterRoleBinding, type Subject } from '../../api/generated/rbac.ts'
+import type { Subject } from '../../api/generated/rbac.ts'
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import {
   AUTOUPDATE,
   defaultPolicy,
-  LAST_BINDING,
+  isLastBinding,
   type DefaultObject,
   type PolicyObject,
 } from '../../api/rbac/default-roles/default-policy.ts'
@@ -32,12 +32,12 @@ export async function reconcileDefaultRoles(
     if (one.resource.isNamespaced) await namespaces
     await reconcileObject(client, one, stored.get(one.resource)?.get(keyOf(one.object.metadata)))
   }
-  const isLast = ({ resource, object }: DefaultObject): boolean =>
-    resource === ClusterRoleBinding && object.metadata.name === LAST_BINDING
   // Settled, so that a retry does not run beside the writes of this attempt.
-  const results = await Promise.allSettled(wanted.filter((one) => !isLast(one)).map(reconcile))
+  const results = await Promise.allSettled(
+    wanted.filter((one) => !isLastBinding(one)).map(reconcile),
+  )
   for (const result of results) if (result.status === 'rejected') throw result.reason
-  await Promise.all(wanted.filter(isLast).map(reconcile))
+  await Promise.all(wanted.filter(isLastBinding).map(reconcile))
 }
 
 async function reconcileObject(

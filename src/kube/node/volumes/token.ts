@@ -1,4 +1,4 @@
-import { backoffMs, errorText, nap, type Backoff } from '../../../base/index.ts'
+import { backoffMs, delayUntil, errorText, nap, type Backoff } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/core.ts'
 import { partOf, textIn } from '../../api/json.ts'
@@ -8,8 +8,6 @@ import type { ClientWorld } from '../../client/world.ts'
 
 const RENEW_AT = 0.8
 const AGE_MS_MAX = 24 * 3600_000
-/** Timers stand still while a machine is suspended, so a long wait checks the date in between. */
-const SLEEP_MS_MAX = 5 * 60_000
 const RETRY: Backoff = { firstMs: 500, maxMs: 30_000 }
 
 interface Claims {
@@ -147,7 +145,7 @@ export class ProjectedToken {
     podTokens?.add(this, signal)
     const { namespace, name } = this.#options.pod.metadata
     for (let failures = 0; !signal.aborted;) {
-      const dueMs = Math.min(this.#renewAt - clock.wallTime(), SLEEP_MS_MAX)
+      const dueMs = delayUntil(this.#renewAt, clock.wallTime())
       const waitMs = failures > 0 ? backoffMs(RETRY, failures, random) : Math.max(dueMs, 0)
       await nap(clock, waitMs, signal, (wake) => (this.#wake = wake))
       if (signal.aborted || (failures === 0 && clock.wallTime() < this.#renewAt)) continue

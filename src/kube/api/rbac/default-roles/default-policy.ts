@@ -45,6 +45,11 @@ export const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate'
 /** The ClusterRoleBinding that is created last. Once it exists, all default objects were stored. */
 export const LAST_BINDING = 'cluster-admin'
 
+/** Whether a default object is the binding {@link LAST_BINDING}. */
+export function isLastBinding({ resource, object }: DefaultObject): boolean {
+  return resource === ClusterRoleBinding && object.metadata.name === LAST_BINDING
+}
+
 const CONTROLLER = 'system:controller:'
 const CONTROLLER_ROLES = { ...CLUSTER_CONTROLLER_ROLES, ...WORKLOAD_CONTROLLER_ROLES }
 
