@@ -89,13 +89,12 @@ export class Levels {
     this.#passOn()
   }
 
-  /** The level that uses the smallest part of its own seats goes first. */
   #passOn(): void {
     for (;;) {
       let next: Seats | undefined
       for (const { seats } of this.#levels.values()) {
-        if (seats.waiting > 0 && seats.load < (next?.load ?? Infinity) && seats.canSeat())
-          next = seats
+        const isFirst = seats.waiting > 0 && (next === undefined || goesBefore(seats, next))
+        if (isFirst && seats.canSeat()) next = seats
       }
       if (next === undefined) return
       next.seatNext()
@@ -109,4 +108,12 @@ export class Levels {
       spare += Math.min(lendable, -borrowed)
     return spare
   }
+}
+
+/**
+ * A level with free seats of its own goes first. As in kube-apiserver, lent seats go by demand: if
+ * they went by shares, controllers would make pods faster than the nodes may report on them.
+ */
+function goesBefore(a: Seats, b: Seats): boolean {
+  return a.load < 1 || b.load < 1 ? a.load < b.load : a.waiting > b.waiting
 }

@@ -93,7 +93,7 @@ t.test('levels borrow idle seats, give them back, and share one bounded queue', 
   t.same(running(), [60, 40, 0], 'an owner does not wait for its own')
   t.same([guest.seats.waiting, owner.seats.waiting, refused], [200, 100, 100])
   for (let at = 0; at < 50; at++) levels.release(guest, 'a')
-  t.same(running(), [11, 53, 0], 'the 16 that are still lent go by the shares')
+  t.same(running(), [24, 40, 0], 'the 16 that are still lent go to the longer queue')
   send(third, 1)
   t.equal(third.seats.running, 1)
 
