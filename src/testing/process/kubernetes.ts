@@ -6,7 +6,7 @@ import { isTrue } from '../../kube/api/objects/conditions.ts'
 import type { KubeObject, Resource } from '../../kube/api/objects/resource.ts'
 import { MASTERS } from '../../kube/apiserver/authn/user.ts'
 import { inMemoryTransport, readRanges, type ObjectApi } from '../../kube/apiserver/index.ts'
-import { ApiAuthority } from '../../kube/pki/authority.ts'
+import type { ApiKeys } from '../../kube/pki/authority.ts'
 import { ApiClient } from '../../kube/client/api-client.ts'
 import { withInformers, type KubeWorld } from '../../kube/client/cache/informers.ts'
 import { KubeClient } from '../../kube/client/kube-client.ts'
@@ -26,8 +26,7 @@ export interface KubernetesOptions {
   readonly storeUrls: readonly string[]
   /** The file to write. */
   readonly kubeconfig: string
-  /** Without it the keys are in memory. */
-  readonly keysDir: string | undefined
+  readonly keys: ApiKeys
   readonly nodes: number
   readonly controllers: boolean
 }
@@ -37,8 +36,7 @@ export interface KubernetesOptions {
  * client when they work. Without controllers and nodes, nothing is stored before a request.
  */
 export async function startKubernetes(options: KubernetesOptions, log: Log): Promise<KubeClient> {
-  const { keysDir, controllers } = options
-  const keys = await (keysDir ? ApiAuthority.openAll(keysDir) : ApiAuthority.createAll())
+  const { keys, controllers } = options
   const listener = await ApiListener.listen('https://127.0.0.1:0')
   const { api, ready } = await startControlPlane(
     {

@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path'
 import { assert, SILENT_LOG } from '../../base/index.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { ApiAuthority } from '../../kube/pki/authority.ts'
 import { stderrLog } from '../../os/index.ts'
 import type { Addresses, AppliedObject, Calls, Settings, Source } from '../protocol/index.ts'
 import { applyManifests } from './apply.ts'
@@ -19,10 +20,12 @@ export class ServedCluster implements Calls {
     const definitions = settings.crds.flatMap(readDefinitions)
     const log = settings.verbose ? stderrLog('keelson') : SILENT_LOG
     const store = (this.#store = new TestStore(members, dataDir, log))
-    await store.start()
+    const [keys] = await Promise.all([
+      dataDir ? ApiAuthority.openAll(join(dataDir, 'object-keys')) : ApiAuthority.createAll(),
+      store.start(),
+    ])
     const kubeconfig = resolve('kubeconfig')
-    const keysDir = dataDir && join(dataDir, 'object-keys')
-    const options = { storeUrls: store.trustedUrls, kubeconfig, keysDir, nodes, controllers }
+    const options = { storeUrls: store.trustedUrls, kubeconfig, keys, nodes, controllers }
     this.#client = await startKubernetes(options, log)
     await applyManifests(this.#client, definitions)
     return { kubeconfig, members: store.members }
