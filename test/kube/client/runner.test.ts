@@ -13,6 +13,7 @@ import { create, remove } from '../../../src/kube/client/runner/writes.ts'
 import { claim, podFromTemplate } from '../../../src/kube/controllers/claim.ts'
 import { MANAGER_LEASE, runControllerManager } from '../../../src/kube/controllers/index.ts'
 import { realClock } from '../../../src/os/index.ts'
+import { createWorld } from '../../../src/verify/sim/index.ts'
 import { eventually, startWorld } from './world-rig.ts'
 
 const namespace = 'default'
@@ -211,6 +212,34 @@ void t.test('a key that rests is not taken again, and holds up no other key', as
   for (const end of rests.splice(0)) end()
   await eventually('a rests again', () => rests.length === 1)
   t.same(taken, ['a', 'b', 'a'])
+})
+
+void t.test('a key waits for its date, also if the clock is set forward', async (t) => {
+  const world = createWorld(1)
+  const HOUR_MS = 3_600_000
+  let aheadMs = 0
+  const clock = {
+    now: () => world.clock.now(),
+    wallTime: () => world.clock.wallTime() + aheadMs,
+    after: (ms: number, fire: () => void) => world.clock.after(ms, fire),
+    defer: (fire: () => void) => world.clock.defer(fire),
+  }
+  let turns = 0
+  const work = async () => {
+    turns++
+    return { hasFailed: false, againInMs: HOUR_MS, againAt: clock.wallTime() + HOUR_MS }
+  }
+  const { signal } = new AbortController()
+  const queue = new WorkQueue(work, { clock, random: world.random, signal })
+  queue.run(signal)
+  queue.add('a')
+  await world.runFor(HOUR_MS - 1000)
+  t.equal(turns, 1, 'the checks of the date are no turns')
+  await world.runFor(2000)
+  t.equal(turns, 2)
+  aheadMs = HOUR_MS
+  await world.runFor(60_000)
+  t.equal(turns, 3)
 })
 
 void t.test('a manager that has lost its Lease reports no queued keys', async (t) => {

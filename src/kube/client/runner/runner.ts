@@ -1,4 +1,4 @@
-import { assert, delayUntil, errorText } from '../../../base/index.ts'
+import { assert, errorText } from '../../../base/index.ts'
 import { splitKey, type KubeObject } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import type { KubeWorld } from '../cache/informers.ts'
@@ -127,7 +127,8 @@ export class Runner {
     return {
       restMs: startedAt + Math.max(minIntervalMs, plan.minIntervalMs ?? 0) - clock.now(),
       hasFailed: problem !== undefined || execution.failures.length > 0 || leading.aborted,
-      againInMs: Math.max(1, delayUntil(plan.wakeAt ?? Infinity, clock.wallTime())),
+      againInMs: Math.max(1, (plan.wakeAt ?? Infinity) - clock.wallTime()),
+      againAt: plan.wakeAt,
     }
   }
 

@@ -1,4 +1,10 @@
-import { backoffMs, TIMER_MS_MAX, type Backoff, type Timer } from '../../../base/index.ts'
+import {
+  backoffMs,
+  delayUntil,
+  TIMER_MS_MAX,
+  type Backoff,
+  type Timer,
+} from '../../../base/index.ts'
 import type { ClientWorld } from '../world.ts'
 
 const RETRY: Backoff = { firstMs: 10, maxMs: 60_000 }
@@ -9,6 +15,8 @@ export interface Turn {
   readonly hasFailed: boolean
   /** When to take the key again at the latest, in milliseconds from now. */
   readonly againInMs?: number | undefined
+  /** The same as a date, which comes sooner if the clock is set forward. */
+  readonly againAt?: number | undefined
   /** For how long the key is not taken again. Other keys are handled meanwhile. */
   readonly restMs?: number | undefined
 }
@@ -86,7 +94,8 @@ export class WorkQueue {
     this.#active++
     this.#timers.get(key)?.cancel()
     this.#timers.delete(key)
-    const { hasFailed, againInMs = Infinity, restMs = 0 } = await this.#work(key, signal)
+    const turn = await this.#work(key, signal)
+    const { hasFailed, againInMs = Infinity, againAt = Infinity, restMs = 0 } = turn
     this.#active--
     const failures = hasFailed ? (this.#failures.get(key) ?? 0) + 1 : 0
     if (hasFailed) this.#failures.set(key, failures)
@@ -94,12 +103,22 @@ export class WorkQueue {
     const delayMs = Math.min(againInMs, hasFailed ? backoffMs(RETRY, failures, random) : Infinity)
     if (delayMs < Infinity && this.#running !== undefined) {
       // An early turn is harmless, so a delay beyond the range of timers is cut short.
-      const timer = clock.after(Math.min(delayMs, TIMER_MS_MAX), () => this.add(key))
-      this.#timers.set(key, timer)
+      this.#addLater(key, Math.min(delayMs, TIMER_MS_MAX), againAt)
     }
     if (restMs > 0) clock.after(restMs, () => this.#release(key))
     else this.#release(key)
     this.#schedule()
+  }
+
+  /** Adds a key after the delay or at the date, whichever comes first. */
+  #addLater(key: string, delayMs: number, date: number): void {
+    const { clock } = this.#world
+    const stepMs = Math.min(delayMs, Math.max(1, delayUntil(date, clock.wallTime())))
+    const timer = clock.after(stepMs, () => {
+      if (stepMs === delayMs || clock.wallTime() >= date) this.add(key)
+      else this.#addLater(key, delayMs - stepMs, date)
+    })
+    this.#timers.set(key, timer)
   }
 
   #release(key: string): void {
