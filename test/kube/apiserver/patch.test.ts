@@ -29,6 +29,13 @@ t.test('a merge patch is RFC 7386', (t) => {
   t.end()
 })
 
+t.test('a patch treats __proto__ as any other name', (t) => {
+  const text = '{"a":{"__proto__":{"b":1}}}'
+  t.equal(JSON.stringify(mergePatch({}, JSON.parse(text))), text)
+  t.equal(JSON.stringify(strategicMerge(undefined, {}, JSON.parse(text))), text)
+  t.end()
+})
+
 t.test('an item of a merged list must have its key', (t) => {
   const pod = kindSchema('v1', 'Pod')
   const patch = { spec: { containers: [{ image: 'x' }] } }

@@ -1,5 +1,5 @@
 import type { JsonValue } from '../../../../proto/index.ts'
-import { isObject } from '../../../api/json.ts'
+import { entryOf, isObject, setField } from '../../../api/json.ts'
 
 /** Applies a JSON merge patch (RFC 7386): null removes, objects merge, other values replace. */
 export function mergePatch(target: JsonValue | undefined, patch: JsonValue): JsonValue {
@@ -7,7 +7,7 @@ export function mergePatch(target: JsonValue | undefined, patch: JsonValue): Jso
   const merged: { [name: string]: JsonValue } = isObject(target) ? { ...target } : {}
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) delete merged[name]
-    else merged[name] = mergePatch(merged[name], value)
+    else setField(merged, name, mergePatch(entryOf(merged, name), value))
   }
   return merged
 }

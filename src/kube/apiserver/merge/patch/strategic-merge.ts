@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import type { FieldSchema, TypeSchema } from '../../../api/schema.ts'
 import { PatchError } from './errors.ts'
 import { inOrder, mergeItems, withoutItems } from './merge-lists.ts'
-import { isObject } from '../../../api/json.ts'
+import { entryOf, isObject, setField } from '../../../api/json.ts'
 
 const DIRECTIVE = '$patch'
 const RETAIN = '$retainKeys'
@@ -32,7 +32,7 @@ export function strategicMerge(
     const field = type?.byName.get(name)
     if (value === null) delete merged[name]
     else if (name === 'selector' && type?.name === BUDGET_SPEC) merged[name] = plain(value)
-    else merged[name] = mergeField(field, merged[name], value, patch)
+    else setField(merged, name, mergeField(field, entryOf(merged, name), value, patch))
   }
   for (const name of Object.keys(patch)) {
     // These directives may appear without the list itself.
