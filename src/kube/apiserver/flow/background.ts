@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Deadline } from './deadline.ts'
 
-/** With this many requests under way, the thread has work while some wait for the store. */
+/** With this many requests running or waiting, the thread is likely to have work. */
 const BUSY = 16
 const WAIT_MS = 5000
 const WAITING_MAX = 5000

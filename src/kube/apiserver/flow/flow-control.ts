@@ -3,6 +3,7 @@ import type { Metric } from '../../api/prometheus.ts'
 import { tooManyRequests } from '../api-error.ts'
 import type { User } from '../authn/user.ts'
 import type { Action } from '../authz/action.ts'
+import { isPrivileged } from '../authz/authorize.ts'
 import { componentOf } from '../authz/component-refusals.ts'
 import type { RequestInfo } from '../http/request-info.ts'
 import { Background } from './background.ts'
@@ -85,7 +86,7 @@ export class FlowControl {
     if (timeoutMs === undefined) release = this.#runUnseated('long')
     else if (isExempt(action)) release = this.#runUnseated('exempt')
     else {
-      if (isBackground) await this.#background.countInLull(deadline)
+      if (isBackground && mayGiveWay(user)) await this.#background.countInLull(deadline)
       else this.#background.count(deadline)
       deadline.check()
       // Again, because the schemas may have changed while the request was authorized.
@@ -226,6 +227,11 @@ export class FlowControl {
       })
     })
   }
+}
+
+/** Any other user could park more requests in the background than its level may queue. */
+function mayGiveWay(user: User): boolean {
+  return isPrivileged(user) || componentOf(user) !== undefined
 }
 
 /**

@@ -181,7 +181,9 @@ void t.test('a FlowSchema gives a user the seats and the queue of its level', as
   await world.runFor(100)
   const post = (user: string, name: string) => {
     const body = Buffer.from(JSON.stringify(named(`${name}-${user}`)))
-    return transportOf(user, [])({ method: 'POST', path: MAPS, headers: {}, body, signal: NEVER })
+    // Asking to give way does not get a user past its level.
+    const path = `${MAPS}?keelsonBackground=true`
+    return transportOf(user, [])({ method: 'POST', path, headers: {}, body, signal: NEVER })
   }
   const bursts = ['rejected', 'queued', 'other'].map((user) =>
     Promise.all(Array.from({ length: 20 }, (_, at) => post(user, `slow-${at}`))),
