@@ -127,6 +127,6 @@ await deleteOld(new Set(['entry', ...files.map((file) => file.fileName)]), begun
 // Written last, because it activates the bundle. Its mtime is when the modules were read.
 await writeWhole(entry, files.find((file) => file.isEntry).fileName, begun)
 const warm = [fileURLToPath(new URL('warm-caches.mjs', import.meta.url)), `${dist}..`]
-if (spawnSync(process.execPath, warm, { stdio: 'ignore' }).status !== 0) {
+if (spawnSync(process.execPath, warm, { stdio: ['ignore', 'ignore', 'inherit'] }).status !== 0) {
   console.error('no test cluster could run here, so servers will take a quarter longer to start')
 }

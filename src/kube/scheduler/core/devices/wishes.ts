@@ -26,7 +26,7 @@ export interface Wish {
   readonly deviceClass: DeviceClass
 }
 
-/** The verdicts of selectors. A slice that changes brings new objects. */
+/** The verdicts of selectors. A device that changes is a new object. */
 const verdicts = new WeakMap<Device, Map<string, boolean>>()
 const VERDICTS_MAX = 64
 
