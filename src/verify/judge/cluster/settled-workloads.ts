@@ -93,7 +93,13 @@ function job(owner: Job, history: ClusterHistory): Expected {
   // Suspending a Job releases its pods without counting them.
   const versions = history.withUid(owner.metadata.uid)?.versions ?? []
   const countsAll = !versions.some(({ object }) => (object as Job).spec.suspend)
-  const uncounted = successes.size + inPhase('Failed').length - succeeded - failed
+  const ignored = (spec.podFailurePolicy?.rules ?? [])
+    .filter(({ action }) => action === 'Ignore')
+    .flatMap(({ onPodConditions = [] }) => onPodConditions)
+  const failures = inPhase('Failed').filter((pod) => {
+    return !ignored.some(({ type }) => isTrue(pod.status.conditions, type))
+  })
+  const uncounted = successes.size + failures.length - succeeded - failed
   return {
     finished: [isFinished(owner), true],
     'result backed by its counters': [hasResult, true],
