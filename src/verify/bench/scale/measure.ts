@@ -18,6 +18,8 @@ const PODS_PER_NODE = 110
 /** Each node renews its Lease once in this time. */
 const LEASE_MS = 10_000
 const POLL_MS = 500
+/** Longer than a collection of a large heap, during which nothing is written either. */
+const QUIET_MS = 2000
 const POLLS_PER_PROGRESS = 10
 /** The run fails when no pod becomes ready for this long. */
 const STALL_MS = 120_000
@@ -107,7 +109,7 @@ async function measureStage(run: Run, name: string, size: Size): Promise<Stage> 
     failedWrites: fleet.failedWrites - failedBefore,
     cpuMsPerPod: cpuBetween(before, after, addedPods),
     storeWritesPerPod: (after.revision - before.revision) / addedPods,
-    eventsPerPod: (after.events - before.events) / addedPods,
+    eventsPerPod: (idle.events - before.events) / addedPods,
     memoryMbBefore: before.memoryMb,
     memoryMb: idle.memoryMb,
     storeMb: after.storeMb,
@@ -137,7 +139,7 @@ async function addPods(run: Run, name: string, { nodes, pods }: Size): Promise<R
 /** Statuses, endpoints and Events follow the pods. Waits until little but Leases is written. */
 async function untilQuiet({ meter }: Run, nodes: number): Promise<Reading> {
   for (let before = await meter.read(); ;) {
-    await wait(POLL_MS)
+    await wait(QUIET_MS)
     const after = await meter.read()
     const renewals = (nodes * (after.at - before.at)) / LEASE_MS
     if (after.revision - before.revision <= 2 * renewals + 5) return after
