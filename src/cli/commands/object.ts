@@ -83,7 +83,7 @@ function fakeNodeCommand(): Command {
 
 function nodeKubeconfigCommand(): Command {
   return new Command('kubeconfig')
-    .description('print the kubeconfig of a node, for keelson agent; it gives full access')
+    .description('print the kubeconfig of a node, for keelson agent; it has the rights of a node')
     .requiredOption('--node <name>', 'name of the node', parser(readNodeName))
     .requiredOption(
       '--address <ip>',
