@@ -5,8 +5,6 @@ import type { LeaseTerm } from './transport.ts'
 import type { ClientWorld } from './world.ts'
 
 const DURATION_S = 15
-/** At the first look, a renew time this old counts as expired, so that a restart need not wait. */
-const SURELY_EXPIRED_MS = 60_000
 
 /** Which Lease in kube-system a candidate competes for, and its name for itself. */
 export interface Candidacy {
@@ -71,7 +69,6 @@ export class LeaderLease {
       if (isRaced && !isRepeat) return this.hold(term, true)
       throw error
     }
-    this.#renewal ||= `${holder} ${renewTime}`
     if (this.isGone === isGone) this.isGone = undefined
     return mayTake && { lease: name, holder, acquireTime }
   }
@@ -83,20 +80,16 @@ export class LeaderLease {
     await this.#world.client.update(Lease, { ...this.#held, spec })
   }
 
-  /** The age counts from when this candidate saw the renewal: the holder's clock may be wrong. */
+  /** The age counts from when this candidate saw the renewal: either clock may be wrong. */
   #isFree({ spec }: Lease, isGone: LeaderLease['isGone']): boolean {
     const { clock } = this.#world
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = DURATION_S } = spec
     const renewal = `${holderIdentity} ${renewTime}`
-    const isFirstLook = this.#renewal === ''
     if (renewal !== this.#renewal) {
       this.#renewal = renewal
       this.#seenAt = clock.now()
     }
     if (isGone?.(holderIdentity) === true) return true
-    const durationMs = leaseDurationSeconds * 1000
-    if (holderIdentity === '' || clock.now() - this.#seenAt >= durationMs) return true
-    if (!isFirstLook) return false
-    return clock.wallTime() - Date.parse(renewTime) > Math.max(SURELY_EXPIRED_MS, durationMs * 2)
+    return holderIdentity === '' || clock.now() - this.#seenAt >= leaseDurationSeconds * 1000
   }
 }

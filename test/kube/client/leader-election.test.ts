@@ -99,7 +99,7 @@ void t.test('a candidate with a fast clock does not take a Lease that is renewed
   await clock.advanceAtRest(1000)
   const second = compete(api, 'second', {
     now: () => clock.now(),
-    wallTime: () => clock.now() + (clock.now() < 5000 ? 40_000 : 600_000),
+    wallTime: () => clock.now() + 365 * 86_400_000,
     after: (milliseconds, fire) => clock.after(milliseconds, fire),
     defer: (fire) => clock.defer(fire),
   })
