@@ -1,13 +1,16 @@
 import { RBAC_GROUP } from '../../api/rbac/rules.ts'
+import { invalid } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import type { WriteCheck } from '../write/target.ts'
 import { resourceAction } from './action.ts'
 import { isPrivileged, permit } from './authorize.ts'
+import { claimStatusProblems } from './claim-status.ts'
 import { checkEscalation, type Authorization } from './escalation.ts'
 
 /**
  * The authorization of a write that depends on the object: an update or apply that creates it needs
- * the verb `create`, and a role or binding must not escalate. Undefined for `system:masters`.
+ * the verb `create`, a role or binding must not escalate, and the parts of a ResourceClaim's status
+ * have rights of their own. Undefined for `system:masters`.
  */
 export function writeCheckOf(authorization: Authorization, call: Call): WriteCheck | undefined {
   const { user, kind, request, target } = call
@@ -19,6 +22,11 @@ export function writeCheckOf(authorization: Authorization, call: Call): WriteChe
   return async (object, live) => {
     if (kind.group === RBAC_GROUP) {
       await checkEscalation(authorization, user, creation, { object, live })
+    }
+    if (live !== undefined && kind.group === 'resource.k8s.io' && kind.kind === 'ResourceClaim') {
+      const write = { ...creation, verb: request.method === 'PATCH' ? 'patch' : 'update' }
+      const problems = claimStatusProblems(authorization.authorize, user, write, object, live)
+      if (problems.length > 0) throw invalid(kind, name, problems)
     }
     const isCreateOnUpdate = live === undefined && request.method !== 'POST'
     if (isCreateOnUpdate) permit(authorization.authorize, user, creation)

@@ -48,6 +48,7 @@ export const KEELSON_ROLES: RoleTable = {
     get list watch on configmaps named ${REVOCATIONS.name} ${ROTATION.name}`,
   // A user's past objects are found by time, without the right to list the control plane's Leases.
   'keelson:revision-times': `get at ${MARK_PATH}`,
+  'keelson:claim-binding': 'patch update on resourceclaims/binding in resource.k8s.io',
   'keelson:scheduler': `create on resourceclaims in resource.k8s.io;
     list watch on devicetaintrules in resource.k8s.io`,
   'keelson:up-nodes': `${EVENTS};
@@ -65,6 +66,7 @@ export const KEELSON_ROLES: RoleTable = {
 
 /** The subjects of Keelson's own bindings, by name. */
 export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
+  'keelson:claim-binding': [user('system:kube-scheduler'), account('resource-claim-controller')],
   'keelson:cluster-trust-bundle-discovery': [group('system:serviceaccounts')],
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
