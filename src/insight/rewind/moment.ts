@@ -47,6 +47,18 @@ export async function revisionOf(
   return mark.revision
 }
 
+/** The error for a revision at which the objects of a namespace cannot be listed. */
+export async function outOfReach(
+  past: Past,
+  namespace: string | undefined,
+  revision: number,
+): Promise<RewindError> {
+  const isKept = (await past.mark(revision))?.revision === revision
+  if (namespace === undefined || !isKept) return tooEarly(past)
+  const why = 'what had its name before is shown only to a user that may read all namespaces'
+  return new RewindError('tooEarly', `the namespace ${namespace} began after that point; ${why}`)
+}
+
 /** The error for a point before the history that is kept. It names the earliest one. */
 export async function tooEarly(past: Past): Promise<RewindError> {
   const text = 'the history does not reach back that far'

@@ -41,7 +41,7 @@ const PAGE = 500
 
 /** Lists objects from the cache, or from the store for an older revision. Throws `ApiError`. */
 export async function listObjects(source: ObjectStorage, options: ListOptions): Promise<Listed> {
-  const { selection, limit, continued, resourceVersion, match } = options
+  const { selection, continued, resourceVersion } = options
   const { registry } = source
   if (continued !== '') {
     if (resourceVersion !== '' && resourceVersion !== '0') {
@@ -62,12 +62,20 @@ export async function listObjects(source: ObjectStorage, options: ListOptions): 
   const asked = readVersion(resourceVersion)
   if (resourceVersion === '') await registry.latest()
   else await waitFor(registry, asked)
+  const exact = exactRevision(options)
+  if (exact > 0 && !registry.isUnchanged(selection.prefix, exact)) {
+    return listAt(source, options, exact, selection.prefix)
+  }
+  return listNow(registry, options, exact || registry.revision)
+}
+
+/** The revision that a list must show; 0 or less if a current one will do. Throws `ApiError`. */
+export function exactRevision(options: ListOptions): number {
+  const { selection, limit, continued, resourceVersion, match } = options
+  if (continued !== '') return readContinue(continued, selection.prefix).revision
   // Legacy rule: a resourceVersion with a limit implies `Exact`.
   const isExact = match === 'Exact' || (match === '' && limit > 0)
-  if (isExact && asked > 0 && !registry.isUnchanged(selection.prefix, asked)) {
-    return listAt(source, options, asked, selection.prefix)
-  }
-  return listNow(registry, options, isExact ? asked || registry.revision : registry.revision)
+  return isExact ? readVersion(resourceVersion) : 0
 }
 
 /** Waits for a revision, which may come from another API server. Throws `ApiError` on timeout. */

@@ -1,5 +1,6 @@
 import { convertObject } from '../../api/convert.ts'
 import { notFound } from '../api-error.ts'
+import { checkNamespacePast } from '../authz/namespace-past.ts'
 import {
   listConverted,
   objectResponse,
@@ -12,7 +13,7 @@ import { limitIn, pathOf, selectionOf, type Call } from '../http/request.ts'
 import { encodedAnswer } from '../http/response.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { encodeStored } from './forms/encode-stored.ts'
-import { readVersion, waitFor } from './list-objects.ts'
+import { exactRevision, readVersion, waitFor } from './list-objects.ts'
 import { listResponse } from './list-response.ts'
 
 /** The `get` verb. It is linearizable, unless the client accepts any version. */
@@ -39,13 +40,15 @@ export async function get(context: ApiContext, call: Call): Promise<Outcome> {
 export async function list(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind, query, form } = call
   checkListOptions(query, false)
-  const listed = await listConverted(context, kind, {
+  const options = {
     selection: selectionOf(call),
     limit: limitIn(query, 'limit'),
     continued: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     match: query.get('resourceVersionMatch') ?? '',
-  })
+  }
+  await checkNamespacePast(context, call, 'list', exactRevision(options))
+  const listed = await listConverted(context, kind, options)
   return withoutWarnings(
     await listResponse(kind, listed, form, context.clock.wallTime(), () => context.registry.turn()),
   )

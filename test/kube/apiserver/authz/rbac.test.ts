@@ -17,6 +17,7 @@ import { ObjectCache } from '../../../../src/kube/apiserver/storage/object-cache
 import { indexed, ObjectIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import type { WatchCache } from '../../../../src/kube/apiserver/storage/watch-cache.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
 import { ADMIN, Caller } from '../../differential/caller.ts'
 import { startApi, startUnloaded } from '../api-rig.ts'
 import { APPLY, as, AUTHORIZATION, MERGE, RBAC } from './cases.ts'
@@ -298,4 +299,40 @@ void t.test('a role that may read everything cannot exec, as since Kubernetes 1.
   const { text } = await robot.call('GET', exec, undefined, upgrade)
   t.match(text, /cannot create resource .*nodes\/proxy/, "nor through the node's proxy")
   t.equal((await robot.call('GET', '/api/v1/nodes/n/proxy/healthz')).code, 404, 'a read passes')
+})
+
+void t.test('the past of a namespace ends where it began', async (t) => {
+  const { admin, robot } = await startWithRobot(t, 'get on pods')
+  const shop = '/api/v1/namespaces/shop'
+  const begin = () => admin.must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+  const versionOf = (object: JsonObject) => textIn(partOf(object, 'metadata'), 'resourceVersion')
+  const first = versionOf(await begin())
+  await admin.must('POST', `${shop}/secrets`, { metadata: { name: 'old-a' } })
+  const then = versionOf(
+    await admin.must('POST', `${shop}/secrets`, { metadata: { name: 'old-b' } }),
+  )
+  const page = partOf(await admin.must('GET', `${shop}/secrets?limit=1`), 'metadata')
+  await admin.must('DELETE', `${shop}/secrets`)
+  await admin.must('PUT', `${shop}/finalize`, { ...(await admin.must('DELETE', shop)), spec: {} })
+  await admin.call('DELETE', shop)
+  const began = versionOf(await begin())
+  const reader = { ...role('reader', 'list watch on secrets'), kind: 'ClusterRole' }
+  await admin.must('POST', `${RBAC}/clusterroles`, reader)
+  await admin.must('POST', `${RBAC}/namespaces/shop/rolebindings`, binding('reader', 'ClusterRole'))
+  await admin.must('PATCH', shop, { metadata: { labels: { changed: 'later' } } }, MERGE)
+
+  const pasts = [
+    `resourceVersion=${then}&resourceVersionMatch=Exact`,
+    `resourceVersion=${then}&limit=5`,
+    `continue=${textIn(page, 'continue')}`,
+    `resourceVersion=${first}&watch=true&timeoutSeconds=1`,
+  ]
+  const read = async (query: string) => (await robot.call('GET', `${shop}/secrets?${query}`)).text
+  for (const query of pasts) {
+    t.match(await read(query), new RegExp(`too old resource version: \\d+ \\(${began}\\)`), query)
+  }
+  t.match(await read(`resourceVersion=${began}&resourceVersionMatch=Exact`), '"items":[]')
+  t.match(await read(`resourceVersion=${first}`), '"items":[]', 'a lower bound shows the present')
+  await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('reader', 'ClusterRole'))
+  for (const query of pasts) t.match(await read(query), 'old-b', `in all namespaces: ${query}`)
 })

@@ -1,4 +1,5 @@
 import { ApiError } from '../../api-error.ts'
+import { checkNamespacePast } from '../../authz/namespace-past.ts'
 import type { ApiContext } from '../../context.ts'
 import type { ApiResponse, BodySink } from '../../http/message.ts'
 import { limitIn, selectionOf, type Call } from '../../http/request.ts'
@@ -34,6 +35,7 @@ export function serveWatch(context: ApiContext, call: Call): ApiResponse {
     try {
       // The revisions of another store say nothing about the time of a definition.
       if (registry === main.registry) checkResumable(options, kinds.definedAt(kind))
+      if (!options.sendsState) await checkNamespacePast(context, call, 'watch', options.from ?? 0)
       await watchObjects(registry, clock, options, { ...sink, onClose }, inVersion)
     } catch (error) {
       const refusal = error instanceof ApiError ? error : storeApiError(error)
