@@ -3,19 +3,27 @@ import { PersistentVolume, PersistentVolumeClaim, Secret } from '../../kube/api/
 import type { Past, Scope } from '../../kube/api/history/index.ts'
 import type { KubeObject, Resource } from '../../kube/api/objects/resource.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
-import { discoverResources, groupResource } from '../../kube/client/discovery.ts'
+import { discoverKind, discoverResources, groupResource } from '../../kube/client/discovery.ts'
 import { hasStatus, selectionByName, type KubeClient } from '../../kube/client/kube-client.ts'
 import type { Target } from '../../kube/client/target.ts'
 import { ignoring, NoPastError } from './api-past.ts'
 import { volumeNameOf } from './decide.ts'
 import { typeOf } from './declared.ts'
-import { tooEarly } from './moment.ts'
+import { outOfReach } from './moment.ts'
 import { ownersOf } from './owners.ts'
 import type { Pair } from './step.ts'
 import { belongsTo, isEphemeral, mayOwnData, STATEFUL_SET, type Storage } from './volumes.ts'
 
 /** Records of what programs did, which no user declares. */
 const RECORDS = new Set(['events.', 'events.events.k8s.io', 'leases.coordination.k8s.io'])
+
+/** What a rewind never deletes, besides volumes. The plan shows what an owner does to those. */
+const HOLDERS = [
+  { apiVersion: 'snapshot.storage.k8s.io/v1', kind: 'VolumeSnapshot' },
+  { apiVersion: 'snapshot.storage.k8s.io/v1', kind: 'VolumeSnapshotContent' },
+  { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+  { apiVersion: 'v1', kind: 'Node' },
+]
 
 /** Where a rewind reads the past and the present. */
 export interface Sources {
@@ -38,7 +46,7 @@ export async function pairsOf(
   revision: number,
 ): Promise<readonly Pair[]> {
   const then = await past.list(served, { namespace, name }, revision)
-  if (then === undefined) throw await tooEarly(past)
+  if (then === undefined) throw await outOfReach(past, namespace, revision)
   // A backup has each object in the version that it was stored in.
   const resource = { ...served, apiVersion: then.items[0]?.apiVersion ?? served.apiVersion }
   const selection = name === undefined ? { namespace } : selectionByName({ namespace, name })
@@ -113,7 +121,7 @@ function reasonOf(error: unknown): string {
   throw error
 }
 
-/** The claims and volumes that the writes to these objects may touch. */
+/** The claims, volumes and snapshots that the writes to these objects may touch. */
 export async function gatherStorage(client: KubeClient, pairs: readonly Pair[]): Promise<Storage> {
   const risky = pairs.filter(({ resource, past, live }) => {
     return past === undefined || (live === undefined && typeOf(resource) === STATEFUL_SET)
@@ -125,7 +133,13 @@ export async function gatherStorage(client: KubeClient, pairs: readonly Pair[]):
       ? []
       : (await client.list(PersistentVolumeClaim, { namespace }).catch(ignoring(403)))?.items
   const lasting = (claims ?? []).filter((claim) => !isEphemeral(claim))
-  const { owners, untraced } = await ownersOf(client, lasting, namespace !== undefined)
+  const { holders, unlisted } =
+    risky.length === 0 ? { holders: [], unlisted: [] } : await ownedHolders(client, namespace)
+  const { owners, untraced } = await ownersOf(
+    client,
+    [...lasting, ...holders],
+    namespace !== undefined,
+  )
   const named = [...(claims ?? []), ...pairs.map(({ past }) => past)].map(volumeNameOf)
   const volumes = new Map<string, PersistentVolume | 'gone'>()
   for (const name of new Set(named.filter((one) => one !== undefined))) {
@@ -134,5 +148,26 @@ export async function gatherStorage(client: KubeClient, pairs: readonly Pair[]):
       .then((volume) => volumes.set(name, volume ?? 'gone'), ignoring(403))
   }
   const present = pairs.flatMap(({ live }) => live ?? [])
-  return { claims, volumes, untraced, owners: [...owners, ...present] }
+  return { claims, volumes, untraced, unlisted, owners: [...owners, ...holders, ...present] }
+}
+
+/** The objects of {@link HOLDERS} that an owner or a namespace would take along. */
+async function ownedHolders(
+  client: KubeClient,
+  namespace: string | undefined,
+): Promise<{ readonly holders: readonly KubeObject[]; readonly unlisted: readonly string[] }> {
+  const holders: KubeObject[] = []
+  const unlisted: string[] = []
+  for (const { apiVersion, kind } of HOLDERS) {
+    const resource = await discoverKind(client.api, apiVersion, kind)
+    // An object in a namespace owns nothing outside it.
+    if (resource === undefined || (namespace !== undefined && !resource.isNamespaced)) continue
+    const list = await client.list(resource, { namespace }).catch(ignoring(403))
+    if (list === undefined) unlisted.push(resource.plural)
+    for (const { metadata } of list?.items ?? []) {
+      const isOwned = resource.isNamespaced || metadata.ownerReferences !== undefined
+      if (isOwned) holders.push({ apiVersion, kind, metadata })
+    }
+  }
+  return { holders, unlisted }
 }

@@ -12,12 +12,12 @@ import type { Storage } from './volumes.ts'
 type Link = Pick<OwnerReference, 'apiVersion' | 'kind' | 'name'>
 
 /**
- * Reads all objects whose deletion would reach these claims. An object in a namespace owns nothing
- * outside it, so with `isNamespaced` the walk stays inside.
+ * Reads all objects whose deletion would reach these holders of data. An object in a namespace owns
+ * nothing outside it, so with `isNamespaced` the walk stays inside.
  */
 export async function ownersOf(
   client: KubeClient,
-  claims: readonly KubeObject[],
+  holders: readonly KubeObject[],
   isNamespaced: boolean,
 ): Promise<Pick<Storage, 'owners' | 'untraced'>> {
   const resources = new Map<string, Resource | undefined>()
@@ -40,7 +40,7 @@ export async function ownersOf(
     }
     return read.get(key)
   }
-  const objects = new Set(claims)
+  const objects = new Set(holders)
   const untraced: KubeObject[] = []
   for (const object of objects) {
     const { namespace, ownerReferences = [] } = object.metadata
@@ -52,5 +52,5 @@ export async function ownersOf(
       else if (owner !== undefined) objects.add(owner)
     }
   }
-  return { owners: [...objects].slice(claims.length), untraced }
+  return { owners: [...objects].slice(holders.length), untraced }
 }

@@ -2,13 +2,10 @@
 import { printable } from '../../base/index.ts'
 import type { FieldChange } from '../../kube/api/history/index.ts'
 import { timeText } from '../../kube/api/times.ts'
-import type { JsonValue } from '../../proto/index.ts'
+import { fieldLines } from './field-diff.ts'
 import type { HistoryEntry } from './history.ts'
 import type { ObjectChange, RewindReport } from './report.ts'
 
-const VALUE_LENGTH_MAX = 72
-/** Of a text with several lines, this many removed ones are shown, and as many added ones. */
-const LINES_MAX = 10
 const SIGNS = { create: '+', update: '~', delete: '-' }
 const TYPES = { created: 'created', deleted: 'deleted', oldest: 'the oldest version that is kept' }
 
@@ -59,37 +56,6 @@ function changeLines({ action, object, fields, error, remark }: ObjectChange): r
 function fieldsLines(fields: readonly FieldChange[]): readonly string[] {
   const telling = fields.filter(({ path }) => !path.endsWith('/last-applied-configuration'))
   return (telling.length > 0 ? telling : fields).flatMap(fieldLines)
-}
-
-function fieldLines({ path, before, after }: FieldChange): readonly string[] {
-  const isText = typeof before === 'string' && typeof after === 'string'
-  const lines =
-    isText && before.includes('\n') && after.includes('\n')
-      ? [`${path}:`, ...textDiff(before, after).map((line) => `  ${shortened(line)}`)]
-      : [`${path}: ${valueText(before)} -> ${valueText(after)}`]
-  return lines.map(printable)
-}
-
-/** The lines that only one of two texts has. */
-function textDiff(before: string, after: string): readonly string[] {
-  const old = before.split('\n')
-  const now = after.split('\n')
-  const only = (sign: string, own: readonly string[], other: ReadonlySet<string>) => {
-    const lines = own.filter((line) => !other.has(line)).map((line) => `${sign} ${line}`)
-    const more = lines.length - LINES_MAX
-    return more > 0 ? [...lines.slice(0, LINES_MAX), `${sign} (and ${more} more)`] : lines
-  }
-  const lines = [...only('-', old, new Set(now)), ...only('+', now, new Set(old))]
-  return lines.length > 0 ? lines : ['(lines are moved or repeated)']
-}
-
-function valueText(value: JsonValue | undefined): string {
-  if (value === undefined) return '(none)'
-  return shortened(typeof value === 'string' && value !== '' ? value : JSON.stringify(value))
-}
-
-function shortened(text: string): string {
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}...` : text
 }
 
 /** As `--to`, a time that is cut short would mean the moment before its write. */

@@ -26,7 +26,9 @@ const HOLDS_DATA = new Set([
 export interface Storage {
   /** The claims that a write could reach. Undefined if they may not be listed. */
   readonly claims: readonly PersistentVolumeClaim[] | undefined
-  /** The objects between a claim and the owner whose deletion would reach it. */
+  /** The other resources that hold data, such as snapshots, which may not be listed. */
+  readonly unlisted: readonly string[]
+  /** The other holders of data, and the objects whose deletion would reach them or a claim. */
   readonly owners: readonly KubeObject[]
   /** The claims and owners whose own owner or namespace may not be read. */
   readonly untraced: readonly KubeObject[]
@@ -52,10 +54,11 @@ export function belongsTo(owner: KubeObject, object: KubeObject): boolean {
 export function deletionRisk(live: KubeObject, storage: Storage): string | undefined {
   if (HOLDS_DATA.has(live.kind)) return 'a rewind deletes nothing of its kind'
   const { claims } = storage
-  if (claims === undefined) {
-    return mayOwnData(live) ? 'you may not list the claims that would go with it' : undefined
+  const unlisted = claims === undefined ? 'claims' : storage.unlisted[0]
+  if (unlisted !== undefined && mayOwnData(live)) {
+    return `you may not list the ${unlisted} that would go with it`
   }
-  const objects = [...storage.owners, ...claims]
+  const objects = [...storage.owners, ...(claims ?? [])]
   const certain = riskIn(dependentsOf(live, objects), storage)
   if (certain !== undefined) return certain
   const hidden = storage.untraced.find((one) => riskIn(dependentsOf(one, objects), storage))

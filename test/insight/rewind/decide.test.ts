@@ -1,6 +1,7 @@
 // What a rewind writes, as a table: objects as they were and as they are in, steps out.
 import t from 'tap'
 import { decide } from '../../../src/insight/rewind/decide.ts'
+import { fieldLines } from '../../../src/insight/rewind/field-diff.ts'
 import { parseWhen } from '../../../src/insight/rewind/index.ts'
 import { labelOf, type Decision } from '../../../src/insight/rewind/step.ts'
 import type { Storage } from '../../../src/insight/rewind/volumes.ts'
@@ -12,7 +13,13 @@ import type { KubeObject } from '../../../src/kube/api/objects/resource.ts'
 import { RevisionTimes } from '../../../src/kube/apiserver/storage/revision-times.ts'
 
 const CONTROLLER = 'kube-controller-manager'
-const NO_STORAGE: Storage = { claims: [], owners: [], untraced: [], volumes: new Map() }
+const NO_STORAGE: Storage = {
+  claims: [],
+  unlisted: [],
+  owners: [],
+  untraced: [],
+  volumes: new Map(),
+}
 
 function object(type: string, fields = {}, metadata = {}): KubeObject {
   const [apiVersion, kind] = type.split(' ')
@@ -197,4 +204,28 @@ void t.test('the time of a revision is never too early, and never falls', async 
   )
   for (let at = 100; at < 40_000; at++) times.note(at, at * 1000)
   t.strictSame([times.timeOf(15), times.timeOf(30_000)], [undefined, 30_000_000], 'it is bounded')
+})
+
+void t.test('a diff hides no change', async (t) => {
+  const lines = (before: string, after: string) => fieldLines({ path: 'a', before, after })
+  const settings = (auth: boolean, port: number): string =>
+    `auth:\n  enabled: ${auth}\ndebug:\n  enabled: ${!auth}\nport: ${port}`
+  const shown = lines(settings(true, 80), settings(false, 81)).slice(1)
+  const side = (sign: string): string =>
+    shown.flatMap((line) => (line[2] === sign || line[2] === ' ' ? line.slice(4) : [])).join('\n')
+  t.strictSame([side('-'), side('+')], [settings(true, 80), settings(false, 81)])
+
+  const many = (mark: string): string => Array.from({ length: 40 }, (_, at) => mark + at).join('\n')
+  t.equal(lines(many('a'), many('b')).length, 81, 'of many lines')
+  t.strictSame(lines(`${many('a')}\nx`, `${many('a')}\ny`).slice(1), [
+    '  @@ line 39',
+    '    a38',
+    '    a39',
+    '  - x',
+    '  + y',
+  ])
+  const long = 'x'.repeat(100)
+  t.match(lines(`${long}1${long}`, `${long}2${long}`), [/^a: \.{3}x+1x+\.{3} -> \.{3}x+2x+\.{3}$/])
+  t.match(lines(`a\n${long}1`, `a\n${long}2`).slice(2), [/x1$/, /x2$/], 'late in a long line')
+  t.match(lines('a', 'a\n').join(), 'No newline')
 })

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { INSIGHT_HANDLERS } from '../../../src/console/server/kube/insight.ts'
 import { prepareRewind } from '../../../src/insight/rewind/index.ts'
+import { VolumeSnapshot } from '../../../src/kube/addons/snapshots/resources.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { StatefulSet } from '../../../src/kube/api/generated/apps.ts'
 import { Namespace, PersistentVolume } from '../../../src/kube/api/generated/core.ts'
@@ -141,6 +142,20 @@ void t.test('an indirect owner of a claim stays', async (t) => {
   const retain = { spec: { persistentVolumeReclaimPolicy: 'Retain' } }
   await kube.patch(PersistentVolume, { name: 'of-vm' }, retain)
   t.match(await run(t, `rewind vm/v --to ${revision} --yes`), { out: 'Rewound 1 object', code: 0 })
+})
+
+void t.test('an owner of a snapshot stays', async (t) => {
+  const revision = await now()
+  const disk = await make(Disk, 'default', 'saved', await make(Vm, 'default', 'saver'))
+  const metadata = metadataOf('default', 'nightly', disk)
+  await kube.create(VolumeSnapshot, {
+    metadata,
+    spec: { source: { persistentVolumeClaimName: 'c' } },
+  })
+  const { out } = await run(t, `rewind vm/saver --to ${revision} --yes`)
+  t.match(out, 'the VolumeSnapshot nightly would be deleted with it')
+  t.ok(await kube.get(Vm, { namespace: 'default', name: 'saver' }))
+  await kube.delete(VolumeSnapshot, metadata)
 })
 
 void t.test('a plan that deletes data stops the rewind', async (t) => {
