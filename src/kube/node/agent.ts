@@ -21,7 +21,7 @@ import { formatQuantity, parseQuantity } from '../api/quantity.ts'
 import { KUBERNETES_VERSION } from '../api/version.ts'
 import { Informer, type OnChange } from '../client/cache/informer.ts'
 import type { ClientWorld } from '../client/world.ts'
-import { NodeKeeper, registerNode } from './node-keeper.ts'
+import { KUBELET_ANNOTATIONS, NodeKeeper, registerNode } from './node-keeper.ts'
 import type { NodeHealth } from './node-health.ts'
 import { NodePods, type NodePodsOptions } from './node-pods.ts'
 import { nodeStatus, type MachineFacts, type NodeProfile } from './node-status.ts'
@@ -45,7 +45,7 @@ export interface NodeAgentOptions extends NodePodsOptions {
   readonly labels?: Labels | undefined
   /** The node's pods and its Node, where agents share watches. By default it watches for itself. */
   readonly feeds?: { readonly pods: Feed<Pod>; readonly node: Feed<Node> } | undefined
-  /** Absent for a simulated node, which is always healthy and has no address. */
+  /** Absent for a simulated node, which is always healthy. */
   readonly machine?: MachineFacts | undefined
   readonly health?: NodeHealth | undefined
   /** Called before any pod runs. Until the Node is registered, `NodePods.node` is a draft. */
@@ -139,6 +139,7 @@ function profileOf(options: NodeAgentOptions): NodeProfile {
     name,
     machine,
     health,
+    ...(machine === undefined && { hostIps: info.hostIps, annotations: KUBELET_ANNOTATIONS }),
     labels: {
       'kubernetes.io/hostname': name,
       'kubernetes.io/os': 'linux',

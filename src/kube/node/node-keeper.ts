@@ -11,6 +11,11 @@ import { nodeStatus, type NodeProfile } from './node-status.ts'
 
 const RETRY_MAX_MS = 5000
 
+/** What a kubelet registers its Node with. */
+export const KUBELET_ANNOTATIONS = {
+  'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
+}
+
 /** Creates the Node, or takes over the one that has its name, and reports its status. */
 export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
   const { client, clock } = world
@@ -20,14 +25,17 @@ export async function registerNode(world: ClientWorld, profile: NodeProfile): Pr
     const found = await client.get(Node, { name })
     if (found === undefined) {
       const status = nodeStatus(profile, undefined, clock.wallTime())
-      const annotations = providedIp === undefined ? undefined : { [PROVIDED_NODE_IP]: providedIp }
-      const spec = annotations && { taints: [UNINITIALIZED_TAINT] }
+      const provided = providedIp === undefined ? undefined : { [PROVIDED_NODE_IP]: providedIp }
+      const annotations = { ...profile.annotations, ...provided }
+      const spec = provided && { taints: [UNINITIALIZED_TAINT] }
       return await client.create(Node, { metadata: { name, labels, annotations }, spec, status })
     }
     const isCurrent =
       hasLabels(found.metadata.labels, labels) &&
+      hasLabels(found.metadata.annotations, profile.annotations) &&
       found.metadata.annotations?.[PROVIDED_NODE_IP] === providedIp
-    const metadata = { labels, annotations: { [PROVIDED_NODE_IP]: providedIp ?? null } }
+    const annotations = { ...profile.annotations, [PROVIDED_NODE_IP]: providedIp ?? null }
+    const metadata = { labels, annotations }
     const node = isCurrent ? found : await client.patch(Node, { name }, { metadata })
     return await reportStatus(world, profile, node)
   } catch (error) {

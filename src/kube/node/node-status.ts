@@ -6,6 +6,8 @@ import { formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
 import { timeText } from '../api/times.ts'
 import type { Health, NodeHealth } from './node-health.ts'
 
+const KUBELET_PORT = 10_250
+
 type Quantities = Readonly<Record<string, string>>
 
 /** What a real node says about its machine. */
@@ -25,6 +27,9 @@ export interface MachineFacts {
 export interface NodeProfile extends Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
   readonly name: string
   readonly labels: Labels
+  readonly annotations?: Labels | undefined
+  /** The addresses of a node without a machine. Nothing answers there. */
+  readonly hostIps?: readonly string[] | undefined
   /** Quantities by resource, in canonical form. */
   readonly capacity: Quantities
   readonly nodeInfo?: Draft<NodeStatus['nodeInfo']>
@@ -32,15 +37,14 @@ export interface NodeProfile extends Pick<NodeStatus, 'features' | 'runtimeHandl
   readonly health?: NodeHealth | undefined
 }
 
-/**
- * The status of a node, with what others have added to `status`, such as extended resources.
- * Without a machine it has no addresses, so that an API server has nothing to dial.
- */
+/** The status of a node, with what others have added to `status`, such as extended resources. */
 export function nodeStatus(
-  { name, capacity, nodeInfo, machine, health, features, runtimeHandlers }: NodeProfile,
+  profile: NodeProfile,
   status: Node['status'] | undefined,
   now: number,
 ): Draft<NodeStatus> {
+  const { name, capacity, nodeInfo, machine, health, features, runtimeHandlers } = profile
+  const ips = machine?.ips ?? profile.hostIps
   const conditions = conditionsOf(health?.current ?? {}).reduce((all, next) => {
     const old = conditionOf(all, next.type)
     if (old?.status === next.status && old.message === next.message) return all
@@ -68,12 +72,12 @@ export function nodeStatus(
     nodeInfo: { ...status?.nodeInfo, ...nodeInfo, ...machine?.nodeInfo },
     ...(images && { images: images.length > 0 ? images : undefined }),
     ...(volumesInUse && { volumesInUse: volumesInUse.length > 0 ? volumesInUse : undefined }),
-    ...(machine && {
+    ...(ips && {
       addresses: provided ?? [
-        ...machine.ips.map((address) => ({ type: 'InternalIP' as const, address })),
+        ...ips.map((address) => ({ type: 'InternalIP' as const, address })),
         { type: 'Hostname', address: name },
       ],
-      daemonEndpoints: { kubeletEndpoint: { Port: machine.port } },
+      daemonEndpoints: { kubeletEndpoint: { Port: machine?.port ?? KUBELET_PORT } },
     }),
   }
 }

@@ -69,7 +69,17 @@ void t.test(
     })
     const node = await client.get(Node, { name: 'n2' })
     t.match(node?.metadata.labels, { 'keelson.io/simulated': 'true' })
-    t.match(node?.status, { allocatable: { cpu: '2' }, addresses: undefined })
+    t.match(node?.status, {
+      allocatable: { cpu: '2' },
+      addresses: [
+        { type: 'InternalIP', address: /^2[45]\d\./ },
+        { type: 'Hostname', address: 'n2' },
+      ],
+      daemonEndpoints: { kubeletEndpoint: { Port: 10_250 } },
+    })
+    t.strictSame(node?.metadata.annotations, {
+      'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
+    })
 
     const big = { name: 'app', image: 'app:1', resources: { requests: { cpu: '3' } } }
     await createPod(world, 'web')
