@@ -44,6 +44,21 @@ t.test('a cluster with the defaults', async (t) => {
     t.strictSame(readdirSync(folder).toSorted(), ['kubeconfig', 'm1.sock', 'm1:2380'])
   })
 
+  t.test('binds a claim by its default class', async (t) => {
+    const metadata = { namespace: 'default', name: 'data' }
+    const resources = { requests: { storage: '1Gi' } }
+    const spec = { accessModes: ['ReadWriteOnce' as const], resources }
+    const claim = await client.create(kube.PersistentVolumeClaim, { metadata, spec })
+    t.equal(claim.spec.storageClassName, 'standard')
+    const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
+    const containers = [{ name: 'c', image: 'busybox' }]
+    await client.create(kube.Pod, { metadata, spec: { containers, volumes } })
+    await until('the pod runs', async () => {
+      return (await client.get(kube.Pod, metadata))?.status.phase === 'Running'
+    })
+    t.match(await client.get(kube.PersistentVolumeClaim, metadata), { status: { phase: 'Bound' } })
+  })
+
   t.test('answers while the test blocks its event loop', async (t) => {
     const args = [MAIN, 'put', 'greeting', 'hello']
     const env = { ...process.env, ...cluster.env }
