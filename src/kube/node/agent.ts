@@ -43,6 +43,7 @@ export interface NodeAgentOptions extends NodePodsOptions {
   /** Quantities that replace or add to the defaults: 32 CPUs, 256Gi of memory and 110 pods. */
   readonly capacity?: Readonly<Record<string, string>> | undefined
   readonly labels?: Labels | undefined
+  readonly annotations?: Labels | undefined
   /** The node's pods and its Node, where agents share watches. By default it watches for itself. */
   readonly feeds?: { readonly pods: Feed<Pod>; readonly node: Feed<Node> } | undefined
   /** Absent for a simulated node, which is always healthy. */
@@ -128,7 +129,7 @@ async function register(world: ClientWorld, profile: NodeProfile): Promise<Node 
 }
 
 function profileOf(options: NodeAgentOptions): NodeProfile {
-  const { name, runtime, capacity, labels, machine, health } = options
+  const { name, runtime, capacity, labels, annotations, machine, health } = options
   const { info } = runtime
   const quantities = Object.entries({ ...CAPACITY, ...capacity }).map(([resource, text]) => {
     const quantity = parseQuantity(text)
@@ -139,6 +140,7 @@ function profileOf(options: NodeAgentOptions): NodeProfile {
     name,
     machine,
     health,
+    annotations,
     ...(machine === undefined && { hostIps: info.hostIps, annotations: KUBELET_ANNOTATIONS }),
     labels: {
       'kubernetes.io/hostname': name,

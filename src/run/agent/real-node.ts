@@ -4,6 +4,7 @@ import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { NetworkWorld } from '../../kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
+import { GATEWAY_DNS } from '../../kube/api/objects/cluster-dns.ts'
 import { runNodeAgent } from '../../kube/node/agent.ts'
 import { PodConfigurer, type ConfigurerOptions } from '../../kube/node/config/pod-configurer.ts'
 import { attachmentLister } from '../../kube/node/cri/attachments.ts'
@@ -27,7 +28,7 @@ import type { PodTokens } from '../../kube/node/volumes/token.ts'
 import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import { configzOf } from './configz.ts'
 import type { NodeSettings } from '../settings/node.ts'
-import { nodeDnsAddress, podFamilies } from './addresses.ts'
+import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { awaitSocket, describeMachine, podsShare } from './host.ts'
 import { serveShutdown } from './shutdown.ts'
 
@@ -104,6 +105,7 @@ export class RealNode {
       name,
       runtime,
       labels: flags.label,
+      annotations: { [GATEWAY_DNS]: gatewayDnsFamily(flags) },
       ...describeMachine(flags, ips, port),
       health: this.#health,
       statusDelayMs: STATUS_DELAY_MS,

@@ -1,4 +1,5 @@
 import { hostAndPort } from '../../../base/index.ts'
+import { gatewayIn } from '../../api/objects/cluster-dns.ts'
 import { familyOf, type Family } from '../../api/addresses.ts'
 import { LOOPBACK_BALANCER_CIDR } from '../../api/objects/cloud.ts'
 import type { Subnet } from '../subnets.ts'
@@ -51,7 +52,8 @@ export function cniConfig(
 /**
  * The nftables transaction that masquerades traffic from pods to the outside. `isBridgeFiltered`
  * says whether bridged packets pass netfilter, which needs the kernel's br_netfilter. Queries
- * to `dnsAddress`, if it is of the subnet's family, are led to {@link DNS_LISTEN_PORT}.
+ * to `dnsAddress`, if it is of the subnet's family, and to the subnet's gateway, which other nodes
+ * can reach, are led to {@link DNS_LISTEN_PORT}.
  */
 export function podRules(
   subnet: Subnet,
@@ -74,7 +76,7 @@ export function podRules(
     `add table ${table}`,
     ...chain(table, 'postrouting', nat, ' { type nat hook postrouting priority 100; }'),
     ...(family === 'IPv4' ? loopbackGuard(table) : []),
-    ...(hasDns ? dnsChains(table, dnsAddress) : []),
+    ...(hasDns ? dnsChains(table, dnsAddress, gatewayIn(cidr)) : []),
     '',
   ].join('\n')
 }
@@ -89,12 +91,16 @@ function loopbackGuard(table: string): string[] {
 }
 
 /** The first translation wins, so these come before portmap's, which take every local address. */
-function dnsChains(table: string, address: string): string[] {
+function dnsChains(table: string, address: string, gateway: string | undefined): string[] {
   const { ip } = NFT[familyOf(address)]
   const server = hostAndPort(address, DNS_LISTEN_PORT)
-  const rules = ['udp', 'tcp'].map(
-    (protocol) => `${ip} daddr ${address} ${protocol} dport 53 dnat to ${server}`,
-  )
+  const rules = [address, gateway ?? []]
+    .flat()
+    .flatMap((asked) =>
+      ['udp', 'tcp'].map(
+        (protocol) => `${ip} daddr ${asked} ${protocol} dport 53 dnat to ${server}`,
+      ),
+    )
   return ['prerouting', 'output'].flatMap((hook) =>
     chain(table, `dns-${hook}`, rules, ` { type nat hook ${hook} priority -110; }`),
   )

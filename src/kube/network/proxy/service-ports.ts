@@ -3,8 +3,9 @@ import { addressText, familyOf, parseAddress, type Family } from '../../api/addr
 import type { Service, ServicePort } from '../../api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
 import { LOOPBACK_BALANCER_PREFIX } from '../../api/objects/cloud.ts'
-import { isNodeDns } from '../../api/objects/cluster-dns.ts'
+import { GATEWAY_ENDPOINTS, isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
+import { hasLabels } from '../../api/objects/selectors.ts'
 import { parseSubnet } from '../subnets.ts'
 
 // Users' objects reach the rules only through this file, which checks every text and number.
@@ -89,7 +90,7 @@ export function proxiedPorts(
     dns !== undefined &&
     familyOf(dns.address) === family &&
     isNodeDns(service) &&
-    slices.length === 0
+    slices.every((slice) => hasLabels(slice.metadata.labels, GATEWAY_ENDPOINTS))
   const shared = {
     family,
     clusterIp,
