@@ -1,6 +1,13 @@
 // What a node's flags and the ConfigMap kube-dns add. upkeep.test.ts runs these on its cluster.
 import type { Test } from 'tap'
-import { ConfigMap, Event, Node, Pod, Service } from '../../../src/kube/api/generated/core.ts'
+import {
+  ConfigMap,
+  Endpoints,
+  Event,
+  Node,
+  Pod,
+  Service,
+} from '../../../src/kube/api/generated/core.ts'
 import { KUBE_DNS } from '../../../src/kube/api/objects/cluster-dns.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import { amountsOf } from '../../../src/kube/api/objects/requests.ts'
@@ -60,6 +67,13 @@ export const SETTINGS_CHECKS: Readonly<Record<string, Check>> = {
     const own = 'kube-dns.kube-system.svc.cluster.local'
     await box.prints('its name resolves', 'pod', lookUp(own, ''), `${clusterIP}`)
     for (const from of ['pod', 'host']) await box.prints(from, from, lookUp(own), `${clusterIP}`)
+    const servers = await box.until('several nodes are its endpoints', async () => {
+      const [subset] = (await box.client.get(Endpoints, KUBE_DNS))?.subsets ?? []
+      return (subset?.addresses?.length ?? 0) > 1 ? subset?.addresses : undefined
+    })
+    for (const { ip, nodeName } of servers.slice(0, 2)) {
+      await box.prints(`the endpoint of ${nodeName}`, 'pod', lookUp(own, ip), `${clusterIP}`)
+    }
     const data = { hosts: '192.0.2.9 printer.lan\nprinter.lan' }
     await box.client.create(ConfigMap, { metadata: KUBE_DNS, data })
     await box.prints('a host entry', 'pod', lookUp('printer.lan'), '192.0.2.9')

@@ -1,8 +1,8 @@
 import { familyOf } from '../../api/addresses.ts'
-import { Service } from '../../api/generated/core.ts'
+import { Node, Service } from '../../api/generated/core.ts'
 import { ServiceCIDR } from '../../api/generated/networking.ts'
-import { KUBE_DNS } from '../../api/objects/cluster-dns.ts'
-import { defaultObject, type Addon } from '../addon.ts'
+import { GATEWAY_DNS, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
+import { defaultObject, inUse, type Addon } from '../addon.ts'
 
 const PORTS = [
   { name: 'dns', port: 53, protocol: 'UDP' },
@@ -12,6 +12,7 @@ const PORTS = [
 /** The Service `kube-dns`, which charts name as a resolver. Each node leads it to itself. */
 export const dns: Addon = {
   name: 'dns',
+  systemRules: `create on endpoints; delete get update on endpoints named ${KUBE_DNS.name}`,
   async objects(client) {
     const ranges = await client.get(ServiceCIDR, { name: 'kubernetes' })
     // Nodes serve DNS over IPv4 wherever pods have it.
@@ -22,6 +23,6 @@ export const dns: Addon = {
     const spec = { ports: PORTS, ipFamilies: hasIpv4 === true ? (['IPv4'] as const) : undefined }
     return [defaultObject(Service, { metadata, spec })]
   },
-  usedBy: [],
-  load: async () => [],
+  usedBy: [inUse(Node, ({ metadata }) => metadata.annotations?.[GATEWAY_DNS] !== undefined)],
+  load: async () => [(await import('./endpoints.ts')).dnsEndpoints],
 }
