@@ -5,9 +5,20 @@ import { basename, delimiter, join } from 'node:path'
 /** An ordinary user's PATH often lacks these, where `ip` and `nft` live. */
 const SYSTEM_DIRS = ['/usr/local/sbin', '/usr/sbin', '/sbin']
 
+/** Runs the words that follow with a pipe as their input. */
+const THROUGH_PIPE = ['/bin/sh', '-c', 'command -p cat | "$@"', 'sh']
+
+/** A program is missing or has failed. The message has the program's own words. */
+export class ProgramError extends Error {}
+
 /** Options of {@link runProgram}. */
 export interface ProgramOptions {
   readonly input?: string | undefined
+  /**
+   * For a program that opens /dev/stdin. Node's "pipes" are sockets, which cannot be opened.
+   * `signal` does not reach such a program.
+   */
+  readonly needsPipe?: boolean
   readonly cwd?: string | undefined
   /** Replaces the environment of this process. */
   readonly env?: NodeJS.ProcessEnv | undefined
@@ -25,12 +36,13 @@ export function findProgram(name: string): string | undefined {
 /** Runs a program without a shell. Resolves with its output, or rejects with its error text. */
 export function runProgram(
   [name = '', ...args]: readonly string[],
-  { input, cwd, env, signal }: ProgramOptions = {},
+  { input, needsPipe, cwd, env, signal }: ProgramOptions = {},
 ): Promise<string> {
   const path = findProgram(name)
-  if (path === undefined) return Promise.reject(new Error(`${name} is not installed`))
+  if (path === undefined) return Promise.reject(new ProgramError(`${name} is not installed`))
+  const [program = path, ...words] = [...(needsPipe ? THROUGH_PIPE : []), path, ...args]
   return new Promise((resolve, reject) => {
-    const child = spawn(path, args, { cwd, env, signal, killSignal: 'SIGKILL' })
+    const child = spawn(program, words, { cwd, env, signal, killSignal: 'SIGKILL' })
     let output = ''
     let errors = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text))
@@ -40,7 +52,7 @@ export function runProgram(
     child.once('error', reject).once('close', (code, killer) => {
       if (code === 0) return resolve(output)
       const cause = errors.trim() || (killer ?? `exit status ${code}`)
-      reject(new Error(`${basename(name)} failed: ${cause}`))
+      reject(new ProgramError(`${basename(name)} failed: ${cause}`))
     })
   })
 }

@@ -57,7 +57,8 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
   tuneEngineForAgent()
   world.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
-    await Promise.race([runParts(withHostWatch(world, setup.name), setup), aborted(world.signal)])
+    const watched = withHostWatch(world, setup.name, setup.flags.rootDir)
+    await Promise.race([runParts(watched, setup), aborted(world.signal)])
   } catch (error) {
     if (!world.signal.aborted) throw error
   } finally {

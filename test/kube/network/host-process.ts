@@ -106,7 +106,7 @@ const commands = {
       log: { ...SILENT_LOG, warn: (...line) => warnings.push(JSON.stringify(line)) },
       signal: running.signal,
     })
-    const world = withHostWatch(informed, options.nodeName)
+    const world = withHostWatch(informed, options.nodeName, options.cniConfDir)
     void runServiceProxy(world, options)
     await new Promise<void>((onReady) => void runPodNetwork(world, { ...options, onReady }))
   },

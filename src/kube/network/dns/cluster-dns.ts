@@ -8,7 +8,6 @@ import { narrowed, type KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import { Responder } from './responder.ts'
 import { dnsSettingsOf } from './settings.ts'
 import { framed, framesOf, type Transport } from './wire.ts'
@@ -75,7 +74,7 @@ function followSettings(world: KubeWorld, responder: Responder): void {
 
 /** Puts the server's address back when it is removed, until the world's signal aborts. */
 export function keepDnsAddress(world: NetworkWorld, address: string): void {
-  const requestSync = syncOnDemand(world, "the address of the node's DNS", async () => {
+  const requestSync = world.host.syncOnDemand("the address of the node's DNS", async () => {
     if (await addAddress(address)) world.host.reportRestored([`address ${address}`])
   })
   world.host.watchLinks((event) => event.includes(` ${address}/`), requestSync)

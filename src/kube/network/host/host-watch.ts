@@ -1,9 +1,12 @@
+import { errorText } from '../../../base/index.ts'
+import { ProgramError } from '../../../os/index.ts'
 import { Node } from '../../api/generated/core.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
-import { EventRecorder, warning } from '../../client/events.ts'
+import { EventRecorder, warning, type Notice } from '../../client/events.ts'
 import { listTables } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
-import { runMonitor } from './monitor.ts'
+import { FailureFile } from './failures.ts'
+import { runMonitor, type MonitorListener } from './monitor.ts'
 
 /** One reload of a firewall takes the tables of several owners, and deserves one report. */
 const REPORT_DELAY_MS = 1000
@@ -21,27 +24,52 @@ type Suspicion = (table: string) => boolean
 
 type TableListener = (suspicion: Suspicion, isGap: boolean) => void
 
-/** Adds a {@link HostWatch} to a world. */
-export function withHostWatch(world: KubeWorld, nodeName: string): NetworkWorld {
-  return { ...world, host: new HostWatch(world, nodeName) }
+/** Adds a {@link HostWatch} to a world. `stateDir` is the agent's directory. */
+export function withHostWatch(world: KubeWorld, nodeName: string, stateDir: string): NetworkWorld {
+  return { ...world, host: new HostWatch(world, nodeName, stateDir) }
 }
 
 /**
  * Tells the owners of tables, routes and links when another program may have removed them, and
- * reports what they have put back. Each of its two monitors starts on first use.
+ * reports what they have put back, and which host programs fail. Each of its two monitors starts
+ * on first use.
  */
 export class HostWatch {
   readonly #world: KubeWorld
   readonly #nodeName: string
   readonly #events: EventRecorder
+  readonly #failures: FailureFile
   readonly #tableListeners: TableListener[] = []
   readonly #linkListeners: ((event?: string) => void)[] = []
   readonly #restored = new Set<string>()
 
-  constructor(world: KubeWorld, nodeName: string) {
+  constructor(world: KubeWorld, nodeName: string, stateDir: string) {
     this.#world = world
     this.#nodeName = nodeName
     this.#events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+    this.#failures = new FailureFile(stateDir)
+  }
+
+  /**
+   * {@link syncOnDemand} that reports a host program which fails twice in a row. One failure is
+   * ordinary: another program may have just removed what the sync builds on.
+   */
+  syncOnDemand(subject: string, sync: () => Promise<void>): () => void {
+    let failures = 0
+    return syncOnDemand(this.#world, subject, async () => {
+      try {
+        await sync()
+        failures = 0
+        this.#setFailure(subject, undefined)
+      } catch (error) {
+        const isLasting = error instanceof ProgramError && ++failures > 1
+        this.#setFailure(
+          subject,
+          isLasting ? `cannot update ${subject}: ${errorText(error)}` : undefined,
+        )
+        throw error
+      }
+    })
   }
 
   /**
@@ -86,15 +114,36 @@ export class HostWatch {
     for (const thing of things) this.#restored.add(thing)
   }
 
+  /** Records an Event on the Node, unless that is not registered yet. */
+  record(notice: Notice): void {
+    const node = this.#world.informers.of(Node).cache.get(this.#nodeName)
+    if (node !== undefined) this.#events.record(node, notice)
+  }
+
   #report(): void {
-    const { log, informers, signal } = this.#world
+    const { log, signal } = this.#world
     const restored = [...this.#restored].toSorted().join(', ')
     this.#restored.clear()
     if (signal.aborted) return
     log.warn("restored removed parts of the node's network", { restored })
-    const node = informers.of(Node).cache.get(this.#nodeName)
     const message = `Restored removed parts of the node's network: ${restored}`
-    if (node !== undefined) this.#events.record(node, warning('NetworkRestored', message))
+    this.record(warning('NetworkRestored', message))
+  }
+
+  #setFailure(subject: string, message: string | undefined): void {
+    if (this.#world.signal.aborted) return
+    this.#failures.set(subject, message)
+    if (message !== undefined) this.record(warning('HostProgramFailed', message))
+  }
+
+  #monitor(
+    subject: string,
+    command: readonly string[],
+    listener: Omit<MonitorListener, 'onHealth'>,
+  ): void {
+    const onHealth = (cause?: string): void =>
+      this.#setFailure(subject, cause && `cannot follow ${subject}: ${command[0]} failed: ${cause}`)
+    void runMonitor(this.#world, command, { ...listener, onHealth })
   }
 
   #listenToTables(listener: TableListener): void {
@@ -108,7 +157,7 @@ export class HostWatch {
       for (const listener of this.#tableListeners) listener(suspicion, isGap)
     }
     // A large update overflows the monitor's buffer. This listing delays no owner's next update.
-    const onGap = syncOnDemand(this.#world, 'the list of nftables tables', async () => {
+    const onGap = this.syncOnDemand('the list of nftables tables', async () => {
       const present = await listTables()
       tell((table) => !present.includes(table), true)
     })
@@ -117,7 +166,8 @@ export class HostWatch {
       if (deleted !== undefined) tell((table) => table === deleted, false)
       else if (line.includes('lost some netlink events')) onGap()
     }
-    void runMonitor(this.#world, ['nft', 'monitor', 'destroy', 'tables'], { onLine, onGap })
+    // `monitor destroy` would leave out new tables, but nftables 1.0.9 and 1.1.3 refuse the word.
+    this.#monitor('changes of the firewall', ['nft', 'monitor', 'tables'], { onLine, onGap })
   }
 
   #monitorLinks(): void {
@@ -125,6 +175,6 @@ export class HostWatch {
       for (const listener of this.#linkListeners) listener(event)
     }
     const command = ['ip', '-oneline', 'monitor', 'label', 'link', 'address', 'route', 'neigh']
-    void runMonitor(this.#world, command, { onLine: tell, onGap: () => tell() })
+    this.#monitor('changes of links and routes', command, { onLine: tell, onGap: () => tell() })
   }
 }

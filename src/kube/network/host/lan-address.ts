@@ -1,6 +1,7 @@
 // Addresses that move between machines. The holder adds one to its link, and says so by ARP.
 import { networkInterfaces } from 'node:os'
 import { findProgram, runProgram } from '../../../os/index.ts'
+import { listLinks } from '../iproute.ts'
 import { parseSubnet } from '../subnets.ts'
 
 /** The metric by which Keelson knows its own addresses again. A /32 has no route to use it on. */
@@ -53,11 +54,17 @@ export interface HeldAddress {
 
 /** What {@link holdAddress} has added, in this process or an earlier one. */
 export async function heldAddresses(): Promise<readonly HeldAddress[]> {
-  const text = await runProgram(['ip', '-4', '-oneline', 'address', 'show'])
-  const lines = text.matchAll(new RegExp(`^\\d+: (\\S+) +inet (\\S+)/32 metric ${MARK} (.*)`, 'gm'))
-  return [...lines].map(([, link = '', address = '', rest = '']) => {
-    return { address, link, hasLifetime: rest.includes(' dynamic ') }
-  })
+  return (await listLinks()).flatMap(({ ifname: link, addr_info: addresses }) =>
+    addresses.flatMap(({ local: address, prefixlen, metric, dynamic }) => {
+      const isHeld = address !== undefined && prefixlen === 32 && metric === MARK
+      return isHeld ? { address, link, hasLifetime: dynamic === true } : []
+    }),
+  )
+}
+
+/** Whether a line of `ip monitor label` tells that a held address was removed. */
+export function isReleaseEvent(event: string): boolean {
+  return event.startsWith('[ADDR]Deleted ') && event.includes(`/32 metric ${MARK} `)
 }
 
 /** Does nothing if the address is gone already. */

@@ -8,13 +8,13 @@ import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import { serviceKeysOf } from '../proxy/service-ports.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import type { NetworkWorld } from './host-watch.ts'
 import {
   announceAddress,
   heldAddresses,
   holdAddress,
   isAnswered,
+  isReleaseEvent,
   linkFor,
   releaseAddress,
 } from './lan-address.ts'
@@ -57,7 +57,7 @@ export async function keepLanBalancers(
   }
   /** Undefined while the kernel's addresses are unknown. */
   let applied: string | undefined
-  const requestSync = syncOnDemand(world, 'the addresses of load balancers', async () => {
+  const requestSync = world.host.syncOnDemand('the addresses of load balancers', async () => {
     const now = wanted()
     const state = [...now].map(([address, { link }]) => `${address} ${link}`).join()
     if (state === applied) return
@@ -79,13 +79,10 @@ export async function keepLanBalancers(
   services.subscribe(requestSync)
   slices.subscribe(requestSync)
   // A network manager may remove addresses that it does not know.
-  world.host.watchLinks(
-    (event) => event.startsWith('Deleted') && event.includes('/32 metric '),
-    () => {
-      applied = undefined
-      requestSync()
-    },
-  )
+  world.host.watchLinks(isReleaseEvent, () => {
+    applied = undefined
+    requestSync()
+  })
   requestSync()
 }
 

@@ -4,7 +4,6 @@ import { runProgram } from '../../../os/index.ts'
 import type { Family } from '../../api/addresses.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
 import { NFT } from '../nft.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import { namespaceOf, wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
 import { CNI_VERSION, NETWORK } from './node-config.ts'
 import { findCniPlugins } from './plugins.ts'
@@ -15,7 +14,7 @@ const TABLES = ['nat', 'cni_hostport']
 /** Runs the portmap plugin again for each pod with a hostPort when its table is deleted. */
 export function keepHostPorts(world: NetworkWorld, families: readonly Family[]): void {
   let isLost = false
-  const requestSync = syncOnDemand(world, 'the rules for hostPorts', async () => {
+  const requestSync = world.host.syncOnDemand('the rules for hostPorts', async () => {
     if (!isLost) return
     isLost = false
     try {

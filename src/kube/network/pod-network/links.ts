@@ -1,5 +1,6 @@
 import { runProgram } from '../../../os/index.ts'
 import { ADDRESS_BITS, addressText, familyOf, type Family } from '../../api/addresses.ts'
+import { hasAddress, listLinks, query, type Link } from '../iproute.ts'
 import type { Subnet } from '../subnets.ts'
 import { wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
 import { BRIDGE } from './node-config.ts'
@@ -19,16 +20,6 @@ import type { Backend, Paths } from './routes.ts'
 export interface Self {
   readonly address: string
   readonly subnets: readonly Subnet[]
-}
-
-/** A device, as `ip -json address` prints it. */
-interface Link {
-  readonly ifname: string
-  readonly mtu: number
-  readonly flags: readonly string[]
-  readonly master?: string
-  readonly address?: string
-  readonly addr_info: readonly { readonly local?: string }[]
 }
 
 /** A route, a neighbour or a forwarding entry, as `ip -json` and `bridge -json` print it. */
@@ -65,7 +56,7 @@ export async function prepareLinks(
 ): Promise<{ readonly mtu: number; readonly changed: readonly string[] }> {
   // In the other order, a pod that is wired between the two reads would look unplugged.
   const sandboxes = await wiredSandboxes()
-  const links = await query<Link>('ip', 'address', 'show')
+  const links = await listLinks()
   // The address may be on loopback or behind NAT. Then the MTU of the path is not known.
   const uplink = links.find((link) => link.ifname !== 'lo' && hasAddress(link, self.address))
   const overhead = backend === 'vxlan' ? TUNNEL_OVERHEAD[familyOf(self.address)] : 0
@@ -150,10 +141,6 @@ function gatewayOf({ family, first }: Subnet): string {
   return addressText({ family, value: first + 1n })
 }
 
-function hasAddress(link: Link, address: string): boolean {
-  return link.addr_info.some(({ local }) => local === address)
-}
-
 /**
  * Makes the kernel's paths lead to exactly these peers. Entries that are right stay untouched.
  * Resolves with the peers whose path was not complete.
@@ -192,10 +179,6 @@ async function readPaths(backend: Backend, families: readonly Family[]): Promise
     neighbours: new Map(neighbours.map(({ dst = '', lladdr }) => [dst, `lladdr ${lladdr}`])),
     forwarding: new Map(forwarding.map(({ mac = '', dst }) => [mac, `dst ${dst}`])),
   }
-}
-
-async function query<Item>(program: string, ...args: string[]): Promise<Item[]> {
-  return JSON.parse((await runProgram([program, '-json', ...args])) || '[]') as Item[]
 }
 
 /** A line that fails does not stop the later ones, so one unreachable node blocks no other. */

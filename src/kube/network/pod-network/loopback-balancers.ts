@@ -4,8 +4,8 @@ import { errorText, type Log } from '../../../base/index.ts'
 import { LOOPBACK_BALANCER_CIDR as CIDR } from '../../api/objects/cloud.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
+import { query } from '../iproute.ts'
 import { chain, transact } from '../nft.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 
 const TABLE = 'bridge keelson-loopback'
 
@@ -29,12 +29,12 @@ export async function prepareLoopbackBalancers(nodeIp: string, log: Log): Promis
 /** Puts back what {@link prepareLoopbackBalancers} has made, until the world's signal aborts. */
 export function keepLoopbackBalancers(world: NetworkWorld, nodeIp: string): void {
   const lost = new Set<string>()
-  const requestSync = syncOnDemand(world, 'the path to load balancers', async () => {
+  const requestSync = world.host.syncOnDemand('the path to load balancers', async () => {
     for (const table of await findLost([TABLE])) lost.add(`table ${table}`)
     if (lost.size > 0) await writeTable()
     world.host.reportRestored([...lost])
     lost.clear()
-    if ((await runProgram(['ip', 'route', 'show', 'table', 'local', CIDR])) !== '') return
+    if ((await query('ip', 'route', 'show', 'table', 'local', CIDR)).length > 0) return
     await addRoute(nodeIp)
     world.host.reportRestored([`route ${CIDR}`])
   })

@@ -8,7 +8,6 @@ import { runProgram } from '../../../os/index.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
 import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { transact } from '../nft.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import { filtersBridge, turnOnForwarding } from './forwarding.ts'
 import { keepHostPorts } from './host-ports.ts'
 import { concernsPodNetwork, prepareLinks, routeTo, type Self } from './links.ts'
@@ -76,7 +75,7 @@ export async function runPodNetwork(
     const via = backend === 'vxlan' ? primary : cluster.family
     return peersOf(nodes.cache.list(), { address: ownAddress(options, via), subnet }, cluster, via)
   }
-  const requestSync = syncOnDemand(world, 'the pod network', async () => {
+  const requestSync = world.host.syncOnDemand('the pod network', async () => {
     const node = nodes.cache.get(nodeName)
     const stacks = clusters.flatMap((cluster) => {
       const subnet = node && subnetOf(node, cluster.family)

@@ -3,14 +3,14 @@ import type { Family } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
 import type { Informer } from '../../client/cache/informer.ts'
-import { EventRecorder, warning } from '../../client/events.ts'
+import { warning } from '../../client/events.ts'
 import type { FindLost, NetworkWorld } from '../host/host-watch.ts'
 import { filtersBridge } from '../pod-network/forwarding.ts'
 import { subnetOf } from '../pod-network/peers.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import { catchUpWithPolicies } from './catch-up.ts'
 import { isGuardable } from './guard-table.ts'
 import type { Attachment, NodeRules } from './model.ts'
+import { OwnedCopy } from './owned-copy.ts'
 import { PeerWatch } from './peer-watch.ts'
 import { podRulesOf } from './pod-rules.ts'
 import { PolicyTables } from './tables.ts'
@@ -39,6 +39,9 @@ const RUNTIME_PATIENCE_MS = 1000
 const UNFILTERED =
   'The kernel lacks br_netfilter, so isolated pods have no direct traffic with the pods of their ' +
   'node, even if a policy allows it; run modprobe br_netfilter'
+const UNOWNED =
+  'Network policies do not hold between a flush of the firewall and its repair, because nft ' +
+  'cannot own a table here'
 const UNGUARDED =
   'The runtime does not name the bridge port of a pod, so it can forge its addresses'
 
@@ -52,7 +55,7 @@ export class PolicyEnforcer {
   readonly #policies: Informer<NetworkPolicy>
   readonly #nodes: Informer<Node>
   readonly #tables: PolicyTables
-  readonly #events: EventRecorder
+  readonly #copy: OwnedCopy
   readonly #requestSync: () => void
   readonly #findLost: FindLost
   readonly #waiters = new Set<Waiter>()
@@ -66,8 +69,11 @@ export class PolicyEnforcer {
     this.#policies = world.informers.of(NetworkPolicy)
     this.#nodes = world.informers.of(Node)
     this.#tables = new PolicyTables(options.stateDir)
-    this.#events = new EventRecorder(world, { component: 'kubelet', host: options.nodeName })
-    this.#requestSync = syncOnDemand(world, 'the rules for network policies', () => this.#sync())
+    this.#requestSync = world.host.syncOnDemand('the rules for network policies', () =>
+      this.#sync(),
+    )
+    this.#copy = new OwnedCopy(options.stateDir, this.#requestSync)
+    world.signal.addEventListener('abort', () => void this.#copy.drop(), { once: true })
     this.#findLost = world.host.watchTables(this.#requestSync)
     this.#policies.subscribe(this.#requestSync)
     this.#nodes.subscribe((now, before) => {
@@ -141,6 +147,10 @@ export class PolicyEnforcer {
     const stacks = await this.#plan(peers)
     if (stacks.length === 0) return () => false
     this.#reportRestored(await this.#tables.replace(stacks))
+    await this.#copy.replace(stacks).catch((error: unknown) => {
+      this.#warnOnce(UNOWNED, errorText(error).split('\n')[0])
+    })
+    if (this.#world.signal.aborted) await this.#copy.drop()
     for (const { isBridgeFiltered, attachments } of stacks) {
       if (peers && !isBridgeFiltered) this.#warnOnce(UNFILTERED)
       if (!attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
@@ -189,15 +199,15 @@ export class PolicyEnforcer {
     this.#world.host.reportRestored(tables.map((table) => `table ${table}`))
   }
 
-  #warnOnce(message: string): void {
-    if (this.#warned.has(message)) return
-    this.#warned.add(message)
+  #warnOnce(limit: string, cause?: string): void {
+    if (this.#warned.has(limit)) return
+    this.#warned.add(limit)
+    const message = cause === undefined ? limit : `${limit}: ${cause}`
     this.#world.log.warn(message)
     this.#record('NetworkPolicyLimited', message)
   }
 
   #record(reason: string, message: string): void {
-    const node = this.#nodes.cache.get(this.#options.nodeName)
-    if (node !== undefined) this.#events.record(node, warning(reason, message))
+    this.#world.host.record(warning(reason, message))
   }
 }

@@ -37,7 +37,7 @@ export class PolicyTables {
    * Resolves with the old ones that another program had already deleted.
    */
   async replace(stacks: readonly NodeRules[]): Promise<readonly string[]> {
-    const text = stepsOf(NAME, stacks).join('\n')
+    const text = policySteps(NAME, stacks).join('\n')
     if (text === this.#applied) return []
     await writeFile(this.#mark, '')
     const old = await this.#takePresent()
@@ -45,7 +45,7 @@ export class PolicyTables {
     while (old.some((table) => table.endsWith(`-${number}`))) number++
     const name = `${NAME}-${number}`
     const tables = [...filtered(stacks).map((rules) => filterTable(name, rules)), `bridge ${name}`]
-    await applySteps(stepsOf(name, stacks)).catch(async (error: unknown) => {
+    await applySteps(policySteps(name, stacks)).catch(async (error: unknown) => {
       await deleteTables(tables).catch(() => undefined)
       throw error
     })
@@ -65,7 +65,7 @@ export class PolicyTables {
 }
 
 /** Each family has a filter table, and all share the guard table. */
-function stepsOf(name: string, stacks: readonly NodeRules[]): string[] {
+export function policySteps(name: string, stacks: readonly NodeRules[]): string[] {
   const guard = `bridge ${name}`
   const hooks = [
     ...filtered(stacks).flatMap((rules) => filterHooks(filterTable(name, rules), rules)),

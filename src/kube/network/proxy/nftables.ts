@@ -1,5 +1,4 @@
-import { runProgram } from '../../../os/index.ts'
-import { applyInParts, NFT, transact, tryTransaction } from '../nft.ts'
+import { applyInParts, listTables, NFT, transact, tryTransaction } from '../nft.ts'
 import type { Subnet } from '../subnets.ts'
 import { hookCommands, tableCommands } from './layout.ts'
 import { RuleTable } from './rule-table.ts'
@@ -12,8 +11,7 @@ export async function replaceTable(
 ): Promise<RuleTable> {
   const { family } = cluster
   const usual = `${NFT[family].ip} keelson-services`
-  const listing = await runProgram(['nft', 'list', 'tables', NFT[family].ip])
-  const old: string[] = listing.match(new RegExp(`${usual}(-\\d+)?$`, 'gm')) ?? []
+  const old = (await listTables()).filter((name) => name.replace(/-\d+$/, '') === usual)
   const deletions = old.map((name) => `delete table ${name}`)
   const contents = (table: RuleTable): string[] => [
     tableCommands(table.name, cluster),

@@ -3,12 +3,10 @@ import { familyOf } from '../../api/addresses.ts'
 import { Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf, keysOf } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import type { NetworkWorld } from '../host/host-watch.ts'
 import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { applySteps } from '../nft.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
 import { keepProxyMetrics, type SyncFigures } from './metrics.ts'
 import { replaceTable } from './nftables.ts'
@@ -70,12 +68,15 @@ export async function runServiceProxy(
 
 /** Each family has its own table and loop, so a failure in one does not hold up the other. */
 function keepRules(world: NetworkWorld, nodeName: string, proxy: ServiceProxy): void {
-  const requestSync = syncOnDemand(world, 'the rules for Services', async () => {
-    const lost = await findLost(proxy.tables)
-    if (lost.length > 0) proxy.forgetTable()
-    await proxy.sync()
-    world.host.reportRestored(lost.map((table) => `table ${table}`))
-  })
+  const requestSync = world.host.syncOnDemand(
+    `the rules for ${proxy.figures.family} Services`,
+    async () => {
+      const lost = await findLost(proxy.tables)
+      if (lost.length > 0) proxy.forgetTable()
+      await proxy.sync()
+      world.host.reportRestored(lost.map((table) => `table ${table}`))
+    },
+  )
   const findLost = world.host.watchTables(requestSync)
   const markChanged = (keys: readonly string[]): void => {
     for (const key of keys) proxy.changed.add(key)
@@ -101,7 +102,7 @@ function zoneOf(node: Node | undefined): string | undefined {
 class ServiceProxy {
   /** The keys of the Services whose rules may be out of date. */
   readonly changed = new Set<string>()
-  readonly #world: KubeWorld
+  readonly #world: NetworkWorld
   readonly #node: () => ProxyNode
   readonly #cluster: Subnet
   readonly #healthChecks: HealthChecks
@@ -112,7 +113,7 @@ class ServiceProxy {
   #syncedAt = 0
   #failures = 0
 
-  constructor(world: KubeWorld, node: () => ProxyNode, cluster: Subnet) {
+  constructor(world: NetworkWorld, node: () => ProxyNode, cluster: Subnet) {
     this.#world = world
     this.#node = node
     this.#cluster = cluster

@@ -1,8 +1,7 @@
 import { errorText } from '../../../base/index.ts'
 import type { Family } from '../../api/addresses.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { NetworkWorld } from '../host/host-watch.ts'
 import { findProgram, hostAddresses, runProgram } from '../../../os/index.ts'
-import { syncOnDemand } from '../sync-on-demand.ts'
 import type { ProxiedPort } from './service-ports.ts'
 
 /** For each `ADDRESS:PORT` of a Service, those of its endpoints. A NodePort's address is `node`. */
@@ -46,12 +45,12 @@ export function staleFlows(
  * connection, so a client that keeps sending would stay with a lost endpoint, or with none.
  */
 export function udpFlowCleaner(
-  world: ClientWorld,
+  world: NetworkWorld,
   family: Family,
 ): (now: readonly ProxiedPort[], before: readonly ProxiedPort[]) => void {
   let waiting: Frontends = new Map()
   let hasWarned = false
-  const requestSync = syncOnDemand(world, 'the tracked UDP flows', async () => {
+  const requestSync = world.host.syncOnDemand(`the tracked UDP flows of ${family}`, async () => {
     const frontends = waiting
     waiting = new Map()
     await deleteStaleFlows(frontends, family).catch((error: unknown) => {

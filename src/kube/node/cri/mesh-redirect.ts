@@ -28,7 +28,7 @@ export async function redirectToSidecar(
   const path = runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path
   if (!path) throw new Error("the runtime does not name the sandbox's network namespace")
   const command = ['nsenter', `--net=${path}`, findProgram('nft') ?? 'nft', '-f', '-']
-  await runProgram(command, { input: redirectRules(addresses) })
+  await runProgram(command, { input: redirectRules(addresses), needsPipe: true })
 }
 
 /**

@@ -4,6 +4,8 @@ import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ADDRESS_BITS, familyOf } from '../../../kube/api/addresses.ts'
 import { heldAddresses, releaseAddress } from '../../../kube/network/host/lan-address.ts'
+import { hasAddress, listLinks } from '../../../kube/network/iproute.ts'
+import { listTables, transact } from '../../../kube/network/nft.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL, TUNNEL } from '../../../kube/network/pod-network/routes.ts'
@@ -24,22 +26,20 @@ export async function removeNetwork(node: NodeRecord): Promise<void> {
   const { cniConfDir } = node
   const clusterDns = nodeDnsAddress(node)
   const hasIpv6 = podFamilies(node).includes('IPv6')
-  const tables =
-    (await runProgram(['nft', 'list', 'tables'])).match(/^table \w+ keelson-\S+/gm) ?? []
-  await runProgram(['nft', '-f', '-'], { input: tables.map((one) => `delete ${one}\n`).join('') })
+  const tables = (await listTables()).filter((table) => table.includes(' keelson-'))
+  await transact(tables.map((table) => `delete table ${table}`))
   await removeHostPortChains('iptables')
   if (hasIpv6) await removeHostPortChains('ip6tables')
   for (const { address, link } of await heldAddresses()) await releaseAddress(address, link)
-  const links = await runProgram(['ip', '-oneline', 'link', 'show'])
+  const links = await listLinks()
   // With a network add-on, a bridge of that name is the add-on's.
   const own = existsSync(join(cniConfDir, CNI_CONFIG_FILE)) ? [BRIDGE, TUNNEL] : [TUNNEL]
-  for (const name of own.filter((one) => links.includes(` ${one}:`)))
-    await ip('link', 'delete', name)
+  for (const { ifname } of links) if (own.includes(ifname)) await ip('link', 'delete', ifname)
   await ip('-4', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
   if (hasIpv6) await ip('-6', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
-  const loopback = await ip('-oneline', 'address', 'show', 'dev', 'lo')
+  const hasDns = links.some((link) => link.ifname === 'lo' && hasAddress(link, clusterDns))
   const dns = `${clusterDns}/${ADDRESS_BITS[familyOf(clusterDns)]}`
-  if (loopback.includes(` ${dns} `)) await ip('address', 'delete', dns, 'dev', 'lo')
+  if (hasDns) await ip('address', 'delete', dns, 'dev', 'lo')
   await rm(CNI_STATE[0], { recursive: true, force: true })
   for (const dir of CNI_STATE) await rmdir(dir).catch(() => undefined)
 }

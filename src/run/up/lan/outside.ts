@@ -1,5 +1,6 @@
 import { access, constants, readFile } from 'node:fs/promises'
-import { findProgram, runProgram } from '../../../os/index.ts'
+import { transact } from '../../../kube/network/nft.ts'
+import { findProgram } from '../../../os/index.ts'
 import { hostManager, installCommand } from '../../doctor/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
 import type { Namespaces } from './namespaces.ts'
@@ -27,7 +28,7 @@ export async function connectOutside({ holder, ids, enter }: Namespaces): Promis
   await access('/dev/net/tun', constants.R_OK | constants.W_OK).catch((cause: unknown) => {
     throw new Error('this user cannot open /dev/net/tun', { cause })
   })
-  await runProgram([...enter, 'nft', '-f', '-'], { input: MASQUERADE })
+  await transact([MASQUERADE], enter)
   const own = `/proc/${holder.pid}/ns`
   const slirp = [
     'slirp4netns',

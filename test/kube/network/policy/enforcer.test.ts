@@ -1,4 +1,5 @@
 // Runs in a user namespace, as the nodes of `keelson up` do without root.
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { seededRandom } from '../../../../src/base/index.ts'
@@ -6,10 +7,11 @@ import { Event, Node, Pod } from '../../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { withInformers, type KubeWorld } from '../../../../src/kube/client/cache/informers.ts'
-import { runProgram } from '../../../../src/os/index.ts'
+import { findProgram, runProgram } from '../../../../src/os/index.ts'
 import { withHostWatch } from '../../../../src/kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../../../src/kube/network/policy/enforcer.ts'
 import type { Attachment } from '../../../../src/kube/network/policy/model.ts'
+import { OwnedCopy } from '../../../../src/kube/network/policy/owned-copy.ts'
 import { podRulesOf } from '../../../../src/kube/network/policy/pod-rules.ts'
 import { only } from '../../../../src/kube/network/policy/ranges.ts'
 import { PolicyTables } from '../../../../src/kube/network/policy/tables.ts'
@@ -59,7 +61,7 @@ async function startNode(t: Test, unwatchable?: string) {
   }
   const runtime = { hangs: false }
   const start = (own: KubeWorld): PolicyEnforcer =>
-    new PolicyEnforcer(withHostWatch(own, 'n'), {
+    new PolicyEnforcer(withHostWatch(own, 'n', dir), {
       nodeName: 'n',
       stateDir: dir,
       dnsAddress: undefined,
@@ -99,9 +101,13 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     await client.create(NetworkPolicy, DENY)
     const ending = new AbortController()
     await start(withInformers({ ...world, signal: ending.signal })).admit('s')
+    ending.abort()
+    await eventually(
+      'the copy ends with the agent',
+      async () => !(await ruleset()).includes('owned'),
+    )
     const rules = await ruleset()
     t.match(rules, '10.244.1.2 : goto')
-    ending.abort()
     const failing = new AbortController()
     await withBrokenNft(dir, async () => {
       const next = start(withInformers({ ...world, signal: failing.signal }))
@@ -120,8 +126,22 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     await start(world).admit('s')
     runtime.hangs = true
     await runProgram(['nft', 'flush', 'ruleset'])
-    await eventually('the rules are back', async () => (await ruleset()).includes('goto'))
+    await eventually('the rules are back', async () => (await ruleset()).includes('policies'))
+    t.match(await runProgram(['nft', 'list table ip keelson-policies-1']), '10.244.1.2 : goto')
+  })
+
+  void t.test('an nft that knows no owners gives a warning, and the policies hold', async (t) => {
+    const { dir, world, client, start } = await startNode(t)
+    const old = `#!/bin/sh\n[ "$1" != -i ] || { echo 'Error: no owners'; exit 1; }\nexec ${findProgram('nft')} "$@"`
+    rmSync(join(dir, 'broken/nft'))
+    writeFileSync(join(dir, 'broken/nft'), old, { mode: 0o755 })
+    await client.create(NetworkPolicy, DENY)
+    await withBrokenNft(dir, () => start(world).admit('s'))
     t.match(await ruleset(), '10.244.1.2 : goto')
+    await eventually('the Node gets a Warning', async () => {
+      const { items } = await client.list(Event)
+      return items.some(({ message }) => message?.endsWith('nft failed: Error: no owners'))
+    })
   })
 
   void t.test('a pod waits for a policy that a broken watch has not brought', async (t) => {
@@ -153,8 +173,13 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     t.equal(rules.match(/\b11\.0\.\d+\.\d+/g)?.length, sources.length)
     t.equal(rules.match(/^table /gm)?.length, 2, 'no old table is left')
     t.match(rules, /udp dport 4789 .*drop/, 'pods cannot write into the tunnel')
+    const copy = new OwnedCopy(t.testdirName, () => t.fail('the copy is lost'))
+    await copy.replace([{ ...cluster, pods, isBridgeFiltered: true, hasTunnel: true }])
     const flushed = tables.names
     await runProgram(['nft', 'flush', 'ruleset'])
+    t.equal((await ruleset()).match(/\b11\.0\.\d+\.\d+/g)?.length, sources.length, 'the copy stays')
+    await copy.drop()
+    t.equal(await ruleset(), '')
     const lost = await tables.replace([
       { ...cluster, pods: [], isBridgeFiltered: true, hasTunnel: true },
     ])
