@@ -8,6 +8,7 @@ import { errorText } from '../../base/index.ts'
 import { endpointUrl, hostAndPort, hostOfUrl } from '../../base/index.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import { Node } from '../../kube/api/generated/core.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { addressOf } from '../../kube/network/pod-network/peers.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { knownApiServers } from '../agent/api-servers.ts'
@@ -97,10 +98,8 @@ export async function gatherReach(dir: string, rootDir: string): Promise<ReachFa
   const reached = await Promise.all(servers.map(reach))
   if (member === undefined) return reached
   const peers = servers.map(({ host }): Target => ({ what: 'store peer', host, port: PORTS.peer }))
-  const open = reached.find(({ outcome }) => outcome === 'open')
-  const agents = open
-    ? await agentsOf(dir, endpointUrl(open.host, open.port, true)).catch(() => [])
-    : []
+  const client = await clientOf(dir, reached)
+  const agents = client ? await agentsOf(client).catch(() => []) : []
   return [...reached, ...(await Promise.all([...peers, ...agents].map(reach)))]
 }
 
@@ -133,12 +132,23 @@ export function judgeReach(facts: readonly ReachFact[]): Finding[] {
     : [ok(`${facts.length} ports of ${hosts.size} machines answer`)]
 }
 
-async function agentsOf(dir: string, url: string): Promise<Target[]> {
-  const [ca, pair] = await Promise.all([readCa(dir), readPair(join(dir, FILES.client))])
-  if (pair === undefined) return []
-  const { items } = await commandClient({ url, ca, credentials: { get: async () => pair } }).list(
-    Node,
+/** A client with the node's certificate, if it has one and an API server answers. */
+export async function clientOf(
+  dir: string,
+  reached: readonly ReachFact[],
+): Promise<KubeClient | undefined> {
+  const open = reached.find(({ what, outcome }) => what === 'API server' && outcome === 'open')
+  // A file that cannot be read is reported with the certificates.
+  const [ca, pair] = await Promise.all([readCa(dir), readPair(join(dir, FILES.client))]).catch(
+    () => [],
   )
+  if (open === undefined || pair === undefined) return undefined
+  const url = endpointUrl(open.host, open.port, true)
+  return commandClient({ url, ca, credentials: { get: async () => pair } })
+}
+
+async function agentsOf(client: KubeClient): Promise<Target[]> {
+  const { items } = await client.list(Node)
   return items.flatMap((node) => {
     // An agent listens at its node's first address.
     const host = addressOf(node, familyOf(node.status.addresses?.[0]?.address ?? ''))

@@ -10,6 +10,7 @@ import { gatherPorts, judgePorts, NO_ADDRESS } from './ports.ts'
 import { gatherPrograms, judgePrograms, type ProgramNeeds } from './programs.ts'
 import { gatherRuntime, judgeRuntime } from './runtime.ts'
 import * as system from './system.ts'
+import { gatherTrials, judgeTrials } from './trials.ts'
 
 /** No program that a check asks may hold up a start for longer. */
 const PATIENCE_MS = 5000
@@ -44,7 +45,9 @@ export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
   // Only the rules for IPv4 are read.
   const podCidr = plan.podCidr.split(',').find((cidr) => !cidr.includes(':'))
   const signal = AbortSignal.timeout(PATIENCE_MS)
-  const [firewall, isSynchronized, disk, runtime] = await Promise.all([
+  const programs = programsOf(plan)
+  const [trials, firewall, isSynchronized, disk, runtime] = await Promise.all([
+    gatherTrials(programs.required, plan.podCidr),
     gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
     system.gatherClock(signal),
     gatherDisk(plan.dir),
@@ -55,7 +58,8 @@ export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
   return [
     system.judgeKernel(system.gatherKernel()),
     ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
-    ...judgePrograms(gatherPrograms(programsOf(plan))),
+    ...judgePrograms(gatherPrograms(programs)),
+    ...judgeTrials(trials),
     ...runtime,
     ...(podCidr === undefined ? [] : judgeFirewall(firewall, { podCidr, ports })),
     system.judgeResolver(flags.resolvConf, textOrEmpty(flags.resolvConf)),

@@ -14,11 +14,19 @@ import { readSettings } from '../settings/setting.ts'
 import { planCgroups } from '../up/lan/cgroups.ts'
 import { isRoot } from '../up/lan/namespaces.ts'
 import { judgeNewRanges, judgeRanges } from './addresses.ts'
+import { gatherAgent, judgeAgent } from './agent.ts'
 import { gatherDisk, judgeDisk } from './disk.ts'
 import { verdictsOf, type Finding } from './finding.ts'
-import { gatherCertificates, gatherReach, judgeCertificates, judgeReach } from './joined.ts'
+import {
+  clientOf,
+  gatherCertificates,
+  gatherReach,
+  judgeCertificates,
+  judgeReach,
+} from './joined.ts'
 import { checkHost, checkNewHost } from './machine-checks.ts'
 import { gatherKernel, judgeKernel, judgeResolver } from './system.ts'
+import { gatherTrials, judgeTrials } from './trials.ts'
 import { checkForRealNodes, NOT_LINUX } from './up-checks.ts'
 
 /** What was checked, and what was found. */
@@ -90,15 +98,22 @@ async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding
     ...host,
     ...judgeRanges(ranges, networks),
     ...judgeReach(reach),
+    ...(node ? judgeAgent(await gatherAgent(node, await clientOf(dir, reach))) : []),
     ...judgeCertificates(gatherCertificates(dir), Date.now()),
   ]
 }
 
 /** The nodes of `up` have their own namespaces, so the host's ports and firewall do not matter. */
-async function checkForUp({ dataDir, given, resolvConf }: DoctorSettings): Promise<Finding[]> {
+async function checkForUp({
+  dataDir,
+  given,
+  resolvConf,
+  clusterCidr,
+}: DoctorSettings): Promise<Finding[]> {
   const { ok, warning } = verdictsOf('cgroups')
-  const [nodes, { obstacle }, disk] = await Promise.all([
+  const [nodes, trials, { obstacle }, disk] = await Promise.all([
     checkForRealNodes(),
+    gatherTrials(['containerd', 'runc', 'ip', 'nft'], clusterCidr),
     planCgroups(process.geteuid?.() ?? 0),
     gatherDisk(resolve(given['data-dir'] ? dataDir : '.')),
   ])
@@ -108,6 +123,7 @@ async function checkForUp({ dataDir, given, resolvConf }: DoctorSettings): Promi
       ? ok('containers can have limits')
       : warning(`containers get no limits: ${obstacle}`, 'use root, or have systemd delegate them'),
     ...nodes,
+    ...judgeTrials(trials),
     judgeResolver(resolvConf, textOrEmpty(resolvConf)),
     ...judgeDisk(disk, 0),
   ]

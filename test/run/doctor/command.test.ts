@@ -69,6 +69,22 @@ if (isInOwnNetwork(import.meta.url, [], ['ip', 'nft', 'iptables', 'containerd', 
     t.match(of('firewall').at(-1), { level: 'warning', message: /iptables failed: locked/ })
   })
 
+  void t.test('a program that is installed and fails gives its own words', async (t) => {
+    t.match((await doctor(t)).of('trial'), [{ level: 'ok', message: 'containerd, runc, ip, nft' }])
+    const bin = temporaryDir(t)
+    const refusal = '#!/bin/sh\n[ "$1" != -f ] || { echo "Error: not here" >&2; exit 1; }'
+    writeFileSync(join(bin, 'nft'), refusal, { mode: 0o755 })
+    const old = '#!/bin/sh\necho containerd github.com/containerd/containerd 1.5.9-0ubuntu3'
+    writeFileSync(join(bin, 'containerd'), old, { mode: 0o755 })
+    const env = { ...process.env, PATH: `${bin}:${process.env['PATH']}` }
+    const { code, of } = await doctor(t, [], env)
+    t.equal(code, 1)
+    t.match(of('trial'), [
+      { level: 'failure', message: 'containerd cannot serve a node: version 1.5.9 lacks CRI v1' },
+      { level: 'failure', message: /^nft cannot write .*: Error: not here$/ },
+    ])
+  })
+
   void t.test('doctor and init refuse a port that is taken', async (t) => {
     const server = createServer().listen(10_250, IP)
     t.teardown(() => void server.close())
