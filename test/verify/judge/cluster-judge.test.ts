@@ -6,7 +6,7 @@ import {
   StatefulSet,
 } from '../../../src/kube/api/generated/apps.ts'
 import { CronJob, Job } from '../../../src/kube/api/generated/batch.ts'
-import { ConfigMap, Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { ConfigMap, Event, Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import { PodDisruptionBudget } from '../../../src/kube/api/generated/policy.ts'
 import { controllerReference } from '../../../src/kube/api/objects/owners.ts'
 import type { Draft, KubeObject } from '../../../src/kube/api/objects/resource.ts'
@@ -17,8 +17,7 @@ import { ago, stored } from '../../kube/controllers/plan-rig.ts'
 
 type Write = KubeObject | { readonly gone: KubeObject }
 
-function judged(writes: readonly Write[]): ClusterJudge {
-  const judge = new ClusterJudge()
+function judged(writes: readonly Write[], judge = new ClusterJudge()): ClusterJudge {
   for (const [revision, write] of writes.entries()) {
     const { kind, metadata } = 'gone' in write ? write.gone : write
     const object = 'gone' in write ? undefined : write
@@ -242,5 +241,38 @@ t.test('a settled cluster may write only Leases', (t) => {
   t.strictSame(judge.violations, [])
   judge.see({ revision: 6, at: 6, path: 'events/default/n.1', object: undefined })
   t.strictSame(rulesOf(judge), ['quiet'])
+  t.end()
+})
+
+t.test('a failing probe may write a burst of Events, and then one in five minutes', (t) => {
+  const rulesAfter = (count: number, everyMs: number): readonly string[] => {
+    const judge = judged([node()])
+    judge.expectSettled()
+    const object = stored(Event, {
+      metadata: { name: 'e' },
+      reason: 'Unhealthy',
+      involvedObject: { uid: 'p' },
+    })
+    for (let at = 0; at < count; at++) {
+      judge.see({ revision: at, at: at * everyMs, path: 'events/default/e', object })
+    }
+    return rulesOf(judge)
+  }
+  t.strictSame(
+    [rulesAfter(26, 2000), rulesAfter(27, 2000), rulesAfter(90, 300_000)],
+    [[], ['quiet'], []],
+  )
+  t.end()
+})
+
+t.test('a skewed clock excuses an early eviction by its skew, and only since the taint', (t) => {
+  const rulesWith = (offsetMs: number, toMs: number): readonly string[] => {
+    const judge = new ClusterJudge()
+    judge.skews.begin(offsetMs)(toMs)
+    return rulesOf(judged([tolerant, node(), node(ago(10)), lost(tolerant)], judge))
+  }
+  t.strictSame(rulesWith(-5000, 2), [])
+  t.strictSame(rulesWith(4000, 2), ['toleration'])
+  t.strictSame(rulesWith(90_000, 1), ['toleration'])
   t.end()
 })

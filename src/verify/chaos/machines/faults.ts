@@ -1,6 +1,9 @@
 import { durationText, errorText, sleep } from '../../../base/index.ts'
-import { realClock, runProgram } from '../../../os/index.ts'
+import { transact } from '../../../kube/network/nft.ts'
+import { OWNED_NAME } from '../../../kube/network/policy/owned-copy.ts'
+import { realClock } from '../../../os/index.ts'
 import { MAIN } from '../../../run/program-path.ts'
+import type { ClockSkews } from '../../judge/cluster/clock-skews.ts'
 import type { FaultStep } from '../faults/schedule.ts'
 import { CLOCK_MS_MAX } from '../limits.ts'
 import type { Stretch } from '../service.ts'
@@ -10,6 +13,8 @@ import type { Site } from './site.ts'
 
 const REPAIR_MS = 120_000
 const LOOK_MS = 100
+/** A process sees a new offset only at its next look at the clock's file. */
+const CLOCK_LAG_MS = 5000
 const BALLAST = `${DISK}/ballast`
 const FILL_DISK = `free=$(df --output=avail -B1 ${DISK} | tail -1)
 fallocate --length $((free - 1000000)) ${BALLAST}
@@ -20,6 +25,8 @@ export interface MachineHit extends Stretch {
   readonly kind: MachineFault
   readonly machines: readonly string[]
   readonly text: string
+  /** Whether network policies could not hold meanwhile. */
+  readonly opensPolicies?: boolean
 }
 
 /** What a fault works with. */
@@ -32,6 +39,9 @@ interface Scene {
   readonly hold: () => Promise<void>
   /** The `main.js` that the next upgrade installs. */
   readonly nextBuild: () => string
+  readonly skews: ClockSkews
+  /** Notes that network policies could not hold during this fault. */
+  readonly excusePolicies: () => void
 }
 
 /** Injects a fault and undoes it. Resolves with what it did; with nothing if it had no target. */
@@ -62,12 +72,14 @@ const FAULTS: Readonly<Record<MachineFault, Inject>> = {
     `iifname ${next} oifname ${own}`,
   ]),
   flushFirewall,
-  async shiftClock({ hosts: [host], step, hold }) {
+  async shiftClock({ hosts: [host], step, hold, skews }) {
     // The digits of `pick` that did not choose the machine.
     const seconds = Math.round((((step.pick * 1000) % 2) - 1) * (CLOCK_MS_MAX / 1000))
+    const noteEnd = skews.begin(seconds * 1000)
     await host.shiftClock(seconds * 1000)
     await hold()
     await host.shiftClock(0)
+    noteEnd(realClock.wallTime() + CLOCK_LAG_MS)
     const by = `${durationText(Math.abs(seconds) * 1000)} ${seconds < 0 ? 'back' : 'ahead'}`
     return [`shift the clock ${by} on`, host]
   },
@@ -88,11 +100,13 @@ export class MachineFaults {
   readonly #site: Site
   readonly #builds: readonly string[]
   readonly #now: () => number
+  readonly #skews: ClockSkews
   #upgrades = 0
 
   /** Upgrades go to `otherBuild` and back. Without it, they install this build again. */
-  constructor(site: Site, otherBuild: string | undefined, now: () => number) {
+  constructor(site: Site, otherBuild: string | undefined, now: () => number, skews: ClockSkews) {
     this.#site = site
+    this.#skews = skews
     this.#builds = [otherBuild ?? MAIN, MAIN]
     this.#now = now
   }
@@ -113,17 +127,21 @@ export class MachineFaults {
     }
   }
 
-  async #inject(scene: Scene): Promise<void> {
+  async #inject(scene: Omit<Scene, 'excusePolicies' | 'skews'>): Promise<void> {
     const { kind } = scene.step
     const fromMs = this.#now()
-    const done = await FAULTS[kind](scene).catch((cause: unknown) => {
-      throw new Error(`the fault ${kind} failed: ${errorText(cause)}`, { cause })
-    })
+    let opensPolicies = false
+    const excusePolicies = (): void => void (opensPolicies = true)
+    const done = await FAULTS[kind]({ ...scene, skews: this.#skews, excusePolicies }).catch(
+      (cause: unknown) => {
+        throw new Error(`the fault ${kind} failed: ${errorText(cause)}`, { cause })
+      },
+    )
     if (done === undefined) return
     const [action, ...hosts] = done
     const machines = hosts.map(({ name }) => name)
     const text = `${action} ${machines.join(' and ')}`
-    this.hits.push({ kind, fromMs, toMs: this.#now(), machines, text })
+    this.hits.push({ kind, fromMs, toMs: this.#now(), machines, text, opensPolicies })
   }
 }
 
@@ -171,33 +189,37 @@ function signal(pid: number, name: NodeJS.Signals): void {
 function partition(action: string, matches: (own: string, next: string) => string[]): Inject {
   return async ({ site: { lan }, hosts: [own, next], hold }) => {
     if (next === undefined) return undefined
-    const nft = (input: string) => runProgram([...lan.enter, 'nft', '-f', '-'], { input })
+    const nft = (step: string) => transact([step], lan.enter)
     const rules = matches(own.machine.link, next.machine.link).map((match) => `${match} drop;`)
     const chain = `chain forward { type filter hook forward priority 0; ${rules.join(' ')} }`
-    await nft(`table bridge chaos { ${chain}; }\n`)
+    await nft(`table bridge chaos { ${chain}; }`)
     await hold()
-    await nft('delete table bridge chaos\n')
+    await nft('delete table bridge chaos')
     return action === 'split' ? [action, own, next] : [action, own]
   }
 }
 
-/** Lasts until the agent has put the tables back, since policies do not hold until then. */
-async function flushFirewall({ hosts: [host] }: Scene): ReturnType<Inject> {
-  const tables = (): Promise<string[]> =>
-    host.shell('nft list tables').then(
-      (text) => text.split('\n').filter((line) => line.includes('keelson')),
-      () => [],
-    )
+/**
+ * Lasts until the agent has put the tables back. Policies must hold meanwhile, unless another fault
+ * has ended the agent that owned their copy.
+ */
+async function flushFirewall({ hosts: [host], excusePolicies }: Scene): ReturnType<Inject> {
+  const tables = (): Promise<string> => host.shell('nft list tables').catch(() => '')
+  const kindsIn = (text: string): string[] => text.match(/\S+ keelson-[a-z]+/g) ?? []
+  const ownerIn = (text: string) => new RegExp(`${OWNED_NAME}-\\d+`).exec(text)?.[0]
   const before = await tables()
-  if (before.length === 0) return undefined
+  if (kindsIn(before).length === 0) return undefined
   // A power cut may come first, and has the same effect.
   await host.shell('nft flush ruleset').catch(() => undefined)
   const end = realClock.now() + REPAIR_MS
+  let owner = ownerIn(before)
   while (realClock.now() < end) {
     const now = await tables()
-    if (before.every((table) => now.includes(table))) break
+    if (ownerIn(now) !== owner) owner = undefined
+    if (kindsIn(before).every((kind) => kindsIn(now).includes(kind))) break
     await sleep(realClock, LOOK_MS)
   }
+  if (owner === undefined) excusePolicies()
   return ['flush the firewall of', host]
 }
 

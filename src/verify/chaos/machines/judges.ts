@@ -40,18 +40,18 @@ export function judgeTwins(journal: readonly Entry[]): readonly Problem[] {
   })
 }
 
-/** Whether a denied request passed between a flush of its node's firewall and the repair. */
+/** Whether a denied request passed after a flush that met its node without an agent. */
 export function isAfterFlush({ atMs, node }: Entry, hits: readonly MachineHit[]): boolean {
   return hits.some(
-    ({ kind, machines, fromMs, toMs }) =>
-      kind === 'flushFirewall' &&
+    ({ opensPolicies, machines, fromMs, toMs }) =>
+      opensPolicies === true &&
       machines.includes(node) &&
       atMs >= fromMs &&
       atMs <= toMs + NOTE_DELAY_MS,
   )
 }
 
-/** No request reaches a port that a policy closes, while the node has its firewall. */
+/** No request reaches a port that a policy closes, while the node has its firewall or its agent. */
 export function judgePolicy(
   journal: readonly Entry[],
   hits: readonly MachineHit[],

@@ -32,7 +32,7 @@ export interface Counts extends Pick<MachineEvidence, 'checks'> {
   readonly recordsAcknowledged: number
   readonly ordinalsStarted: number
   readonly knocksAllowed: number
-  /** Denied requests that passed between a flush of the firewall and its repair. */
+  /** Denied requests that passed after a flush of the firewall that met no agent. */
   readonly knocksAfterFlush: number
 }
 

@@ -63,7 +63,7 @@ export class Trial {
     this.#site = site
     this.#plan = plan
     this.#traffic = new Traffic(site, seededRandom(plan.seed), this.#now)
-    this.#faults = new MachineFaults(site, plan.otherBuild, this.#now)
+    this.#faults = new MachineFaults(site, plan.otherBuild, this.#now, this.#watcher.judge.skews)
   }
 
   /** Never rejects: an error is a problem of the run. `record` gets each change of the store. */

@@ -9,7 +9,7 @@ const CONTROLLERS_LEASE = 'leases/kube-system/kube-controller-manager'
 
 /** Judges the store's changes as they come, and keeps what the timeline shows of them. */
 export class StoreWatcher {
-  readonly judge: ClusterJudge = new ClusterJudge({ hasCommonClock: false })
+  readonly judge: ClusterJudge = new ClusterJudge()
   readonly problems: Problem[] = []
   readonly nodes: Sighting[] = []
   readonly holders: Sighting[] = []

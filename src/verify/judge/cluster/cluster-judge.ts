@@ -6,6 +6,7 @@ import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { judgeAutoscaling } from './autoscaler-rules.ts'
 import { judgeEviction } from './budget-rules.ts'
 import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.ts'
+import { ClockSkews } from './clock-skews.ts'
 import { judgeDaemons } from './daemon-set-rules.ts'
 import { judgeReplicas, judgeResize } from './deployment-rules.ts'
 import { judgeAllocation, judgeClaimedBinding } from './device-rules.ts'
@@ -35,7 +36,6 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeBinding),
   judgeOf(ResourceClaim, judgeAllocation),
   judgeOf(Pod, judgeClaimedBinding),
-  judgeOf(Pod, judgeTaintEviction),
   judgeOf(Pod, judgeEviction),
   judgeOf(Deployment, judgeAutoscaling),
   judgeOf(Pod, judgePlacement),
@@ -47,8 +47,8 @@ const JUDGES: readonly StepJudge[] = [
   judgeQuotas,
 ]
 
-/** The rules that compare times which different machines wrote. */
-const CLOCK_RULES: readonly ClusterRule[] = ['toleration']
+/** As with kubelet, a probe that keeps failing may write a burst of Events, and then few. */
+const PROBE_EVENTS = { burst: 25, everyMs: 300_000 }
 
 /** The most objects that one violation shows, and the most violations of the final state. */
 const SHOWN_MAX = 6
@@ -62,16 +62,14 @@ export class ClusterJudge {
   readonly checks: Map<ClusterRule, number> = new Map()
   /** When something other than a Lease was last written. */
   lastWriteAt = 0
+  /** A fault that shifts a control plane's clock must note that here. */
+  readonly skews: ClockSkews = new ClockSkews()
   readonly #fences = new FenceJudge()
   readonly #heartbeats = new HeartbeatJudge()
-  readonly #omitted: readonly ClusterRule[]
+  /** For each pod, the times of its `Unhealthy` Events since the cluster has settled. */
+  readonly #probeEvents = new Map<string, number[]>()
   #revision = 0
   #isQuiet = false
-
-  /** Without `hasCommonClock`, the rules that need one are left out. */
-  constructor({ hasCommonClock = true }: { readonly hasCommonClock?: boolean } = {}) {
-    this.#omitted = hasCommonClock ? [] : CLOCK_RULES
-  }
 
   see(change: StoreChange): void {
     this.#revision = change.revision
@@ -81,14 +79,15 @@ export class ClusterJudge {
     if (this.#isQuiet) {
       const text = `the settled cluster wrote ${change.path}`
       const objects = change.object === undefined ? [] : [change.object]
-      this.#apply({ rule: 'quiet', holds: isLease || isProbeEvent(change), text, objects })
+      this.#apply({ rule: 'quiet', holds: isLease || this.#isDueProbeEvent(change), text, objects })
     }
     if (isLease) return
     this.lastWriteAt = change.at
     const step = change.path.startsWith('events/') ? undefined : this.history.add(change)
     if (step === undefined) return
     const heartbeat = judgeOf(Node, (one) => this.#heartbeats.judge(one, change.at))
-    for (const judge of [...JUDGES, heartbeat])
+    const eviction = judgeOf(Pod, (one) => judgeTaintEviction(one, this.history, this.skews))
+    for (const judge of [...JUDGES, heartbeat, eviction])
       for (const check of judge(step, this.history)) this.#apply(check)
   }
 
@@ -110,16 +109,20 @@ export class ClusterJudge {
     this.#isQuiet = true
   }
 
+  #isDueProbeEvent({ path, object, at }: StoreChange): boolean {
+    const event = path.startsWith('events/') ? (object as Event | undefined) : undefined
+    if (event?.reason !== 'Unhealthy') return false
+    const pod = event.involvedObject.uid ?? ''
+    const times = [...(this.#probeEvents.get(pod) ?? []), at]
+    this.#probeEvents.set(pod, times)
+    const refills = Math.ceil((at - Math.min(...times)) / PROBE_EVENTS.everyMs)
+    return times.length <= PROBE_EVENTS.burst + refills
+  }
+
   #apply({ rule, holds, text, objects }: Check): void {
-    if (this.#omitted.includes(rule)) return
     this.checks.set(rule, (this.checks.get(rule) ?? 0) + 1)
     if (holds) return
     const shown = objects.slice(0, SHOWN_MAX).map((object) => `\n  ${showObject(object)}`)
     this.violations.push(`${rule}: ${text}, at revision ${this.#revision}${shown.join('')}`)
   }
-}
-
-/** A probe that keeps failing raises the count of its Event every few minutes, as with kubelet. */
-function isProbeEvent({ path, object }: StoreChange): boolean {
-  return path.startsWith('events/') && (object as Event | undefined)?.reason === 'Unhealthy'
 }

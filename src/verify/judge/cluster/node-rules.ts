@@ -1,8 +1,9 @@
-import { Node, Pod } from '../../../kube/api/generated/core.ts'
+import { Node, Pod, type Taint } from '../../../kube/api/generated/core.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { tolerates } from '../../../kube/api/objects/taints.ts'
 import { nanoOf } from '../../../kube/api/quantity.ts'
 import { beginsDeletion, sumOf, type Check } from './check.ts'
+import type { ClockSkews } from './clock-skews.ts'
 import type { ClusterHistory, Step } from './history.ts'
 import { disruptionOf } from './pod-facts.ts'
 
@@ -26,24 +27,30 @@ export function* judgeBinding(
 
 /**
  * A pod is evicted for a taint only after its toleration has run out. A stale cache may miss that a
- * taint was lifted, so the time counts from the node's first `NoExecute` taint.
+ * taint was lifted, so the time counts from the node's first `NoExecute` taint. One control
+ * plane decides and another may write the time, so the skew of their clocks since then is slack.
  */
-export function* judgeTaintEviction(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+export function* judgeTaintEviction(
+  step: Step<Pod>,
+  history: ClusterHistory,
+  skews: ClockSkews,
+): Iterable<Check> {
   const pod = step.now
   if (pod === undefined || !beginsDeletion(step)) return
   if (disruptionOf(pod) !== 'DeletionByTaintManager') return
   const node = history.named(Node, pod.spec.nodeName ?? '').at(-1)
   const dueTimes = (node?.versions ?? [])
     .flatMap(({ object }) => object.spec.taints ?? [])
-    .filter(({ effect }) => effect === 'NoExecute')
+    .filter(isNoExecute)
     .map((taint) => {
       const toleration = pod.spec.tolerations?.find((one) => tolerates(one, taint))
       const seconds = toleration === undefined ? 0 : (toleration.tolerationSeconds ?? Infinity)
       return Date.parse(taint.timeAdded ?? pod.metadata.creationTimestamp) + seconds * 1000
     })
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = pod.metadata
-  const holds =
-    Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000 >= Math.min(...dueTimes)
+  const tainted = node?.versions.find(({ object }) => object.spec.taints?.some(isNoExecute))
+  const evictedAt = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000
+  const holds = evictedAt + skews.spreadSince(tainted?.at ?? 0) >= Math.min(...dueTimes)
   const text = 'a pod was evicted for a taint that it still tolerated'
   yield { rule: 'toleration', holds, text, objects: node ? [pod, node.object] : [pod] }
 }
@@ -59,6 +66,10 @@ export function* judgePreemption(step: Step<Pod>, history: ClusterHistory): Iter
   })
   const text = 'a pod was preempted although none had a higher priority'
   yield { rule: 'preemption', holds, text, objects: [pod] }
+}
+
+function isNoExecute({ effect }: Taint): boolean {
+  return effect === 'NoExecute'
 }
 
 function milliOf(quantity: string | undefined): number {

@@ -155,8 +155,14 @@ function crashPlane({ world, cluster, plane, lasts }: ClusterScene): void {
   if (chance(world.random, 0.5)) cluster.reportGone(plane)
 }
 
-function skewClock({ world: { random }, lasts }: ClusterScene, process: KubeProcess): void {
-  lasts(5000, 60_000, process.skewClock(pick(random, [-90_000, -5000, 5000, 90_000])))
+function skewClock({ world, cluster, node, lasts }: ClusterScene, process: KubeProcess): void {
+  const offsetMs = pick(world.random, [-90_000, -5000, 5000, 90_000])
+  const undo = process.skewClock(offsetMs)
+  const noteEnd = process === node ? undefined : cluster.onPlaneSkew(offsetMs)
+  lasts(5000, 60_000, () => {
+    undo()
+    noteEnd?.(world.clock.wallTime())
+  })
 }
 
 function drawWatch({ world: { random }, plane, node }: ClusterScene): {

@@ -50,6 +50,8 @@ export class KubeCluster {
   readonly errors: string[] = []
   /** Is told of the writes of fenced leaders. */
   onLeaderWrite: (write: LeaderWrite) => void = () => {}
+  /** Told that a control plane's clock is stepped. Its result is told when that has ended. */
+  onPlaneSkew: (offsetMs: number) => (toMs: number) => void = () => () => {}
   readonly isFenced: boolean
   readonly #world: World
   readonly #filter: (transport: Transport) => Transport

@@ -70,11 +70,12 @@ class ClusterRun {
   #user: ClientWorld | undefined
 
   constructor(world: World, options: ClusterRunOptions) {
-    this.judge = new ClusterJudge({ hasCommonClock: !options.faults.includes('skewPlaneClock') })
+    this.judge = new ClusterJudge()
     this.#world = world
     this.#options = options
     this.#cluster = new KubeCluster(world, options)
     this.#cluster.onLeaderWrite = (write) => this.judge.seeLeaderWrite(write)
+    this.#cluster.onPlaneSkew = (offsetMs) => this.judge.skews.begin(offsetMs)
     this.faults = new ClusterFaults(world, this.#cluster)
     this.#cluster.addClient('users', (user, host) => {
       this.#user = user

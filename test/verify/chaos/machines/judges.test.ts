@@ -11,10 +11,12 @@ import {
   machineSchedule,
 } from '../../../../src/verify/chaos/machines/schedule.ts'
 
-void t.test('a flush excuses denied requests only on its node, and until the repair', async (t) => {
+void t.test('a flush excuses denied requests only on a node without an agent', async (t) => {
   const machines = ['a']
   const flush: MachineHit = { kind: 'flushFirewall', machines, fromMs: 2000, toMs: 3000, text: '' }
-  const judged = (line: string) => judgePolicy(parseJournal(line, 100_000), [flush]).length
+  const judged = (line: string, opensPolicies = true) =>
+    judgePolicy(parseJournal(line, 100_000), [{ ...flush, opensPolicies }]).length
+  t.equal(judged('102.5 denied vault a', false), 1)
   t.equal(judged('102.5 denied vault a'), 0)
   t.equal(judged('102.5 denied vault b'), 1)
   t.equal(judged('101.5 denied vault a'), 1)
