@@ -5,8 +5,8 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { MUTANTS } from '../dist/test/verify/mutants/mutants.js'
 
-/** One slow step must leave time for others. */
-const STEP_MS = 90_000
+/** Several times what the longest step takes on two busy cores. */
+const HANG_MS = 300_000
 const GRACE_MS = 10_000
 /** The exit status of the simulator and of chaos for a run that judged too little. */
 const INCONCLUSIVE = 3
@@ -34,6 +34,8 @@ const KINDS = [
   (seed) => ({
     args: ['dist/test/verify/mutants/main.js', MUTANTS[seed % MUTANTS.length].name],
     env: {},
+    // Some mutants need minutes of seeds, and the simulator itself finds a seed that hangs.
+    cutAfterMs: 60_000,
   }),
 ]
 
@@ -50,8 +52,12 @@ function stepOf(text, at) {
   return KINDS[(numberOf(text, 'first') + at) % KINDS.length](numberOf(text, at))
 }
 
-/** Runs a step in a process group of its own, which ends when the time is up. */
-async function runStep(root, { args, env }, timeMs) {
+/**
+ * Runs a step in a process group of its own, and resolves with the verdict. A step that does not end
+ * in time fails. Only one with `cutAfterMs` may be cut short, and must then end by that signal.
+ */
+export async function runStep(root, { args, env, cutAfterMs }, hangMs = HANG_MS) {
+  const timeMs = cutAfterMs ?? hangMs
   const child = spawn(process.execPath, args, {
     cwd: root,
     env: { ...process.env, ...env },
@@ -74,15 +80,15 @@ async function runStep(root, { args, env }, timeMs) {
     setTimeout(end, timeMs + 2 * GRACE_MS, 'SIGKILL'),
   ]
   process.on('SIGINT', interrupt).on('SIGTERM', interrupt)
-  const [status] = await once(child, 'exit')
+  const [status, signal] = await once(child, 'exit')
   process.off('SIGINT', interrupt).off('SIGTERM', interrupt)
   for (const timer of timers) clearTimeout(timer)
-  if (isCut) return 'out of time'
+  if (isCut) return cutAfterMs !== undefined && signal === 'SIGTERM' ? 'out of time' : 'FAILED'
   if (status === INCONCLUSIVE) return 'inconclusive'
   return status === 0 ? 'ok' : 'FAILED'
 }
 
-/** Runs steps until the time is up, and resolves with whether none failed. */
+/** Starts steps until the time is up, and resolves with whether none failed. */
 export async function runSample(root, text, minutes) {
   if (text === '' || !(minutes > 0)) throw new Error('usage: --sample TEXT [--minutes N]')
   const end = performance.now() + minutes * 60_000
@@ -93,7 +99,7 @@ export async function runSample(root, text, minutes) {
     const command = [...settings, 'node', ...step.args].map(quoted).join(' ')
     say(`\n-- ${command}`)
     const began = performance.now()
-    const verdict = await runStep(root, step, Math.min(STEP_MS, end - began))
+    const verdict = await runStep(root, step)
     results.push({ verdict, command, seconds: (performance.now() - began) / 1000 })
   }
   say('')

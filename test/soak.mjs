@@ -1,7 +1,7 @@
 // More of what CI checks: fresh seeds, mutants, damage, long chaos and fuzzing.
 //
 //   npm run soak [-- WORD...]                   the parts whose name has all words; all take hours
-//   npm run soak -- --sample TEXT [--minutes N]  small steps chosen by TEXT, for five minutes
+//   npm run soak -- --sample TEXT [--minutes N]  small steps chosen by TEXT, for three minutes
 //
 // Continues after a failure, and exits with 1 at the end.
 import { spawnSync } from 'node:child_process'
@@ -57,7 +57,7 @@ const PARTS = [
 ]
 
 const { values, positionals: words } = parseArgs({
-  options: { sample: { type: 'string' }, minutes: { type: 'string', default: '5' } },
+  options: { sample: { type: 'string' }, minutes: { type: 'string', default: '3' } },
   allowPositionals: true,
 })
 process.env.PATH += `:${root}.cache/bin`
