@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { measureLeaks } from '../../../../src/verify/bench/measure/leaks/leaks.ts'
-import { trendsOf } from '../../../../src/verify/bench/measure/leaks/trends.ts'
+import { findingsOf, PLANTED, trendsOf } from '../../../../src/verify/bench/measure/leaks/trends.ts'
 import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
@@ -12,12 +12,17 @@ t.setTimeout(600_000)
 const skip = (await siteObstacle()) ?? false
 
 void t.test('steady growth counts, and no warm-up, cycle or spike does', async (t) => {
-  const samples = Array.from({ length: 60 }, (_, at) => {
-    const spike = at === 59 ? 900 : 100
-    return { leak: 100 + at, warmUp: Math.min(at, 15), cycle: 100 + (at % 25), spike }
-  })
-  const growths = trendsOf(samples).map(({ growth }) => growth.toFixed(2))
-  t.strictSame(growths, ['0.23', '0.00', '0.00', '0.00'])
+  const samples = Array.from({ length: 60 }, (_, at) => ({
+    leak: 100 + at,
+    leakUnderCycle: 100 + at + 20 * (at % 6),
+    warmUp: Math.min(at, 12),
+    cycle: 100 + (at % 20),
+    unevenTeeth: 100 + (at % 6) * (at < 36 ? 20 : 30),
+    spike: at === 59 ? 900 : 100,
+  }))
+  const planted = samples.map((sample) => ({ ...sample, [PLANTED]: sample.leak }))
+  t.strictSame(findingsOf(trendsOf(planted)), ['leak', 'leakUnderCycle'])
+  t.match(findingsOf(trendsOf(samples)).at(-1), 'the planted leak was not found')
 })
 
 void t.test('one round on one machine reads every figure', { skip }, async (t) => {

@@ -6,8 +6,9 @@ import { Site, siteObstacle } from '../../../chaos/machines/site.ts'
 import type { Measurement } from '../measurement.ts'
 import { churn } from './churn.ts'
 import { gaugesOf, type Gauges } from './gauges.ts'
+import { passLeases, passStore } from './leadership.ts'
 import { leakPage } from './page.ts'
-import { GROWTH_MAX, showGrowth, trendsOf } from './trends.ts'
+import { findingsOf, PLANTED, showGrowth, trendsOf } from './trends.ts'
 
 const PROBE = new URL('probe.js', import.meta.url).href
 /** What is kept for a time depends on the rate of churn, so the rate has a limit. */
@@ -27,7 +28,7 @@ const MEMBER_FLAGS = [
 export interface LeakOptions {
   readonly minutes: number
   readonly machines: number
-  /** The HTML file that gets the drawings. */
+  /** The HTML file that gets the drawings. The readings go beside it, as JSON. */
   readonly page: string
   readonly tell: (progress: string) => void
 }
@@ -41,13 +42,18 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
   const samples: Gauges[] = []
   try {
     await site.install({ machines, preloads: [PROBE], memberFlags: MEMBER_FLAGS, tell })
+    const [api, stores] = await Promise.all([site.api(), site.stores()])
     const began = realClock.now()
     for (let ms = 0; ms < minutes * 60_000;) {
       await sleep(realClock, Math.max(0, samples.length * ROUND_MS - ms))
+      const turn = samples.length % site.members.length
+      await passStore(stores, turn)
+      await passLeases(api, site.members[turn]?.name ?? '')
       samples.push(await runRound(site, samples.length))
       ms = realClock.now() - began
       await mkdir(dirname(page), { recursive: true })
       await writeFile(page, leakPage(trendsOf(samples), samples.length, ms))
+      await writeFile(page.replace(/(\.html)?$/, '.json'), JSON.stringify(samples))
       tell(`round ${samples.length} ended after ${Math.round(ms / 1000)} s`)
     }
   } finally {
@@ -57,8 +63,13 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
   return {
     name: `leaks in ${samples.length} rounds of churn, drawn in ${resolve(page)}`,
     columns: ['figure', 'first half', 'second half', 'growth'],
-    rows: trends.map((trend) => [trend.name, trend.atHalf, trend.atEnd, showGrowth(trend)]),
-    passed: trends.every(({ growth }) => growth <= GROWTH_MAX),
+    rows: trends.map((trend) => [
+      trend.name,
+      trend.atHalf,
+      trend.atEnd,
+      showGrowth(trend) + (trend.name === PLANTED ? ', planted' : ''),
+    ]),
+    passed: findingsOf(trends).length === 0,
   }
 }
 

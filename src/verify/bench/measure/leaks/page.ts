@@ -1,5 +1,5 @@
 import { lane, pageOf, rates } from '../../../chaos/report/timeline-parts.ts'
-import { GROWTH_MAX, showGrowth, type Trend } from './trends.ts'
+import { findingsOf, GROWTH_MAX, showGrowth, type Trend } from './trends.ts'
 
 /** Draws each figure from zero to its maximum, in red if it grew too much. Pure. */
 export function leakPage(trends: readonly Trend[], rounds: number, endMs: number): string {
@@ -12,7 +12,7 @@ export function leakPage(trends: readonly Trend[], rounds: number, endMs: number
   })
   return pageOf({
     title: 'Leaks',
-    findings: { problems: leaks.map(({ name }) => name), inconclusive: [] },
+    findings: { problems: findingsOf(trends), inconclusive: [] },
     facts: { 'Rounds of churn': String(rounds) },
     timeline: { endMs, happenings: [], members: [] },
     lanes,

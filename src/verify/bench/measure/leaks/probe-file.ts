@@ -12,3 +12,6 @@ export interface Reading {
   readonly heapBytes: number
   readonly timers: number
 }
+
+/** The console of this machine gets a planted leak. */
+export const PLANTED_ON = 'machine-1'

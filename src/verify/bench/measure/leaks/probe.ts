@@ -1,12 +1,17 @@
 // Preloaded with `--import` into each Node process of a machine, which then answers `PROBE_SIGNAL`.
 import { renameSync, writeFileSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
-import { PROBE_FILE, PROBE_SIGNAL, type Reading } from './probe-file.ts'
+import { PLANTED_ON, PROBE_FILE, PROBE_SIGNAL, type Reading } from './probe-file.ts'
 
 /** Node lists only the timers that keep a process alive, so the probe keeps its own list. */
 const timers = new Set<NodeJS.Timeout & { readonly _destroyed?: boolean }>()
+
+/** About what a round's objects would take if a map by name kept them. */
+const PLANTED_BYTES = 32 * 1024
+const planted: Uint8Array[] = []
 
 function listed<Start extends object>(start: Start): Start {
   return new Proxy(start, {
@@ -19,6 +24,8 @@ function listed<Start extends object>(start: Start): Start {
 }
 
 function read(): Reading {
+  const isConsole = process.argv.at(-1)?.includes('console') === true
+  if (isConsole && hostname() === PLANTED_ON) planted.push(new Uint8Array(PLANTED_BYTES))
   for (const timer of timers) if (timer['_destroyed'] === true) timers.delete(timer)
   // Not at the start, because V8 rejects the bundle's code cache while a flag is set.
   setFlagsFromString('--expose-gc')
