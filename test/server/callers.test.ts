@@ -157,7 +157,7 @@ const pem = (key: KeyObject): Buffer =>
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
 const ec = (namedCurve: string) => generateKeyPairSync('ec', { namedCurve })
 const author = { username: 'u', authRevision: 7 }
-const ttlMs = 60_000
+const ttlMs = 3_600_000
 
 async function signsAndVerifies(
   t: Test,
@@ -204,11 +204,13 @@ t.test('JWT in each way that etcd has', async (t) => {
     publicKey: pem(rsa.publicKey),
   })
   await t.rejects(reader.sign(author), { message: /verify-only key/ }, 'an empty file is no key')
-  const short = await jwtTokens({ ...jwt('RS256'), ttlMs: 1_000 })
+  let now = 1_000_000
+  const short = await jwtTokens({ ...jwt('RS256'), ttlMs: 1_000 }, () => now)
   const token = await short.sign(author)
   t.strictSame(await short.verify(token), author)
-  // The token's lifetime.
-  await wait(1_100)
+  now += 999
+  t.strictSame(await short.verify(token), author)
+  now += 1
   t.equal(await short.verify(token), undefined, 'its time is over')
 })
 

@@ -42,7 +42,10 @@ interface Verified {
 }
 
 /** etcd's JWT tokens, with the claims `username`, `revision` and `exp`. Rejects unsuitable keys. */
-export async function jwtTokens(options: JwtOptions): Promise<SignedTokens> {
+export async function jwtTokens(
+  options: JwtOptions,
+  now: () => number = Date.now,
+): Promise<SignedTokens> {
   const { method, ttlMs } = options
   // Loaded only when JWT tokens are configured.
   const { jwtVerify, SignJWT } = await import('jose')
@@ -50,7 +53,10 @@ export async function jwtTokens(options: JwtOptions): Promise<SignedTokens> {
   const verified = new Map<string, Verified>()
 
   const verify = async (token: string): Promise<Author | undefined> => {
-    const found = await jwtVerify(token, verifyKey, { algorithms: [method] }).catch(() => undefined)
+    const found = await jwtVerify(token, verifyKey, {
+      algorithms: [method],
+      currentDate: new Date(now()),
+    }).catch(() => undefined)
     if (found === undefined) return undefined
     const { username, revision, exp = Infinity } = found.payload
     if (typeof username !== 'string' || typeof revision !== 'number') return undefined
@@ -67,12 +73,12 @@ export async function jwtTokens(options: JwtOptions): Promise<SignedTokens> {
       }
       return new SignJWT({ username, revision: authRevision })
         .setProtectedHeader({ alg: method, typ: 'JWT' })
-        .setExpirationTime(Math.floor((Date.now() + ttlMs) / 1000))
+        .setExpirationTime(Math.floor((now() + ttlMs) / 1000))
         .sign(signKey)
     },
     verify: (token) => {
       const known = verified.get(token)
-      return known !== undefined && Date.now() < known.endMs ? known.author : verify(token)
+      return known !== undefined && now() < known.endMs ? known.author : verify(token)
     },
   }
 }
