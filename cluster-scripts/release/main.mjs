@@ -38,6 +38,8 @@ for (const filename of process.argv.slice(1)) {
 const here = fileURLToPath(new URL('.', import.meta.url))
 const root = resolve(here, '../..')
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+/** For dpkg, only a tilde makes 0.4.0-dev older than 0.4.0. */
+const debVersion = version.replace('-', '~')
 const architecture = process.platform === 'linux' ? ARCHITECTURES[process.arch] : undefined
 
 function run(cwd, command, ...args) {
@@ -120,7 +122,7 @@ function makeDeb(tree, work, file, compression) {
   cpSync(join(deb, 'usr/lib/keelson/LICENSES'), join(deb, 'usr/share/doc/keelson/copyright'))
   const size = Number.parseInt(run(deb, 'du', '-sk', '.'))
   cpSync(join(here, 'deb'), join(deb, 'DEBIAN'), { recursive: true })
-  const fields = { version, size, architecture }
+  const fields = { version: debVersion, size, architecture }
   const control = readFileSync(join(here, 'deb/control'), 'utf8')
   writeFileSync(
     join(deb, 'DEBIAN/control'),
@@ -133,7 +135,7 @@ function makeDeb(tree, work, file, compression) {
 function release(out, isQuick, work) {
   const name = `keelson-${version}-linux-${process.arch}`
   const tarball = `${name}.tar.gz`
-  const deb = `keelson_${version}_${architecture}.deb`
+  const deb = `keelson_${debVersion}_${architecture}.deb`
   const tree = join(work, name)
   makeTree(tree, work)
   mkdirSync(out, { recursive: true })

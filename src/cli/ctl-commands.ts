@@ -38,6 +38,6 @@ export const CTL_COMMANDS: Readonly<Record<string, Readonly<Record<string, strin
   'Other:': {
     completion: 'print a shell completion script',
     options: 'list the flags that all ctl commands accept',
-    version: 'print the etcdctl version that ctl matches',
+    version: 'print the versions of Keelson and of the etcdctl that it matches',
   },
 }

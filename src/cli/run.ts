@@ -40,6 +40,9 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])
   }
+  if (first === 'version' && args.length === 1) {
+    return (await import('./commands/version.ts')).runVersion()
+  }
   if (first === 'ctl' || isForCtl(args)) {
     return (await import('./commands/ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
   }

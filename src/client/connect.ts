@@ -13,7 +13,7 @@ import { toText, type Bytes } from './keys.ts'
 
 /** TLS settings. Certificates and keys are PEM contents, not file names. */
 export interface TlsOptions {
-  /** The CAs to trust. Default: Node's. */
+  /** The CAs to trust. Default: the system's. */
   readonly ca?: Bytes | undefined
   /** The client's certificate, for a cluster that requires one. */
   readonly cert?: Bytes | undefined

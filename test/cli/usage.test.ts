@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { ClientError } from '../../src/client/index.ts'
 import { completeOwn } from '../../src/cli/commands/complete.ts'
@@ -70,7 +71,7 @@ t.test('help and versions are no errors', async (t) => {
     keelson(t, ['chaos', '--help']),
   ])
   t.same([help.code, versions.code, get.code], [0, 0, 0])
-  t.match(versions.out, /^etcd Version: \d+\.\d+\.\d+\nKeelson Version: \d+\.\d+\.\d+\n$/)
+  t.match(versions.out, /^etcd Version: \d+\.\d+\.\d+\nKeelson Version: \d+\.\d+\.\d+(-dev)?\n$/)
   t.equal(server.out, versions.out)
   const ofCtl = PROGRAM.children.filter(({ hidden }) => hidden !== true).map(({ name }) => name)
   for (const name of ['server', 'up', 'cluster', 'ctl', 'debug', ...ofCtl]) {
@@ -92,6 +93,13 @@ t.test('help may come first', async (t) => {
   t.equal(usages[2], usages[1])
   t.match(usages[3], /^0 Usage: keelson cluster/)
   t.match(usages[4], /^0 Usage: keelson \[options\]/)
+})
+
+t.test("version adds Keelson's own to the lines of etcdctl", async (t) => {
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }
+  const { out: ofCtl } = await keelson(t, ['ctl', 'version'])
+  t.match(ofCtl, /^etcdctl version: 3\S+\nAPI version: 3\S+\n$/)
+  t.equal((await keelson(t, ['version'])).out, `${ofCtl}Keelson version: ${version}\n`)
 })
 
 t.test('flags of etcdctl may stand before its command', async (t) => {

@@ -100,7 +100,7 @@ async function rotateKeys(flags: RotateFlags & Output): Promise<void> {
     console.error(`warning: the Secret ${name} is immutable, so make it anew for a new token`)
   }
   const afterFinish = `Earlier backups hold the old keys, so take a new one.
-To roll a joined machine back to release 0b232e7e, its join line needs --ca-hash ${json.caHash}`
+To roll a joined machine back to Keelson 0.2.0, its join line needs --ca-hash ${json.caHash}`
   console.error(json.finished ? afterFinish : TO_RENEW)
   const done = json.finished ? 'the old keys no longer work' : 'the cluster uses the new keys'
   await show({ json, head: ['done'], rows: [[done]] }, flags.output)

@@ -31,8 +31,10 @@ export function machineCommand(): Command {
 async function listMachines(flags: TokenFlags & Output): Promise<void> {
   const { listMachines: list } = await import('../../run/machine/cluster/list.ts')
   const machines = await list(flags)
-  const head = ['name', 'address', 'role', 'state', 'version'] as const
-  const rows = machines.map((machine) => head.map((key) => printable(machine[key])))
+  const head = ['name', 'address', 'role', 'state', 'version', 'keelson']
+  const rows = machines.map(({ name, address, role, state, version, keelsonVersion }) =>
+    [name, address, role, state, version, keelsonVersion].map((cell) => printable(cell)),
+  )
   await show({ json: { machines }, head, rows }, flags.output)
 }
 

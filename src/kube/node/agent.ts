@@ -18,7 +18,7 @@ import { MIRROR } from '../api/objects/pods.ts'
 import { keyOf } from '../api/objects/resource.ts'
 import type { Labels } from '../api/objects/selectors.ts'
 import { formatQuantity, parseQuantity } from '../api/quantity.ts'
-import { KUBERNETES_VERSION } from '../api/version.ts'
+import { kubeletVersion } from '../api/version.ts'
 import { Informer, type OnChange } from '../client/cache/informer.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { KUBELET_ANNOTATIONS, NodeKeeper, registerNode } from './node-keeper.ts'
@@ -48,6 +48,8 @@ export interface NodeAgentOptions extends NodePodsOptions {
   readonly feeds?: { readonly pods: Feed<Pod>; readonly node: Feed<Node> } | undefined
   /** Absent for a simulated node, which is always healthy. */
   readonly machine?: MachineFacts | undefined
+  /** Absent for a simulated node, which runs no build of its own. */
+  readonly keelsonVersion?: string
   readonly health?: NodeHealth | undefined
   /** Called before any pod runs. Until the Node is registered, `NodePods.node` is a draft. */
   readonly onPods?: ((pods: NodePods) => void) | undefined
@@ -152,7 +154,7 @@ function profileOf(options: NodeAgentOptions): NodeProfile {
     capacity: Object.fromEntries(quantities),
     ...info.declared,
     nodeInfo: {
-      kubeletVersion: KUBERNETES_VERSION,
+      kubeletVersion: kubeletVersion(options.keelsonVersion),
       containerRuntimeVersion: info.version,
       osImage: info.osImage,
       operatingSystem: 'linux',

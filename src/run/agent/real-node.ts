@@ -29,6 +29,7 @@ import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import { configzOf } from './configz.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
+import { KEELSON_VERSION } from '../version.ts'
 import { awaitSocket, describeMachine, podsShare } from './host.ts'
 import { serveShutdown } from './shutdown.ts'
 
@@ -106,6 +107,7 @@ export class RealNode {
       runtime,
       labels: flags.label,
       annotations: { [GATEWAY_DNS]: gatewayDnsFamily(flags) },
+      keelsonVersion: KEELSON_VERSION,
       ...describeMachine(flags, ips, port),
       health: this.#health,
       statusDelayMs: STATUS_DELAY_MS,

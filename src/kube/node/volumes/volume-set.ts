@@ -157,7 +157,7 @@ export class VolumeSet {
     const { name, emptyDir, hostPath, nfs, ephemeral, persistentVolumeClaim } = volume
     const own = join(this.#dirs.disk, 'volumes', name)
     if (emptyDir) {
-      // Release 0b232e7e kept it at `own`. There it stays, so that a rollback finds it too.
+      // Keelson 0.2.0 kept it at `own`. There it stays, so that a rollback finds it too.
       const path = existsSync(own) ? own : volumePath(this.#dirs.disk, 'emptyDir', name)
       await setUpEmptyDir(path, emptyDir, pod, allocatableOf(node()))
       await this.#show(path, 'emptyDir', name)

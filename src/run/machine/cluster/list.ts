@@ -2,6 +2,7 @@
 import type { MemberInfo } from '../../../client/index.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
+import { splitKubeletVersion } from '../../../kube/api/version.ts'
 import { commandClient } from '../discovery.ts'
 import { readMemberRecord } from '../machine-dir.ts'
 import { withOwnStore } from '../membership.ts'
@@ -14,7 +15,10 @@ export interface MachineView {
   readonly address: string
   readonly role: 'member' | 'learner' | 'node'
   readonly state: 'ready' | 'cordoned' | 'not ready' | 'no node'
+  /** The version of Kubernetes that its node reports. */
   readonly version: string
+  /** Empty without a node, and before 0.4.0. */
+  readonly keelsonVersion: string
 }
 
 /** Only a member can ask the store. Elsewhere a Node's label tells its role. */
@@ -38,12 +42,14 @@ function machinesOf(
     const { name, labels = {} } = node.metadata
     const member = members?.find((one) => one.name === name)
     const isLabelled = members === undefined && MEMBER_LABEL in labels
+    const versions = splitKubeletVersion(node.status?.nodeInfo?.kubeletVersion ?? '')
     return {
       name,
       address: node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
       role: member ? roleOf(member) : isLabelled ? 'member' : 'node',
       state: !isReady(node) ? 'not ready' : node.spec.unschedulable ? 'cordoned' : 'ready',
-      version: node.status?.nodeInfo?.kubeletVersion ?? '',
+      version: versions.kubernetes,
+      keelsonVersion: versions.keelson,
     }
   })
   const others = (members ?? [])
@@ -54,6 +60,7 @@ function machinesOf(
       role: roleOf(member),
       state: 'no node',
       version: '',
+      keelsonVersion: '',
     }))
   return [...ofNodes, ...others]
 }
