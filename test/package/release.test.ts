@@ -1,6 +1,13 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { join, resolve } from 'node:path'
 import t from 'tap'
 import { findProgram, runProgram } from '../../src/os/index.ts'
 import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
@@ -114,3 +121,24 @@ for (const [name, packages] of Object.entries(RUNTIMES)) {
 t.test('the .deb asks for a containerd', { skip }, async (t) => {
   await t.rejects(installBeside(temporaryDir(t), BASE), /depends on containerd|dependency problems/)
 })
+
+const VM_ROOT = resolve('.cache/vm/root')
+const INSTALL_IN_VM = `mount -t tmpfs tmpfs "$1"; cd "$1"; mkdir upper work root
+mount -t overlay -o "lowerdir=$0,upperdir=upper,workdir=work" overlay root
+mount -t proc proc root/proc
+cp "$2" root/tmp/keelson.deb
+export DEBIAN_FRONTEND=noninteractive PATH=/usr/sbin:/usr/bin
+chroot root apt-get install -y -qq --no-remove /tmp/keelson.deb >&2
+chroot root sh -c 'keelson --version; restic version'`
+const lacksRoot = process.getuid?.() !== 0 || !existsSync(VM_ROOT)
+
+// `npm run test:vm` is too long for CI. This is the step that a change of the package breaks.
+t.test(
+  "the .deb installs on the virtual machine's disk, which has no mirror",
+  { skip: skip || (lacksRoot && 'it needs root, and .ci/tools vm-root') },
+  async (t) => {
+    const apart = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child']
+    const script = ['sh', '-ec', INSTALL_IN_VM, VM_ROOT, temporaryDir(t), fileOf('.deb')]
+    t.match(await runProgram([...apart, ...script]), /Keelson Version: \d.*\nrestic \d/)
+  },
+)

@@ -1,4 +1,4 @@
-// A machine that a release's `keelson init` set up goes on with today's. 030991b had no `init`.
+// A machine that a release's `keelson init` set up goes on with today's. 0.1.0 had no `init`.
 import { copyFileSync, cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -35,9 +35,9 @@ const FLAGS = [
   '--server-flag=--backup-keys=true',
 ]
 
-const skip = needsRelease('0b232e7e').skip || (await needsNodes()).skip
+const skip = needsRelease('0.2.0').skip || (await needsNodes()).skip
 
-void t.test('0b232e7e: a node, a volume, scheduled backups', { skip }, async (t) => {
+void t.test('0.2.0: a node, a volume, scheduled backups', { skip }, async (t) => {
   const dir = join(temporaryDir(t), 'lan')
   const lan = await Lan.start({ dir, isOffline: true })
   t.teardown(() => lan.stop().then(() => removeLanDir(dir)))
@@ -53,7 +53,7 @@ void t.test('0b232e7e: a node, a volume, scheduled backups', { skip }, async (t)
     return new Program(program, args, { cwd: '/' }).says('objects are ready', PATIENCE_MS)
   }
 
-  await init(mainOf('0b232e7e'))
+  await init(mainOf('0.2.0'))
   const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
   const [, snapshotter] = /^snapshotter = "(\w+)"/m.exec(config) ?? []
   const image = await writeImage(machine.dir)

@@ -64,10 +64,10 @@ async function checkStore(t: Test, old: Up, today: Up): Promise<void> {
   t.strictSame(gone, [], 'up --json has all its fields')
 }
 
-void t.test('030991b: three members, a snapshot', needsRelease('030991b'), async (t) => {
+void t.test('0.1.0: three members, a snapshot', needsRelease('0.1.0'), async (t) => {
   const dir = temporaryDir(t)
   const backup = join(temporaryDir(t), 'backup.db')
-  const old = await up(t, mainOf('030991b'), dir, [])
+  const old = await up(t, mainOf('0.1.0'), dir, [])
   const kubectl = withCopiedKubeconfig(t, dir)
   const written = await writeObjects(kubectl)
   await old.ctl('put', 'plain', 'value')
@@ -82,15 +82,15 @@ void t.test('030991b: three members, a snapshot', needsRelease('030991b'), async
   await checkRestore(t, backup, written)
 })
 
-const skip = needsRelease('0b232e7e').skip || (await needsNodes()).skip
+const skip = needsRelease('0.2.0').skip || (await needsNodes()).skip
 
-void t.test('0b232e7e: a node, an image, a volume, scheduled backups', { skip }, async (t) => {
+void t.test('0.2.0: a node, an image, a volume, scheduled backups', { skip }, async (t) => {
   const dir = temporaryDir(t)
   const backups = temporaryDir(t)
   const scratch = temporaryDir(t)
   const flags = ['--members=1', '--runtime=containerd', '--offline']
   flags.push(`--backup-to=${backups}`, '--backup-schedule=5s', '--backup-keys')
-  const main = mainOf('0b232e7e')
+  const main = mainOf('0.2.0')
   const old = await up(t, main, dir, flags)
   const image = await writeImage(scratch)
   await runProgram([process.execPath, main, 'image', 'load', `--data-dir=${dir}`, image])

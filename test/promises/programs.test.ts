@@ -15,7 +15,7 @@ function snippetsOf(release: Release, endpoint: string): readonly string[] {
   return [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = '']) =>
     code
       .replaceAll(/127\.0\.0\.1:\d+/g, endpoint)
-      // 030991b had no `exports`: its programs import the compiled files.
+      // 0.1.0 had no `exports`: its programs import the compiled files.
       .replaceAll(/'\.\/(src\/.*)\.ts'/g, "'keelson/dist/$1.js'"),
   )
 }
@@ -44,6 +44,8 @@ for (const release of RELEASES) {
   )
 }
 
-void t.test('keelson/kube and keelson/testing, by 0b232e7e', needsRelease('0b232e7e'), (t) =>
-  checkNodeExample(t, newProject(t), join(rootOf('0b232e7e'), 'examples/testing')),
-)
+for (const release of RELEASES.slice(1)) {
+  void t.test(`keelson/kube and keelson/testing, by ${release}`, needsRelease(release), (t) =>
+    checkNodeExample(t, newProject(t), join(rootOf(release), 'examples/testing')),
+  )
+}

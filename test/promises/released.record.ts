@@ -9,19 +9,27 @@ import { mainOf, RELEASES, rootOf, type Release } from './releases.ts'
 
 /** What each release keeps out of its help, apart from the flags of older etcd versions. */
 const HIDDEN: Readonly<Record<Release, Readonly<Record<string, readonly string[]>>>> = {
-  '030991b': { up: ['--objects'] },
-  '0b232e7e': { up: ['--objects'], agent: ['--loopback-load-balancers'] },
+  '0.1.0': { up: ['--objects'] },
+  '0.2.0': { up: ['--objects'], agent: ['--loopback-load-balancers'] },
+  '0.3.0': { up: ['--objects'], agent: ['--loopback-load-balancers'] },
 }
 const OLD_FLAGS: Readonly<Record<Release, string>> = {
-  '030991b': 'dist/src/cli/old-flags.js',
-  '0b232e7e': 'dist/src/cli/flags/old-flags.js',
+  '0.1.0': 'dist/src/cli/old-flags.js',
+  '0.2.0': 'dist/src/cli/flags/old-flags.js',
+  '0.3.0': 'dist/src/run/settings/old-flags.js',
 }
 /** The import paths whose every name is public, and their modules. */
 const PUBLIC: Readonly<Record<Release, Readonly<Record<string, string>>>> = {
-  '030991b': { keelson: 'src/client/index' },
-  '0b232e7e': {
+  '0.1.0': { keelson: 'src/client/index' },
+  '0.2.0': {
     keelson: 'src/client/index',
     'keelson/kube': 'src/kube/operator/index',
+    'keelson/testing': 'src/testing/index',
+    'keelson/proto': 'src/proto/index',
+  },
+  '0.3.0': {
+    keelson: 'src/client/index',
+    'keelson/kube': 'src/kube/sdk/index',
     'keelson/testing': 'src/testing/index',
     'keelson/proto': 'src/proto/index',
   },

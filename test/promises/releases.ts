@@ -3,14 +3,16 @@ import { join, resolve } from 'node:path'
 import type { Test } from 'tap'
 import { startProgram, temporaryDir } from '../cluster/processes.ts'
 
-/** The released commits, the oldest first. `.ci/tools` has the same list. */
-export const RELEASES = ['030991b', '0b232e7e'] as const
+/** The commit of each release, the oldest first. `.ci/tools` has the same list. */
+const COMMITS = { '0.1.0': '030991b', '0.2.0': '0b232e7e', '0.3.0': '6e506e56' }
 
-export type Release = (typeof RELEASES)[number]
+export type Release = keyof typeof COMMITS
+
+export const RELEASES = Object.keys(COMMITS) as readonly Release[]
 
 /** The checkout of a release, which `.ci/tools releases` builds. */
 export function rootOf(release: Release): string {
-  return resolve('.cache/releases', release)
+  return resolve('.cache/releases', COMMITS[release])
 }
 
 /** The program `keelson` of a release. */

@@ -30,6 +30,7 @@ mkdirSync(LOGS, { recursive: true })
 const vm = await Vm.start(t, await gatherFiles(), join(LOGS, 'console.log'))
 t.comment(`booted after ${Math.round(performance.now() / 1000)} s`)
 let stateBefore = ''
+let hasFailed = false
 
 async function gatherFiles(): Promise<string> {
   const files = join(temporaryDir(t), 'files')
@@ -50,15 +51,22 @@ async function gatherFiles(): Promise<string> {
   return files
 }
 
-/** Each step needs those before it, so one that throws ends the test. */
+/** Each step needs those before it, so none runs after one that throws. */
 async function step(name: string, body: (t: Test) => Promise<void>): Promise<void> {
-  let failure: unknown
-  await t.test(name, { timeout: HOUR_MS }, (t) => body(t).catch((error) => void (failure = error)))
-  if (failure === undefined) return
-  t.fail(`${name}: ${errorText(failure)}`, { diagnostic: false })
+  if (hasFailed) return t.comment(`not run: ${name}`)
+  let hasThrown = false
+  await t.test(name, { timeout: HOUR_MS, diagnostic: false }, async (t) => {
+    await body(t).catch((error: unknown) => {
+      hasThrown = true
+      t.comment(errorText(error))
+      t.fail('the step has ended early', { diagnostic: false })
+    })
+  })
+  if (!hasThrown) return
   writeFileSync(join(LOGS, 'journal.log'), await vm.run('journalctl -n 5000').catch(errorText))
   if (process.env['VM_HOLD'] === '1') await wait(HOUR_MS)
-  t.bailout(`the machine's logs are in ${LOGS}`)
+  t.comment(`the machine's logs are in ${LOGS}`)
+  hasFailed = true
 }
 
 /** The friend reaches the Deployment by name, and the policy keeps the stranger out. */

@@ -3,6 +3,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
+import { quote } from '../../../src/base/index.ts'
+import { findProgram } from '../../../src/os/index.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
 import type { Machine } from '../../../src/run/up/lan/machine.ts'
@@ -31,51 +33,86 @@ case $1 in
 esac
 `
 
-/** Otherwise a machine shares /etc with the host. */
-const PREPARE = `mkdir -p /run/systemd/system /run/etc/upper /run/etc/work
-mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work overlay /etc
-mkdir -p /etc/systemd/system`
+/** Shell text that puts a writable copy of a root's folder in place of the machine's. */
+function overlay(root: string, folder: string): string {
+  const layers = `lowerdir=${root}/${folder},upperdir=/run/${folder}/upper,workdir=/run/${folder}/work`
+  return `mkdir -p /run/${folder}/upper /run/${folder}/work
+mount -t overlay -o ${quote(layers)} overlay /${folder}`
+}
+
+/** Shell text after which all programs are those of another root, but for Node and kubectl. */
+function programsOf(root: string): string {
+  const kept = [process.execPath, findProgram('kubectl') ?? '']
+    .filter((path) => path.startsWith('/usr/'))
+    .map((path, at) => ({ path: quote(path), aside: `/run/kept-${at}` }))
+  return [
+    ...kept.map(({ path, aside }) => `touch ${aside}; mount --bind ${path} ${aside}`),
+    '[ ! -d /opt/cni ] || mount -t tmpfs tmpfs /opt/cni',
+    overlay(root, 'usr'),
+    ...kept.map(({ path, aside }) => `install -D /dev/null ${path}; mount --bind ${aside} ${path}`),
+  ].join('\n')
+}
+
+/** Without its own /etc, a machine would write into the host's. */
+function prepareScript(root: string | undefined): string {
+  return `${root === undefined ? '' : programsOf(root)}
+${overlay(root ?? '', 'etc')}
+mkdir -p /run/systemd/system /etc/systemd/system`
+}
 
 export interface Host {
   readonly lan: Lan
   readonly machine: Machine
   readonly kubectl: Kubectl
+  /** The first folder on Keelson's PATH. */
+  readonly bin: string
   /** Resolves with the output, or rejects with the error text. */
   keelson(...args: readonly string[]): Promise<string>
+  /** The same with another build's `main.js`. */
+  keelsonOf(main: string, ...args: readonly string[]): Promise<string>
+  /** Resolves with the output, whatever the exit status. */
+  keelsonOutput(...args: readonly string[]): Promise<string>
   shell(script: string, input?: string): Promise<string>
   log(): string
 }
 
 /**
  * Starts a LAN without a way out, and returns the function that adds a machine to it.
- * `sandboxImage` is for the hosts' own containerd.
+ * `sandboxImage` is for the hosts' own containerd. A machine with a `root` has its programs.
  */
 export async function startHosts(
   t: Test,
   { sandboxImage, privateCidrs = [] }: { sandboxImage?: string; privateCidrs?: string[] } = {},
-): Promise<(name: string) => Promise<Host>> {
+): Promise<(name: string, root?: string) => Promise<Host>> {
   const dir = join(temporaryDir(t), 'lan')
   const lan = await Lan.start({ dir, isOffline: true, privateCidrs })
   t.teardown(() => lan.stop().then(() => removeLanDir(dir)))
   let count = 0
-  return async (name) => {
+  return async (name, root) => {
     const machine = await lan.addMachine({
       name,
       index: ++count,
       sandboxImage,
       services: {},
-      prepare: PREPARE,
+      prepare: prepareScript(root),
     })
     const bin = join(machine.dir, 'bin')
     mkdirSync(bin)
     writeFileSync(join(bin, 'systemctl'), SYSTEMCTL, { mode: 0o755 })
-    const withBin = ['sh', '-c', 'PATH=$0:$PATH exec "$@"', bin, process.execPath, MAIN]
+    const path = root === undefined ? '$PATH' : '/usr/sbin:/usr/bin'
+    const withBin = ['sh', '-c', `PATH=$0:${path} exec "$@"`, bin, process.execPath]
+    const keelsonOf = async (...args: readonly string[]) =>
+      (await machine.run([...withBin, ...args])).trim()
     const kubeconfig = '--kubeconfig=/var/lib/keelson/machine/admin.kubeconfig'
     return {
       lan,
       machine,
+      bin,
       kubectl: kubectlWith(t, [kubeconfig], machine.enter()),
-      keelson: async (...args) => (await machine.run([...withBin, ...args])).trim(),
+      keelson: (...args) => keelsonOf(MAIN, ...args),
+      keelsonOf,
+      keelsonOutput: (...args) =>
+        machine.run(['sh', '-c', '"$@" || :', 'sh', ...withBin, MAIN, ...args]),
       shell: async (script, input) => (await machine.run(['sh', '-ec', script], input)).trim(),
       log: () => readFileSync(join(machine.dir, 'log/keelson.log'), 'utf8'),
     }

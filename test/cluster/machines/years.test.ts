@@ -1,5 +1,5 @@
 // What three machines go through in their years, by the commands of docs/machines.md: an upgrade
-// from 0b232e7e and back, a rotation of the keys, a power cut, a removal, the loss of all, and a
+// from 0.2.0 and back, a rotation of the keys, a power cut, a removal, the loss of all, and a
 // new address.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -90,7 +90,7 @@ function soon(what: string, check: () => Promise<unknown>): Promise<void> {
 /** Runs the release in the foreground, with the host's containerd, which then gets the image. */
 async function startOld(host: Host, args: readonly string[]): Promise<() => Promise<void>> {
   const { machine } = host
-  const line = [...machine.enter(), process.execPath, mainOf('0b232e7e'), ...args, ...OLD_FLAGS]
+  const line = [...machine.enter(), process.execPath, mainOf('0.2.0'), ...args, ...OLD_FLAGS]
   const program = new Program(line[0] ?? '', line.slice(1), { cwd: '/' })
   await program.says('objects are ready', PATIENCE_MS)
   const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
@@ -108,7 +108,7 @@ async function holderOf(address: string, hosts: readonly Host[]): Promise<Host[]
   return hosts.filter((_, at) => lists[at]?.includes(` ${address}/32 `))
 }
 
-const skip = needsRelease('0b232e7e').skip || (await needsNodes()).skip
+const skip = needsRelease('0.2.0').skip || (await needsNodes()).skip
 
 void t.test('three machines', { skip }, async (t) => {
   const addHost = await startHosts(t, { sandboxImage: IMAGE })
@@ -116,7 +116,7 @@ void t.test('three machines', { skip }, async (t) => {
   const desk = await addHost('desk')
   const onLan = (last: number): string => a.machine.ip.replace(/\d+$/, `${last}`)
   const [API, BALANCER] = [onLan(200), onLan(201)]
-  const oldToken = [process.execPath, mainOf('0b232e7e'), 'token', 'create', '--control-plane']
+  const oldToken = [process.execPath, mainOf('0.2.0'), 'token', 'create', '--control-plane']
   const stops = [await startOld(a, ['init', '--server-flag=--addons=*'])]
   const [, ...joinLine] = (await a.machine.run(oldToken)).trim().split(' ')
   for (const host of [b, c]) stops.push(await startOld(host, joinLine))
@@ -129,44 +129,41 @@ void t.test('three machines', { skip }, async (t) => {
   const kubectl = kubectlWith(t, flags.slice(0, 1), desk.machine.enter())
   const joinAgain = joinLine.slice(0, 2).concat(joinLine.slice(4, 7))
 
-  await t.test(
-    'an upgrade from 0b232e7e and a rollback fail no request to a Service',
-    async (t) => {
-      await a.kubectl('create -f -', LOAD)
-      await soon('the load runs', async () => (await a.kubectl('logs load')).includes('served'))
-      const containers = 'get pods -o=jsonpath={..containerID}'
-      const before = await a.kubectl(containers)
-      await stops[0]?.()
-      await a.keelson('init', ...OLD_FLAGS, '--install', `--api-address=${API}`)
-      await a.shell(STOP_SERVICE)
-      stops[0] = await startOld(a, ['init'])
-      const byName = () => a.kubectl('exec load -- timeout 3 wget -qO- web')
-      await soon('a Service answers by name after the rollback', byName)
-      for (const [at, host] of [a, b, c].entries()) {
-        await stops[at]?.()
-        const line = host === a ? ['init'] : joinAgain
-        await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
-        if (host === a) await t.rejects(a.keelson('certificate', 'rotate'), /b: it runs an older/)
-      }
-      const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
-      t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
-      cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
-      t.equal(await kubectl(containers), before, 'the same containers run')
-      const files = 'cat /var/lib/keelson/pods/*/volumes/kubernetes.io~empty-dir/www/index.html'
-      const links = 'ls -L /var/log/containers/web-*_shop_main-*.log | wc -l'
-      await soon("their volumes and logs are at the kubelet's paths", async () => {
-        return (await b.shell(`echo $(${files}; ${links})`)).trim() === 'served 1'
-      })
-      const lines = (await kubectl('logs load')).split('\n')
-      t.same(
-        lines.filter((line) => line !== 'served'),
-        [],
-        `of ${lines.length} requests`,
-      )
-      t.ok(lines.length > 20)
-      await kubectl('delete pod load')
-    },
-  )
+  await t.test('an upgrade from 0.2.0 and a rollback fail no request to a Service', async (t) => {
+    await a.kubectl('create -f -', LOAD)
+    await soon('the load runs', async () => (await a.kubectl('logs load')).includes('served'))
+    const containers = 'get pods -o=jsonpath={..containerID}'
+    const before = await a.kubectl(containers)
+    await stops[0]?.()
+    await a.keelson('init', ...OLD_FLAGS, '--install', `--api-address=${API}`)
+    await a.shell(STOP_SERVICE)
+    stops[0] = await startOld(a, ['init'])
+    const byName = () => a.kubectl('exec load -- timeout 3 wget -qO- web')
+    await soon('a Service answers by name after the rollback', byName)
+    for (const [at, host] of [a, b, c].entries()) {
+      await stops[at]?.()
+      const line = host === a ? ['init'] : joinAgain
+      await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
+      if (host === a) await t.rejects(a.keelson('certificate', 'rotate'), /b: it runs an older/)
+    }
+    const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
+    t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
+    cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
+    t.equal(await kubectl(containers), before, 'the same containers run')
+    const files = 'cat /var/lib/keelson/pods/*/volumes/kubernetes.io~empty-dir/www/index.html'
+    const links = 'ls -L /var/log/containers/web-*_shop_main-*.log | wc -l'
+    await soon("their volumes and logs are at the kubelet's paths", async () => {
+      return (await b.shell(`echo $(${files}; ${links})`)).trim() === 'served 1'
+    })
+    const lines = (await kubectl('logs load')).split('\n')
+    t.same(
+      lines.filter((line) => line !== 'served'),
+      [],
+      `of ${lines.length} requests`,
+    )
+    t.ok(lines.length > 20)
+    await kubectl('delete pod load')
+  })
 
   await t.test('status, member and machine need no flags on a member', async (t) => {
     t.equal((await c.keelson('member', 'list')).split('\n').length, 3)
