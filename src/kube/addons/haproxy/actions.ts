@@ -1,5 +1,6 @@
 import { assert } from '../../../base/index.ts'
 import type { Configuration } from './configuration.ts'
+import { externalAuthLines } from './external-auth.ts'
 import { guardLines } from './guards.ts'
 import type {
   Backend,
@@ -73,9 +74,14 @@ export function forward(
 ): string {
   if (backend.pool === undefined) return respond(config, 500)
   const { host, path, rewrite, guard } = route.action
+  const authServerLines = (pool: Pool): readonly string[] => [
+    'retry-on conn-failure empty-response',
+    ...serverLines(config, pool),
+  ]
   return config.backend(backend.pool.name, [
     ...timingLines(route.action),
     ...guardLines(config, guard),
+    ...(guard?.externalAuth ? externalAuthLines(config, guard.externalAuth, authServerLines) : []),
     ...(rewrite === undefined ? [] : rewriteLines(rewrite)),
     ...headerLines(route),
     ...headerLines(backend),

@@ -22,7 +22,6 @@ const GLOBAL = [
   'fd-hard-limit 16384',
   'tune.ssl.cachesize 2000',
   'tune.http.maxhdr 1000',
-  `tune.maxrewrite ${REWRITE_BYTES / 2}`,
   'ssl-default-bind-options ssl-min-ver TLSv1.2',
 ]
 
@@ -48,7 +47,11 @@ export function pemOf({ certificate, key }: KeyPair): string {
 
 /** Files are named by their content, so a name holds no text of a user. */
 export function fileNameOf(text: string, extension: 'pem' | 'list' | 'lua'): string {
-  return `${createHash('sha256').update(text).digest('hex').slice(0, 24)}.${extension}`
+  return `${hashOf(text)}.${extension}`
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 24)
 }
 
 /** Collects the sections and files of one configuration. Lines must be made of escaped words. */
@@ -59,6 +62,7 @@ export class Configuration {
   readonly #headings = new Set<string>()
   /** For each wanted name, the given names by the text of their sections. */
   readonly #backends = new Map<string, Map<string, string>>()
+  #reservedBytes = 0
 
   /** Adds a section with a heading such as `frontend web`. */
   section(heading: string, lines: readonly string[]): void {
@@ -94,6 +98,22 @@ export class Configuration {
     this.#headings.add(heading)
   }
 
+  /** Adds a frontend for a backend unless it exists, and returns its address. It expects PROXY. */
+  innerFrontend(backend: string): string {
+    // A backend's name may be too long for a socket.
+    const socket = `abns@keelson-${hashOf(backend)}`
+    this.sectionOnce(`frontend to-${backend}`, [
+      `bind ${socket} accept-proxy`,
+      `default_backend ${backend}`,
+    ])
+    return socket
+  }
+
+  /** Keeps at least this much more of each buffer free for headers that rules add. */
+  reserve(bytes: number): void {
+    this.#reservedBytes = Math.max(this.#reservedBytes, bytes)
+  }
+
   /** Adds a list of users unless an equal one exists, and returns its name. */
   userList(lines: readonly string[]): string {
     const name = fileNameOf(lines.join('\n'), 'list')
@@ -116,9 +136,12 @@ export class Configuration {
 
   files(headerKiB: number = HEADER_KIB): ProxyFiles {
     // All headers of a message must fit one buffer.
-    const buffer = `tune.bufsize ${integer(headerKiB * 1024 + REWRITE_BYTES)}`
+    const buffer = [
+      `tune.bufsize ${integer(headerKiB * 1024 + REWRITE_BYTES + this.#reservedBytes)}`,
+      `tune.maxrewrite ${integer(REWRITE_BYTES / 2 + this.#reservedBytes)}`,
+    ]
     const head = [
-      sectionText('global', [buffer, ...this.#global]),
+      sectionText('global', [...buffer, ...this.#global]),
       sectionText('defaults', DEFAULTS),
     ]
     return { [CONFIG_FILE]: [...head, ...this.#sections].join('\n'), ...this.#files }

@@ -1,8 +1,9 @@
 import { assert } from '../../../base/index.ts'
+import { bodyLimitLines } from './body-limit.ts'
 import type { Configuration } from './configuration.ts'
 import type { Guard, Login } from './model.ts'
 import { isHeaderValue, isPasswordHash, isRange } from './syntax.ts'
-import { integer, literal, word } from './words.ts'
+import { literal, word } from './words.ts'
 
 const APR1 = '$apr1$'
 const SHA1 = '{SHA}'
@@ -66,11 +67,10 @@ export function guardLines(config: Configuration, guard: Guard = {}): readonly s
     assert(ranges.every(isRange), 'a range of a model is an address or a CIDR')
     return `{ src -f ${config.file(`#\n${ranges.join('\n')}\n`, 'list')} }`
   }
-  const isLarge = (bytes: number): string => `{ req.hdr_val(content-length) gt ${integer(bytes)} }`
   return [
     ...(deniedRanges ? [`http-request return status 403 if ${isFrom(deniedRanges)}`] : []),
     ...(allowedRanges ? [`http-request return status 403 unless ${isFrom(allowedRanges)}`] : []),
-    ...(bodyBytesMax ? [`http-request return status 413 if ${isLarge(bodyBytesMax)}`] : []),
+    ...(bodyBytesMax ? bodyLimitLines(config, bodyBytesMax) : []),
     ...(login ? loginLines(config, login) : []),
   ]
 }

@@ -25,6 +25,8 @@ export interface HttpListener extends Binding {
   readonly routes: readonly Route[]
   /** Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. */
   readonly isEdge?: boolean | undefined
+  /** Whether it routes the questions of guards whose server is the proxy. At most one does. */
+  readonly servesAuth?: boolean | undefined
   /** Lets a client be silent within a request for an hour, as in a stream of gRPC. */
   readonly hasStreams?: boolean | undefined
 }
@@ -144,9 +146,46 @@ export interface Guard {
   readonly allowedRanges?: readonly string[] | undefined
   readonly deniedRanges?: readonly string[] | undefined
   readonly login?: Login | undefined
-  /** A larger `Content-Length` gets 413. */
+  readonly externalAuth?: ExternalAuth | undefined
+  /** A larger body gets 413. */
   readonly bodyBytesMax?: number | undefined
 }
+
+/**
+ * A server decides on each request by its headers. 2xx admits it, 401 and 403 reach the client, and
+ * any other outcome is 500.
+ */
+export interface ExternalAuth {
+  readonly server: AuthServer
+  readonly method: string
+  readonly path: Template
+  /** They replace the client's headers in the question. Of two with one name, the last counts. */
+  readonly headers: readonly { readonly name: string; readonly value: Template }[]
+  /** The headers that the backend gets from the answer, and never from the client. */
+  readonly passedHeaders: readonly string[]
+  /** The client is redirected there in place of a 401. */
+  readonly signIn?: Template | undefined
+  /** Whether the client gets the answer's cookies also with an error. */
+  readonly alwaysSetsCookies: boolean
+}
+
+/** Pods, a DNS name or IPv4 address, or the routes of the proxy itself. */
+export type AuthServer =
+  | { readonly type: 'pool'; readonly pool: Pool }
+  | {
+      readonly type: 'host'
+      readonly host: string
+      readonly port: number
+      readonly tls?: ClientTls | undefined
+    }
+  | { readonly type: 'proxy' }
+
+/** Literal text, and values of the request. */
+export type Template = readonly (string | { readonly value: RequestValue })[]
+
+/** `authority` is the header Host, and `host` its name alone. `target` is the path and the query. */
+export type RequestValue =
+  'scheme' | 'host' | 'authority' | 'target' | 'escapedTarget' | 'method' | 'client'
 
 /** Basic authentication. The backend does not get the header `Authorization`. */
 export interface Login {

@@ -1,5 +1,6 @@
 import { LONGEST_TIMEOUT_MS, REFUSE_DOT_DOT } from './actions.ts'
 import { Configuration, type ProxyFiles } from './configuration.ts'
+import { OWN_AUTH_SOCKET } from './external-auth.ts'
 import type { HttpListener, Listener, ProxyModel } from './model.ts'
 import { routeLines, sniLines, tcpLines } from './routing.ts'
 import { bindTlsOptions } from './tls.ts'
@@ -64,10 +65,11 @@ function bindLine(config: Configuration, listener: Listener): string {
 }
 
 function httpLines(config: Configuration, listener: HttpListener): readonly string[] {
-  const { port, tls, routes, isEdge = false, hasStreams = false } = listener
+  const { port, tls, routes, isEdge = false, hasStreams = false, servesAuth = false } = listener
   const scheme = tls === undefined ? 'http' : 'https'
   const lines = [
     ...(hasStreams ? ['timeout client 1h'] : []),
+    ...(servesAuth ? [`bind ${OWN_AUTH_SOCKET} accept-proxy`] : []),
     ...(isEdge ? edgeLines(scheme) : []),
     ...(tls?.clientCa === undefined ? handOverLines(config, port) : []),
     ...routeLines(config, routes, scheme),

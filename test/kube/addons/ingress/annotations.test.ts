@@ -1,5 +1,10 @@
-import { createServer } from 'node:http'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer, request, type IncomingMessage, type RequestListener } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
 import { createServer as createSecureServer } from 'node:https'
+import type { Socket } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { isPattern } from '../../../../src/kube/addons/haproxy/syntax.ts'
 import { ingresses } from '../../../../src/kube/addons/ingress/ingresses/controller.ts'
@@ -64,16 +69,63 @@ function secret(key: string, values: Record<string, string>): Secret {
   return stored(Secret, { metadata: metadataOf(key), data: Object.fromEntries(entries) })
 }
 
-async function serve(t: Test, objects: readonly KubeObject[]) {
+async function serve(t: Test, objects: readonly KubeObject[], edit = (config: string) => config) {
   const [plain = 0, secure = 0, status = 0] = await freePorts(3)
   const plan = planOf(ingresses, [CLASS, ...objects, ...(await echoServices(t, 'a'))])
-  await startProxy(t, moved(filesOf(plan), { 80: plain, 443: secure, [STATUS_PORT]: status }))
+  const files = moved(filesOf(plan), { 80: plain, 443: secure, [STATUS_PORT]: status })
+  await startProxy(t, { ...files, 'haproxy.cfg': edit(files['haproxy.cfg'] ?? '') })
   const send = (name: string, path = '/', options: Parameters<typeof ask>[2] = {}) => {
     const headers = Object.assign({ host: `${name}.test` }, options.headers)
     return ask(options.ca === undefined ? plain : secure, path, { ...options, headers })
   }
   const get = (...args: Parameters<typeof send>) => outcomeOf(send(...args))
-  return { plan, send, get }
+  return { plan, send, get, port: plain }
+}
+
+/** Sends a body without Content-Length in pieces. Resolves with the answer, or else its status. */
+async function upload(port: number, name: string, pieces: readonly number[]): Promise<string> {
+  const headers = { host: `${name}.test`, cookie: 'user=large' }
+  const sent = request({ host: '127.0.0.1', port, method: 'PUT', headers, agent: false })
+  // The proxy may close the connection while the rest is on its way.
+  sent.on('error', () => {})
+  for (const bytes of pieces) sent.write(Buffer.alloc(bytes))
+  const [response] = (await once(sent.end(), 'response')) as [IncomingMessage]
+  return response.statusCode === 200 ? String(await buffer(response)) : String(response.statusCode)
+}
+
+async function uploadInHttp2(port: number, name: string, bytes: number): Promise<unknown> {
+  const session = connectHttp2(`http://127.0.0.1:${port}`)
+  const stream = session.request({ ':method': 'PUT', ':authority': `${name}.test` })
+  stream.on('error', () => {})
+  const [headers] = (await once(stream.end(Buffer.alloc(bytes)), 'response')) as [object]
+  session.destroy()
+  return Reflect.get(headers, ':status')
+}
+
+/** Answers with the size of each body, and records it if the body arrives whole. */
+function measuring(sizes: number[]): RequestListener {
+  return (received, response) => {
+    buffer(received).then(
+      ({ length }) => {
+        sizes.push(length)
+        response.end(`${length} bytes`)
+      },
+      () => response.destroy(),
+    )
+  }
+}
+
+/** A DNS server by which every name has the address 127.0.0.1. Resolves with its port. */
+async function serveDns(t: Test): Promise<number> {
+  const socket = createSocket('udp4', (query, { port, address }) => {
+    const question = query.subarray(12, query.indexOf(0, 12) + 5)
+    const head = Buffer.from([...query.subarray(0, 2), 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0])
+    const record = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 30, 0, 4, 127, 0, 0, 1])
+    socket.send(Buffer.concat([head, question, record]), port, address)
+  })
+  await once(socket.bind(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void socket.close())
+  return socket.address().port
 }
 
 void t.test('redirects', NEEDS_PROXY, async (t) => {
@@ -219,10 +271,172 @@ void t.test('source ranges and passwords', NEEDS_PROXY, async (t) => {
   t.equal(wokenBy(ingresses, undefined, users, [login]).length, 1)
 })
 
+void t.test('auth-url', NEEDS_PROXY, async (t) => {
+  const questions: IncomingMessage[] = []
+  const judge: RequestListener = (question, response) => {
+    questions.push(question)
+    const user = /user=(\w+)/.exec(question.headers.cookie ?? '')?.[1]
+    if (user === 'crash') return void response.destroy()
+    const status = user === undefined ? 401 : Number(user) || 202
+    response.writeHead(status, {
+      'x-user': user === 'large' ? 'x'.repeat(8000) : (user ?? ''),
+      'x-private': 'private',
+      'set-cookie': ['a=1', 'b=2'],
+      'www-authenticate': 'Bearer realm="shop"',
+    })
+    response.end('verdict')
+  }
+  const { server } = await makeCertificates()
+  const pool = await listenAsPool(t, 'judge', createServer(judge))
+  const secure = await listenAsPool(t, 'secure', createSecureServer(server, judge))
+  const dnsPort = await serveDns(t)
+  const URL = { 'auth-url': 'http://judge.auth.svc.cluster.local/check?for=$host' }
+  const HEADERS = { ...URL, 'auth-response-headers': 'X-User, X-Groups' }
+  const hostile = `'"%[src]#\\{}`
+  const closed = {
+    scheme: { 'auth-url': 'ftp://judge.auth.svc/' },
+    variable: { 'auth-url': 'http://judge.auth.svc/$cookie_a' },
+    lines: { 'auth-url': 'http://judge.auth.svc/\n  http-request allow' },
+    absent: { 'auth-url': 'http://none.auth.svc/' },
+    method: { ...URL, 'auth-method': 'GET /' },
+    framing: { ...URL, 'auth-response-headers': 'Content-Length' },
+    snippet: { ...URL, 'auth-snippet': 'return 403;' },
+  }
+  const shop = ingress('shop', HEADERS)
+  const [service, slice] = serviceOf('auth/judge', pool) as [KubeObject, KubeObject]
+  const { plan, send, get, port } = await serve(
+    t,
+    [
+      service,
+      slice,
+      ...serviceOf('judge', pool),
+      ...serviceOf('sizes', await listenAsPool(t, 'sizes', createServer(measuring([])))),
+      shop,
+      ingress('upload', HEADERS, '/', 'sizes'),
+      ingress('part', {}),
+      ingress('part.admin', URL, '/admin'),
+      ingress('own', {
+        'auth-url': 'https://$host/oauth2/auth',
+        'auth-signin': 'https://$host/oauth2/start?rd=$escaped_request_uri',
+      }),
+      ingress('own.oauth2', { 'allowlist-source-range': '127.0.0.1' }, '/oauth2', 'judge'),
+      ingress('loop', { 'auth-url': 'http://$host/auth' }),
+      ingress('post', {
+        ...URL,
+        'auth-method': 'POST',
+        'auth-signin': `https://login.test/${hostile}`,
+        'auth-request-redirect': hostile,
+        'auth-snippet': 'proxy_set_header X-Forwarded-Method $request_method;\n',
+      }),
+      ingress('named', { 'auth-url': `https://sso.test:${secure.servers[0]?.port}` }),
+      ingress('address', { 'auth-url': `http://127.0.0.1:${pool.servers[0]?.port}/ip` }),
+      ...Object.entries(closed).map(([name, values]) => ingress(name, values)),
+    ],
+    (config) => config.replace('parse-resolv-conf', `nameserver test 127.0.0.1:${dnsPort}`),
+  )
+  const as = (user: string) => ({ headers: { cookie: `user=${user}` } })
+
+  const forged = { 'x-user': 'root', x_user: 'root', 'x-groups': 'all', 'x-original-url': '/' }
+  const admitted = await send('shop', '/cart?id=1', {
+    method: 'DELETE',
+    headers: { cookie: 'user=ann', ...forged },
+  })
+  t.has(admitted, { body: 'a /cart?id=1', headers: { 'set-cookie': ['a=1', 'b=2'] } })
+  const names = ['x-user', 'x_user', 'x-groups', 'x-private', 'x-sent-from']
+  t.same(
+    names.flatMap((name) => admitted.received[name] ?? []),
+    ['ann'],
+  )
+  t.has(questions.at(-1), {
+    method: 'GET',
+    url: '/check?for=shop.test',
+    headers: {
+      host: 'judge.auth.svc.cluster.local',
+      'x-original-url': 'http://shop.test/cart?id=1',
+      'x-original-method': 'DELETE',
+      'x-auth-request-redirect': '/cart?id=1',
+      'x-real-ip': '127.0.0.1',
+    },
+  })
+  t.has(await send('shop'), { status: 401, headers: { 'www-authenticate': 'Bearer realm="shop"' } })
+  for (const [user, expected] of Object.entries({ 403: 403, 302: 500, 404: 500, crash: 500 })) {
+    t.equal((await send('shop', '/', as(user))).status, expected, user)
+  }
+  t.equal(await upload(port, 'upload', [300_000]), '300000 bytes', 'a large header and a body')
+  t.same([await get('part'), await get('part', '/%61dmin')], ['a /', '401'])
+
+  t.has(await send('own', '/a?b=c'), {
+    status: 302,
+    headers: { location: 'https://own.test/oauth2/start?rd=%2Fa%3Fb%3Dc' },
+  })
+  t.equal(await get('own', '/a', as('ann')), 'a /a')
+  t.has(questions.at(-1), { url: '/oauth2/auth', headers: { host: 'own.test' } })
+  t.equal(await get('loop'), '500')
+
+  t.has((await send('post', '/a')).headers, {
+    location: `https://login.test/${hostile}?rd=http://post.test%2Fa`,
+    'set-cookie': ['a=1', 'b=2'],
+  })
+  t.has(questions.at(-1), {
+    method: 'POST',
+    headers: { 'x-forwarded-method': 'GET', 'x-auth-request-redirect': hostile },
+  })
+  for (const name of ['named', 'address']) {
+    t.same([await get(name), await get(name, '/', as('ann'))], ['401', 'a /'], name)
+  }
+  t.has(questions.at(-3), { url: '/', socket: { servername: 'sso.test' } })
+
+  const events = eventsOf(plan)
+  t.equal(events.length, Object.keys(closed).length)
+  for (const name of Object.keys(closed)) {
+    t.equal(await get(name, '/', as('ann')), '503', name)
+    t.match(events.join('\n'), new RegExp(`^${name} InvalidAnnotation: .*auth-.*503$`, 'm'))
+  }
+  t.equal(wokenBy(ingresses, undefined, slice, [shop]).length, 1)
+})
+
+void t.test('a guard of another controller closes its Ingress', NEEDS_PROXY, async (t) => {
+  const NGINX = 'nginx.ingress.kubernetes.io'
+  const table = [
+    [`${NGINX}/auth-tls-secret`, 'default/ca', '503'],
+    [`${NGINX}/auth-proxy-set-headers`, 'groups', '503'],
+    [`${NGINX}/server-snippet`, 'location /admin { deny all; }', '503'],
+    [`${NGINX}/configuration-snippet`, 'add_header A "#"; deny all;', '503'],
+    ['ingress.kubernetes.io/whitelist-source-range', '10.0.0.0/8', '503'],
+    ['traefik.ingress.kubernetes.io/router.middlewares', 'default-auth@kubernetescrd', '503'],
+    ['alb.ingress.kubernetes.io/auth-type', 'oidc', '503'],
+    ['haproxy.org/allow-list', '10.0.0.0/8', '503'],
+    ['konghq.com/plugins', 'key-auth', '503'],
+    ['nginx.org/basic-auth-secret', 'users', '503'],
+    [`${NGINX}/configuration-snippet`, '# deny\nmore_set_headers "A: b; deny";\n', 'a /'],
+    [`${NGINX}/auth-cache-key`, '$remote_user', 'a /'],
+    ['alb.ingress.kubernetes.io/auth-type', 'none', 'a /'],
+  ] as const
+  const objects = table.map(([key, value], at) => {
+    const one = ingress(`g${at}`, {})
+    return { ...one, metadata: { ...one.metadata, annotations: { [key]: value } } }
+  })
+  const { plan, get } = await serve(t, objects)
+  for (const [at, [key, , expected]] of table.entries()) {
+    t.equal(await get(`g${at}`), expected, key)
+    const events = eventsOf(plan).filter((event) => event.startsWith(`g${at} `))
+    const isClosed = expected === '503'
+    t.match(events, [isClosed ? `InvalidAnnotation: ${key} may keep clients out` : 'Ignored'])
+  }
+})
+
 void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY, async (t) => {
   const { server } = await makeCertificates()
   const many = Object.fromEntries(Array.from({ length: 10 }, (_, at) => [`other-${at}`, '']))
-  const { plan, get } = await serve(t, [
+  const sizes: number[] = []
+  const measurer = createServer(measuring(sizes)).on('upgrade', (_, socket) => {
+    socket.write('HTTP/1.1 101 Switching\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\n')
+    socket.pipe(socket)
+  })
+  const { plan, get, port } = await serve(t, [
+    ...serviceOf('sizes', await listenAsPool(t, 'sizes', measurer)),
+    ingress('kilo', { 'proxy-body-size': '1k' }, '/', 'sizes'),
+    ingress('mega', { 'proxy-body-size': '1m' }, '/', 'sizes'),
     ...serviceOf('silent', await listenAsPool(t, 'silent', createServer())),
     ...serviceOf('tls', await listenAsPool(t, 'tls', createSecureServer(server, echo('tls')))),
     ingress('small', { 'proxy-body-size': '1k' }),
@@ -235,6 +449,20 @@ void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY,
   t.equal(await get('small', '/', sized(1024)), 'a /')
   t.equal(await get('small', '/', sized(1025)), '413')
   t.equal(await get('any', '/', sized(1e9)), 'a /')
+  t.equal(await upload(port, 'kilo', [1000, 24]), '1024 bytes')
+  t.equal(await upload(port, 'kilo', [1000, 25]), '413')
+  t.equal(await upload(port, 'mega', [2 ** 19, 2 ** 19]), '1048576 bytes')
+  t.equal(await upload(port, 'mega', [2 ** 19, 2 ** 19, 1]), '413')
+  t.equal(await uploadInHttp2(port, 'mega', 2 ** 20), 200)
+  t.equal(await uploadInHttp2(port, 'mega', 2 ** 20 + 1), 413)
+  t.same(sizes, [1024, 2 ** 20, 2 ** 20], 'the backend never gets a larger body whole')
+  const headers = { host: 'kilo.test', connection: 'upgrade', upgrade: 'echo' }
+  const opening = request({ host: '127.0.0.1', port, headers, agent: false }).end()
+  const [, socket] = (await once(opening, 'upgrade')) as [unknown, Socket]
+  socket.write(Buffer.alloc(5000))
+  let echoed = 0
+  for await (const piece of socket) if ((echoed += (piece as Buffer).length) === 5000) break
+  t.equal(echoed, 5000, 'an upgraded connection has no limit')
   t.equal(await get('slow'), '504')
   t.match(filesOf(plan)['haproxy.cfg'], 'timeout server 1000ms\n  timeout connect 7000ms')
   t.equal(await get('tls'), 'tls /')

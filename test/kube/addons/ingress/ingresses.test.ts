@@ -199,11 +199,11 @@ void t.test("an older Ingress cannot be changed to take a newer one's host", asy
 })
 
 void t.test('what an Ingress asks of other controllers gets a warning', async (t) => {
-  const annotations = { 'nginx.ingress.kubernetes.io/auth-url': 'basic', 'helm.sh/hook': 'x' }
+  const annotations = { 'nginx.ingress.kubernetes.io/affinity': 'cookie', 'helm.sh/hook': 'x' }
   const rules = [rule('a.test', '/*', 'a', 'ImplementationSpecific')]
   const chart = stored(Ingress, { metadata: { ...WEB.metadata, annotations }, spec: { rules } })
   t.match(eventsOf(plan([chart, ...serviceOf('a')])), [
-    /^web IgnoredAnnotations: .*: nginx.ingress.kubernetes.io.auth-url$/,
+    /^web IgnoredAnnotations: .*: nginx.ingress.kubernetes.io.affinity$/,
     'web LiteralPath: "/*" is matched as a literal prefix',
   ])
 })

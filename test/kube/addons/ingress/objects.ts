@@ -98,7 +98,7 @@ export function moved(
   ports: Readonly<Record<Listener['port'], number>>,
 ): ProxyFiles {
   const config = files['haproxy.cfg']?.replace(
-    /(?:0\.0\.0\.0:|keelson-proxy-)(\d+)/g,
+    /(?:@0\.0\.0\.0:|keelson-proxy-)(\d+)/g,
     (all, port: string) =>
       all.replace('0.0.0.0', '127.0.0.1').replace(/\d+$/, String(ports[Number(port)])),
   )

@@ -1,41 +1,23 @@
 // The annotations of ingress-nginx that Keelson carries out.
 import type { Ingress } from '../../../api/generated/networking.ts'
+import type { ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { quoted } from '../../gateway-api/unsupported.ts'
 import type { Forward, Guard, Pool, Relocate } from '../../haproxy/model.ts'
 import { isRange, isRewriteTarget } from '../../haproxy/syntax.ts'
+import {
+  AnnotationReader,
+  booleanOf,
+  isCarriedOut,
+  PREFIX,
+  type AnnotationName,
+} from './annotation-reader.ts'
+import { externalAuthOf, serviceInAuthUrl } from './auth-url.ts'
 import { loginOf } from './login.ts'
-
-const PREFIX = 'nginx.ingress.kubernetes.io/'
-
-const NAMES = [
-  'allowlist-source-range',
-  'app-root',
-  'auth-realm',
-  'auth-secret',
-  'auth-secret-type',
-  'auth-type',
-  'backend-protocol',
-  'denylist-source-range',
-  'force-ssl-redirect',
-  'permanent-redirect',
-  'permanent-redirect-code',
-  'proxy-body-size',
-  'proxy-connect-timeout',
-  'proxy-read-timeout',
-  'proxy-send-timeout',
-  'rewrite-target',
-  'ssl-redirect',
-  'temporal-redirect',
-  'temporal-redirect-code',
-  'use-regex',
-  'whitelist-source-range',
-] as const
-type Name = (typeof NAMES)[number]
+import { isGuardAnnotation } from './missing-guards.ts'
 
 /** What the annotations ask for all paths of an Ingress. */
 export interface Annotated {
-  /** A guard or the rewrite is wrong, so serving the paths could expose too much. */
+  /** A guard is missing, or it or the rewrite is wrong, so serving the paths could expose too much. */
   readonly isClosed: boolean
   readonly toHttps: 'always' | 'withCertificate' | undefined
   readonly redirect: Relocate | undefined
@@ -59,21 +41,25 @@ const REQUEST_URI = '$request_uri'
 /** What a Location may hold. To nginx, `$` starts a variable. */
 const LOCATION = /^[!-#%-[\]-~]{1,2048}$/
 
-/** Whether an annotation is one of those that Keelson carries out. */
-export function isCarriedOut(key: string): boolean {
-  return NAMES.some((name) => key === PREFIX + name)
-}
-
 /** The name of the Secret with an Ingress's passwords, if it names one. */
 export function authSecretOf({ metadata }: Ingress): string | undefined {
   return metadata.annotations?.[`${PREFIX}auth-secret`]?.trim().split('/').at(-1)
 }
 
+/** The Service that decides on an Ingress's requests, if it names one. */
+export function authServiceOf({ metadata }: Ingress): ObjectName | undefined {
+  return serviceInAuthUrl(metadata.annotations?.[`${PREFIX}auth-url`]?.trim() ?? '')
+}
+
 /** Reads the annotations of an Ingress. */
 export function readAnnotations(view: View, ingress: Ingress): Annotated {
-  const reader = new Reader(ingress)
-  const flag = (name: Name) => reader.read(name, 'true or false', booleanOf)
-  const milliseconds = (name: Name) =>
+  const reader = new AnnotationReader(ingress)
+  for (const [key, value] of Object.entries(ingress.metadata.annotations ?? {})) {
+    if (isCarriedOut(key) || !isGuardAnnotation(key, value)) continue
+    reader.close(`${key} may keep clients out, and Keelson does not carry it out`)
+  }
+  const flag = (name: AnnotationName) => reader.read(name, 'true or false', booleanOf)
+  const milliseconds = (name: AnnotationName) =>
     reader.read(name, 'a number of seconds', (text) =>
       /^[1-9]\d{0,5}$/.test(text) ? Number(text) * 1000 : undefined,
     )
@@ -104,51 +90,8 @@ export function readAnnotations(view: View, ingress: Ingress): Annotated {
   return { ...annotated, isClosed: reader.isClosed, problems: reader.problems }
 }
 
-/** Reads values, and collects what is wrong with them. */
-class Reader {
-  readonly problems: string[] = []
-  isClosed = false
-  readonly #annotations: Ingress['metadata']['annotations']
-
-  constructor({ metadata }: Ingress) {
-    this.#annotations = metadata.annotations
-  }
-
-  text(name: Name): string | undefined {
-    return this.#annotations?.[PREFIX + name]?.trim()
-  }
-
-  /** A wrong value counts as none. */
-  read<Value>(name: Name, what: string, parse: (text: string) => Value | undefined) {
-    return this.#parse(name, what, parse, (problem) => this.problems.push(problem))
-  }
-
-  /** A wrong value closes the Ingress. */
-  demand<Value>(name: Name, what: string, parse: (text: string) => Value | undefined) {
-    return this.#parse(name, what, parse, (problem) => this.close(problem))
-  }
-
-  close(problem: string): void {
-    this.isClosed = true
-    this.problems.push(`${problem}; all requests get 503`)
-  }
-
-  #parse<Value>(
-    name: Name,
-    what: string,
-    parse: (text: string) => Value | undefined,
-    report: (problem: string) => void,
-  ): Value | undefined {
-    const text = this.text(name)
-    if (text === undefined) return undefined
-    const value = parse(text)
-    if (value === undefined) report(`${PREFIX}${name} must be ${what}, not ${quoted(text)}`)
-    return value
-  }
-}
-
-function guardOf(view: View, { metadata }: Ingress, reader: Reader): Guard {
-  const ranges = (name: Name) =>
+function guardOf(view: View, { metadata }: Ingress, reader: AnnotationReader): Guard {
+  const ranges = (name: AnnotationName) =>
     reader.demand(name, 'IP addresses or CIDRs with commas between them', (text) => {
       const all = text.split(',').map((one) => one.trim())
       return all.every(isRange) ? all : undefined
@@ -169,11 +112,12 @@ function guardOf(view: View, { metadata }: Ingress, reader: Reader): Guard {
     deniedRanges: ranges('denylist-source-range'),
     bodyBytesMax: reader.text('proxy-body-size') === undefined ? undefined : (size ?? MIB),
     login,
+    externalAuth: externalAuthOf(view, metadata.namespace, reader),
   }
 }
 
 function redirectOf(
-  reader: Reader,
+  reader: AnnotationReader,
   kind: 'temporal' | 'permanent',
   usual: number,
 ): Relocate | undefined {
@@ -187,12 +131,6 @@ function redirectOf(
     if (!/^https?:\/\/[^/]/.test(url) || !LOCATION.test(url)) return undefined
     return { type: 'relocate', status: status ?? usual, url, addsRequest }
   })
-}
-
-/** The spellings that Go takes. */
-function booleanOf(text: string): boolean | undefined {
-  if (/^(1|t|T|true|True|TRUE)$/.test(text)) return true
-  return /^(0|f|F|false|False|FALSE)$/.test(text) ? false : undefined
 }
 
 function bytesOf(text: string): number | undefined {

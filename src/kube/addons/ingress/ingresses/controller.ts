@@ -40,7 +40,7 @@ import {
 } from '../proxy-objects.ts'
 import { headerLimitOf, isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
-import { authSecretOf } from './annotations.ts'
+import { authSecretOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { IngressTranslation } from './translation.ts'
 
@@ -49,13 +49,14 @@ const PROXY = 'keelson-ingress'
 
 const BY_SERVICE: Index<Ingress> = {
   resource: Ingress,
-  termsOf: ({ metadata: { namespace }, spec }) =>
-    [
-      spec.defaultBackend,
-      ...(spec.rules ?? []).flatMap(({ http }) => http?.paths.map(({ backend }) => backend)),
-    ]
+  termsOf: (one) => {
+    const { namespace } = one.metadata
+    const paths = (one.spec.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+    const backends = [one.spec.defaultBackend, ...paths.map(({ backend }) => backend)]
       .flatMap((backend) => backend?.service?.name ?? [])
-      .map((name) => keyOf({ namespace, name })),
+      .map((name) => ({ namespace, name }))
+    return [authServiceOf(one) ?? [], backends].flat().map(keyOf)
+  },
 }
 
 const BY_SECRET: Index<Ingress> = {

@@ -1,11 +1,9 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
 import { warning, type Notice } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
-import { isCarriedOut } from './annotations.ts'
+import { isCarriedOut } from './annotation-reader.ts'
+import { isForeignAnnotation, isGuardAnnotation } from './missing-guards.ts'
 
-/** The annotations of ingress-nginx, Traefik, AWS and others. Some demand a password. */
-const FOREIGN_ANNOTATION =
-  /^(([\w-]+\.)?ingress\.kubernetes\.io|nginx\.org|haproxy\.org|konghq\.com)\//
 /** Other controllers read such a path as a glob or a regular expression. */
 const PATTERN = /[*(|$]/
 /** The message of an Event has room for about this many. */
@@ -13,8 +11,10 @@ const NAMES_PER_EVENT = 8
 
 /** Warns of what an Ingress asks of other controllers, as those of Helm charts often do. */
 export function foreignFeaturesOf(about: Ingress, hasPatterns: boolean): readonly Notice[] {
-  const names = Object.keys(about.metadata.annotations ?? {})
-    .filter((name) => FOREIGN_ANNOTATION.test(name) && !isCarriedOut(name))
+  const names = Object.entries(about.metadata.annotations ?? {})
+    .filter(([name]) => isForeignAnnotation(name) && !isCarriedOut(name))
+    .filter(([name, value]) => !isGuardAnnotation(name, value))
+    .map(([name]) => name)
     .toSorted()
   const pattern = about.spec.rules
     ?.flatMap(({ http }) => http?.paths ?? [])

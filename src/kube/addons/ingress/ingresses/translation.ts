@@ -25,6 +25,7 @@ export class IngressTranslation {
   /** Whether a guard needs the addresses of clients. */
   checksSources = false
   #hasStreams = false
+  #servesAuth = false
   readonly #view: View
   readonly #lastGood: LastGood
   readonly #sharesHosts: boolean
@@ -104,9 +105,11 @@ export class IngressTranslation {
       [host, host.replace(/^[^.]+/, '*'), ''].some((name) => secured.has(name))
     const edge = { protocol: 'http', isEdge: true, hasStreams: this.#hasStreams } as const
     const plain = { ...edge, port: 80, routes: routesOf(entries, hasCertificate) }
-    return certificates.length > 0
-      ? [plain, { ...edge, port: 443, routes: routesOf(entries), tls: { certificates } }]
-      : [plain]
+    // The listener with TLS has the same routes, but redirects none of them to HTTPS.
+    const servesAuth = this.#servesAuth
+    if (certificates.length === 0) return [{ ...plain, servesAuth }]
+    const secure = { ...edge, port: 443, routes: routesOf(entries), tls: { certificates } }
+    return [plain, { ...secure, servesAuth }]
   }
 
   #claim(ingress: Ingress, host: string): boolean {
@@ -173,13 +176,14 @@ export class IngressTranslation {
       typeof found === 'string'
         ? UNAVAILABLE
         : fromEdge(this.#view, namespace, { ...found, ...protocol }, true)
-    const { allowedRanges, deniedRanges, login } = forward.guard ?? {}
+    const { allowedRanges, deniedRanges, login, externalAuth } = forward.guard ?? {}
     this.checksSources ||= (allowedRanges ?? deniedRanges) !== undefined
+    this.#servesAuth ||= externalAuth?.server.type === 'proxy'
     this.#hasStreams ||= protocol?.isHttp2 === true
     return {
       action: { type: 'forward', backends: [{ weight: 1, pool }], rewrite, ...forward },
       toHttps,
-      isGuarded: (allowedRanges ?? deniedRanges ?? login) !== undefined,
+      isGuarded: (allowedRanges ?? deniedRanges ?? login ?? externalAuth) !== undefined,
     }
   }
 
