@@ -29,7 +29,12 @@ export function hasContent(dir: string): boolean {
  * directory `..VERSION`, `..data` links to the current one, and each name links into `..data`.
  * The calls are synchronous because the directory is in memory.
  */
-export function writeContent(dir: string, content: Content, version: string): void {
+export function writeContent(
+  dir: string,
+  content: Content,
+  version: string,
+  fsGroup?: number,
+): void {
   const names = new Set([...content.keys()].map((path) => path.split('/')[0] ?? path))
   let current = hasContent(dir) ? readlinkSync(join(dir, DATA)) : undefined
   if (current === undefined || !holds(join(dir, current), content)) {
@@ -37,7 +42,7 @@ export function writeContent(dir: string, content: Content, version: string): vo
     // The first version counts as complete once `..data` exists, so its names come first.
     if (current === undefined) linkNames(dir, names)
     current = `..${version}`
-    writeVersion(join(dir, current), content)
+    writeVersion(join(dir, current), content, fsGroup)
     symlinkSync(current, join(dir, NEXT_DATA))
     renameSync(join(dir, NEXT_DATA), join(dir, DATA))
   }
@@ -64,11 +69,11 @@ function isSameFile(path: string, file: VolumeFile | undefined): boolean {
   return (mode & 0o777) === file.mode && hasOwner && readFileSync(path).equals(file.data)
 }
 
-function writeVersion(versionDir: string, content: Content): void {
-  makeDirectory(versionDir, 0o755)
+function writeVersion(versionDir: string, content: Content, fsGroup: number | undefined): void {
+  makeReadable(versionDir, fsGroup)
   for (const [name, { data, mode, user, group }] of content) {
     const path = join(versionDir, name)
-    makeParents(path)
+    makeParents(path, fsGroup)
     writeFileSync(path, data, { mode: 0o600, flag: 'wx' })
     setOwner(path, user, group)
     chmodSync(path, mode)
@@ -76,11 +81,17 @@ function writeVersion(versionDir: string, content: Content): void {
 }
 
 /** Makes the directories above a path, readable for all whatever the umask. */
-export function makeParents(path: string): void {
+export function makeParents(path: string, fsGroup?: number): void {
   const parent = dirname(path)
   if (existsSync(parent)) return
-  makeParents(parent)
-  makeDirectory(parent, 0o755)
+  makeParents(parent, fsGroup)
+  makeReadable(parent, fsGroup)
+}
+
+/** As in the kubelet, the pod's group owns each directory of such a volume, and may not write it. */
+function makeReadable(path: string, fsGroup: number | undefined): void {
+  makeDirectory(path, 0o755, fsGroup)
+  if (fsGroup !== undefined) chmodSync(path, 0o2755)
 }
 
 /** Directories and plain files stay: they are mount points of nested mounts. */

@@ -150,7 +150,7 @@ export class FileVolume {
     try {
       const group = pod().spec.securityContext?.fsGroup
       if (!hasContent(this.#dir)) makeDirectory(this.#dir, 0o777, group)
-      writeContent(this.#dir, content, `${time}.${Math.floor(random.next() * 1e9)}`)
+      writeContent(this.#dir, content, `${time}.${Math.floor(random.next() * 1e9)}`, group)
       this.#failures = 0
     } catch (error) {
       // No watch tells when a full tmpfs has room again.

@@ -182,6 +182,16 @@ inMountNamespace(() => {
     const claims: unknown = JSON.parse(Buffer.from(payload, 'base64url').toString())
     t.match(claims, { 'kubernetes.io': { pod: { uid: pod.metadata.uid } } })
     t.equal(accessOf(dir, 'token'), '640 5:9')
+    const items = [{ path: 'x/y/name', fieldRef: { fieldPath: 'metadata.name' } }]
+    const nested = await createPod(world, [{ downwardAPI: { items } }], {
+      securityContext: { fsGroup: 9 },
+    })
+    const [nestedDir = ''] = await first.start(nested)
+    t.strictSame(
+      ['..data', 'x', 'x/y'].map((path) => accessOf(nestedDir, path)),
+      ['2755 0:9', '2755 0:9', '2755 0:9'],
+      'fsGroup also owns the folders that the path of an item makes',
+    )
     first.stop()
 
     startVolumes(t, world, root).volumes.update(pod)
