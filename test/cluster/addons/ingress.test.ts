@@ -49,6 +49,8 @@ void t.test(
     await box.kubectl(['apply', '-f', `${EXAMPLES}ingress.yaml`, '-f', `${EXAMPLES}gateway.yaml`])
     try {
       const host = await box.until('the Ingress has an address', () => addressOf(box))
+      const first = await ask(80, '/', { host, headers: SHOP })
+      t.ok(first.headers['server'], 'the proxy answers as soon as the Ingress has its address')
       await box.running(4)
       await box.until('nginx answers through it', () => isWelcome(host))
       await checkGateway(t, box)
@@ -135,7 +137,8 @@ async function checkAnnotations(t: Test, box: PodBox, host: string): Promise<voi
   const metadata = { name: 'admin', annotations }
   await box.create(Ingress, { metadata, spec: { rules: [{ ...SHOP, http: { paths } }] } })
   const get = (auth: string) => outcomeOf(ask(80, '/admin/', { host, auth, headers: SHOP }))
-  await box.until('it is closed without its Secret', async () => (await get('a:secret')) === '503')
+  await box.until('it has an address', () => box.get(Ingress, 'admin')?.status.loadBalancer.ingress)
+  t.equal(await get('a:secret'), '503', 'its rules are in force by then, and its Secret is missing')
   const stringData = { auth: 'a:$apr1$LcjxQvZL$XHwflXbuZGKNOanstBuQ./' }
   await box.create(Secret, { metadata: { name: 'users' }, stringData })
   await box.until('the password opens it', async () => (await get('a:secret')) === WELCOME)

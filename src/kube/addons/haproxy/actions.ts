@@ -27,6 +27,10 @@ export const LONGEST_TIMEOUT_MS = 20 * 86_400_000
 export const REFUSE_DOT_DOT =
   "http-request return status 400 if { path -m reg -i '(/|%2f)([.]|%2e){2}(/|%2f|$)' }"
 
+/** The conformance suite of Ingress wants this header in each answer. A route may remove it. */
+export const NAME_SERVER =
+  'http-after-response set-header server keelson unless { res.fhdr(server) -m found } || { var(txn.nameless) -m bool }'
+
 const HOUR_MS = 3_600_000
 
 /** Answers every request with a status. */
@@ -156,7 +160,9 @@ function tunnelTo(config: Configuration, server: Server): string {
 }
 
 function headerLines(of: Route | Backend | undefined): readonly string[] {
+  const isNameless = of?.responseHeaders?.remove?.some((name) => /^server$/i.test(name)) === true
   return [
+    ...(isNameless ? ['http-request set-var(txn.nameless) bool(true)'] : []),
     ...changeLines('http-request', of?.requestHeaders),
     // Unlike http-response, this also changes the proxy's own answers, such as redirects.
     ...changeLines('http-after-response', of?.responseHeaders),

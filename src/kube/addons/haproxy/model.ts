@@ -23,7 +23,10 @@ export interface Binding {
 export interface HttpListener extends Binding {
   readonly protocol: 'http'
   readonly routes: readonly Route[]
-  /** Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. */
+  /**
+   * Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. Its answers
+   * have a header `Server`.
+   */
   readonly isEdge?: boolean | undefined
   /** Whether it routes the questions of guards whose server is the proxy. At most one does. */
   readonly servesAuth?: boolean | undefined

@@ -1,4 +1,4 @@
-import { LONGEST_TIMEOUT_MS, REFUSE_DOT_DOT } from './actions.ts'
+import { LONGEST_TIMEOUT_MS, NAME_SERVER, REFUSE_DOT_DOT } from './actions.ts'
 import { Configuration, type ProxyFiles } from './configuration.ts'
 import { OWN_AUTH_SOCKET } from './external-auth.ts'
 import type { HttpListener, Listener, ProxyModel } from './model.ts'
@@ -92,5 +92,6 @@ function edgeLines(scheme: string): readonly string[] {
     'http-request set-header x-forwarded-for %[src]',
     'http-request set-header x-forwarded-host %[req.fhdr(host)]',
     `http-request set-header x-forwarded-proto ${scheme}`,
+    NAME_SERVER,
   ]
 }

@@ -35,6 +35,8 @@ const POD_HASH = 'keelson.io/pod-hash'
 /** The user `haproxy` of the official image. */
 const USER = 99
 const DRAIN_SECONDS = 3
+/** Nodes forward to a pod a moment after it is ready. That time counts whole seconds, so 1 can be 0. */
+const MIN_READY_SECONDS = 2
 
 /** Where a proxy's objects are. */
 export function proxyAt(name: string): ObjectName {
@@ -48,6 +50,11 @@ export function addressesOf(
 ): readonly { ip?: string | undefined; hostname?: string | undefined }[] {
   const addresses = view.get(Service, proxyAt(name))?.status.loadBalancer.ingress ?? []
   return addresses.map(({ ip, hostname }) => ({ ip, hostname }))
+}
+
+/** Whether the proxy has a pod to which the nodes forward. */
+export function isServing(view: View, name: string): boolean {
+  return (view.get(Deployment, proxyAt(name))?.status.availableReplicas ?? 0) > 0
 }
 
 /** The writes that delete a proxy. */
@@ -127,7 +134,13 @@ function deploymentWrite(
   const strategy = { rollingUpdate: { maxUnavailable: 0 } }
   return create(Deployment, {
     metadata: { ...metadata, annotations },
-    spec: { replicas, selector: { matchLabels: labels }, strategy, template },
+    spec: {
+      replicas,
+      minReadySeconds: MIN_READY_SECONDS,
+      selector: { matchLabels: labels },
+      strategy,
+      template,
+    },
   })
 }
 

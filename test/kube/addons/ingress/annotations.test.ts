@@ -433,7 +433,7 @@ void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY,
     socket.write('HTTP/1.1 101 Switching\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\n')
     socket.pipe(socket)
   })
-  const { plan, get, port } = await serve(t, [
+  const { plan, send, get, port } = await serve(t, [
     ...serviceOf('sizes', await listenAsPool(t, 'sizes', measurer)),
     ingress('kilo', { 'proxy-body-size': '1k' }, '/', 'sizes'),
     ingress('mega', { 'proxy-body-size': '1m' }, '/', 'sizes'),
@@ -463,6 +463,8 @@ void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY,
   let echoed = 0
   for await (const piece of socket) if ((echoed += (piece as Buffer).length) === 5000) break
   t.equal(echoed, 5000, 'an upgraded connection has no limit')
+  const names = ['any', 'kilo', 'none'].map(async (name) => (await send(name)).headers['server'])
+  t.same(await Promise.all(names), ['a', 'keelson', 'keelson'], 'each answer names a server')
   t.equal(await get('slow'), '504')
   t.match(filesOf(plan)['haproxy.cfg'], 'timeout server 1000ms\n  timeout connect 7000ms')
   t.equal(await get('tls'), 'tls /')

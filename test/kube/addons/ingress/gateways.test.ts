@@ -285,6 +285,8 @@ void t.test('a bad listener is reported, and the others are served', async (t) =
   t.equal(first.events?.length, table.length - 1)
   const status = { availableReplicas: 1, loadBalancer: { ingress: [{ ip: '203.0.113.9' }] } }
   const proxy = storedProxy(first).map((one) => ({ ...one, status }))
+  const starting = proxy.map((one) => ({ ...one, status: { ...status, availableReplicas: 0 } }))
+  t.same((planOf(gateways, [site, ...CLASSES, ...starting]).status as GatewayStatus).addresses, [])
   const second = planOf(gateways, [
     { ...site, status: first.status } as Gateway,
     ...CLASSES,

@@ -164,7 +164,15 @@ void t.test('the proxy exists while an Ingress uses it, and lends it its address
   const proxy = storedProxy(first).map((one) =>
     one.kind === Service.kind ? { ...one, status } : one,
   )
-  t.has(written(plan([...objects, ...proxy]), Ingress), [{ status }])
+  const ready = proxy.map((one) =>
+    one.kind === Deployment.kind ? { ...one, status: { availableReplicas: 1 } } : one,
+  )
+  const { memory, wakeAt: now = 0 } = plan([...objects, ...proxy])
+  const later = (all: readonly KubeObject[]) =>
+    planOf(ingresses, [...CLASSES, ...objects, ...all], { memory, now })
+  t.same(actionsOf(later(proxy)), [], 'no address before the proxy has a pod')
+  t.same(actionsOf(plan([...objects, ...ready])), [], 'nor before that has loaded the rules')
+  t.has(written(later(ready), Ingress), [{ status }])
   const served = { ...WEB, status }
   t.same(actionsOf(plan([served, ...serviceOf('a'), ...proxy])), [], 'then nothing is left to do')
 

@@ -1,4 +1,3 @@
-import { Deployment } from '../../../api/generated/apps.ts'
 import type { Condition } from '../../../api/generated/meta.ts'
 import type { Notice } from '../../../client/events.ts'
 import type { Context } from '../../../client/runner/controller.ts'
@@ -16,7 +15,7 @@ import type {
 } from '../../gateway-api/types.ts'
 import type { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
-import { addressesOf, proxyAt } from '../proxy-objects.ts'
+import { addressesOf, isServing } from '../proxy-objects.ts'
 import { certificatesOf } from './certificates.ts'
 import { conflictOf, kindsOf, listenerProblemOf } from './listeners.ts'
 
@@ -59,7 +58,9 @@ export function gatewayStatusOf(
       conditions: state({ ...verdicts, Programmed: verdicts['Programmed'] ?? pending }, before),
     }
   })
-  const addresses = addressesOf(context, proxy).map(({ ip, hostname = '' }) =>
+  // An address that was shown stays while the proxy is down, or DNS records would go with it.
+  const isShown = isServing(context, proxy) || Boolean(gateway.status?.addresses?.length)
+  const addresses = (isShown ? addressesOf(context, proxy) : []).map(({ ip, hostname = '' }) =>
     ip ? { type: 'IPAddress', value: ip } : { type: 'Hostname', value: hostname },
   )
   return {
@@ -107,7 +108,7 @@ function waitingOf(context: Context<unknown>, proxy: string): Problem | undefine
   if (context.refused !== undefined) {
     return { reason: 'NoResources', message: `cannot write the proxy: ${context.refused.message}` }
   }
-  if (!context.get(Deployment, proxyAt(proxy))?.status.availableReplicas) {
+  if (!isServing(context, proxy)) {
     const message = `the Deployment kube-system/${proxy} has no ready pod`
     return missingImageOf(context, proxy) ?? { reason: 'Pending', message }
   }

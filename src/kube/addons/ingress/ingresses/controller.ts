@@ -8,7 +8,6 @@ import {
   type KubeObject,
   type Resource,
 } from '../../../api/objects/resource.ts'
-import { isSame } from '../../../api/objects/same.ts'
 import type { Index } from '../../../client/cache/cache.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { warning, type Notice } from '../../../client/events.ts'
@@ -21,7 +20,6 @@ import {
   type Plan,
   type Watch,
 } from '../../../client/runner/controller.ts'
-import { update, type Write } from '../../../client/runner/writes.ts'
 import { serviceKeyOf } from '../../haproxy/pools.ts'
 import { renderProxy } from '../../haproxy/render.ts'
 import { edgeWatches } from '../../mesh/calls.ts'
@@ -31,7 +29,6 @@ import { missingImageOf } from '../missing-image.ts'
 import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
 import {
-  addressesOf,
   proxyAt,
   proxyNameOf,
   removeProxy,
@@ -40,6 +37,7 @@ import {
 } from '../proxy-objects.ts'
 import { headerLimitOf, isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
+import { planAddresses, type Arrivals } from './addresses.ts'
 import { authSecretOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { IngressTranslation } from './translation.ts'
@@ -67,8 +65,13 @@ const BY_SECRET: Index<Ingress> = {
     ),
 }
 
+interface Memory {
+  readonly reported: Reported | undefined
+  readonly arrivals: Arrivals
+}
+
 /** Runs one proxy for the Ingresses of our classes, and gives them its address. */
-export const ingresses: Controller = defineSingleton<Reported>({
+export const ingresses: Controller = defineSingleton<Memory>({
   name: 'ingress-controller',
   minIntervalMs: 100,
   watches: [
@@ -86,7 +89,7 @@ export const ingresses: Controller = defineSingleton<Reported>({
   plan,
 })
 
-function plan(context: Context<Reported>): Plan<Reported, never> {
+function plan(context: Context<Memory>): Plan<Memory, never> {
   const settings = readSettings(context)
   const past = new LastGood(context.get(Secret, proxyAt(PROXY)))
   const all = context.list(Ingress).toSorted(oldestFirst)
@@ -108,10 +111,16 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     if (problem === undefined) continue
     notices.push(...ours.map((about) => ({ ...warning(problem.reason, problem.message), about })))
   }
-  const statuses = statusWrites(context, all, new Set(built.served))
+  const { memory } = context
+  const {
+    writes: statuses,
+    arrivals,
+    wakeAt,
+  } = planAddresses(context, PROXY, new Set(built.served), memory?.arrivals)
   // A Service that goes takes with it the address by which a stale status is recognized.
   const writes = ours.length > 0 ? [...proxyWrites, statuses] : [statuses, ...proxyWrites]
-  return { writes, ...reportOnce(notices, context.memory) }
+  const { events, memory: reported } = reportOnce(notices, memory?.reported)
+  return { writes, events, wakeAt, memory: { reported, arrivals } }
 }
 
 function build(
@@ -133,17 +142,6 @@ function build(
   }
   const { warnings, checksSources } = translation
   return { files, warnings, served, ports: listeners.map(({ port }) => port), checksSources }
-}
-
-/** An Ingress that is not served loses our address, but keeps that of another controller. */
-function statusWrites(view: View, all: readonly Ingress[], served: ReadonlySet<Ingress>): Write[] {
-  const addresses = addressesOf(view, PROXY)
-  return all.flatMap((one) => {
-    if (isSame(one.status.loadBalancer.ingress, addresses) === served.has(one)) return []
-    if (!served.has(one) && addresses.length === 0) return []
-    const status = { loadBalancer: { ingress: served.has(one) ? addresses : [] } }
-    return [update(Ingress, { ...one, status }, { subresource: 'status' })]
-  })
 }
 
 function wakeIf<Type extends KubeObject>(

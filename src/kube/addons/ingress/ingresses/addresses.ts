@@ -1,0 +1,53 @@
+import { Ingress } from '../../../api/generated/networking.ts'
+import { isSame } from '../../../api/objects/same.ts'
+import type { Context } from '../../../client/runner/controller.ts'
+import { update, type Write } from '../../../client/runner/writes.ts'
+import { addressesOf, isServing } from '../proxy-objects.ts'
+
+/** A proxy's pods cannot report which rules they have. They load new ones in about half this time. */
+const LOAD_MS = 1000
+
+/** When each Ingress that still lacks its address entered the configuration, by its UID. */
+export type Arrivals = ReadonlyMap<string, number>
+
+/** The part of a plan that concerns the addresses of Ingresses. */
+export interface AddressPlan {
+  readonly writes: readonly Write[]
+  readonly arrivals: Arrivals
+  readonly wakeAt: number | undefined
+}
+
+/**
+ * Gives an Ingress the proxy's address once the proxy answers for it. The address then stays while
+ * the proxy is down, or DNS records would go with it. An Ingress that is not served loses our
+ * address, but keeps that of another controller.
+ */
+export function planAddresses(
+  context: Context<unknown>,
+  proxy: string,
+  served: ReadonlySet<Ingress>,
+  before: Arrivals | undefined,
+): AddressPlan {
+  const { now } = context
+  const addresses = addressesOf(context, proxy)
+  const arrivals = new Map<string, number>()
+  const writes: Write[] = []
+  const show = (one: Ingress, ingress: typeof addresses): void => {
+    const status = { loadBalancer: { ingress } }
+    writes.push(update(Ingress, { ...one, status }, { subresource: 'status' }))
+  }
+  for (const one of context.list(Ingress)) {
+    const isCurrent = isSame(one.status.loadBalancer.ingress, addresses)
+    if (addresses.length === 0) {
+      if (served.has(one) && !isCurrent) show(one, [])
+    } else if (!served.has(one)) {
+      if (isCurrent) show(one, [])
+    } else if (!isCurrent) {
+      const since = before?.get(one.metadata.uid) ?? now
+      arrivals.set(one.metadata.uid, since)
+      if (now >= since + LOAD_MS && isServing(context, proxy)) show(one, addresses)
+    }
+  }
+  const due = [...arrivals.values()].map((since) => since + LOAD_MS).filter((at) => at > now)
+  return { writes, arrivals, wakeAt: due.length > 0 ? Math.min(...due) : undefined }
+}
