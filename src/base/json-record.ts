@@ -35,5 +35,10 @@ export function isTexts(value: unknown): value is readonly string[] {
  * bytes, so `&&` in a command must come out as it would there.
  */
 export function goJson(value: unknown): string {
-  return JSON.stringify(value).replace(/[<>&\u2028\u2029]/g, escapeUnit)
+  return withGoEscapes(JSON.stringify(value))
+}
+
+/** The same for a text that is JSON already. */
+export function withGoEscapes(json: string): string {
+  return json.replace(/[<>&\u2028\u2029]/g, escapeUnit)
 }

@@ -23,6 +23,7 @@ import { dryRuns } from './real-cluster.ts'
 import { refuserIn, type Made } from './report/report.ts'
 import { withoutWebhook } from './sandbox/load.ts'
 import type { Sandbox } from './sandbox/sandbox.ts'
+import { exactText } from '../../kube/api/numbers/exact-json.ts'
 
 const MANAGER = 'kubectl'
 /** The tools that declare a whole object. A field that they set and a manifest lacks is removed. */
@@ -220,7 +221,7 @@ function differs(a: KubeObject, b: KubeObject): boolean {
   const textOf = ({ metadata, ...rest }: KubeObject): string => {
     const { labels, annotations, finalizers, ownerReferences } = metadata
     const declared = { ...rest, status: undefined }
-    return JSON.stringify([declared, own(labels), own(annotations), finalizers, ownerReferences])
+    return exactText([declared, own(labels), own(annotations), finalizers, ownerReferences])
   }
   return textOf(a) !== textOf(b)
 }

@@ -3,6 +3,7 @@ import { structuredPatch } from 'diff'
 import { printable } from '../../base/index.ts'
 import type { FieldChange } from '../../kube/api/history/index.ts'
 import type { JsonValue } from '../../proto/index.ts'
+import { exactText } from '../../kube/api/numbers/exact-json.ts'
 
 /** The unchanged lines, and characters, that are shown on each side of a change. */
 const CONTEXT = { lines: 2, characters: 24 }
@@ -58,7 +59,7 @@ function valueDiff(before: JsonValue | undefined, after: JsonValue | undefined):
 
 function valueText(value: JsonValue | undefined): string {
   if (value === undefined) return '(none)'
-  return typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
+  return typeof value === 'string' && value !== '' ? value : exactText(value)
 }
 
 function shortened(text: string): string {

@@ -14,6 +14,7 @@ import { revisionOf, RewindError, tooEarly, type When } from './moment.ts'
 import { changeIn, type ObjectChange, type RewindReport, type RewindResult } from './report.ts'
 import { labelOf, leave, type Decision, type Note, type Pair, type Step } from './step.ts'
 import { fingerprintOf, StepWriter } from './write.ts'
+import { exactText } from '../../kube/api/numbers/exact-json.ts'
 
 /** What to put back, and from where. */
 export interface RewindOrder {
@@ -179,5 +180,5 @@ function digestOf(steps: readonly Step[]): string {
     const write = live && wanted ? mergePatch(manifestOf(live), wanted) : wanted
     return [labelOf(step), write, fingerprintOf(live)]
   })
-  return createHash('sha256').update(JSON.stringify(writes)).digest('hex')
+  return createHash('sha256').update(exactText(writes)).digest('hex')
 }

@@ -2,9 +2,10 @@ import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { MalformedObjectError } from './errors.ts'
 import { FieldPlan, type FieldStep } from './field-plan.ts'
 import { jsonForms } from './scalars.ts'
-import { entryOf, isObject, setField, sortedKeys } from './json.ts'
+import { entryOf, isObject, jsonTypeOf, setField, sortedKeys } from './json.ts'
 import type { FieldSchema, Scalar, TypeSchema } from './schema.ts'
 import { typeSchema } from './types.ts'
+import { isWide } from './numbers/wide-integer.ts'
 
 const SCHEMA = 'apiextensions.v1.JSONSchemaProps'
 const SCHEMA_OR: ReadonlySet<Scalar> = new Set<Scalar>([
@@ -169,7 +170,7 @@ class Reader {
   }
 
   #mismatch(value: JsonValue, type: string): MalformedObjectError {
-    const what = Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value
+    const what = jsonTypeOf(value)
     const named = what === 'boolean' ? 'bool' : what
     return new MalformedObjectError(
       `json: cannot unmarshal ${named} into Go struct field ${pathText(this.#path)} of type ${type}`,
@@ -200,7 +201,7 @@ function goType({ scalar, object }: FieldSchema): string {
 
 function isEmpty(value: JsonValue): boolean {
   if (typeof value !== 'object') return value === '' || value === 0 || value === false
-  if (value === null) return true
+  if (value === null || isWide(value)) return value === null
   return Array.isArray(value) ? value.length === 0 : Object.keys(value).length === 0
 }
 

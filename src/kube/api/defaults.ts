@@ -3,6 +3,7 @@ import { dependentDefaults } from './dependent-defaults.ts'
 import { FieldPlan, type FieldStep } from './field-plan.ts'
 import type { FieldSchema, TypeSchema } from './schema.ts'
 import { isObject, isSameJson, setField, withFields } from './json.ts'
+import { isWide } from './numbers/wide-integer.ts'
 
 /**
  * Fills in the defaults of unset fields. A type has the same defaults wherever it is embedded.
@@ -76,7 +77,7 @@ function withEach(
   value: JsonValue | undefined,
   each: (item: JsonValue) => JsonValue,
 ): JsonValue | undefined {
-  if (typeof value !== 'object' || value === null) return value
+  if (typeof value !== 'object' || value === null || isWide(value)) return value
   const items = isObject(value) ? Object.values(value) : value
   const mapped = items.map(each)
   if (mapped.every((item, at) => item === items[at])) return value

@@ -1,4 +1,5 @@
 import type { JsonValue } from '../../proto/index.ts'
+import { parseExact } from './numbers/exact-json.ts'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -112,7 +113,7 @@ export class JsonTokens {
 
   parse(token: number): JsonValue {
     if (token === ABSENT) return null
-    return JSON.parse(this.text.toString('utf8', this.start(token), this.end(token))) as JsonValue
+    return parseExact(this.text.toString('utf8', this.start(token), this.end(token)))
   }
 
   #grow(): Int32Array<ArrayBuffer> {

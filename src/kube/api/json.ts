@@ -1,8 +1,17 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import { exactText, parseExact } from './numbers/exact-json.ts'
+import { isWide } from './numbers/wide-integer.ts'
 
 /** Whether a value is an object, as opposed to an array, null or a scalar. */
 export function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isWide(value)
+}
+
+/** The type of a value, by JSON's word for it. */
+export function jsonTypeOf(value: JsonValue): string {
+  if (value === null) return 'null'
+  if (isWide(value)) return 'number'
+  return Array.isArray(value) ? 'array' : typeof value
 }
 
 /** The object in a field; empty if the field holds none. */
@@ -43,7 +52,7 @@ export function withFields(
 
 /** Unlike `structuredClone`, this also separates a value that occurs twice, such as a mount. */
 export function deepCopy<Value extends JsonValue>(value: Value): Value {
-  return JSON.parse(JSON.stringify(value)) as Value
+  return parseExact(exactText(value)) as Value
 }
 
 /** Sets a field of any name. An assignment to `__proto__` would change the prototype instead. */
@@ -81,7 +90,7 @@ export function entryOf<Value>(
 
 /** A scalar as a string; empty for any other value. */
 export function textOf(value: JsonValue | undefined): string {
-  return value === undefined || typeof value === 'object' ? '' : String(value)
+  return value === undefined || (typeof value === 'object' && !isWide(value)) ? '' : String(value)
 }
 
 /** The string in a field; empty if the field holds none. */
@@ -108,7 +117,7 @@ export function isSameJson(a: JsonValue | undefined, b: JsonValue | undefined): 
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
   if (isObject(a)) return isObject(b) && haveSameFields(a, b)
-  if (isObject(b) || a.length !== b.length) return false
+  if (isWide(a) || isWide(b) || isObject(b) || a.length !== b.length) return false
   for (let at = 0; at < a.length; at++) if (!isSameJson(a[at], b[at])) return false
   return true
 }

@@ -1,5 +1,6 @@
 import type { JsonValue } from '../../proto/index.ts'
 import { MalformedObjectError } from './errors.ts'
+import { parseExact } from './numbers/exact-json.ts'
 
 /**
  * Deeper than any real object. Objects are processed recursively, and V8 may abort the process
@@ -10,7 +11,7 @@ const NESTING_MAX = 200
 /** Parses untrusted JSON. Throws `MalformedObjectError` or `SyntaxError`. */
 export function parseJson(text: string): JsonValue {
   checkJsonNesting(text)
-  return JSON.parse(text) as JsonValue
+  return parseExact(text)
 }
 
 /** Throws `MalformedObjectError` when the text is nested too deeply. */

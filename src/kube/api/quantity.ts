@@ -53,6 +53,14 @@ export function nanoOf(value: JsonValue): bigint {
   return parseQuantity(textOf(value))?.nano ?? 0n
 }
 
+/** The largest number that is an int64. */
+const AMOUNT_MAX = 2 ** 63 - 1024
+
+/** A part of a quantity as a number to calculate with. That of `1e999` would be infinite. */
+export function boundedNumber(amount: bigint): number {
+  return Math.max(-AMOUNT_MAX, Math.min(Number(amount), AMOUNT_MAX))
+}
+
 /** A field's quantity, rounded away from zero to thousandths. */
 export function inThousandths(value: JsonValue): JsonValue {
   const quantity = parseQuantity(textOf(value))

@@ -3,6 +3,7 @@ import type { JsonValue } from '../../proto/index.ts'
 import { formatQuantity, parseQuantity } from './quantity.ts'
 import type { Scalar } from './schema.ts'
 import { formatTime, parseTime } from './times.ts'
+import { floatOf, isNumber, isWide } from './numbers/wide-integer.ts'
 
 /** The JSON encoding of a scalar. */
 interface JsonForm {
@@ -15,18 +16,17 @@ interface JsonForm {
   readonly unreadable?: (text: string) => string
 }
 
-function whole(bits: 32 | 64): JsonForm {
-  const limit = 2 ** (bits - 1)
-  // The minimum int64 is refused: it would be printed rounded, out of range for Go clients.
-  const fits = (value: number): boolean => Math.abs(value) < limit || value === -(2 ** 31)
-  return {
-    read: (value) => (Number.isInteger(value) && fits(Number(value)) ? value : undefined),
-    zero: 0,
-    goType: `int${bits}`,
-  }
+const INT32: JsonForm = {
+  read: (value) => (typeof value === 'number' && (value | 0) === value ? value : undefined),
+  zero: 0,
+  goType: 'int32',
 }
 
-const INT32 = whole(32)
+const INT64: JsonForm = {
+  read: (value) => (Number.isSafeInteger(value) || isWide(value) ? value : undefined),
+  zero: 0,
+  goType: 'int64',
+}
 
 /** A `Time` that is certainly valid and canonical: whole seconds in UTC, on a day that exists. */
 const PLAIN_TIME =
@@ -59,7 +59,7 @@ const PLAIN_QUANTITY = /^[1-9]\d{0,2}(?:[mkMG]|[KMGT]i)?$/
 
 function readQuantity(value: JsonValue): JsonValue | undefined {
   if (typeof value === 'string' && PLAIN_QUANTITY.test(value)) return value
-  if (typeof value !== 'string' && typeof value !== 'number') return undefined
+  if (typeof value !== 'string' && !isNumber(value)) return undefined
   const quantity = parseQuantity(String(value))
   return quantity === undefined ? undefined : formatQuantity(quantity)
 }
@@ -79,14 +79,14 @@ export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
     goType: 'string',
   },
   int32: INT32,
-  int64: whole(64),
+  int64: INT64,
   bool: {
     read: (value) => (typeof value === 'boolean' ? value : undefined),
     zero: false,
     goType: 'bool',
   },
   float64: {
-    read: (value) => (typeof value === 'number' ? value : undefined),
+    read: (value) => (isNumber(value) ? floatOf(value.valueOf()) : undefined),
     zero: 0,
     goType: 'float64',
   },

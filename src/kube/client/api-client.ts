@@ -1,9 +1,10 @@
 import {
-  goJson,
   KeelsonError,
   LineSplitter,
   parseRecord,
   sleep,
+  unlessThrown,
+  withGoEscapes,
   type Clock,
 } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
@@ -16,6 +17,7 @@ import {
   type TransportRequest,
   type TransportResponse,
 } from './transport.ts'
+import { exactText, parseExact } from '../api/numbers/exact-json.ts'
 
 /** Options of an {@link ApiClient}. */
 export interface ApiClientOptions {
@@ -98,7 +100,7 @@ export class ApiClient {
       method,
       path,
       headers: { 'user-agent': this.#userAgent, accept: JSON_TYPE, 'content-type': contentType },
-      body: body === undefined ? undefined : Buffer.from(goJson(body)),
+      body: body === undefined ? undefined : Buffer.from(withGoEscapes(exactText(body))),
       term,
       signal: ending.signal,
     }
@@ -124,9 +126,9 @@ export class ApiClient {
       const splitter = new LineSplitter()
       for await (const chunk of body) {
         if (chunk.value !== undefined) yield eventOf(chunk.value)
-        else for (const line of splitter.add(chunk)) yield eventOf(JSON.parse(line) as JsonObject)
+        else for (const line of splitter.add(chunk)) yield eventOf(parseExact(line) as JsonObject)
       }
-      for (const line of splitter.end()) yield eventOf(JSON.parse(line) as JsonObject)
+      for (const line of splitter.end()) yield eventOf(parseExact(line) as JsonObject)
     } finally {
       signal.removeEventListener('abort', end)
       end()
@@ -184,9 +186,8 @@ async function readChunks({ body }: TransportResponse): Promise<readonly Chunk[]
 
 async function readObject(response: TransportResponse): Promise<JsonObject | undefined> {
   const chunks = await readChunks(response)
-  return (
-    chunks[0]?.value ?? (parseRecord(Buffer.concat(chunks).toString()) as JsonObject | undefined)
-  )
+  const value = chunks[0]?.value ?? unlessThrown(() => parseExact(Buffer.concat(chunks).toString()))
+  return typeof value === 'object' && value !== null ? (value as JsonObject) : undefined
 }
 
 /** A proxy in front of the server may answer with something other than a Status. */

@@ -1,5 +1,5 @@
 import type { PersistentVolumeSpec } from '../api/generated/core.ts'
-import { formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
+import { boundedNumber, formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
 import type { AccessModeType, VolumeCapability } from './generated/messages.ts'
 
 type AccessModes = NonNullable<PersistentVolumeSpec['accessModes']>
@@ -32,7 +32,7 @@ export function rpcsOf<Type extends string>(response: {
 
 /** The `storage` of a capacity or a request in bytes, rounded up. 0 if there is none. */
 export function storageBytes(amounts: Readonly<Record<string, string>> | undefined): number {
-  return Number((nanoOf(amounts?.['storage'] ?? '0') + NANO - 1n) / NANO)
+  return boundedNumber((nanoOf(amounts?.['storage'] ?? '0') + NANO - 1n) / NANO)
 }
 
 /** Bytes as the quantity of a capacity. */

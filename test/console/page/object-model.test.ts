@@ -27,6 +27,7 @@ void t.test('YAML is read as kubectl reads it, and survives a round trip', async
   }
   t.strictSame(fromYaml(toYaml(object)), [object])
   t.strictSame(readYaml(toYaml(object)), object, 'kubectl reads the same')
+  t.match(toYaml(fromYaml('id: 9223372036854775807')[0] ?? {}), 'id: 9223372036854775807')
   t.throws(() => fromYaml('a: 1\na: hunter2'), { message: /^Map keys .* line 2, column 1$/ })
   t.throws(() => fromYaml('a: 1\n---\n- 1'), /Document 2 is not an object/)
 })

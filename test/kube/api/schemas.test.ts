@@ -98,7 +98,7 @@ void t.test('numbers keep their bounds and texts their formats, which rules know
   const cases: readonly (readonly [JsonObject, right: JsonValue, wrong: JsonValue, RegExp])[] = [
     [{ type: 'number', minimum: 0, exclusiveMinimum: true }, 1, 0, /greater than 0/],
     [{ type: 'number', maximum: 1, exclusiveMaximum: true }, 0, 1, /less than 1/],
-    [{ type: 'number', multipleOf: 0.1 }, 0.3, 0.35, /multipleOf/],
+    [{ type: 'number', multipleOf: 0.1 }, 0.3, 0.35, /a multiple of 0.1/],
     [{ ...text, format: 'date-time' }, '2026-01-02T03:04:05.6+01:00', 'soon', /type date-time/],
     [{ ...text, format: 'date' }, '2024-02-29', '2026-02-29', /type date/],
     [{ ...text, format: 'cidr' }, '::/64', '10.0.0.0/64', /type cidr/],
@@ -197,18 +197,4 @@ void t.test('its objects take no strategic patch, and say their kind in a list',
     message: /json-patch\+json, application\/merge-patch\+json, application\/apply-patch\+yaml$/,
   })
   t.same((await api.call('GET', SHOPS))['items'], [made])
-})
-
-void t.test('no number is rounded in silence, and no integer out of 64 bits', async (t) => {
-  const api = await withShops(t, list({ type: 'integer' }))
-  const send = (number: bigint): Promise<Response> => {
-    const body = `{"spec":[${number}]}`
-    return api.send('PATCH', `${SHOPS}/a?fieldManager=m`, body, { 'content-type': APPLY })
-  }
-  t.equal((await send(2n ** 52n)).headers.get('warning'), null)
-  t.match(
-    (await send(2n ** 53n + 1n)).headers.get('warning'),
-    'spec[0]: stored as 9007199254740992',
-  )
-  t.equal((await send(2n ** 63n - 1n)).status, 422)
 })

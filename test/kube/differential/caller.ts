@@ -1,7 +1,8 @@
 import { isObject } from '../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../src/kube/apiserver/authn/user.ts'
 import type { HeaderMap, Transport } from '../../../src/kube/client/transport.ts'
-import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { exactText, parseExact } from '../../../src/kube/api/numbers/exact-json.ts'
 
 /** The user that both servers are asked as. */
 export const ADMIN = { name: 'admin', groups: [MASTERS] } as const
@@ -63,7 +64,7 @@ export class Caller {
 
 function bytesOf(body: unknown): Uint8Array | undefined {
   if (body === undefined || body instanceof Uint8Array) return body
-  return Buffer.from(typeof body === 'string' ? body : JSON.stringify(body))
+  return Buffer.from(typeof body === 'string' ? body : exactText(body))
 }
 
 function warningsOf({ warning = [] }: HeaderMap): readonly string[] {
@@ -74,7 +75,7 @@ function warningsOf({ warning = [] }: HeaderMap): readonly string[] {
 
 function objectIn(text: string): JsonObject {
   try {
-    const value = JSON.parse(text) as JsonValue
+    const value = parseExact(text)
     return isObject(value) ? value : {}
   } catch {
     return {}

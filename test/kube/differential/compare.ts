@@ -1,6 +1,7 @@
 import { isObject, isSameJson, objectsOf, partOf } from '../../../src/kube/api/json.ts'
 import { textIn, textsOf, withFields } from '../../../src/kube/api/json.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
+import { exactText } from '../../../src/kube/api/numbers/exact-json.ts'
 
 /** Texts that Kubernetes reworded between the recorded release and the one that Keelson reports. */
 const REWORDED: readonly (readonly [RegExp, string])[] = [
@@ -99,7 +100,7 @@ function differences(at: string, a: JsonValue | undefined, b: JsonValue | undefi
   if (isSameJson(a, b)) return []
   const areLists = Array.isArray(a) && Array.isArray(b)
   if (!areLists && !(isObject(a) && isObject(b))) {
-    return [pair(at, JSON.stringify(a) ?? 'nothing', JSON.stringify(b) ?? 'nothing')]
+    return [pair(at, shown(a), shown(b))]
   }
   const [theirs, ours] = [a as JsonObject, b as JsonObject]
   const keys = new Set([...Object.keys(theirs), ...Object.keys(ours)])
@@ -108,4 +109,8 @@ function differences(at: string, a: JsonValue | undefined, b: JsonValue | undefi
 
 function pair(at: string, theirs: string, ours: string): string {
   return `${at.replace(/^\.(body\.)?/, '')}: theirs ${theirs} | ours ${ours}`
+}
+
+function shown(value: JsonValue | undefined): string {
+  return value === undefined ? 'nothing' : exactText(value)
 }

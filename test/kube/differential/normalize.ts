@@ -3,6 +3,7 @@ import { isObject, objectsOf, partOf, textIn, textOf } from '../../../src/kube/a
 import { withFields } from '../../../src/kube/api/json.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import type { Answer } from './caller.ts'
+import { fromBigints, parseExact } from '../../../src/kube/api/numbers/exact-json.ts'
 
 /** Text that differs from run to run. It is kept where the case itself sent it. */
 const VARIABLE: readonly (readonly [RegExp, string])[] = [
@@ -107,13 +108,13 @@ export class Normalizer {
 }
 
 function bodyOf({ type, body, text }: Answer): JsonValue {
-  if (type === 'application/yaml') return parse(text) as JsonValue
+  if (type === 'application/yaml') return fromBigints(parse(text, { intAsBigInt: true }))
   if (type.includes('protobuf')) return '<protobuf>'
   if (Object.keys(body).length > 0 && !('object' in body && 'type' in body)) return body
   if (type !== 'application/json') return text
   // The events of a watch.
   const lines = text.split('\n').filter(Boolean)
-  return lines.map((line) => JSON.parse(line) as JsonValue)
+  return lines.map((line) => parseExact(line))
 }
 
 function byManager(a: JsonObject, b: JsonObject): number {

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { exactText, parseExact } from '../../../src/kube/api/numbers/exact-json.ts'
 
 // A recording has one JSON value a line, so that a change shows as a small diff. Paths start at
 // the root of the repository, where tests and recorders run.
@@ -10,12 +11,12 @@ const LINES_SHOWN = 5
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the lines
 // oxlint-disable-next-line no-unnecessary-type-parameters -- the recorder wrote this type
 export function readRecording<Line>(path: string): readonly Line[] {
-  return linesOf(path).map((line) => JSON.parse(line) as Line)
+  return linesOf(path).map((line) => parseExact(line) as Line)
 }
 
 /** Writes a recording. Under `npm run record -- --check`, fails the process if it would change. */
 export function writeRecording(path: string, values: readonly unknown[]): void {
-  const lines = values.map((value) => JSON.stringify(value))
+  const lines = values.map((value) => exactText(value))
   if (process.env['RECORD_CHECK'] !== '1') {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, lines.map((line) => `${line}\n`).join(''))

@@ -5,6 +5,7 @@ import type { Answer, Caller } from './caller.ts'
 import { Normalizer } from './normalize.ts'
 import { AS_TABLE, edited, SETTLE, type Step } from './steps.ts'
 import type { Case } from './suites.ts'
+import { exactText } from '../../../src/kube/api/numbers/exact-json.ts'
 
 const MERGE_PATCH = { 'content-type': 'application/merge-patch+json' }
 
@@ -100,10 +101,10 @@ class Run {
     if (edits !== undefined) {
       const live = await this.#caller.call('GET', path.replace(/\?.*/, ''))
       const changes = Object.fromEntries(edits.map(([at, value]) => [at, value]))
-      return this.#filled(JSON.stringify(edited(live.body, changes)))
+      return this.#filled(exactText(edited(live.body, changes)))
     }
     if (body === undefined) return undefined
-    return this.#filled(typeof body === 'string' ? body : JSON.stringify(body))
+    return this.#filled(typeof body === 'string' ? body : exactText(body))
   }
 
   #remember(body: JsonObject): void {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Step, Suite } from './steps.ts'
+import { exactText } from '../../../src/kube/api/numbers/exact-json.ts'
 
 const FOLDER = 'test/kube/differential'
 
@@ -57,5 +58,5 @@ function casesOf(name: string, { cases, known = {} }: Suite): readonly Case[] {
 }
 
 function hashOf(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 8)
+  return createHash('sha256').update(exactText(value)).digest('hex').slice(0, 8)
 }

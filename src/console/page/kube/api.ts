@@ -3,6 +3,7 @@ import { ROUTES } from '../../protocol/index.ts'
 import { send } from '../connection/http.ts'
 import { authorization } from '../connection/session.ts'
 import { open } from '../connection/socket.ts'
+import { exactText, parseExact } from '../../../kube/api/numbers/exact-json.ts'
 
 /** The parameters of a query. Those that are undefined or empty are left out. */
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
@@ -57,13 +58,13 @@ export function kubeResponse(path: string, request: KubeRequest = {}): Promise<R
   return send(ROUTES.kube + path, {
     ...init,
     headers: { ...headers, 'content-type': contentType },
-    body: typeof body === 'string' ? body : JSON.stringify(body),
+    body: typeof body === 'string' ? body : exactText(body),
   })
 }
 
 /** Like {@link kubeResponse}, and parses the response. */
 export async function kubeJson<Body>(path: string, request?: KubeRequest): Promise<Body> {
-  return (await kubeResponse(path, request)).json() as Promise<Body>
+  return parseExact(await (await kubeResponse(path, request)).text()) as Body
 }
 
 /** Passes on each complete line of a streamed response. Resolves at its end. */

@@ -3,6 +3,7 @@ import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts
 import { CallError, statusError } from '../connection/failure.ts'
 import type { Source } from '../connection/follow.ts'
 import { kubeJson, kubeLines, pathOf, type Query } from './api.ts'
+import { parseExact } from '../../../kube/api/numbers/exact-json.ts'
 
 /** Which objects of a resource are listed, and in which form. */
 export interface Selection {
@@ -125,7 +126,7 @@ class LiveList<Type extends KubeObject> {
       }, REDRAW_MS)
     }
     const onLine = (line: string): void => {
-      const { type, object } = JSON.parse(line) as WatchEvent
+      const { type, object } = parseExact(line) as unknown as WatchEvent
       if (type === 'ERROR') throw statusError(object.code, object.message)
       this.#version = object.metadata.resourceVersion
       if (type === 'BOOKMARK') return

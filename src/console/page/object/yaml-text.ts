@@ -1,7 +1,9 @@
 // This module is loaded on first use, through `use-yaml.ts`.
 import { parseAllDocuments, Scalar, stringify, type Tags } from 'yaml'
 import { isObject, partOf, withFields } from '../../../kube/api/json.ts'
-import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { fromBigints } from '../../../kube/api/numbers/exact-json.ts'
+import { exactOf } from '../../../kube/api/numbers/wide-integer.ts'
 
 /** kubectl reads YAML 1.1, in which `0644` is octal and `yes` is true. */
 const VERSION = '1.1'
@@ -9,7 +11,7 @@ const VERSION = '1.1'
 /** An object as kubectl prints it, without `managedFields`. */
 export function toYaml(object: JsonObject): string {
   const metadata = withFields(partOf(object, 'metadata'), { managedFields: undefined })
-  return stringify(withFields(object, { metadata }), quoteBlank, {
+  return stringify(withFields(object, { metadata }), (_, value) => quoteBlank(exactOf(value)), {
     // This quotes what either version reads as something else, such as the key `<<` and `0o14`.
     compat: 'yaml-1.1',
     aliasDuplicateObjects: false,
@@ -21,12 +23,16 @@ export function toYaml(object: JsonObject): string {
 
 /** The objects of a text with any number of documents. Throws for a text that has other things. */
 export function fromYaml(text: string): readonly JsonObject[] {
-  const documents = parseAllDocuments(text, { version: VERSION, customTags: withoutTimes })
+  const documents = parseAllDocuments(text, {
+    version: VERSION,
+    customTags: withoutTimes,
+    intAsBigInt: true,
+  })
   return documents.flatMap((document, at) => {
     // The lines after the first quote the text, which may be a Secret.
     const [error] = document.errors
     if (error !== undefined) throw new Error(error.message.replace(/:?\n.*/s, ''))
-    const value = document.toJS() as JsonValue
+    const value = fromBigints(document.toJS())
     if (value === null) return []
     if (!isObject(value)) throw new Error(`Document ${at + 1} is not an object.`)
     return [value]
@@ -34,7 +40,7 @@ export function fromYaml(text: string): readonly JsonObject[] {
 }
 
 /** As a block, a string of only spaces and line feeds would be read back without its spaces. */
-function quoteBlank(_key: unknown, value: unknown): unknown {
+function quoteBlank(value: unknown): unknown {
   if (typeof value !== 'string' || !/^\s+$/.test(value)) return value
   return Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE })
 }

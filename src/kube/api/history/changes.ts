@@ -1,6 +1,7 @@
 import type { ManagedFieldsEntry } from '../generated/meta.ts'
 import { entryOf, isObject, isSameJson, objectsOf, valueAt } from '../json.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { exactText, parseExact } from '../numbers/exact-json.ts'
 
 type Value = JsonValue | undefined
 
@@ -100,7 +101,7 @@ function compareItems(
   const steps = owners.flatMap(({ tree }) => Object.keys(tree))
   const names = Object.keys(keyIn(steps.find((step) => step.startsWith('k:')) ?? 'k:{}'))
   const labelOf = (item: JsonObject): string =>
-    names.map((name) => `${name}=${JSON.stringify(item[name] ?? '').replaceAll('"', '')}`).join()
+    names.map((name) => `${name}=${exactText(item[name] ?? '').replaceAll('"', '')}`).join()
   const byLabel = (list: Value): Map<string, JsonObject> =>
     new Map(objectsOf(list).map((item, at) => [labelOf(item) || String(at), item]))
   const old = byLabel(before)
@@ -116,7 +117,7 @@ function compareItems(
 }
 
 function keyIn(step: string): JsonObject {
-  return JSON.parse(step.slice('k:'.length)) as JsonObject
+  return parseExact(step.slice('k:'.length)) as JsonObject
 }
 
 /** A field set that ends at an atomic list or map owns all that is inside it. */

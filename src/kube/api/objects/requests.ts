@@ -1,5 +1,5 @@
 import type { Container, Node, PodSpec } from '../generated/core.ts'
-import { NANO, nanoOf } from '../quantity.ts'
+import { boundedNumber, NANO, nanoOf } from '../quantity.ts'
 import { isSidecar } from './pods.ts'
 
 /** Amounts by resource name: millicores for `cpu`, whole units for the others. */
@@ -21,7 +21,7 @@ export function amountsOf(
   const amounts = new Map<string, number>()
   for (const [name, text] of Object.entries(quantities ?? {})) {
     const unit = name === 'cpu' ? NANO / 1000n : NANO
-    amounts.set(name, Number((nanoOf(text) + unit - 1n) / unit))
+    amounts.set(name, boundedNumber((nanoOf(text) + unit - 1n) / unit))
   }
   return amounts
 }

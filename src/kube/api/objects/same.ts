@@ -1,3 +1,4 @@
+import { isWide } from '../numbers/wide-integer.ts'
 /**
  * Whether two values are equal once the API server has dropped empty fields. A field that is
  * absent, null, 0, false, '', or an empty list or object counts as unset.
@@ -14,7 +15,7 @@ export function isSame(a: unknown, b: unknown): boolean {
 }
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isWide(value)
 }
 
 function isUnset(value: unknown): boolean {

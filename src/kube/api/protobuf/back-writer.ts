@@ -51,7 +51,7 @@ export class BackWriter {
   }
 
   #wideVarint(value: number): void {
-    if (value < 0 || value > 0x7fff_ffff) return this.#longVarint(BigInt(value))
+    if (value < 0 || value > 0x7fff_ffff) return this.longVarint(BigInt(value))
     let size = 1
     for (let rest = value >>> 7; rest > 0; rest >>>= 7) size++
     let at = this.#reserve(size)
@@ -95,7 +95,7 @@ export class BackWriter {
     else for (let at = start; at < end; at++) bytes[to++] = source[at] ?? 0
   }
 
-  #longVarint(value: bigint): void {
+  longVarint(value: bigint): void {
     const bytes: number[] = []
     for (let rest = BigInt.asUintN(64, value); ; rest >>= 7n) {
       const low = Number(rest & 0x7fn)

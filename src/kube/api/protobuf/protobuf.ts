@@ -5,6 +5,7 @@ import type { TypeSchema } from '../schema.ts'
 import type { Draft as DraftObject } from './wire-forms.ts'
 import { readFields } from './wire-readers.ts'
 import { transcode } from './transcoder.ts'
+import { exactText } from '../numbers/exact-json.ts'
 
 /** The prefix of every object in Kubernetes' protobuf encoding. */
 const MAGIC = Buffer.from('k8s\0')
@@ -18,7 +19,7 @@ const reader = new WireReader()
  * Encodes a canonical object as Kubernetes protobuf: magic bytes, then an envelope with its kind.
  */
 export function encodeObject(type: TypeSchema, object: JsonObject): Uint8Array {
-  const message = transcode(type, Buffer.from(JSON.stringify(object)))
+  const message = transcode(type, Buffer.from(exactText(object)))
   return Buffer.concat(inEnvelope(textOf(object['apiVersion']), textOf(object['kind']), [message]))
 }
 

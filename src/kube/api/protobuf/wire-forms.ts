@@ -1,10 +1,12 @@
-import { goJson } from '../../../base/index.ts'
+import { withGoEscapes } from '../../../base/index.ts'
 import type { JsonValue, WireReader } from '../../../proto/index.ts'
 import type { BackWriter } from './back-writer.ts'
 import type { Scalar } from '../schema.ts'
 import { formatTime, parseTime } from '../times.ts'
 import { textOf } from '../json.ts'
 import { parseJson } from '../nesting.ts'
+import { exactText } from '../numbers/exact-json.ts'
+import { integerOf, isWide } from '../numbers/wide-integer.ts'
 
 /** The protobuf encoding of a scalar. */
 export interface WireForm {
@@ -25,10 +27,18 @@ export function readMessage(reader: WireReader, take: (tag: number) => boolean):
   reader.leave(outer)
 }
 
-const number: WireForm = {
+const int64: WireForm = {
   wire: 0,
-  write: (writer, value) => writer.varint(value as number),
-  read: (reader) => reader.int64(),
+  write: (writer, value) =>
+    isWide(value) ? writer.longVarint(value.exact) : writer.varint(value as number),
+  read: (reader) => {
+    const { at } = reader
+    const value = reader.int64()
+    if (Math.abs(value) < Number.MAX_SAFE_INTEGER) return value
+    // The reader has cut it to 53 bits.
+    reader.at = at
+    return integerOf(reader.int64Id())
+  },
 }
 
 const text: WireForm = {
@@ -97,7 +107,7 @@ function textMessage(
   }
 }
 
-const jsonText = textMessage(null, JSON.stringify, parseJson)
+const jsonText = textMessage(null, exactText, parseJson)
 
 const intOrString: WireForm = {
   wire: 2,
@@ -130,8 +140,8 @@ const intOrString: WireForm = {
 /** The encoding of every scalar except those that hold a CRD schema. */
 export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   string: text,
-  int32: { ...number, read: (reader) => reader.int32() },
-  int64: number,
+  int32: { ...int64, read: (reader) => reader.int32() },
+  int64,
   bool: {
     wire: 0,
     write: (writer, value) => writer.varint(value === true ? 1 : 0),
@@ -139,7 +149,7 @@ export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   },
   float64: {
     wire: 1,
-    write: (writer, value) => writer.float64(value as number),
+    write: (writer, value) => writer.float64(Number(value)),
     read: (reader) => reader.float64(),
   },
   bytes: {
@@ -151,7 +161,7 @@ export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   microTime: moment(6),
   quantity: textMessage('0', textOf, (text) => text),
   intOrString,
-  raw: textMessage(null, goJson, parseJson),
+  raw: textMessage(null, (value) => withGoEscapes(exactText(value)), parseJson),
   json: jsonText,
   fieldsV1: jsonText,
 }

@@ -12,6 +12,7 @@ import type { RequestNotes } from '../request-notes.ts'
 import { BodyCopy, withoutManagedFields } from './bodies.ts'
 import { objectRef, responseStatus, sourceIps } from './event.ts'
 import { ruleFor, type AuditRule, type Stage } from './policy.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** An audit policy, and where its events go. */
 export interface AuditLog {
@@ -139,7 +140,7 @@ export class AuditTrail {
         stage === 'RequestReceived' ? this.#receivedAt : microTimeText(this.#clock.wallTime()),
       annotations: Object.keys(annotations).length === 0 ? undefined : annotations,
     }
-    this.#log.write(`${JSON.stringify(event)}\n`)
+    this.#log.write(`${exactText(event)}\n`)
   }
 }
 

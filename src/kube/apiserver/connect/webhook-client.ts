@@ -10,6 +10,7 @@ import type { ObjectCache } from '../storage/object-cache.ts'
 import { ConnectionPool } from './connection-pool.ts'
 import { dialDirectly, HEADER_BYTES_MAX, type Dialer } from './dialer.ts'
 import { failureText, readAnswer, type WebhookReply } from './webhook-reply.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** Larger than any request, since converted objects may grow. */
 const ANSWER_BYTES_MAX = 16 << 20
@@ -48,12 +49,7 @@ export class WebhookClient {
     const call = new AbortController()
     const late = (): void => call.abort(new Error('context deadline exceeded'))
     const timer = this.#options.clock.after(timeoutMs, late)
-    const reply = this.#post(
-      config,
-      { host, path },
-      Buffer.from(JSON.stringify(review)),
-      call.signal,
-    )
+    const reply = this.#post(config, { host, path }, Buffer.from(exactText(review)), call.signal)
       .catch((error: unknown) => {
         throw new Error(
           `Post "https://${host}${path}": ${failureText(call.signal.reason ?? error)}`,

@@ -2,6 +2,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { duplicate, type Problem } from '../validation/problem.ts'
 import { isObject } from '../../api/json.ts'
 import { schemaOf } from '../cel/schema/json-values.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** Finds duplicates in lists whose `x-kubernetes-list-type` is `set` or `map`. */
 export function repeatedValues(schema: JsonObject, value: JsonValue, at = ''): readonly Problem[] {
@@ -40,7 +41,7 @@ function repeated(identities: readonly (JsonValue | undefined)[], at: string): r
   const times = new Map<string, number>()
   return identities.flatMap((identity, index) => {
     if (identity === undefined) return []
-    const text = JSON.stringify(identity)
+    const text = exactText(identity)
     const before = times.get(text) ?? 0
     times.set(text, before + 1)
     return before === 1 ? [duplicate(`${at}[${index}]`, identity)] : []

@@ -18,6 +18,7 @@ import {
   type Compiled,
   type CompiledRule,
 } from './compiled-rules.ts'
+import { isNumber } from '../../api/numbers/wide-integer.ts'
 
 /** The most that one rule, and all rules of a schema, may be estimated to cost for one object. */
 const RULE_LIMIT = 10_000_000
@@ -71,8 +72,7 @@ function* placesIn(place: Place): Generator<Place> {
     : values === undefined
       ? 1
       : schema['maxProperties']
-  const each =
-    typeof most === 'number' && count !== undefined ? Math.max(0, most) * count : undefined
+  const each = isNumber(most) && count !== undefined ? Math.max(0, most) * count : undefined
   const inner = { isRoot: false, count: each, unkeyed }
   for (const [name, one] of Object.entries(partOf(schema, 'properties'))) {
     if (isObject(one)) yield* placesIn({ ...inner, schema: one, at: `${at}.properties[${name}]` })

@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { isSameJson, textIn, textOf, valueAt } from '../../api/json.ts'
 import { invalidValue, type Problem } from '../validation/problem.ts'
+import { isNumber } from '../../api/numbers/wide-integer.ts'
 
 const REPLICAS_MAX = 2 ** 31 - 1
 
@@ -15,7 +16,7 @@ export function scaleProblems(
     const count = valueAt(object, path.slice(1))
     if (count === undefined || count === null || isSameJson(count, valueAt(live, path.slice(1))))
       return []
-    if (typeof count !== 'number' || !Number.isInteger(count)) {
+    if (!isNumber(count) || !Number.isInteger(count.valueOf())) {
       const type = typeof count === 'number' ? 'float64' : typeof count
       const why = `${path} accessor error: ${textOf(count)} is of the type ${type}, expected int64`
       return [invalidValue(path, 0, why)]

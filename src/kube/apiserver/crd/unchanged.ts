@@ -1,7 +1,7 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { entryOf, isObject, objectsOf, partOf } from '../../api/json.ts'
+import { entryOf, isObject, isSameJson, objectsOf, partOf } from '../../api/json.ts'
 import { schemaOf } from '../cel/schema/json-values.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /**
  * For ratcheting: builds a test of whether an update leaves the value at a JSON pointer unchanged.
@@ -26,7 +26,7 @@ function keptParts(
   at: string,
 ): readonly string[] {
   if (live === undefined) return []
-  if (isDeepStrictEqual(value, live)) return [at]
+  if (isSameJson(value, live)) return [at]
   if (!isObject(value) || !isObject(live)) {
     const items: readonly JsonValue[] = Array.isArray(value) ? value : []
     const former = formerItems(schema, live)
@@ -47,7 +47,7 @@ export function formerItems(
 ): (item: JsonValue) => JsonValue | undefined {
   const keys = schema['x-kubernetes-list-map-keys']
   if (!Array.isArray(keys)) return () => undefined
-  const keyOf = (item: JsonObject): string => JSON.stringify(keys.map((key: string) => item[key]))
+  const keyOf = (item: JsonObject): string => exactText(keys.map((key: string) => item[key]))
   const byKey = new Map(objectsOf(live).map((item) => [keyOf(item), item]))
   return (item) => (isObject(item) ? byKey.get(keyOf(item)) : undefined)
 }

@@ -18,7 +18,9 @@ import { ruleProblems } from './rule-problems.ts'
 import { scaleProblems } from './scale-problems.ts'
 import { textFormats } from './text-formats.ts'
 import { unchangedIn } from './unchanged.ts'
-import { isObject, textOf, withFields } from '../../api/json.ts'
+import { isObject, jsonTypeOf, textOf, withFields } from '../../api/json.ts'
+import { isWide } from '../../api/numbers/wide-integer.ts'
+import { EXACT_KEYWORDS, rounded } from './exact-keywords.ts'
 
 /**
  * The regex engine for ajv. ajv caches patterns by `toString()`, so without one every field would
@@ -36,17 +38,6 @@ const OPTIONS: Options = {
   strict: false,
   strictNumbers: true,
   formats: textFormats,
-  // One integer that rounds to beyond 64 bits would make the whole list unreadable to Go clients.
-  keywords: [
-    {
-      keyword: 'int64',
-      type: 'number',
-      schema: false,
-      validate: (value: number) => Math.abs(value) < 2 ** 63,
-    },
-  ],
-  // Without a tolerance, 0.3 is not a multiple of 0.1.
-  multipleOfPrecision: 9,
   // The CRD is already validated, and each Ajv instance would compile the meta-schema again.
   validateSchema: false,
   meta: false,
@@ -87,13 +78,15 @@ export function customProblems(
   if (validate === undefined) {
     const { Ajv } = loadPackage('ajv')
     // One Ajv instance per schema, because an instance retains everything that it compiles.
-    validate = new Ajv(OPTIONS).compile(toJsonSchema(openApi) as object)
+    const ajv = new Ajv(OPTIONS)
+    for (const one of EXACT_KEYWORDS) ajv.removeKeyword(String(one.keyword)).addKeyword(one)
+    validate = ajv.compile(toJsonSchema(openApi) as object)
     compiled.set(openApi, validate)
   }
-  const errors = validate(object)
+  const errors = validate(rounded(object))
     ? []
     : newErrors(validate.errors ?? [], unchangedIn(openApi, object, live))
-  const wrong = errors.flatMap((one) => problemOf(one))
+  const wrong = errors.flatMap((one) => problemOf(one, object))
   // Ratcheting: an object that already had duplicates can still be updated.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const inScale = scale === undefined ? [] : scaleProblems(scale, object, live)
@@ -117,7 +110,7 @@ function newErrors(
 /** Translates an OpenAPI schema to JSON Schema. */
 function toJsonSchema(schema: JsonValue): JsonValue {
   if (Array.isArray(schema)) return schema.map((one: JsonValue) => toJsonSchema(one))
-  if (!isObject(schema)) return schema
+  if (!isObject(schema)) return rounded(schema)
   const { nullable, 'x-kubernetes-int-or-string': isEither, ...rest } = schema
   const inner = Object.entries(withBounds(rest))
     .filter(([name]) => !name.startsWith('x-') && name !== 'default' && name !== 'example')
@@ -149,25 +142,23 @@ function partToJsonSchema(word: string, value: JsonValue): JsonValue {
   return Object.fromEntries(fields)
 }
 
-function problemOf({ keyword, instancePath, params, data }: ErrorObject): readonly Problem[] {
+function problemOf(error: ErrorObject, object: JsonObject): readonly Problem[] {
+  const { keyword, instancePath, params, schema } = error
   const field = pathOf(instancePath)
-  const value = data as JsonValue
+  const value = stepsOf(instancePath).reduce<JsonValue>(
+    (outer, step) => (outer as JsonObject)[step] ?? null,
+    object,
+  )
   const body = `${field} in body`
   const given = params as Readonly<Record<string, unknown>>
-  const limit = String(given['limit'])
+  const limit = textOf(schema as JsonValue)
   switch (keyword) {
     case 'required': {
       const name = String(given['missingProperty'])
       return [required(field === '' ? name : `${field}.${name}`)]
     }
     case 'enum':
-      return [
-        unsupported(
-          field,
-          textOf(value),
-          (given['allowedValues'] as readonly unknown[]).map(String),
-        ),
-      ]
+      return [unsupported(field, value, (schema as readonly unknown[]).map(String))]
     case 'type':
       return [
         wrongType(
@@ -190,6 +181,10 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
       return [invalidValue(field, value, `${body} should be greater than ${limit}`)]
     case 'exclusiveMaximum':
       return [invalidValue(field, value, `${body} should be less than ${limit}`)]
+    case 'multipleOf':
+      return [invalidValue(field, value, `${body} should be a multiple of ${limit}`)]
+    case 'int64':
+      return [wrongType(field, 'number', `${body} must be of type integer: "number"`)]
     case 'minLength':
       return [invalidValue(field, value, `${body} should be at least ${limit} chars long`)]
     case 'maxLength':
@@ -215,18 +210,19 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
 
 /** Converts `/spec/items/0/name` to `spec.items[0].name`. */
 function pathOf(pointer: string): string {
+  return stepsOf(pointer).reduce((path, step) => {
+    if (/^\d+$/.test(step)) return `${path}[${step}]`
+    return path === '' ? step : `${path}.${step}`
+  }, '')
+}
+
+function stepsOf(pointer: string): readonly string[] {
   return pointer
     .split('/')
     .slice(1)
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
-    .reduce((path, step) => {
-      if (/^\d+$/.test(step)) return `${path}[${step}]`
-      return path === '' ? step : `${path}.${step}`
-    }, '')
 }
 
 function typeOf(value: JsonValue): string {
-  if (value === null) return 'null'
-  if (Array.isArray(value)) return 'array'
-  return Number.isInteger(value) ? 'integer' : typeof value
+  return Number.isSafeInteger(value) || isWide(value) ? 'integer' : jsonTypeOf(value)
 }

@@ -1,6 +1,7 @@
 import type { JsonValue } from '../../../proto/index.ts'
 import { pathText } from '../../api/canonical.ts'
 import { isObject } from '../../api/json.ts'
+import { isWide } from '../../api/numbers/wide-integer.ts'
 
 interface Level {
   /** Undefined in a list. */
@@ -27,7 +28,7 @@ function namesAtMost(text: string): number {
 }
 
 function fieldCount(value: JsonValue | undefined): number {
-  if (typeof value !== 'object' || value === null) return 0
+  if (typeof value !== 'object' || value === null || isWide(value)) return 0
   const items: readonly JsonValue[] = isObject(value) ? Object.values(value) : value
   let count = isObject(value) ? items.length : 0
   for (const item of items) count += fieldCount(item)

@@ -4,6 +4,7 @@ import { pathText } from '../../api/canonical.ts'
 import { MalformedObjectError } from '../../api/errors.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { duplicateKeys } from './duplicate-keys.ts'
+import { fromBigints } from '../../api/numbers/exact-json.ts'
 
 /** A body's value, and the paths of its duplicate fields. */
 export interface Parsed {
@@ -41,8 +42,8 @@ function parsedJson(text: string): Parsed | undefined {
 
 function parsedYaml(body: string | Buffer): Parsed {
   try {
-    const { value, duplicates } = readYamlDocument(body)
-    return { value: value as JsonValue, doubles: duplicates.map(pathText) }
+    const { value, duplicates } = readYamlDocument(body, { exactIntegers: true })
+    return { value: fromBigints(value), doubles: duplicates.map(pathText) }
   } catch (error) {
     throw error instanceof YamlError ? new MalformedObjectError(error.message) : error
   }

@@ -10,6 +10,8 @@ import type { ReadValue } from './message.ts'
 import { MEDIA_TYPES, type Form } from './negotiate.ts'
 import { partialOf, tableOf } from '../tables/table.ts'
 import { textOf } from '../../api/json.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
+import { exactOf } from '../../api/numbers/wide-integer.ts'
 
 /** Kubernetes ends JSON with a newline unless it is indented. Clients that read lines need it. */
 const LINE_END = Buffer.from('\n')
@@ -75,10 +77,12 @@ export function formed(
 /** Encodes any object. */
 export function encoded(object: JsonObject, { encoding, isPretty }: Form): Uint8Array {
   // Shared values are written out twice, because YAML aliases are hard to read.
-  if (encoding === 'yaml')
-    return Buffer.from(stringify(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' }))
+  if (encoding === 'yaml') {
+    const options = { aliasDuplicateObjects: false, compat: 'yaml-1.1' }
+    return Buffer.from(stringify(object, (_, value: unknown) => exactOf(value), options))
+  }
   if (encoding === 'json') {
-    return Buffer.from(isPretty ? JSON.stringify(object, null, 2) : `${JSON.stringify(object)}\n`)
+    return Buffer.from(isPretty ? exactText(object, 2) : `${exactText(object)}\n`)
   }
   const { apiVersion, kind } = object
   const type = protobufType(textOf(apiVersion), textOf(kind))

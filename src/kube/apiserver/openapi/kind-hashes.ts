@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/index.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { allDescriptions } from '../../api/descriptions.ts'
 import { typesTable } from '../../api/generated/types-table.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 const hashes = new WeakMap<Kind, string>()
 let tableHash: string | undefined
@@ -19,7 +20,7 @@ function kindHash(kind: Kind): string {
   const known = hashes.get(kind)
   if (known !== undefined) return known
   tableHash ??= hashOf(typesTable + allDescriptions)
-  const hash = hashOf(tableHash + JSON.stringify(kind))
+  const hash = hashOf(tableHash + exactText(kind))
   hashes.set(kind, hash)
   return hash
 }

@@ -11,6 +11,7 @@ import { typeSchema } from '../../api/types.ts'
 import { definedSchema } from './defined-schema.ts'
 import { returnsDeletedObject } from '../verbs/returns-deleted.ts'
 import { swaggerProtobuf } from './swagger-protobuf.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 const INFO = { title: 'Kubernetes', version: RELEASE } as const
 const QUERY = { in: 'query', uniqueItems: true } as const
@@ -97,7 +98,7 @@ function text(piece: string): Uint8Array {
 function* listed(entries: Iterable<Entry>): Generator<Uint8Array, void, void> {
   let comma = ''
   for (const [name, value] of entries) {
-    yield text(`${comma}${JSON.stringify(name)}:${JSON.stringify(value)}`)
+    yield text(`${comma}${JSON.stringify(name)}:${exactText(value)}`)
     comma = ','
   }
 }

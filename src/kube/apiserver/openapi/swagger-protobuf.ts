@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { BackWriter } from '../../api/protobuf/back-writer.ts'
 import { isObject, textOf } from '../../api/json.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** The wire type of a field, and the writer of what follows its tag. */
 interface Form {
@@ -18,7 +19,7 @@ const ANY: Form = {
   wire: 2,
   write: (writer, value) => {
     const from = writer.size
-    writer.text(JSON.stringify(value))
+    writer.text(exactText(value))
     writer.tag(0x12)
     writer.length(from)
   },

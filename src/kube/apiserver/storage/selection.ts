@@ -5,6 +5,7 @@ import { selects, type Requirement } from '../../api/selector.ts'
 import { StoredObject } from './stored-object.ts'
 import { indexedField } from './terms.ts'
 import { entryOf, textOf, valueAt } from '../../api/json.ts'
+import { parseExact } from '../../api/numbers/exact-json.ts'
 
 /** The objects that a list or watch selects: those below a path that match both selectors. */
 export interface Selection {
@@ -51,7 +52,7 @@ let lately: readonly Read[] = []
 function readOnce(found: Indexed): JsonObject {
   const known = lately.find((one) => one.found === found)
   if (known !== undefined) return known.object
-  const object = JSON.parse(found.stored.text.toString()) as JsonObject
+  const object = parseExact(found.stored.text.toString()) as JsonObject
   lately = [{ found, object }, ...lately.slice(0, 1)]
   return object
 }

@@ -4,6 +4,7 @@ import { checkJsonNesting } from '../../api/nesting.ts'
 import { closingAt } from '../../api/json-tokens.ts'
 import { withMetadata } from '../../api/metadata.ts'
 import { noteValue, recentValue } from './recent-values.ts'
+import { exactText, parseExact } from '../../api/numbers/exact-json.ts'
 
 const METADATA = Buffer.from('"metadata":{')
 
@@ -53,7 +54,7 @@ export class StoredObject {
   /** The object with its `resourceVersion`. Its parts may be shared, and must not be modified. */
   read(): JsonObject {
     const { text } = this
-    const object = recentValue(this.path, text) ?? (JSON.parse(text.toString()) as JsonObject)
+    const object = recentValue(this.path, text) ?? (parseExact(text.toString()) as JsonObject)
     return withMetadata(object, { resourceVersion: String(this.revision) })
   }
 
@@ -112,7 +113,7 @@ function storedForm(object: JsonObject): JsonObject {
 }
 
 function textOf(value: JsonObject): Buffer {
-  const text = JSON.stringify(value)
+  const text = exactText(value)
   // Successive patches could nest an object too deeply to be read back.
   checkJsonNesting(text)
   return Buffer.from(text)

@@ -8,6 +8,7 @@ import type { Indexed } from './indexed.ts'
 import { indexed } from './object-index.ts'
 import { noteValue, recentValue } from './recent-values.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
+import { parseExact } from '../../api/numbers/exact-json.ts'
 
 /** The prefix of the values that this server writes. */
 const OURS = Buffer.from('{"kind":"')
@@ -49,14 +50,14 @@ export function indexedObject(path: string, kv: KeyValue, encryption: Encryption
   const { text } = stored
   const recent = recentValue(path, text)
   if (recent !== undefined) return indexed(stored, recent)
-  const value = JSON.parse(text.toString()) as JsonObject
+  const value = parseExact(text.toString()) as JsonObject
   noteValue(path, text, value)
   return indexed(stored, value)
 }
 
 function readForeign(bytes: Buffer): JsonObject {
   if (!PROTOBUF.equals(bytes.subarray(0, PROTOBUF.length))) {
-    return JSON.parse(bytes.toString()) as JsonObject
+    return parseExact(bytes.toString()) as JsonObject
   }
   const envelope = openEnvelope(bytes)
   const { apiVersion, kind } = envelope

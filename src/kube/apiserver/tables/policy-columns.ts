@@ -12,6 +12,7 @@ import {
   type Column,
   type Columns,
 } from './columns.ts'
+import { isNumber } from '../../api/numbers/wide-integer.ts'
 
 function paramKind(policy: JsonObject): string {
   const kind = at(policy, 'spec.paramKind')
@@ -70,7 +71,7 @@ function requestStatus(request: JsonObject): string {
 
 function requestedDuration(request: JsonObject): string {
   const seconds = at(request, 'spec.expirationSeconds')
-  return typeof seconds === 'number' ? durationText(seconds * 1000) : '<none>'
+  return isNumber(seconds) ? durationText(seconds * 1000) : '<none>'
 }
 
 function queuing(name: string): (level: JsonObject) => JsonValue {

@@ -1,5 +1,6 @@
 import type { Fields, TypeName } from './fields.ts'
 import type { JsonValue } from '../../../proto/index.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** A validation error for one field, with Kubernetes' reason and message. */
 export interface Problem {
@@ -25,7 +26,7 @@ export function required(field: string, why = ''): Problem {
 }
 
 export function invalidValue(field: string, value: JsonValue | undefined, why: string): Problem {
-  return problem('FieldValueInvalid', field, `Invalid value: ${JSON.stringify(value ?? null)}`, why)
+  return problem('FieldValueInvalid', field, `Invalid value: ${exactText(value ?? null)}`, why)
 }
 
 /** An `invalidValue` error if `why` is set. */
@@ -45,7 +46,7 @@ export function invalid(field: string, why = ''): Problem {
 
 export function unsupported(field: string, value: JsonValue, known: readonly string[]): Problem {
   const values = known.map((one) => `"${one}"`).join(', ')
-  const what = `Unsupported value: ${JSON.stringify(value)}`
+  const what = `Unsupported value: ${exactText(value)}`
   return problem('FieldValueNotSupported', field, what, `supported values: ${values}`)
 }
 
@@ -54,7 +55,7 @@ export function forbidden(field: string, why: string): Problem {
 }
 
 export function duplicate(field: string, value: JsonValue, why = ''): Problem {
-  return problem('FieldValueDuplicate', field, `Duplicate value: ${JSON.stringify(value)}`, why)
+  return problem('FieldValueDuplicate', field, `Duplicate value: ${exactText(value)}`, why)
 }
 
 /** The field refers to something that does not exist. */

@@ -15,6 +15,7 @@ import { labelKeyProblem, subdomainProblem } from './names.ts'
 import { invalidIf, invalidValue, type Problems } from './problem.ts'
 import { nonNegativeQuantity, atLeast, text } from './value-rules.ts'
 import { jobStatusProblems } from './kinds/workloads/job-status.ts'
+import { isNumber } from '../../api/numbers/wide-integer.ts'
 
 type StatusRule<Status = JsonObject, Type = JsonObject> = (
   status: Status,
@@ -66,7 +67,7 @@ export function statusProblems(
 function counts(names = /./): StatusRule {
   return (status) =>
     Object.entries(status)
-      .filter(([name, value]) => typeof value === 'number' && names.test(name))
+      .filter(([name, value]) => isNumber(value) && names.test(name))
       .flatMap(([name, value]) => invalidIf(`status.${name}`, value, atLeast(0)(value)))
 }
 

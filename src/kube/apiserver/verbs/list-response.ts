@@ -10,6 +10,7 @@ import { protobufMessage } from './forms/encode-stored.ts'
 import { itemJson, metadataJson, type Pieces } from './forms/json-forms.ts'
 import { rowWriter } from './forms/table-rows.ts'
 import type { Listed } from './list-objects.ts'
+import { exactText, parseExact } from '../../api/numbers/exact-json.ts'
 
 /** The size of each write to the client. */
 const BLOCK_BYTES = 64 << 10
@@ -111,7 +112,7 @@ async function* jsonList(
 }
 
 function indented(item: Pieces): Uint8Array {
-  const text = JSON.stringify(JSON.parse(Buffer.concat(item).toString()), null, 2)
+  const text = exactText(parseExact(Buffer.concat(item).toString()), 2)
   return Buffer.from(`\n${text}`.replaceAll('\n', '\n    '))
 }
 

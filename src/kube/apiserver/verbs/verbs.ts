@@ -3,7 +3,6 @@ import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { warningsOf } from '../validation/warnings.ts'
 import { textIn } from '../../api/json.ts'
-import { precisionWarnings } from '../../api/rounded-numbers.ts'
 import { encodedAnswer } from '../http/response.ts'
 import { ApiError } from '../api-error.ts'
 import { isDryRun, pathOf, type Call } from '../http/request.ts'
@@ -62,8 +61,8 @@ export function writeOutcome(
     pieces === undefined
       ? objectResponse(context, call, object, isNew)
       : encodedAnswer(isNew ? 201 : 200, pieces, form, () => object)
-  const own = target.subresource === '' ? warningsOf(kind, object, before) : []
-  return { answer, warnings: [...own, ...precisionWarnings(object)] }
+  const warnings = target.subresource === '' ? warningsOf(kind, object, before) : []
+  return { answer, warnings }
 }
 
 /** The written object as a response body, if that can be made from its stored text. */

@@ -2,6 +2,7 @@ import { errorText } from '../../../base/index.ts'
 import { readYamlDocument, sourceText } from '../../../base/yaml/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf, textIn } from '../../api/json.ts'
+import { fromBigints } from '../../api/numbers/exact-json.ts'
 
 /** An object to apply. It has an apiVersion, a kind and a name. */
 export interface Manifest {
@@ -39,10 +40,10 @@ export function parseDocuments(
     // Files that were joined by `cat` may each start with a byte order mark.
     const text = sourceText(input).replace(/^\uFEFF/gm, '')
     for (const part of text.split(/^(?=---\s)|(?<=^\.\.\. *\n)/m)) {
-      const { value, duplicates } = readYamlDocument(part)
+      const { value, duplicates } = readYamlDocument(part, { exactIntegers: true })
       const key = isStrict ? duplicates[0]?.join('.') : undefined
       if (key !== undefined) throw new Error(`the key ${key} is repeated; is a --- missing?`)
-      if (value !== null) documents.push({ value: value as JsonValue, origin })
+      if (value !== null) documents.push({ value: fromBigints(value), origin })
       linesBefore += part.split('\n').length - 1
     }
   } catch (cause) {

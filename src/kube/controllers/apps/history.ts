@@ -12,7 +12,7 @@ import type { View } from '../../client/cache/view.ts'
 import type { Plan } from '../../client/runner/controller.ts'
 import { create, patch, remove, type Write } from '../../client/runner/writes.ts'
 import { claim } from '../claim.ts'
-import { isSameTemplate, sortingFields, templateHash } from './template.ts'
+import { isSameTemplate, withSortedFields, templateHash } from './template.ts'
 
 /** The label that names a pod's revision. */
 export const REVISION_HASH = 'controller-revision-hash'
@@ -119,6 +119,6 @@ function planRevision<Owner extends Revised>(
   const metadata = { namespace, name, labels, annotations, ownerReferences }
   // `kubectl rollout undo` applies this as a patch. Upstream compares it byte by byte.
   const undo = { spec: { template: { ...template, $patch: 'replace' } } }
-  const data: unknown = JSON.parse(JSON.stringify(undo, sortingFields))
+  const data = withSortedFields(undo)
   return { writes: [create(ControllerRevision, { metadata, data, revision })] }
 }

@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto'
 import type { PodTemplateSpec } from '../../api/generated/core.ts'
 import { compareText } from '../../api/objects/resource.ts'
+import { exactText } from '../../api/numbers/exact-json.ts'
+import { isWide } from '../../api/numbers/wide-integer.ts'
 
 /** The label by which a Deployment tells its ReplicaSets and their pods apart. */
 export const TEMPLATE_HASH = 'pod-template-hash'
@@ -27,10 +29,16 @@ export function templateHash(template: PodTemplateSpec, collisionCount = 0): str
   return Array.from(digest.subarray(0, HASH_LENGTH), letterOf).join('')
 }
 
-/** A replacer for `JSON.stringify` that sorts the fields of objects, as Go does for maps. */
-export function sortingFields(_: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => compareText(a, b)))
+/** A value whose objects have their fields sorted, as Go writes maps. */
+export function withSortedFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedFields)
+  if (typeof value !== 'object' || value === null || isWide(value)) return value
+  const fields = Object.entries(value).filter(([, one]) => one !== undefined)
+  return Object.fromEntries(
+    fields
+      .toSorted(([a], [b]) => compareText(a, b))
+      .map(([name, one]) => [name, withSortedFields(one)]),
+  )
 }
 
 function fingerprintOf(template: PodTemplateSpec): string {
@@ -38,7 +46,7 @@ function fingerprintOf(template: PodTemplateSpec): string {
   if (known !== undefined) return known
   const labels = { ...template.metadata.labels, [TEMPLATE_HASH]: undefined }
   const bare = { metadata: { ...template.metadata, labels }, spec: template.spec }
-  const text = JSON.stringify(withoutBlanks(bare), sortingFields)
+  const text = exactText(withSortedFields(withoutBlanks(bare)))
   const fingerprint = createHash('sha256').update(text).digest('base64')
   fingerprints.set(template, fingerprint)
   return fingerprint
@@ -47,7 +55,7 @@ function fingerprintOf(template: PodTemplateSpec): string {
 /** Drops what one encoder writes and another omits, such as `creationTimestamp: null`. */
 function withoutBlanks(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutBlanks)
-  if (typeof value !== 'object' || value === null) return value
+  if (typeof value !== 'object' || value === null || isWide(value)) return value
   const fields = Object.entries(value).map(([name, one]) => [name, withoutBlanks(one)] as const)
   return Object.fromEntries(fields.filter(([name, one]) => !isBlank(name, one)))
 }

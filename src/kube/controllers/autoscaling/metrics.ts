@@ -7,7 +7,7 @@ import type {
   MetricSpec,
   ObjectMetricSource,
 } from '../../api/generated/autoscaling.ts'
-import { objectsOf, partOf, textIn } from '../../api/json.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { groupVersion } from '../../api/kinds.ts'
 import { selectorText } from '../../api/label-selector.ts'
 import type { Api } from '../../client/kube-client.ts'
@@ -93,7 +93,7 @@ function metricSelectorOf({ selector }: MetricIdentifier): string {
 
 function valueSample(item: JsonObject): Sample {
   const { value } = item
-  const amount = amountOf(typeof value === 'number' ? String(value) : textIn(item, 'value'))
+  const amount = amountOf(textOf(value))
   if (amount === undefined) throw new Error('a value is no quantity')
   return { name: textIn(partOf(item, 'describedObject'), 'name'), amount }
 }

@@ -6,6 +6,7 @@ import { nameOf } from '../../../../src/kube/api/metadata.ts'
 import { ApiAuthority } from '../../../../src/kube/pki/authority.ts'
 import type { JsonObject, JsonValue } from '../../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from '../api-rig.ts'
+import { exactText, parseExact } from '../../../../src/kube/api/numbers/exact-json.ts'
 
 t.setTimeout(60_000)
 
@@ -37,9 +38,9 @@ class Converter {
       let text = ''
       request.on('data', (piece: Buffer) => (text += piece.toString()))
       request.on('end', () => {
-        const { request: asked } = JSON.parse(text) as Review
+        const { request: asked } = parseExact(text) as unknown as Review
         this.calls.push(asked)
-        response.end(JSON.stringify(this.spoil(answerTo(asked))))
+        response.end(exactText(this.spoil(answerTo(asked))))
       })
     })
     await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
@@ -161,6 +162,18 @@ void t.test('a changed definition converts anew, and a write of the same migrate
   converter.calls.length = 0
   t.same(await api.call('PATCH', place('v2', 'a'), {}, merge), moved)
   t.same(converter.calls, [], 'it is stored as v2')
+})
+
+void t.test('an integer of 64 bits passes a webhook and a watch', async (t) => {
+  const { api, converter } = await startRig(t)
+  const config = { url: `https://127.0.0.1:${converter.port}/`, caBundle: converter.caBundle }
+  await api.call('POST', DEFINITIONS, definition(config))
+  const size = '"size":9223372036854775807'
+  await api.call('POST', place('v2'), `{"metadata":{"name":"a"},"spec":{"area":{${size}}}}`)
+  for (const version of ['v1', 'v2']) {
+    const events = await api.send('GET', `${place(version)}?watch=true&timeoutSeconds=1`)
+    t.match(await events.text(), size, version)
+  }
 })
 
 void t.test('a field selector applies to the version that is asked for', async (t) => {

@@ -6,6 +6,7 @@ import type { Mark } from '../../../../kube/api/history/revision-search.ts'
 import type { KubeObject, ObjectName, Resource } from '../../../../kube/api/objects/resource.ts'
 import { failureOf } from '../../connection/failure.ts'
 import { kubeJson, kubeLines, nameSelector, pathOf } from '../../kube/api.ts'
+import { parseExact } from '../../../../kube/api/numbers/exact-json.ts'
 
 interface WatchEvent {
   readonly type: string
@@ -68,7 +69,7 @@ async function replayDeletions(
   const deletions: number[] = []
   let refusal = ''
   const onLine = (line: string): void => {
-    const { type, object } = JSON.parse(line) as WatchEvent
+    const { type, object } = parseExact(line) as unknown as WatchEvent
     if (type === 'DELETED') deletions.push(Number(object.metadata.resourceVersion))
     if (type === 'ERROR') refusal = object.message ?? ''
   }

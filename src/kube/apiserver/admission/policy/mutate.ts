@@ -17,6 +17,7 @@ import type { VersionedRequest } from '../matching/versions.ts'
 import type { AdmissionServices } from '../plugin.ts'
 import { normalized, objectSchemaOf } from '../webhook/patch.ts'
 import type { Case } from './judge.ts'
+import { isWide } from '../../../api/numbers/wide-integer.ts'
 
 /** What a mutating policy makes of one request with one parameter. */
 export interface Mutated {
@@ -135,7 +136,7 @@ function atomicsIn(type: TypeSchema, object: JsonObject, at: string): readonly s
 }
 
 function atomicsOfField(field: FieldSchema, value: JsonValue, at: string): readonly string[] {
-  if (typeof value !== 'object' || value === null) return []
+  if (typeof value !== 'object' || value === null || isWide(value)) return []
   const own = topologyOf(field).type === 'leaf' ? [at] : []
   const type = field.object?.()
   if (type === undefined || field.shape === 'map') return own

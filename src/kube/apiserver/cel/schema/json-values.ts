@@ -19,6 +19,7 @@ import {
   type Value,
 } from '../run/values.ts'
 import { propertyName } from './names.ts'
+import { floatOf, integerOf, isWide } from '../../../api/numbers/wide-integer.ts'
 
 /** An object with declared properties. Its field names are escaped, and a null field is absent. */
 class SchemaObject extends LazyMap {
@@ -35,6 +36,7 @@ export function schemaOf(schema: JsonObject, name: string): JsonObject {
 
 /** Converts JSON to a CEL value, as far as it is read. Without a schema, whole numbers are ints. */
 export function fromJson(value: JsonValue, schema: JsonObject = {}): Value {
+  if (isWide(value)) return schema['type'] === 'number' ? Number(value) : value.exact
   if (typeof value === 'number') {
     const isInt =
       schema['type'] !== 'number' && Number.isInteger(value) && Math.abs(value) < 2 ** 63
@@ -92,5 +94,7 @@ export function toJson(value: Value): JsonValue {
   if (value instanceof Uint8Array) return toJson(Buffer.from(value).toString('base64'))
   if (value instanceof Duration) return durationText(value)
   if (value instanceof Timestamp) return timestampText(value)
-  return Number(numberOf(value) ?? fail(`cannot convert ${kindOf(value)} to JSON`))
+  const number = numberOf(value) ?? fail(`cannot convert ${kindOf(value)} to JSON`)
+  if (typeof number === 'bigint') return integerOf(number)
+  return Number.isFinite(number) ? floatOf(number) : fail(`cannot convert ${number} to JSON`)
 }

@@ -3,6 +3,7 @@ import { entryOf, isObject, partOf, textIn, textsOf } from '../../../api/json.ts
 import { DYN, STRING, typeOf, type Type } from '../check/types.ts'
 import { DURATION, TIMESTAMP } from '../run/values.ts'
 import { propertyName } from './names.ts'
+import { isNumber } from '../../../api/numbers/wide-integer.ts'
 
 /** What a schema tells about its values: the type for checking, and sizes for the cost estimate. */
 export interface Shape {
@@ -59,7 +60,7 @@ export function shapeOf(schema: JsonObject, isRoot: boolean, name = 'selfType'):
 }
 
 function limit(given: JsonValue | undefined, otherwise: number, factor = 1): number {
-  return typeof given === 'number' ? Math.max(0, given) * factor : Math.floor(otherwise)
+  return isNumber(given) ? Math.max(0, given) * factor : Math.floor(otherwise)
 }
 
 function stringShape(schema: JsonObject): Shape {

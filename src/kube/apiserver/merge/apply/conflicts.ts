@@ -1,6 +1,7 @@
 import type { Cause } from '../../api-error.ts'
 import { membersOf, type FieldTree } from './field-tree.ts'
 import type { Manager } from './managers.ts'
+import { exactText, parseExact } from '../../../api/numbers/exact-json.ts'
 
 /** Fields that another manager owns and that an apply would change. */
 export interface Conflict {
@@ -44,8 +45,8 @@ export function fieldText(path: readonly string[]): string {
       const value = step.slice(2)
       if (step.startsWith('f:')) return `.${value}`
       if (step.startsWith('v:')) return `[=${value}]`
-      const keys = Object.entries(JSON.parse(value) as Readonly<Record<string, unknown>>)
-      return `[${keys.map(([key, of]) => `${key}=${JSON.stringify(of)}`).join()}]`
+      const keys = Object.entries(parseExact(value) as Readonly<Record<string, unknown>>)
+      return `[${keys.map(([key, of]) => `${key}=${exactText(of)}`).join()}]`
     })
     .join('')
 }

@@ -1,4 +1,4 @@
-import { goJson, unlessThrown } from '../../../../base/index.ts'
+import { unlessThrown, withGoEscapes } from '../../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
 import { isObject, textIn } from '../../../api/json.ts'
@@ -8,6 +8,7 @@ import type { TypeSchema } from '../../../api/schema.ts'
 import { compareValues, statedFields } from './compare.ts'
 import { difference, NO_FIELDS, type FieldTree } from './field-tree.ts'
 import { rootTopology } from './topology.ts'
+import { exactText } from '../../../api/numbers/exact-json.ts'
 
 // kubectl moves from client-side to server-side apply, and back, without conflicts.
 
@@ -36,7 +37,7 @@ export function withSavedConfig(
   manager: string,
 ): JsonObject {
   if (manager !== KUBECTL || savedConfig(object) === '') return object
-  const text = `${goJson(sorted(withAnnotation(config, undefined)))}\n`
+  const text = `${withGoEscapes(exactText(sorted(withAnnotation(config, undefined))))}\n`
   return withAnnotation(object, Buffer.byteLength(text) < CONFIG_BYTES_MAX ? text : undefined)
 }
 

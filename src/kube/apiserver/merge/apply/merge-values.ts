@@ -85,5 +85,5 @@ export function removeFields(
 }
 
 function isEmpty(value: JsonValue): boolean {
-  return typeof value === 'object' && value !== null && Object.keys(value).length === 0
+  return (isObject(value) || Array.isArray(value)) && Object.keys(value).length === 0
 }

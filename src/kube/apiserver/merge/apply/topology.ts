@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import type { FieldSchema, TypeSchema } from '../../../api/schema.ts'
 import { isObject } from '../../../api/json.ts'
+import { exactText } from '../../../api/numbers/exact-json.ts'
 
 /** The merge topology of a value: how its ownership can be split between managers. */
 export type Topology =
@@ -121,10 +122,7 @@ export function allPartsOf(
         return [to.step, { topology: to.topology, value: inner }]
       })
     case 'set':
-      return itemsOf(value).map((item) => [
-        `v:${JSON.stringify(item)}`,
-        { topology: LEAF, value: item },
-      ])
+      return itemsOf(value).map((item) => [`v:${exactText(item)}`, { topology: LEAF, value: item }])
     default:
       return itemsOf(value).map((item) => {
         const inner = valueTopology(topology.items)
@@ -144,7 +142,7 @@ export function keyStep(
     const given = item[key] ?? field?.filled
     if (given === undefined && field?.isPointer === true && keys.length > 1) continue
     const value = given ?? (field?.scalar === 'string' ? '' : null)
-    named += `${named === '' ? '' : ','}${JSON.stringify(key)}:${JSON.stringify(value)}`
+    named += `${named === '' ? '' : ','}${JSON.stringify(key)}:${exactText(value)}`
   }
   return `k:{${named}}`
 }

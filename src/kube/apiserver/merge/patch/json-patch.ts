@@ -1,8 +1,9 @@
 import jsonPatch, { type Operation } from 'fast-json-patch'
 import { errorText } from '../../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { deepCopy, entryOf, isObject, textIn } from '../../../api/json.ts'
+import { deepCopy, entryOf, isObject, isSameJson, textIn, withFields } from '../../../api/json.ts'
 import { FailedTestError, PatchError } from './errors.ts'
+import { isWide } from '../../../api/numbers/wide-integer.ts'
 
 const OPERATIONS_MAX = 10_000
 /** Limits the bytes that a JSON patch copies or moves: repeated copies grow exponentially. */
@@ -36,6 +37,8 @@ export function applyJsonPatch(live: JsonObject, patch: JsonValue): JsonObject {
 function applyOperation(document: JsonObject, operation: JsonObject): JsonObject {
   const path = textIn(operation, 'path')
   const parent = valueAt(document, path.slice(0, Math.max(path.lastIndexOf('/'), 0)))
+  // The library would take it for an object, and add a field to it.
+  if (isWide(parent)) throw new PatchError('unfit', `${path} is inside a number`)
   // Kubernetes reads a missing member of an object as null, and clients rely on that.
   const isUnset = isObject(parent) && valueAt(document, path) === undefined
   if (isUnset && operation['op'] === 'test' && operation['value'] === null) return document
@@ -45,9 +48,9 @@ function applyOperation(document: JsonObject, operation: JsonObject): JsonObject
   const absolute = path.replace(/(?<=\/)-\d+$/, (at) =>
     end === undefined ? at : `${end + Number(at)}`,
   )
-  const done = { ...operation, op, ...(absolute === path ? {} : { path: absolute }) }
+  const done = withFields(operation, { op, ...(absolute === path ? {} : { path: absolute }) })
   try {
-    return jsonPatch.applyOperation(document, done as unknown as Operation, true, true).newDocument
+    return exactly(document, done)
   } catch (error) {
     const why = failureText(textIn(operation, 'op'), path, parent)
     const isTested = op === 'test' && typeof parent === 'object' && parent !== null
@@ -56,6 +59,23 @@ function applyOperation(document: JsonObject, operation: JsonObject): JsonObject
       why ?? errorText(error).split('\n', 1)[0] ?? '',
     )
   }
+}
+
+/** The library would round a wide integer that it copies, and take any two for equal. */
+function exactly(document: JsonObject, operation: JsonObject): JsonObject {
+  const { op, value } = operation
+  const source = op === 'copy' ? valueAt(document, textIn(operation, 'from')) : undefined
+  const done =
+    source === undefined ? operation : { ...operation, op: 'add', value: deepCopy(source) }
+  const { newDocument } = jsonPatch.applyOperation(
+    document,
+    done as unknown as Operation,
+    true,
+    true,
+  )
+  const isFailed = op === 'test' && !isSameJson(valueAt(document, textIn(operation, 'path')), value)
+  if (isFailed) throw new Error('test failed')
+  return newDocument
 }
 
 function valueAt(document: JsonObject, pointer: string): JsonValue | undefined {

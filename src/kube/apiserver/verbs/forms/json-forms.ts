@@ -4,6 +4,7 @@ import { metadataOf } from '../../../api/metadata.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { partialOf } from '../../tables/table.ts'
 import { lacksDefaults } from './lacks-defaults.ts'
+import { exactText } from '../../../api/numbers/exact-json.ts'
 
 /** Bytes that are sent one after the other. They may be views of a stored text. */
 export type Pieces = readonly Uint8Array[]
@@ -66,5 +67,5 @@ function versionField({ revision }: StoredObject, followsField: boolean): string
 }
 
 function textOf(object: unknown): Pieces {
-  return [Buffer.from(JSON.stringify(object))]
+  return [Buffer.from(exactText(object))]
 }

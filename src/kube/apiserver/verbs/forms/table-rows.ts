@@ -10,6 +10,7 @@ import { columnsOf } from '../../tables/kind-columns.ts'
 import { rowConditions } from '../../tables/table.ts'
 import { FormCache } from './form-cache.ts'
 import { isServedAsStored, metadataJson, objectJson, type Pieces } from './json-forms.ts'
+import { exactText, parseExact } from '../../../api/numbers/exact-json.ts'
 
 /** A row's JSON up to its `object`: fixed text, and the cells that change with the time. */
 type Template = readonly (string | Timed)[]
@@ -49,7 +50,7 @@ function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObjec
   for (const [at, { cell }] of columns.entries()) {
     if (at > 0) fixed.push(',')
     const value = cell(object)
-    if (typeof value !== 'function') fixed.push(JSON.stringify(value))
+    if (typeof value !== 'function') fixed.push(exactText(value))
     else {
       template.push(fixed.join(''), value)
       fixed = []
@@ -70,5 +71,5 @@ function shownObject(kind: Kind, stored: StoredObject): JsonObject {
   const start = isBuiltIn ? text.indexOf(MANAGED_FIELDS) : -1
   if (start < 0 || start > stored.metadataEnd) return convertObject(stored.read(), kind)
   const end = closingAt(text, start + MANAGED_FIELDS.length) + 1
-  return JSON.parse(text.toString('utf8', 0, start) + text.toString('utf8', end)) as JsonObject
+  return parseExact(text.toString('utf8', 0, start) + text.toString('utf8', end)) as JsonObject
 }

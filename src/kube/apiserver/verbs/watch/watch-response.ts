@@ -12,6 +12,7 @@ import { encodeStored } from '../forms/encode-stored.ts'
 import { isServedAsStored, type Pieces } from '../forms/json-forms.ts'
 import type { WatchEvent } from './watch-feed.ts'
 import type { WatchSink } from './watch-objects.ts'
+import { exactText } from '../../../api/numbers/exact-json.ts'
 
 const LINE_END = Buffer.from('}\n')
 
@@ -104,7 +105,7 @@ function bookmark(
 /** Frames an event as a line of JSON, or a length-prefixed protobuf message. */
 export function frame(type: string, object: JsonObject, form: Form): Uint8Array {
   const bytes =
-    form.encoding === 'protobuf' ? encoded(object, form) : Buffer.from(JSON.stringify(object))
+    form.encoding === 'protobuf' ? encoded(object, form) : Buffer.from(exactText(object))
   return framePieces(type, [bytes], form)
 }
 

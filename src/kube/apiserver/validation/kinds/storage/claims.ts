@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../../../proto/index.ts'
 import { isObject, partOf, textIn, textsOf, valueAt, type Fields } from '../../fields.ts'
-import { NANO, nanoOf } from '../../../../api/quantity.ts'
+import { boundedNumber, NANO, nanoOf } from '../../../../api/quantity.ts'
 import { subdomainProblem } from '../../names.ts'
 import { forbidden, invalidIf, invalidValue, required, unsupported } from '../../problem.ts'
 import type { Problems, TypeRules } from '../../problem.ts'
@@ -74,7 +74,7 @@ export function amountProblems(amounts: JsonObject, at: string): Problems {
   return Object.entries(amounts).flatMap(([name, amount]) => {
     const nano = nanoOf(amount)
     const why = 'must be a valid resource quantity'
-    return nano < 0n ? [invalidValue(`${at}[${name}]`, Number(nano / NANO), why)] : []
+    return nano < 0n ? [invalidValue(`${at}[${name}]`, boundedNumber(nano / NANO), why)] : []
   })
 }
 
