@@ -80,7 +80,7 @@ export function routedIpv6(routes: string, addresses: string): string | undefine
   return hex && addressText({ family: 'IPv6', value: BigInt(`0x${hex}`) })
 }
 
-/** The family in which the pods' gateway leads to the node's DNS. It takes Keelson's pod network. */
+/** The family in which Keelson's pod network leads the pods' gateway to the node's DNS. */
 export function gatewayDnsFamily(flags: NodeSettings): string {
   return flags.dns && flags.podNetwork !== 'none' ? familyOf(nodeDnsAddress(flags)) : 'none'
 }
