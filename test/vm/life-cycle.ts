@@ -1,6 +1,6 @@
 // `npm run test:vm`: the life of one machine, from the .deb to `keelson reset`, on a real systemd.
 // With VM_HOLD=1 a failed machine stays for an hour, for a look through its guest agent's socket.
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
@@ -35,8 +35,10 @@ let hasFailed = false
 async function gatherFiles(): Promise<string> {
   const files = join(temporaryDir(t), 'files')
   await runProgram([process.execPath, 'cluster-scripts/release/main.mjs', '--quick', files])
+  mkdirSync(join(files, 'bin'))
   for (const name of ['kubectl', 'busybox']) {
-    cpSync(findProgram(name) ?? name, join(files, 'bin', name), { dereference: true })
+    // Node 24's cpSync takes a link to a file for a folder.
+    copyFileSync(findProgram(name) ?? name, join(files, 'bin', name))
   }
   cpSync('.cache/containerd-2', join(files, 'containerd-2'), { recursive: true, dereference: true })
   for (const name of ['workloads.yaml', 'nfs.yaml', 'host-state.sh']) {
