@@ -1,7 +1,10 @@
 // Which test files run when. An entry is a file's path below test/ without `.test.ts`, or a folder
 // with a trailing slash. A file that no list names belongs to `npm run test:full`.
 
-/** `npm test`: about 3 minutes on two cores. The longest come first, since files start in order. */
+/**
+ * `npm test`: about 3 minutes on two cores. The longest come first, since files start in order. A
+ * file that fails when something takes too long by the real clock does not belong here.
+ */
 export const QUICK = [
   'cluster/durability',
   'cluster/kube/up-objects',
@@ -25,7 +28,6 @@ export const QUICK = [
   'kube/node/handlers',
   'kube/node/pods',
   'os/',
-  'verify/soak-sample',
   'kube/csi-protocol/',
   'kube/network/pod-network',
   'kube/network/policy/pod-rules',
@@ -33,6 +35,24 @@ export const QUICK = [
   'kube/client/client',
   'insight/why',
   'insight/rewind/decide',
+  'member/admission',
+  'member/crash',
+  'member/upkeep',
+  'member/congestion',
+  'member/kept',
+  'member/ordered-store',
+  'member/parts',
+  'member/rehearse',
+  'member/request-encoder',
+  'member/small-files',
+  'member/disk/memory-disk',
+  'kube/addons/federation/plan',
+  'kube/addons/metrics',
+  'kube/addons/volumes/snapshots',
+  'run/doctor/judgements',
+  'run/machine/families',
+  'run/machine/host-settings',
+  'run/machine/lock',
   'state/apply/state-machine',
   'state/auth/',
   'state/lease/transcript',
@@ -47,8 +67,6 @@ export const QUICK = [
   'client/',
   'raft/core/',
   'raft/log/',
-  'rpc/server',
-  'rpc/channel',
   'base/',
   'run/settings',
   'run/supervisor',

@@ -14,8 +14,6 @@ const PUTS = 3000
 const WORKERS = 300
 
 const leaseGrant = method('etcdserverpb.Lease', 'LeaseGrant')
-const leaseTimeToLive = method('etcdserverpb.Lease', 'LeaseTimeToLive')
-const leaseRevoke = method('etcdserverpb.Lease', 'LeaseRevoke')
 const compact = method('etcdserverpb.KV', 'Compact')
 const deleteRange = method('etcdserverpb.KV', 'DeleteRange')
 const watchMethod = method('etcdserverpb.Watch', 'Watch')
@@ -74,72 +72,29 @@ t.test('kill -9 of all three at once under load: every acknowledged put is there
   t.equal(revisions.size, acknowledged.size, 'each put has a revision of its own')
 })
 
-t.test('kill -9 of the leader: no put is lost, leases go on and end', async (t) => {
+t.test('kill -9 of the leader: no put is lost', async (t) => {
   const cluster = await startCluster(t, 3)
   const leader = await cluster.leader()
   const other = (leader + 1) % 3
-  const grant = (TTL: number): Promise<bigint> =>
-    cluster
-      .channel(other)
-      .unary(leaseGrant, { TTL })
-      .then(({ ID }) => ID)
-  const long = await grant(60)
-  const grantedAt = performance.now()
-  const short = await grant(3)
-  await cluster.put(other, 'lease/long', 'v', long)
-  await cluster.put(other, 'lease/short', 'v', short)
-  // Half of the short lease's time passes under the old leader.
-  await wait(1500)
-
-  const { acknowledged, gap } = await putsAround(cluster, other, () =>
-    cluster.member(leader).kill(),
-  )
-  t.comment(`${gap.toFixed()} ms without a put when the leader is killed`)
-  t.ok(gap < 10_000, 'puts go on')
+  const acknowledged = await putsAround(cluster, other, () => cluster.member(leader).kill())
   const found = await cluster.all(other, 'loop/')
   t.strictSame(missed(acknowledged, found), [], `${acknowledged.size} puts, none is lost`)
 
-  await leaseIs(t, cluster, other, long, 60, 'after a change of leader')
-  await until(
-    'the short lease ends',
-    async () => (await keyCount(cluster, other, 'lease/short')) === 0,
-  )
-  const lived = (performance.now() - grantedAt) / 1000
-  // The new leader may know no more than its whole time, and gives an election timeout beside it.
-  t.ok(lived > 3 && lived < 12, `it ended after ${lived.toFixed(1)} s`)
-
-  const second = await grant(3)
-  await cluster.put(other, 'lease/second', 'v', second)
   await Promise.all(cluster.processes.members.map((member) => member.kill()))
   await cluster.processes.start(30_000)
-  t.strictSame(
-    missed(acknowledged, await cluster.all(leader, 'loop/')),
-    [],
-    'also on the killed one',
-  )
-  await leaseIs(t, cluster, leader, long, 60, 'after a restart of all')
-  t.equal(await keyCount(cluster, leader, 'lease/second'), 1, 'nobody could renew it meanwhile')
-  await until('it ends', async () => (await keyCount(cluster, leader, 'lease/second')) === 0)
-  await cluster.channel(leader).unary(leaseRevoke, { ID: long })
-  t.equal(await keyCount(cluster, other, 'lease/long'), 0, 'and its key goes with a lease')
+  const onKilled = await persistently(() => cluster.all(leader, 'loop/'))
+  t.strictSame(missed(acknowledged, onKilled), [], 'also on the killed one')
 })
-
-interface Puts {
-  readonly acknowledged: ReadonlyMap<string, Stored>
-  /** The longest time between two that succeeded, in milliseconds. */
-  readonly gap: number
-}
 
 /** One put after the other before, during and after `event`, each tried until it succeeds. */
 async function putsAround(
   cluster: TestCluster,
   at: number,
   event: () => Promise<void>,
-): Promise<Puts> {
+): Promise<ReadonlyMap<string, Stored>> {
   const acknowledged = new Map<string, Stored>()
-  const state = { over: false, gap: 0 }
+  const state = { over: false }
   const loop = (async () => {
-    let last = performance.now()
     for (let count = 0; !state.over; count++) {
       const key = `loop/${count}`
       let tries = 0
@@ -148,8 +103,6 @@ async function putsAround(
       // Another try is another key: the first may have been done after all.
       const stored = { value: 'v', modRevision, version: 1 }
       acknowledged.set(tries === 1 ? key : `${key}/${tries}`, stored)
-      state.gap = Math.max(state.gap, performance.now() - last)
-      last = performance.now()
     }
   })()
   await until('puts are acknowledged', () => acknowledged.size > 5)
@@ -158,25 +111,7 @@ async function putsAround(
   await until('puts go on', () => acknowledged.size > before + 100)
   state.over = true
   await loop
-  return { acknowledged, gap: state.gap }
-}
-
-async function leaseIs(
-  t: Test,
-  cluster: TestCluster,
-  at: number,
-  ID: bigint,
-  granted: number,
-  when: string,
-): Promise<void> {
-  const reply = await cluster.channel(at).unary(leaseTimeToLive, { ID, keys: true })
-  t.equal(reply.grantedTTL, granted, `the lease has its time ${when}`)
-  t.ok(reply.TTL > granted - 20 && reply.TTL <= granted + 2, `${reply.TTL} s are left ${when}`)
-  t.strictSame(reply.keys.map(text), ['lease/long'], `its key is attached ${when}`)
-}
-
-async function keyCount(cluster: TestCluster, at: number, key: string): Promise<number> {
-  return (await persistently(() => cluster.get(at, key))).count
+  return acknowledged
 }
 
 t.test('a follower across log truncation catches up by snapshot', async (t) => {

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { judgeAgent } from '../../../src/run/doctor/agent.ts'
 import { judgeDisk } from '../../../src/run/doctor/disk.ts'
 import type { Finding } from '../../../src/run/doctor/finding.ts'
 import { judgeFirewall } from '../../../src/run/doctor/firewall.ts'
@@ -119,4 +120,17 @@ void t.test('a node fails only without any API server', async (t) => {
   const silent = { ...server, outcome: 'silent' } as const
   t.equal(levels(judgeReach([silent, { ...server, outcome: 'open' }])), 'warning')
   t.equal(levels(judgeReach([silent, { ...server, what: 'agent', outcome: 'open' }])), 'failure')
+})
+
+void t.test('a node is fine only if it is Ready, and no program fails for it', async (t) => {
+  const ready = { name: 'one', failures: [], node: { isReady: true, message: '' } }
+  t.equal(levels(judgeAgent(ready)), 'ok')
+  t.match(judgeAgent({ ...ready, node: { isReady: false, message: 'no network' } }), [
+    { level: 'failure', message: 'one is not Ready: no network' },
+  ])
+  const failures = ['cannot update the rules: nft failed: no\nadd rule\n^^^']
+  t.match(judgeAgent({ name: 'one', failures, node: { error: 'no API server answers' } }), [
+    { level: 'failure', message: /^the agent cannot update the rules: nft failed: no$/ },
+    { level: 'warning', message: 'cannot tell whether one is Ready' },
+  ])
 })

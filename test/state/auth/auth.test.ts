@@ -278,13 +278,14 @@ t.test('who logs in on and on ends the logins that nobody uses', (t) => {
 t.test('a login costs the same however many others it ends', (t) => {
   const logins = new Logins()
   let number = 0
-  /** The least time of so many logins, since others may have the processor meanwhile. */
+  /** The least CPU time of a round of logins. It counts as 1 ms at least, as a kernel may round. */
   const leastMs = (rounds: number): number => {
     let least = Infinity
     for (let round = 0; round < rounds; round++) {
-      const begun = performance.now()
+      const begun = process.cpuUsage()
       for (let each = 0; each < 2_000; each++) logins.begin(`a.${(number += 1)}`, 'a')
-      least = Math.min(least, performance.now() - begun)
+      const { user, system } = process.cpuUsage(begun)
+      least = Math.min(least, Math.max(1, (user + system) / 1000))
     }
     return least
   }
