@@ -1,4 +1,7 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { assert, errorText } from '../../base/index.ts'
+import { LOCAL_DRIVER, OWED_HOOKS_FILE } from '../../kube/addons/local-volumes/names.ts'
 import { watchSizes } from '../../kube/addons/local-volumes/built-in.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
@@ -244,12 +247,17 @@ export class RealNode {
     const { flags, name: nodeName } = this.#setup
     const parts = { world: this.#world, nodeName, rootDir: flags.rootDir, runtime, pods }
     let handler: Promise<BackupHandler> | undefined
+    const load = (): Promise<BackupHandler> => {
+      handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
+      handler.catch(() => (handler = undefined))
+      return handler
+    }
+    // The code runs the post hooks of a backup during which the last agent has ended.
+    if (existsSync(join(flags.rootDir, 'plugins', LOCAL_DRIVER, OWED_HOOKS_FILE))) void load()
     return async (request) => {
       // Without its pods, the agent would skip their hooks.
       if (this.#pods === undefined) throw new HttpError(503, 'the agent is starting')
-      handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
-      handler.catch(() => (handler = undefined))
-      return (await handler)(request)
+      return (await load())(request)
     }
   }
 

@@ -8,6 +8,7 @@ import type { Pod } from '../../kube/api/generated/core.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
 import type { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import { readMessage } from '../../kube/node/csi/relay.ts'
+import type { Run } from '../../kube/node/runtime/runtime.ts'
 import { HttpError } from '../../kube/node/streams/agent-api.ts'
 
 /** The parts of an agent that its backups use. */
@@ -25,13 +26,17 @@ export async function volumeBackups(
 ): Promise<(request: IncomingMessage) => Promise<object>> {
   const { world, nodeName, rootDir, runtime, pods } = parts
   const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
+  const runOf = async (podUid: string, container: string): Promise<Run | undefined> => {
+    const { runs } = await runtime.podState(podUid)
+    return runs.find(({ name, state }) => name === container && state === 'running')
+  }
   const jobs = new BackupJobs({
     storage: await sharedStorage({ nodeName, dir, world }),
     signal: world.signal,
     pods,
-    async runHook(pod, { container, command, timeoutMs }, signal) {
-      const { runs } = await runtime.podState(pod.metadata.uid)
-      const run = runs.find(({ name, state }) => name === container && state === 'running')
+    isRunning: async (podUid, container) => (await runOf(podUid, container)) !== undefined,
+    async runHook(podUid, { container, command, timeoutMs }, signal) {
+      const run = await runOf(podUid, container)
       if (run === undefined) return `the container ${container} is not running`
       return runtime.runHook(run.id, { exec: { command } }, timeoutMs, signal)
     },

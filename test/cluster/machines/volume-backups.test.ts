@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { NODE_COMMAND } from '../../../src/run/machine/machine.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
 import { POSTGRES, postgresImage } from '../addons/volumes/postgres-image.ts'
@@ -21,6 +22,7 @@ const BALANCED = `select count(distinct total) from (
   select sum(bbalance) from pgbench_branches union all
   select sum(delta) from pgbench_history) as totals`
 const MODES = `stat -c '%n %u %g %a' ${DATA} ${DATA}/18/docker ${DATA}/18/docker/PG_VERSION`
+const KILL_AGENT = `kill -KILL $(pgrep -P $(cat /run/unit.pid) -f ${NODE_COMMAND})`
 const OVERRUN = `kind: PersistentVolumeClaim
 apiVersion: v1
 metadata: { name: small }
@@ -87,6 +89,18 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   await t.rejects(volume(old, 'backup'), /pre hook of the pod postgres-0 failed[^]*1 of 1 volumes/)
   t.match(await old.kubectl('-n=default get events'), /VolumeBackupFailed .*data-postgres-0/)
   await t.resolves(inPod(old, `rm ${DATA}/after`), 'the post hook runs after a failure too')
+  await setHook(old, 'pre', `touch ${DATA}/locked; sleep 20`)
+  await setHook(old, 'post', `rm ${DATA}/locked`)
+  const isLocked = async () => (await inPod(old, `ls ${DATA}`)).includes('locked')
+  const interrupted = volume(old, 'backup').catch(() => undefined)
+  await until('the pre hook runs', isLocked, PATIENCE_MS)
+  await setHook(old, 'pre', 'true')
+  await setHook(old, 'post', 'true')
+  await old.shell(KILL_AGENT)
+  await interrupted
+  await answers(old)
+  t.notOk(await isLocked(), "the next agent runs a killed one's post hook")
+  await setHook(old, 'post', `touch ${DATA}/after`)
   await setHook(old, 'pre', `rm -f ${DATA}/after; touch ${DATA}/before`)
   t.match(JSON.parse(await volume(old, 'backup')), { volumes: [{ outcome: 'saved' }] })
 

@@ -18,6 +18,7 @@ const RETRY_MS = 1000
 /** What a backup or a restore of volumes works with. */
 export interface Session {
   readonly client: KubeClient
+  /** With the user's password. Nodes get another. */
   readonly repository: orders.Repository
   readonly signal: AbortSignal
   readonly tell: (progress: string) => void
@@ -56,9 +57,10 @@ export async function localVolumes(client: KubeClient): Promise<readonly LocalVo
 
 /** Has an agent do some work. A failure to reach it is the result of each volume. */
 export async function askAgent(
-  { client, repository, signal }: Session,
+  { client, signal }: Session,
   node: string,
   work: orders.Work,
+  repository: orders.Repository,
 ): Promise<readonly orders.Result[]> {
   const order: orders.Order = { ...work, repository, id: randomUUID() }
   const body = JSON.parse(JSON.stringify(order)) as JsonObject

@@ -1,11 +1,15 @@
+import { pbkdf2Sync } from 'node:crypto'
 import { join } from 'node:path'
 import { isS3Url, readCredentials, readPassword } from '../../../backup/archive/index.ts'
 import { s3Address, type Location } from '../../../backup/archive/index.ts'
+import { errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
-import { restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { idOf, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 
 /** The repository's folder among the backups. */
 const FOLDER = 'volumes'
+/** As costly to guess from as the archive of the keys. A change would add a key to each repository. */
+const ITERATIONS = 600_000
 
 /** The repository of the volumes at a place of backups. It may not exist yet. */
 export async function repositoryAt(
@@ -36,4 +40,27 @@ export async function prepareRepository(
     // It refuses to replace a repository, and then the first error is the one that tells why.
     await restic(repository, ['init'], { signal }).catch(() => Promise.reject(error))
   }
+}
+
+/**
+ * The repository as nodes get it, and its id. Its password is derived from the user's, which also
+ * decrypts the cluster's keys and so must not reach a node. It is added as a second key of the
+ * repository, so the user's goes on working with restic and with earlier releases.
+ */
+export async function repositoryForNodes(
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<{ readonly repository: Repository; readonly id: string }> {
+  const id = await idOf(repository, signal)
+  const salt = `keelson volumes ${id}`
+  const password = pbkdf2Sync(repository.password, salt, ITERATIONS, 32, 'sha256').toString('hex')
+  const derived = { ...repository, password }
+  await idOf(derived, signal).catch((error: unknown) => {
+    if (!errorText(error).includes('wrong password')) throw error
+    return restic(repository, ['key', 'add', '--user=keelson-nodes'], {
+      input: `${password}\n`,
+      signal,
+    })
+  })
+  return { repository: derived, id }
 }

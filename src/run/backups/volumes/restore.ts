@@ -1,4 +1,4 @@
-import { UsageError } from '../../../base/index.ts'
+import { errorText, UsageError } from '../../../base/index.ts'
 import { listSaved, newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { NODE_KEY } from '../../../kube/addons/local-volumes/names.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'
@@ -8,6 +8,7 @@ import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
 import { askAgent, localVolumeOf, localVolumes, report } from './cluster.ts'
 import type { Report, Session } from './cluster.ts'
+import { repositoryForNodes } from './repository.ts'
 
 /** A running agent renews its Lease twice in this time. */
 const ALIVE_MS = 20_000
@@ -35,6 +36,7 @@ export async function restoreVolumes(
   }
   for (const [from, to] of moves) await checkMove(client, from, to)
   await finishMove(client)
+  const forNodes = await readableForNodes(session)
   const newest = newestComplete(saved)
   const reports: Report[] = []
   for (const volume of await localVolumes(client)) {
@@ -46,12 +48,27 @@ export async function restoreVolumes(
     const capacityBytes = storageBytes(object.spec.capacity) ?? 0
     const work = { type: 'restore', volume: handle, snapshot: chosen?.id, capacityBytes } as const
     const isMoved = node !== volume.node
-    for (const result of await askAgent(session, node, { ...work, isMoved })) {
+    for (const result of await askAgent(session, node, { ...work, isMoved }, forNodes)) {
       if (result.outcome !== 'failed' && isMoved) await move(client, object, node)
       reports.push(await report(session, { ...volume, node }, result, 'VolumeRestoreFailed'))
     }
   }
   return reports
+}
+
+/** A repository of Keelson 0.3 has no key for nodes, and cannot get one where it is read-only. */
+async function readableForNodes({
+  repository,
+  signal,
+  tell,
+}: Session): Promise<Session['repository']> {
+  try {
+    return (await repositoryForNodes(repository, signal)).repository
+  } catch (error) {
+    signal.throwIfAborted()
+    tell(`warning: the nodes get the password itself, for want of their own: ${errorText(error)}`)
+    return repository
+  }
 }
 
 async function checkMove(client: KubeClient, from: string, to: string): Promise<void> {

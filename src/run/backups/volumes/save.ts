@@ -1,13 +1,12 @@
 import { originOf } from '../../../backup/archive/index.ts'
 import {
-  idOf,
   listSaved,
   newestComplete,
   restic,
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
-import { prepareRepository } from './repository.ts'
+import { prepareRepository, repositoryForNodes } from './repository.ts'
 
 /** Has all nodes save their volumes, under the name of a backup. */
 export async function saveVolumes(
@@ -16,14 +15,17 @@ export async function saveVolumes(
   all: readonly LocalVolume[],
 ): Promise<readonly Report[]> {
   await prepareRepository(session.repository, session.signal)
-  const repositoryId = await idOf(session.repository, session.signal)
+  const { repository, id: repositoryId } = await repositoryForNodes(
+    session.repository,
+    session.signal,
+  )
   const jobs = [...new Set(all.map(({ node }) => node))].map(async (node) => {
     const own = all.filter((volume) => volume.node === node)
     const volumes = [...new Set(own.map(({ handle }) => handle))]
     session.tell(`saving the volumes of ${node}`)
     const claims = Object.fromEntries(own.map(({ handle, claim }) => [handle, claim]))
     const work = { type: 'save', backup, volumes, claims, repositoryId } as const
-    const results = await askAgent(session, node, work)
+    const results = await askAgent(session, node, work, repository)
     const reports = results.flatMap((result) => {
       const meant = own.filter(({ handle }) => handle === result.volume)
       return meant.map((volume) => report(session, volume, result, 'VolumeBackupFailed'))

@@ -1,8 +1,10 @@
-import { mkdir, readdir } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
+import { decryptKeys, encrypt } from '../../../../src/backup/archive/password.ts'
 import { aborted, SILENT_LOG } from '../../../../src/base/index.ts'
 import { hookOf } from '../../../../src/kube/addons/local-volumes/backups/hooks.ts'
+import { runOwedHooks } from '../../../../src/kube/addons/local-volumes/backups/owed-hooks.ts'
 import {
   idOf,
   listSaved,
@@ -21,13 +23,17 @@ import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../../src/kube/node/upkeep/thresholds.ts'
 import { findProgram, realClock } from '../../../../src/os/index.ts'
 import { BackgroundVolumes } from '../../../../src/run/backups/volumes/background.ts'
-import { prepareRepository } from '../../../../src/run/backups/volumes/repository.ts'
+import {
+  prepareRepository,
+  repositoryForNodes,
+} from '../../../../src/run/backups/volumes/repository.ts'
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
 t.setTimeout(120_000)
 
 const world = { clock: realClock, log: SILENT_LOG }
+const isRunning = async (): Promise<boolean> => true
 
 function preHook(values: Record<string, string>) {
   const pairs = Object.entries(values).map(([key, v]) => [`pre.hook.backup.velero.io/${key}`, v])
@@ -129,12 +135,37 @@ void t.test('an abort ends the pre hook, and the post hook still runs', async (t
     return signal?.aborted ? 'cancelled' : undefined
   }
   const storage = await openStorage({ nodeName: 'a', dir: temporaryDir(t), world })
-  const host = { storage, signal: ending.signal, runHook }
+  const host = { storage, signal: ending.signal, runHook, isRunning }
   await t.rejects(
     betweenHooks(host, [pod], async () => steps.push('copy')),
     /aborted/,
   )
   t.same(steps, ['lock is ended', 'unlock runs'])
+})
+
+void t.test('the next agent runs the post hook of one that has ended, once', async (t) => {
+  const annotations = {
+    'pre.hook.backup.velero.io/command': 'lock',
+    'post.hook.backup.velero.io/command': 'unlock',
+  }
+  const metadata = { name: 'db', uid: 'u1', annotations }
+  const pod = { metadata, spec: { containers: [] } } as unknown as Pod
+  const dir = temporaryDir(t)
+  const steps: string[] = []
+  const startAgent = async (): Promise<Host> => ({
+    storage: await openStorage({ nodeName: 'a', dir, world }),
+    signal: new AbortController().signal,
+    pods: () => [],
+    isRunning,
+    runHook: async (uid, { command }) => void steps.push(`${uid} ${command.join()}`),
+  })
+  const killed = await startAgent()
+  await new Promise((isCopying) => void betweenHooks(killed, [pod], () => new Promise(isCopying)))
+  await runOwedHooks(await startAgent())
+  t.same(steps.splice(0), ['u1 lock', 'u1 unlock'])
+  await betweenHooks(await startAgent(), [pod], async () => undefined)
+  await runOwedHooks(await startAgent())
+  t.same(steps, ['u1 lock', 'u1 unlock'], 'a complete backup leaves none')
 })
 
 void t.test('volumes are skipped with a failure while an earlier job runs', async (t) => {
@@ -162,20 +193,24 @@ const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no rest
 void t.test("a node saves into its caller's repository, and restores", { skip }, async (t) => {
   const dir = temporaryDir(t)
   const { signal } = new AbortController()
-  const repository = { url: join(dir, 'repository'), password: 'correct horse' }
-  await prepareRepository(repository, signal)
+  const own = { url: join(dir, 'repository'), password: 'correct horse' }
+  await prepareRepository(own, signal)
+  const { repository } = await repositoryForNodes(own, signal)
+  const keys = encrypt(Buffer.from('ustar'), own.password)
+  await writeFile(join(dir, 'stolen'), repository.password)
+  await t.rejects(decryptKeys(keys, join(dir, 'stolen')), /cannot decrypt/, "a node's password")
   const storage = await openStorage({ nodeName: 'a', dir: join(dir, 'driver'), world })
   await storage.volumes.create('v', async (data) => {
     await mkdir(join(data, 'folder'), { recursive: true })
     return { capacityBytes: 1 }
   })
-  const host = { storage, signal, pods: () => [], runHook: async () => undefined }
+  const host = { storage, signal, pods: () => [], isRunning, runHook: async () => undefined }
   const order = { type: 'save', id: '1', backup: 'b', volumes: ['v'], repository } as const
   const save = (repositoryId: string) =>
     saveVolumes(host, { ...order, claims: { v: 'n/c' }, repositoryId })
   await t.rejects(save('0'.repeat(64)), /the node a has another repository at/)
   t.same(await save(await idOf(repository, signal)), [{ volume: 'v', outcome: 'saved' }])
-  const saved = await listSaved(repository)
+  const saved = await listSaved(own)
   t.match(saved, [{ volume: 'v', claim: 'n/c', backup: 'b', group: ['v'] }])
   await t.rejects(listSaved({ ...repository, password: 'x' }), /^restic failed: Fatal: wrong pass/)
 

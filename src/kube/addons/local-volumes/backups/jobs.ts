@@ -1,11 +1,13 @@
 import { errorText, KeyedLock } from '../../../../base/index.ts'
 import type { Answer, Order, Result } from './orders.ts'
+import { runOwedHooks } from './owed-hooks.ts'
 import { restoreVolume, saveVolumes, type Host } from './transfer.ts'
 
 /** Shorter than the time-outs of callers and proxies. */
 const ANSWER_MS = 10_000
 /** A job ends when its caller has not asked for this long. */
 const ABANDONED_MS = 60_000
+const TURN = ['the repository']
 
 interface Job {
   readonly results: Promise<readonly Result[]>
@@ -19,8 +21,17 @@ export class BackupJobs {
   readonly #jobs = new Map<string, Job>()
   readonly #turns = new KeyedLock()
 
+  /** The first turn runs the post hooks that an earlier agent has left. */
   constructor(host: Host) {
     this.#host = host
+    this.#turns
+      .hold(TURN, () => runOwedHooks(host))
+      .catch((error: unknown) => {
+        if (host.signal.aborted) return
+        host.storage.world.log.warn('cannot finish an interrupted backup', {
+          error: errorText(error),
+        })
+      })
   }
 
   /** Starts the job of an order unless it is known, and waits a while for its end. */
@@ -40,7 +51,7 @@ export class BackupJobs {
     const ending = new AbortController()
     const host = { ...this.#host, signal: AbortSignal.any([this.#host.signal, ending.signal]) }
     const results = this.#turns
-      .hold(['the repository'], async () => {
+      .hold(TURN, async () => {
         return order.type === 'save' ? saveVolumes(host, order) : [await restoreVolume(host, order)]
       })
       .catch((cause: unknown) => {

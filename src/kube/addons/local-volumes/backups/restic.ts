@@ -24,7 +24,11 @@ export interface Saved {
 export function restic(
   { url, password, s3 }: Repository,
   args: readonly string[],
-  options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined } = {},
+  options: {
+    readonly cwd?: string
+    readonly input?: string
+    readonly signal?: AbortSignal | undefined
+  } = {},
 ): Promise<string> {
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),

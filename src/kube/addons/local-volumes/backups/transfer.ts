@@ -6,20 +6,17 @@ import { findProgram, runProgram } from '../../../../os/index.ts'
 import type { Pod } from '../../../api/generated/core.ts'
 import { copyTogether, writersOf } from '../copying.ts'
 import { removeFolders } from '../folder-store.ts'
-import { exclusively, existingVolume, type Storage } from '../storage.ts'
-import { hookOf, type Hook } from './hooks.ts'
+import { exclusively, existingVolume } from '../storage.ts'
+import { hookOf } from './hooks.ts'
 import type { Order, Result } from './orders.ts'
+import { oweHook, settleHook, type HookHost } from './owed-hooks.ts'
 import { DATA, idOf, restic, tagsFor } from './restic.ts'
 
 type Save = Order & { readonly type: 'save' }
 
 /** What a transfer needs of its agent. */
-export interface Host {
-  readonly storage: Storage
-  readonly signal: AbortSignal
+export interface Host extends HookHost {
   readonly pods: () => readonly Pod[]
-  /** Resolves with the reason if the hook has failed. The signal ends it. */
-  readonly runHook: (pod: Pod, hook: Hook, signal?: AbortSignal) => Promise<string | undefined>
 }
 
 /** Volumes with the UIDs of the pods that write them. */
@@ -127,22 +124,27 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
 
 /** A post hook runs after a failure or an abort too, because it may undo what the pre hook did. */
 export async function betweenHooks(
-  host: Omit<Host, 'pods'>,
+  host: HookHost,
   [pod, ...others]: readonly Pod[],
   work: () => Promise<unknown>,
 ): Promise<void> {
   host.signal.throwIfAborted()
   if (pod === undefined) return void (await work())
   const hooks = { pre: hookOf(pod, 'pre'), post: hookOf(pod, 'post') }
+  const { uid: podUid, name: podName } = pod.metadata
   const run = async (phase: keyof typeof hooks): Promise<void> => {
     const hook = hooks[phase]
     const signal = phase === 'pre' ? host.signal : undefined
-    const problem = hook && (await host.runHook(pod, hook, signal))
+    const problem = hook && (await host.runHook(podUid, hook, signal))
+    // An agent that stops may have cut the hook short, so the next one runs it again.
+    const isOwed = problem !== undefined && host.signal.aborted
+    if (phase === 'post' && hook && !isOwed) await settleHook(host.storage, podUid)
     if (problem === undefined) return
-    const text = `the ${phase} hook of the pod ${pod.metadata.name} failed: ${problem}`
+    const text = `the ${phase} hook of the pod ${podName} failed: ${problem}`
     if (hook?.mayFail !== true) throw new Error(text)
     host.storage.world.log.warn('a backup goes on after a failed hook', { error: text })
   }
+  if (hooks.post) await oweHook(host.storage, { podUid, podName, hook: hooks.post })
   try {
     await run('pre')
     await betweenHooks(host, others, work)
