@@ -190,6 +190,7 @@ export class RealNode {
       config,
       devices: this.#devices,
       ...this.#enforcePolicies(),
+      pullsDir: join(rootDir, 'keelson-pulls'),
       share: podsShare(flags),
       localRegistry: flags.localRegistry,
       runtimeLogsIn: this.#setup.hasOwnRuntime,

@@ -112,6 +112,23 @@ void t.test('a private image needs its secret, and a public one is cached', { sk
   registry.close().closeAllConnections()
   await box.finish('second', specOf('public', 'node-2'))
   t.equal(await box.logs('second'), 'public', 'another node gets it while its registry is down')
+
+  // What a power cut during that pull leaves: an empty file, and an entry of an earlier boot.
+  await box.delete(Pod, 'second')
+  await box.gone('second')
+  const image = `${HOST}/public/app:1`
+  const entry = JSON.stringify({ image, had: [], boot: 'earlier', since: 0 })
+  const damage = `files=$(find /var/lib/containerd -name kind -size 6c -path '*/snapshots/*')
+    [ -n "$files" ]; for file in $files; do ! grep -q public $file || : >$file; done
+    echo '${entry}' >/var/lib/kubelet/keelson-pulls/cut`
+  await nodes.run('cluster exec', 'node-2', '--', 'sh', '-ec', damage)
+  await nodes.run('cluster kill', 'node-2', '--service=agent')
+  await box.finish('after-cut', { nodeName: 'node-2', containers: [{ name: 'main', image }] })
+  t.equal(
+    await box.logs('after-cut'),
+    'public',
+    'an image that a power cut emptied is pulled again',
+  )
   ending.abort()
   await nodes.run('down')
 })

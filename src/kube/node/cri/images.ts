@@ -9,6 +9,7 @@ import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
 import type { Call } from './calls.ts'
 import type { AuthConfig, Image } from './generated/messages.ts'
 import { loadedDigest } from './loaded-images.ts'
+import type { PullJournal } from './pull-journal.ts'
 import { credentialsFor, serverOf } from './pull-secrets.ts'
 
 const PARALLEL_PULLS = 4
@@ -35,6 +36,8 @@ export interface ImageOptions {
   readonly runtimeLogsIn?: boolean | undefined
   /** Makes what a pull has unpacked durable. Never rejects. */
   readonly flush?: () => Promise<void>
+  /** Has each pull from its start until it is flushed. */
+  readonly journal?: Pick<PullJournal, 'add'> | undefined
 }
 
 /** Finds and pulls images: a few at a time, and one pull of each name at a time. */
@@ -44,7 +47,10 @@ export class Images {
   readonly #localRegistry: string | undefined
   readonly #runtimeLogsIn: boolean
   readonly #flush: (() => Promise<void>) | undefined
-  #hasSandboxImage = false
+  readonly #journal: ImageOptions['journal']
+  #mayPullSandboxImage = true
+  /** The flushes that follow pulls, by name. */
+  readonly #flushes = new Map<string, Promise<void> | undefined>()
   /** By name and credentials: a pod shares a pull only if it could have made it itself. */
   readonly #pulls = new Map<string, Pull>()
   /** The pulls that the runtime works on, by name. They never reject. */
@@ -53,11 +59,12 @@ export class Images {
   constructor(
     call: Call,
     secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>,
-    { localRegistry, runtimeLogsIn = false, flush }: ImageOptions = {},
+    { localRegistry, runtimeLogsIn = false, flush, journal }: ImageOptions = {},
   ) {
     this.#runtimeLogsIn = runtimeLogsIn
     this.#localRegistry = localRegistry
     this.#flush = flush
+    this.#journal = journal
     this.#call = call
     this.#secretOf = secretOf
   }
@@ -73,7 +80,10 @@ export class Images {
    */
   async find(pod: Pod, container: Container): Promise<string | undefined> {
     const reference = referenceOf(container)
-    const image = await this.status(formatImageReference(reference))
+    const name = formatImageReference(reference)
+    const image = await this.status(name)
+    // After a power cut, a container's snapshot would keep empty layers from being replaced.
+    await this.#flushes.get(name)
     if (this.#localRegistry === undefined || container.imagePullPolicy === 'Always')
       return image?.id
     const digest = await loadedDigest(this.#localRegistry, reference)
@@ -97,10 +107,21 @@ export class Images {
     })
   }
 
-  /** The runtime pulls the image of its first sandbox by itself. */
-  noteSandbox(): void {
-    if (!this.#hasSandboxImage) void this.#flush?.()
-    this.#hasSandboxImage = true
+  /** Makes a sandbox by `run`. The runtime pulls the image of its first one by itself. */
+  async withSandboxImage(run: () => Promise<void>): Promise<void> {
+    if (!this.#mayPullSandboxImage) return run()
+    this.#mayPullSandboxImage = false
+    let settle: (() => Promise<void>) | undefined
+    try {
+      const had = await this.#ids()
+      settle = await this.#journal?.add({ had })
+      await run()
+    } catch (error) {
+      this.#mayPullSandboxImage = true
+      throw error
+    } finally {
+      void Promise.resolve(this.#flush?.()).then(settle)
+    }
   }
 
   /** Cancels the pulls that only this pod waits for. */
@@ -110,6 +131,11 @@ export class Images {
       this.#pulls.delete(key)
       cancel.abort()
     }
+  }
+
+  async #ids(): Promise<readonly string[]> {
+    const { images = [] } = await this.#call('ListImages', {})
+    return images.flatMap(({ id }) => id ?? [])
   }
 
   #attempts(image: ImageReference, secrets: readonly Secret[]): Attempts {
@@ -127,13 +153,17 @@ export class Images {
     const cancel = new AbortController()
     const imageId = this.#inTurn(name, async () => {
       const had = (await this.status(name))?.id
+      const settle = await this.#journal?.add({ image: name, had: had === undefined ? [] : [had] })
       let id: string | undefined
       try {
         id = await this.#pullWith(name, credentials, cancel.signal)
         return id
       } finally {
         // A pull that fails keeps the layers that it has finished.
-        if (id === undefined || id !== had) await this.#flush?.()
+        if (id === undefined || id !== had) this.#flushes.set(name, this.#flush?.())
+        await this.#flushes.get(name)
+        this.#flushes.delete(name)
+        await settle?.()
       }
     })
     const pull = { podUids: new Set<string>(), cancel, imageId }

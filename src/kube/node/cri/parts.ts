@@ -16,6 +16,8 @@ import { linkRunLog } from './logs.ts'
 import { ShimSweeper } from './orphaned-shims.ts'
 import { PodCache } from './pod-cache.ts'
 import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
+import { PullJournal } from './pull-journal.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
 import { readCgroupDriver, readFeatures } from './runtime-facts.ts'
 import { SystemdDriver } from './systemd-driver.ts'
 
@@ -39,6 +41,8 @@ export interface CriRuntimeOptions extends ImageOptions {
   readonly hostIps: readonly string[]
   /** Holds a directory `NAMESPACE_NAME_UID` for each pod. */
   readonly logsDir: string
+  /** Holds the journal of the pulls that are not on disk yet. */
+  readonly pullsDir: string
   /** False where the agent may not make cgroups, as without root. */
   readonly cgroups: boolean
   /** The CPUs that all pods together weigh, and the bytes of memory that they may use. */
@@ -78,6 +82,11 @@ export async function assemble(
     flushImages(options.cri).catch((error: unknown) => {
       log.warn('cannot write the images to disk', { error: errorText(error) })
     })
+  const journal = new PullJournal(options.pullsDir, { clock, log })
+  await journal.recover(call, flush).catch((error: unknown) => {
+    if (error instanceof RuntimeDownError) throw error
+    log.warn('cannot undo the pulls that a power cut has interrupted', { error: errorText(error) })
+  })
   return {
     ...options,
     clock,
@@ -94,7 +103,11 @@ export async function assemble(
         }),
       oomKills: (uid) => cgroups?.oomKills(uid) ?? 0,
     }),
-    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), { ...options, flush }),
+    images: new Images(call, (pod, name) => sources.get(Secret, pod, name), {
+      ...options,
+      flush,
+      journal,
+    }),
     shims: new ShimSweeper({ clock, log, signal }, options.cri),
     cgroups,
   }

@@ -31,11 +31,11 @@ export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promi
   ])
   const labels = { ...config.labels, ...labelsOf(pod) }
   const request = { config: { ...config, labels }, runtimeHandler }
-  await cache.change(uid, async () => {
+  const run = async (): Promise<void> => {
     const { podSandboxId = '' } = await call('RunPodSandbox', request)
     cache.own(podSandboxId, uid)
-  })
-  parts.images.noteSandbox()
+  }
+  await cache.change(uid, () => parts.images.withSandboxImage(run))
 }
 
 /** Kills what runs in a sandbox, and frees its address. */

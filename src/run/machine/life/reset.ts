@@ -30,6 +30,7 @@ const IN_ROOT_DIR = [
   'pod-resources',
   'api-servers',
   'network-policies',
+  'keelson-pulls',
 ]
 const ROOT_MARK = 'keelson-agent'
 

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { aborted, deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
@@ -7,6 +7,7 @@ import { callsOf } from '../../../../src/kube/node/cri/calls.ts'
 import { CriRuntime } from '../../../../src/kube/node/cri/cri-runtime.ts'
 import { Images } from '../../../../src/kube/node/cri/images.ts'
 import { bareId } from '../../../../src/kube/node/cri/labels.ts'
+import { PullJournal } from '../../../../src/kube/node/cri/pull-journal.ts'
 import { readCgroupDriver } from '../../../../src/kube/node/cri/runtime-facts.ts'
 import { RuntimeDownError } from '../../../../src/kube/node/runtime/start-error.ts'
 import { realClock } from '../../../../src/os/index.ts'
@@ -32,6 +33,7 @@ async function open(t: Test, cri: FakeContainerd, dir: string) {
     cri,
     hostIps: ['10.243.0.11'],
     logsDir: join(dir, 'logs'),
+    pullsDir: join(dir, 'pulls'),
     cgroups: false,
     node: () => ({}) as Node,
     sources: { get: async () => undefined, subscribe: () => () => undefined },
@@ -257,6 +259,50 @@ void t.test('four pulls run at once, and an abandoned one makes room', async (t)
   await t.rejects(Promise.resolve(first))
   await eventually('another begins', () => pulls > 4)
   t.equal(pulls, 5)
+})
+
+void t.test('a power cut undoes the pulls that were not on disk, and no others', async (t) => {
+  const cri = new FakeContainerd()
+  const call = callsOf(cri)
+  const dir = t.testdir()
+  const world = { clock: realClock, log: SILENT_LOG }
+  const present = new Map([['docker.io/library/old:1', 'sha256:old']])
+  const removed: string[] = []
+  cri.handlers.ImageStatus = ({ image }) => {
+    const id = present.get(image?.image ?? '')
+    return id === undefined ? {} : { image: { id } }
+  }
+  cri.handlers.ListImages = () => ({ images: [...present.values()].map((id) => ({ id })) })
+  cri.handlers.RemoveImage = ({ image }) => (removed.push(image?.image ?? ''), {})
+  cri.handlers.List = () => ({
+    leases: [{ id: 'pull', labels: { 'containerd.io/gc.expire': '' } }],
+  })
+  cri.handlers.ListResources = () => ({ resources: [{ type: 'snapshots/overlayfs' }] })
+  cri.handlers.Delete = ({ id = '' }) => (removed.push(`lease ${id}`), {})
+  const recoverAfterBoot = async (): Promise<readonly string[]> => {
+    for (const file of readdirSync(dir).map((name) => join(dir, name))) {
+      writeFileSync(file, readFileSync(file, 'utf8').replace('"boot":"', '"boot":"earlier'))
+    }
+    await new PullJournal(dir, world).recover(call, async () => undefined)
+    return removed.splice(0)
+  }
+  const flushing = deferred<void>()
+  const images = new Images(call, async () => undefined, {
+    journal: new PullJournal(dir, world),
+    flush: () => (flushing.resolve(), new Promise(() => {})),
+  })
+  cri.handlers.PullImage = ({ image: { image = '' } = {} }) => {
+    if (!present.has(image)) present.set(image, 'sha256:new')
+    return { imageRef: present.get(image) }
+  }
+  await images.pull(podOf('a'), containerOf('old:1'))
+  t.same(await recoverAfterBoot(), [])
+  void images.pull(podOf('a'), containerOf('new:1'))
+  await flushing.promise
+  t.same(await recoverAfterBoot(), ['sha256:new', 'lease pull'])
+  await images.withSandboxImage(async () => void present.set('pause', 'sha256:pause'))
+  t.same(await recoverAfterBoot(), ['sha256:pause', 'lease pull'])
+  t.same(readdirSync(dir), [])
 })
 
 void t.test('a pull syncs the disk, unless the node had that image already', async (t) => {

@@ -24,6 +24,7 @@ export class FakeContainerd extends CriClient {
     Version: () => ({ runtimeName: 'containerd', runtimeVersion: 'v2.1.0' }),
     Status: () => ({}),
     ImageStatus: () => ({ image: { id: 'sha256:1' } }),
+    ListImages: () => ({ images: [{ id: 'sha256:1' }] }),
     ListPodSandbox: ({ filter }) => ({ items: select(this.sandboxes, filter?.labelSelector) }),
     ListContainers: ({ filter }) => ({
       containers: select(this.containers, filter?.labelSelector),

@@ -1,0 +1,97 @@
+import { randomUUID } from 'node:crypto'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { encodeJson, errorText, parseRecord, type Clock, type Log } from '../../../base/index.ts'
+import { ifExists, makeFolder, replaceFile, syncFolder, textOrEmpty } from '../../../os/index.ts'
+import { ignoreNotFound, type Call } from './calls.ts'
+import { OWNED } from './labels.ts'
+import { releaseInterruptedPulls } from './orphaned-snapshots.ts'
+
+const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+
+/** A pull whose files may not be on disk yet. */
+export interface UnsyncedPull {
+  /** Undefined for the sandbox image, which the runtime pulls by itself. */
+  readonly image?: string | undefined
+  /** The ids of the images that the node had before: of that name, or else of any. */
+  readonly had: readonly string[]
+}
+
+interface Entry extends UnsyncedPull {
+  readonly boot: string
+  /** Unix milliseconds. */
+  readonly since: number
+}
+
+/**
+ * Records each pull until its files are on disk. containerd syncs its record of a layer but not the
+ * files, so after a power cut the journal tells which images count as present and may be empty.
+ */
+export class PullJournal {
+  readonly #dir: string
+  readonly #world: { readonly clock: Clock; readonly log: Log }
+  readonly #boot = textOrEmpty(BOOT_ID).trim()
+
+  constructor(dir: string, world: { readonly clock: Clock; readonly log: Log }) {
+    this.#dir = dir
+    this.#world = world
+  }
+
+  /** Resolves with the function that removes the entry. Neither rejects: a pull matters more. */
+  async add(pull: UnsyncedPull): Promise<() => Promise<void>> {
+    const { clock, log } = this.#world
+    const name = randomUUID()
+    const entry: Entry = { ...pull, boot: this.#boot, since: clock.wallTime() }
+    const warn = (error: unknown): void => {
+      log.warn('cannot write the journal of pulls', { error: errorText(error) })
+    }
+    await makeFolder(this.#dir)
+      .then(() => replaceFile(join(this.#dir, name), encodeJson(entry)))
+      .catch(warn)
+    return () => this.#remove(name).catch(warn)
+  }
+
+  /** Removes what the pulls of an earlier boot have left. Call it before any pod starts. */
+  async recover(call: Call, flush: () => Promise<void>): Promise<void> {
+    const names = (await ifExists(readdir(this.#dir))) ?? []
+    // A pull begins only when its entry is complete.
+    const entries = names
+      .flatMap((name) => parseRecord(textOrEmpty(join(this.#dir, name))) ?? [])
+      .map((record) => record as unknown as Entry)
+    const cut = entries.filter(({ boot }) => boot !== this.#boot)
+    for (const entry of cut) await this.#discard(call, entry)
+    // Their leases hold the finished layers, which the next pull would take as they are.
+    if (cut.length > 0) await releaseInterruptedPulls(call)
+    if (cut.length < entries.length) await flush()
+    for (const name of names) await this.#remove(name)
+  }
+
+  async #discard(call: Call, { image, had, since }: Entry): Promise<void> {
+    if (image === undefined) await removeSandboxesSince(call, since)
+    const found =
+      image === undefined
+        ? ((await call('ListImages', {})).images ?? [])
+        : [(await call('ImageStatus', { image: { image } })).image ?? []].flat()
+    for (const { id = '', repoTags } of found.filter((one) => !had.includes(one.id ?? ''))) {
+      this.#world.log.warn('removing an image whose pull a power cut has interrupted', {
+        image: repoTags?.[0] ?? id,
+      })
+      await call('RemoveImage', { image: { image: id } })
+    }
+  }
+
+  /** An entry that came back would remove a good image, which its registry may no longer have. */
+  async #remove(name: string): Promise<void> {
+    await rm(join(this.#dir, name), { force: true })
+    await syncFolder(this.#dir)
+  }
+}
+
+/** Their snapshots would keep the layers of the sandbox image. */
+async function removeSandboxesSince(call: Call, since: number): Promise<void> {
+  const { items = [] } = await call('ListPodSandbox', { filter: { labelSelector: OWNED } })
+  for (const { id, createdAt = 0 } of items) {
+    if (createdAt / 1e6 < since) continue
+    await call('RemovePodSandbox', { podSandboxId: id }).catch(ignoreNotFound)
+  }
+}
