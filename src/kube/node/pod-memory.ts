@@ -3,7 +3,8 @@ import type { ResourceRequirements } from '../api/generated/core.ts'
 import type { Outcome } from './perform.ts'
 import type { Action, Cause, Eviction, Failure, Memory, ProbeState } from './pods/model.ts'
 import { afterProbe } from './pods/probes.ts'
-import type { PodState } from './runtime/runtime.ts'
+import { nextSandbox } from './pods/waiting.ts'
+import type { PodState, Run } from './runtime/runtime.ts'
 import { RuntimeDownError, StartError } from './runtime/start-error.ts'
 
 /** The {@link Memory} of one pod, and how the results of actions change it. */
@@ -13,6 +14,8 @@ export class PodMemory implements Memory {
   eviction: Eviction | undefined
   shutdownGraceSeconds: number | undefined
   stoppingSince: number | undefined
+  sandbox: Memory['sandbox']
+  evictedRuns: readonly Run[] = []
   holdsVolumes = false
   isReleased = false
   readonly probes: Map<string, ProbeState> = new Map()
@@ -30,6 +33,7 @@ export class PodMemory implements Memory {
   succeeded(action: Action, { didPass = false, sizedId }: Outcome, now: number): void {
     const { key } = action
     this.failures.delete(key)
+    if (action.type === 'run-sandbox') this.sandbox = nextSandbox(this, now)
     if (action.type === 'release-volumes') this.holdsVolumes = false
     if (action.type === 'release') this.isReleased = true
     if (action.type === 'stop-sandbox') this.stoppedSandboxes.add(action.id)
@@ -55,6 +59,13 @@ export class PodMemory implements Memory {
     for (const [key, failure] of this.failures) {
       this.failures.set(key, { ...failure, isOutdated: true })
     }
+  }
+
+  /** Keeps the exits of an evicted pod for its status. */
+  noteRuns({ runs }: PodState): void {
+    if (this.eviction === undefined) return
+    const gone = this.evictedRuns.filter((old) => !runs.some(({ id }) => id === old.id))
+    this.evictedRuns = [...gone, ...runs.filter(({ exit }) => exit !== undefined)]
   }
 
   /** Drops what is known about runs that the runtime no longer has. */

@@ -64,7 +64,7 @@ export class PodWorker {
     this.#memory.holdsVolumes = host.runtime.releaseVolumes !== undefined
   }
 
-  /** Whether the final status is stored and nothing of the pod is left on the node. */
+  /** Whether nothing of the pod is left on the node. Only an evicted pod may lack its final status. */
   get isReleased(): boolean {
     return this.#memory.isReleased
   }
@@ -95,6 +95,7 @@ export class PodWorker {
     const state = await runtime.podState(pod.metadata.uid)
     if (signal.aborted) return Infinity
     if (pending.size === 0) memory.forgetOldRuns(state)
+    memory.noteRuns(state)
     memory.rejection = this.admission?.rejection
     const now = clock.wallTime()
     const resizeProblem = asksForResize(pod) ? this.#host.resizeProblem(pod) : undefined

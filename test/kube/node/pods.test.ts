@@ -13,6 +13,7 @@ import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { isSame } from '../../../src/kube/api/objects/same.ts'
 import { WorkQueue } from '../../../src/kube/client/runner/work-queue.ts'
 import { PodWorker } from '../../../src/kube/node/pod-worker.ts'
+import { LOST } from '../../../src/kube/node/pods/history.ts'
 import { rejectionOf, resizeProblemOf } from '../../../src/kube/node/pods/admission.ts'
 import { scriptOf, scriptProblems } from '../../../src/kube/node/runtime/script.ts'
 import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
@@ -59,6 +60,7 @@ class Bench {
   readonly lines: string[] = []
   readonly events: string[] = []
   networkProblem: string | undefined
+  isApiDown = false
   readonly #clock = new ManualClock()
   readonly #queue: WorkQueue
   #runtime = new SimulatedRuntime(this.#clock, 'n')
@@ -144,7 +146,7 @@ class Bench {
   async #sync(): Promise<number> {
     const delayMs = await this.#worker.sync()
     const status = this.#worker.planned?.status
-    if (status === undefined || isSame(status, this.pod.status)) return delayMs
+    if (status === undefined || this.isApiDown || isSame(status, this.pod.status)) return delayMs
     this.change({ status })
     const { phase, initContainerStatuses, containerStatuses, ephemeralContainerStatuses } = status
     const lists = [initContainerStatuses, containerStatuses, ephemeralContainerStatuses]
@@ -591,4 +593,33 @@ void t.test('an evicted pod fails soon, and leaves nothing on the node', async (
   t.match(pod.status, { reason: 'Evicted', message: 'low on memory' })
   t.equal(conditionOf(pod.status.conditions, 'DisruptionTarget')?.reason, 'TerminationByKubelet')
   t.same(await bench.runtime.listPods(), [])
+})
+
+void t.test('an eviction frees the node while the API is down, and keeps the exit', async (t) => {
+  const bench = await new Bench(podWith({})).pass(1)
+  bench.isApiDown = true
+  bench.worker.evict({ reason: 'Evicted', message: 'low on disk' })
+  await bench.change({}).pass(9)
+  t.same([await bench.runtime.listPods(), bench.worker.isReleased], [[], true])
+  bench.isApiDown = false
+  const { pod } = await bench.change({}).pass(1)
+  t.match(pod.status, { phase: 'Failed', reason: 'Evicted' })
+  t.not(pod.status.containerStatuses?.[0]?.state.terminated?.reason ?? LOST.reason, LOST.reason)
+})
+
+void t.test('a sandbox that keeps dying is replaced ever more slowly', async (t) => {
+  const bench = await new Bench(podWith({})).pass(1)
+  const made: number[] = []
+  const killSandbox = async (): Promise<boolean> => {
+    const { sandboxes } = await bench.runtime.podState(bench.pod.metadata.uid)
+    const ready = sandboxes.find(({ isReady: isUp }) => isUp)
+    if (ready !== undefined) await bench.runtime.stopSandbox(ready.id)
+    await bench.change({}).pass(1)
+    return ready !== undefined
+  }
+  for (let second = 0; second < 40; second++) if (await killSandbox()) made.push(second)
+  t.same(made, [0, 1, 2, 3, 4, 8, 16, 32])
+  t.ok(bench.events.includes('BackOff: Back-off re-creating the pod sandbox, which keeps dying'))
+  await bench.pass(1000)
+  t.same([await killSandbox(), await killSandbox()], [true, true], 'a stable one resets that')
 })

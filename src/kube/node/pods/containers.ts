@@ -68,7 +68,8 @@ function viewOf(
   statuses: readonly ContainerStatus[] | undefined,
 ): ContainerView {
   const reported = statuses?.find(({ name }) => name === spec.name)
-  const own = state.runs.filter(({ name }) => name === spec.name)
+  const removed = memory.evictedRuns?.filter(({ id }) => !state.runs.some((run) => run.id === id))
+  const own = [...state.runs, ...(removed ?? [])].filter(({ name }) => name === spec.name)
   const runs = historyOf(own, reported, memory.firstSeenAt)
   const [run] = runs
   const view = { spec, role, runs, run, isStarted: false, isReady: false, isFinished: false }

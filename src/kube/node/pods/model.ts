@@ -7,7 +7,7 @@ import type {
   ResourceRequirements,
 } from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
-import type { PodState, ProbeKind } from '../runtime/runtime.ts'
+import type { PodState, ProbeKind, Run } from '../runtime/runtime.ts'
 
 /** All that the plan for a pod depends on. Times are Unix milliseconds. */
 export interface Observation {
@@ -37,6 +37,10 @@ export interface Memory {
   readonly holdsVolumes: boolean
   /** Whether the runtime has removed all that it had of the pod. */
   readonly isReleased: boolean
+  /** When the agent made the pod's newest sandbox, and how many before it died early in a row. */
+  readonly sandbox?: { readonly madeAt: number; readonly streak: number } | undefined
+  /** The last runs of an evicted pod, which are removed whether or not the API has their exits. */
+  readonly evictedRuns?: readonly Run[] | undefined
   /** When the agent began to stop the pod. */
   readonly stoppingSince?: number | undefined
   /** By the key of the probe's action. */

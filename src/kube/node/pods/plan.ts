@@ -1,11 +1,11 @@
 import { normal, warning, type Notice } from '../../client/events.ts'
-import { viewContainers, type ContainerView } from './containers.ts'
+import { readySandbox, viewContainers, type ContainerView } from './containers.ts'
 import { deadlineOf, endingOf, type Ending } from './ending.ts'
 import { aboutContainer, type Observation, type PodPlan, type Step } from './model.ts'
 import { awaitsNetwork, runningSteps } from './running.ts'
 import { podStatus } from './status.ts'
 import { stoppingSteps } from './stopping.ts'
-import { retryAt, startKey, waitOf } from './waiting.ts'
+import { retryAt, sandboxDueAt, startKey, waitOf } from './waiting.ts'
 
 /**
  * The pod state machine: from a pod, the runtime's state, probe results and the time to the next
@@ -58,6 +58,9 @@ function podNotices(views: readonly ContainerView[], seen: Observation): [string
     })
   if (awaitsNetwork(seen)) {
     notices.push(warning('NetworkNotReady', `network is not ready: ${seen.networkProblem}`))
+  }
+  if (readySandbox(seen) === undefined && seen.now < sandboxDueAt(seen)) {
+    notices.push(warning('BackOff', 'Back-off re-creating the pod sandbox, which keeps dying'))
   }
   return notices.map((notice) => [notice.message, notice])
 }

@@ -3,7 +3,7 @@ import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
 import type { Memory, Observation, StartAction, Step } from './model.ts'
 import { removeSandboxStep, stopSteps } from './stopping.ts'
 import { superviseSteps } from './supervising.ts'
-import { startKey, streakOf, waitOf } from './waiting.ts'
+import { sandboxDueAt, startKey, streakOf, waitOf } from './waiting.ts'
 
 /** The newest run and the one before it, which `lastState` shows. */
 const RUNS_KEPT = 2
@@ -43,7 +43,9 @@ function sandboxSteps(views: readonly ContainerView[], seen: Observation): reado
   if (awaitsNetwork(seen)) return []
   const attempt = Math.max(-1, ...state.sandboxes.map((one) => one.attempt)) + 1
   const dead = state.sandboxes.map(({ id }) => id)
-  return [{ action: { type: 'run-sandbox', key: 'run-sandbox', attempt, dead }, at: 0 }]
+  return [
+    { action: { type: 'run-sandbox', key: 'run-sandbox', attempt, dead }, at: sandboxDueAt(seen) },
+  ]
 }
 
 /** The containers that shall run and do not, up to the first init container that is not done. */

@@ -76,7 +76,7 @@ export function removalActions({ sandboxes, runs }: PodState): readonly Action[]
   return sandboxes.map((sandbox) => removeSandboxStep(sandbox).action)
 }
 
-/** Ephemeral containers end with the sandbox. Runs are removed once the API has their exits. */
+/** Ephemeral containers end with the sandbox. Runs go once the API or the memory has their exits. */
 function sandboxSteps(
   views: readonly ContainerView[],
   { isOver }: Ending,
@@ -94,19 +94,23 @@ function sandboxSteps(
   }
   const strays = views.filter(({ run }) => run?.state === 'running')
   if (strays.length > 0) return strays.flatMap((view) => stopSteps(view, 0, seen))
-  // An eviction frees the disk without the API, which may be down because that disk is full.
-  if (!isTerminal(pod)) return memory.eviction === undefined ? [] : volumeSteps(seen)
-  if (!isDeleting(pod) && pod.status.reason !== EVICTED) return volumeSteps(seen)
+  if (!isTerminal(pod)) {
+    // An eviction frees the disk without the API, which may be down because that disk is full.
+    if (memory.eviction === undefined || isStarting(seen)) return []
+  } else if (!isDeleting(pod) && pod.status.reason !== EVICTED) return volumeSteps(seen)
   if (state.sandboxes.length > 0) return state.sandboxes.map(removeSandboxStep)
   if (memory.isReleased || pending.has('run-sandbox')) return []
   return [{ action: { type: 'release', key: 'release' }, at: 0 }]
 }
 
 /** A finished pod keeps its runs and logs, but no volumes. A start under way could remount them. */
-function volumeSteps({ memory, pending }: Observation): readonly Step[] {
-  const isStarting = pending.has('run-sandbox') || [...pending].some(isStartKey)
-  if (!memory.holdsVolumes || isStarting) return []
+function volumeSteps(seen: Observation): readonly Step[] {
+  if (!seen.memory.holdsVolumes || isStarting(seen)) return []
   return [{ action: { type: 'release-volumes', key: 'release-volumes' }, at: 0 }]
+}
+
+function isStarting({ pending }: Observation): boolean {
+  return pending.has('run-sandbox') || [...pending].some(isStartKey)
 }
 
 /** The key holds the grace period, so that a shortened one takes effect. */

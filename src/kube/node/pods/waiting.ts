@@ -1,7 +1,7 @@
 import { backoffMs, durationText } from '../../../base/index.ts'
 import type { Container } from '../../api/generated/core.ts'
 import type { ContainerView } from './containers.ts'
-import type { Cause, Failure, Observation } from './model.ts'
+import type { Cause, Failure, Memory, Observation } from './model.ts'
 
 /** The kubelet's back-off for restarts and pulls: 10 s, doubling up to 5 minutes. */
 const KUBELET_BACKOFF = { firstMs: 10_000, maxMs: 300_000 }
@@ -12,6 +12,8 @@ const PULL_ERROR_MS = 2000
 
 /** Other failures often pass by themselves, so their back-off is shorter. */
 const RETRY = { firstMs: 500, maxMs: 30_000 }
+/** Between the starts of sandboxes that die by themselves. The first two are replaced at once. */
+const SANDBOX_BACKOFF = { firstMs: 1000, maxMs: 300_000 }
 /** The reasons of a sandbox's failure for which a kubelet shows `ContainerCreating`. */
 const SET_UP_REASONS: ReadonlySet<string> = new Set([
   'FailedMount',
@@ -40,6 +42,19 @@ export function retryAt({ reason, count, at, isOutdated }: Failure): number {
   if (reason === 'ErrImagePull') return at + kubeletDelayMs(count)
   if (reason === 'RuntimeDown') return at + RETRY.firstMs
   return at + backoffMs(RETRY, count)
+}
+
+/** The {@link Memory.sandbox} of a sandbox that was made just now. */
+export function nextSandbox({ sandbox }: Memory, now: number): Memory['sandbox'] {
+  const isQuick = sandbox !== undefined && now - sandbox.madeAt < STABLE_MS
+  return { madeAt: now, streak: isQuick ? sandbox.streak + 1 : 0 }
+}
+
+/** When the pod's next sandbox may be made. */
+export function sandboxDueAt({ memory: { sandbox }, now }: Observation): number {
+  // A clock that was set back must not lengthen the wait.
+  if (sandbox === undefined || sandbox.streak < 2 || now < sandbox.madeAt) return 0
+  return sandbox.madeAt + backoffMs(SANDBOX_BACKOFF, sandbox.streak - 1)
 }
 
 /** What the containers of a pod show while its sandbox cannot be made. */

@@ -17,7 +17,7 @@ export class Evictor {
   readonly #feltAt = new Map<Pressure, number>()
   /** Since when each soft threshold has been crossed without a break. */
   #crossedAt: ReadonlyMap<Signal, number> = new Map()
-  /** When each pod was evicted, by its uid, for as long as something of it is left on the node. */
+  /** When each pod was evicted, by its uid, until it has ended and nothing of it is left. */
   readonly #evictedAt = new Map<string, number>()
 
   constructor(parts: UpkeepParts) {
@@ -57,10 +57,13 @@ export class Evictor {
   /** Evicts the pods above their storage limits, or else one pod to relieve the shortage. */
   async evict(shortage: Shortage | undefined): Promise<void> {
     const { clock, log, pods } = this.#parts
-    for (const uid of this.#evictedAt.keys()) if (pods.isReleased(uid)) this.#evictedAt.delete(uid)
-    const candidates = pods
-      .pods()
-      .filter((pod) => !isTerminal(pod) && !isCritical(pod) && !this.#evictedAt.has(uidOf(pod)))
+    const live = pods.pods().filter((pod) => !isTerminal(pod))
+    for (const uid of this.#evictedAt.keys()) {
+      // While the API is down, a victim that is gone still looks as if it ran.
+      const looksLive = live.some((pod) => uidOf(pod) === uid)
+      if (pods.isReleased(uid) && !looksLive) this.#evictedAt.delete(uid)
+    }
+    const candidates = live.filter((pod) => !isCritical(pod) && !this.#evictedAt.has(uidOf(pod)))
     for (const { pod, cause } of await this.#victims(candidates, shortage)) {
       const { namespace, name, uid } = pod.metadata
       log.warn('evicting a pod', { namespace, pod: name, cause: cause.message })
