@@ -1,12 +1,16 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connect, createServer, type TLSSocket } from 'node:tls'
 import t from 'tap'
 import { method } from '../../src/proto/index.ts'
 import { grpcJsEngine } from '../../src/rpc/grpc-js/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
+import { OpenClients, VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../src/rpc/index.ts'
 import type { ClientRules, ClientTls, RpcEngine } from '../../src/rpc/index.ts'
 import { makeCertificates } from './certificates.ts'
 import { connectOptions, plainOptions, testServices } from './test-services.ts'
@@ -127,6 +131,44 @@ void t.test('certificates are trusted as in Go', { skip }, async (t) => {
 
 const addresses = Object.values(networkInterfaces()).flat()
 const noIpv6 = !addresses.some((each) => each?.address === '::1') && 'NOT TESTED: no IPv6'
+
+void t.test('dropping a CA ends its clients, and not those of other CAs', { skip }, async (t) => {
+  for (const root of ['kept', 'dropped']) {
+    issue(root, root, CA)
+    issue(`${root}-middle`, root, CA)
+    issue(`${root}-client`, `${root}-middle`, HOST)
+  }
+  const pairOf = (root: string) => ({
+    cert: text(`${root}-client.pem`),
+    key: text(`${root}-client.key`),
+  })
+  const both = text('kept.crt') + text('dropped.crt')
+  const clients = new OpenClients(both)
+  const secureOptions = VERIFY_CLIENTS_OPTIONS
+  const server = createServer({ ...pairOf('kept'), ca: both, requestCert: true, secureOptions })
+  verifyClients(server, () => both)
+  server.on('secureConnection', (socket) => {
+    // As a check of the client's name does, which takes its intermediate CAs off the socket.
+    socket.on('error', () => {}).getPeerX509Certificate()
+    clients.add(socket)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const open = async (root: string): Promise<TLSSocket> => {
+    const { port } = server.address() as AddressInfo
+    const client = connect({ host: '127.0.0.1', port, ca: both, ...pairOf(root) })
+    t.teardown(() => void client.destroy())
+    client.on('error', () => {})
+    return ((await once(server, 'secureConnection')) as [TLSSocket])[0]
+  }
+  const before = [await open('kept'), await open('dropped')]
+  clients.setCa(text('kept.crt'))
+  const after = [await open('kept'), await open('dropped')]
+  t.same(
+    [...before, ...after].map(({ authorized, destroyed }) => authorized && !destroyed),
+    [true, false, true, false],
+  )
+})
 
 void t.test('0.0.0.0 serves both address families, as in Go', { skip: noIpv6 }, async (t) => {
   const server = http2Engine.createServer(testServices().services, plainOptions)

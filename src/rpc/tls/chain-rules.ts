@@ -87,6 +87,19 @@ function ownFault(
   return depth - 1 > pathLengthMax ? 'path length exceeded' : undefined
 }
 
+/** Whether signatures lead from the leaf, through CAs of the chain, to one of the anchors. */
+export function reachesAnchor(
+  [certificate, ...issuers]: readonly X509Certificate[],
+  anchors: readonly X509Certificate[],
+): boolean {
+  if (certificate === undefined) return false
+  if (anchors.some((one) => one.raw.equals(certificate.raw) || hasSigned(one, certificate))) {
+    return true
+  }
+  const [next] = issuers
+  return next?.ca === true && hasSigned(next, certificate) && reachesAnchor(issuers, anchors)
+}
+
 function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey)
 }

@@ -1,6 +1,7 @@
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import { anchorsIn } from './trust.ts'
+import { reachesAnchor } from './chain-rules.ts'
+import { anchorsIn, clientChainOf } from './trust.ts'
 
 /** A server's open TLS connections. A handshake checks a client once, and its access may end. */
 export class OpenClients {
@@ -37,10 +38,6 @@ export class OpenClients {
 
   #hasLostCa(socket: TLSSocket): boolean {
     if (this.#dropped.length === 0 || !socket.authorized || socket.destroyed) return false
-    const certificate = new X509Certificate(socket.getPeerCertificate().raw)
-    // The holder of a dropped CA's key can sign an intermediate CA, so any indirect one goes too.
-    return !this.#anchors.some((anchor) => {
-      return certificate.checkIssued(anchor) && certificate.verify(anchor.publicKey)
-    })
+    return !reachesAnchor(clientChainOf(socket), this.#anchors)
   }
 }

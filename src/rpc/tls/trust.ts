@@ -150,7 +150,8 @@ function clientFault(
   const words = code?.toLowerCase().replaceAll('_', ' ')
   if (code !== undefined && code !== 'INVALID_PURPOSE') return words
   try {
-    const verdict = verify(socket.getPeerCertificate(true), anchors, 'client')
+    const chain = clientChainOf(socket).slice(0, anchors === undefined ? 1 : undefined)
+    const verdict = checkChain(chain, anchors ?? [], 'client', Date.now())
     if (verdict.type === 'refused') return verdict.reason
     // OpenSSL reports only its last fault, so INVALID_PURPOSE may hide any other.
     return verdict.type === 'trusted' ? undefined : words
@@ -165,13 +166,34 @@ function verify(
   anchors: readonly X509Certificate[] | undefined,
   role: 'client' | 'server',
 ): ChainVerdict {
+  const chain = anchors === undefined ? [peer.raw] : linksOf(peer)
+  return checkChain(
+    chain.map((raw) => new X509Certificate(raw)),
+    anchors ?? [],
+    role,
+    Date.now(),
+  )
+}
+
+const clientChains = new WeakMap<TLSSocket, readonly Buffer[]>()
+
+/**
+ * A client's certificate and its issuers, not verified. They are kept from the first call, because
+ * `getPeerX509Certificate` takes the intermediate CAs off the socket.
+ */
+export function clientChainOf(socket: TLSSocket): readonly X509Certificate[] {
+  const chain = clientChains.get(socket) ?? linksOf(socket.getPeerCertificate(true))
+  clientChains.set(socket, chain)
+  return chain.map((raw) => new X509Certificate(raw))
+}
+
+function linksOf(peer: PeerCertificate): readonly Buffer[] {
   const links = new Set([peer])
-  for (const link of anchors === undefined ? [] : links) {
+  for (const link of links) {
     // A root is its own issuer.
     links.add((link as Partial<DetailedPeerCertificate>).issuerCertificate ?? link)
   }
-  const chain = [...links].map(({ raw }) => new X509Certificate(raw))
-  return checkChain(chain, anchors ?? [], role, Date.now())
+  return [...links].map(({ raw }) => raw)
 }
 
 /** The certificates of a PEM text. Throws if one is malformed. */
