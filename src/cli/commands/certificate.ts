@@ -33,6 +33,7 @@ export function certificateCommand(): Command {
   const revoke = subcommand('revoke', 'end the access of a certificate, or of all of a user')
     .argument('[file]', 'a certificate or a kubeconfig')
     .option('--user <name>', 'revoke all certificates that this user has got so far')
+    .option('--force', "take a --user whose name resembles another user's")
     .option(...KUBECONFIG)
     .action((file: string | undefined, _: object, command: Command) => {
       return revokeCertificate(file, command.optsWithGlobals())
@@ -68,13 +69,13 @@ async function listCertificates(flags: { readonly dataDir: string } & Output): P
 
 async function revokeCertificate(
   file: string | undefined,
-  flags: TokenFlags & Output & { readonly user?: string },
+  flags: TokenFlags & Output & { readonly user?: string; readonly force?: boolean },
 ): Promise<void> {
-  const { user } = flags
-  const what: Revoked | undefined = file ? { file } : user ? { user } : undefined
+  const { user, force } = flags
+  const what: Revoked | undefined = file ? { file } : user ? { user, force } : undefined
   if (what === undefined || (file && user)) throw new UsageError('want either a file or --user')
   const { revoke } = await import('../../run/machine/certificates/revoke.ts')
-  const json = await revoke(what, flags)
+  const json = await revoke(what, flags, (text) => console.error(`warning: ${printable(text)}`))
   if ('serial' in json && json.name === 'admin') console.error(EARLIER_ADMINS)
   const which = 'serial' in json ? `the certificate ${json.serial}` : 'all present certificates'
   const done = `revoked ${which} of ${printable(json.name)}`

@@ -5,6 +5,7 @@ import { kubeconfigText } from '../../kube/control-plane/kubeconfig-text.ts'
 import { nodeKubeconfig, type NodeKubeconfig } from '../../kube/control-plane/node-kubeconfig.ts'
 import type { Subject } from '../../kube/pki/index.ts'
 import { MEMBER_FILES } from '../machine/machine.ts'
+import { noteIssuedUser } from './issued-users.ts'
 
 const UP_FILES = { kubeconfig: 'kubeconfig', keys: 'object-keys' }
 
@@ -22,7 +23,9 @@ export async function issueForUser(subject: Subject, issuer: Issuer): Promise<st
   const server = issuer.server ?? (await serverIn(dataDir, layout.kubeconfig))
   const keysDir = objectKeysDir ?? join(dataDir, layout.keys)
   checkKeysDir(keysDir, server)
-  return kubeconfigText(keysDir, server, subject)
+  const text = await kubeconfigText(keysDir, server, subject)
+  if (objectKeysDir === undefined) await noteIssuedUser(dataDir, subject.name)
+  return text
 }
 
 /** The text of a kubeconfig for a node on another machine. */

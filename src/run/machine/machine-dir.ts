@@ -7,6 +7,7 @@ import { errorText } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
 import { anchorsIn } from '../../rpc/index.ts'
+import { ISSUED_USERS_FILE } from '../control-plane/issued-users.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { MEMBER_FILES, type Machine } from './machine.ts'
 
@@ -26,6 +27,7 @@ export const FILES = {
   backups: 'backups',
   restoring: 'restoring',
   upgrades: 'upgrades',
+  issuedUsers: ISSUED_USERS_FILE,
   ...MEMBER_FILES,
 } as const
 

@@ -84,6 +84,7 @@ export async function checkRevocation(t: Test, [a, b]: readonly [Host, Host], de
   await refused('the certificate at an agent', () => ann.kubectl(`${agent} get --raw /healthz`))
   t.notOk(otherWatch.ending, "the user's other certificate goes on")
 
+  await t.rejects(a.keelson('certificate', 'revoke', '--user=nan'), /did you mean ann\?/)
   await a.keelson('certificate', 'revoke', '--user=ann')
   await ended([otherWatch])
   await refused('the user', () => annToo.kubectl(`${api} get --raw /api`))

@@ -1,6 +1,6 @@
 // `keelson certificate revoke` and `revocations`.
 import { X509Certificate } from 'node:crypto'
-import { UsageError } from '../../../base/index.ts'
+import { printable, UsageError } from '../../../base/index.ts'
 import { ConfigMap } from '../../../kube/api/generated/core.ts'
 import {
   entryOf,
@@ -20,14 +20,20 @@ import { commandClient } from '../discovery.ts'
 import { readMemberRecord } from '../machine-dir.ts'
 import { openAccess, type TokenFlags } from '../tokens.ts'
 import { certificateIn } from './files.ts'
+import { knownUsers, likelyMeant } from './known-users.ts'
 import { ownAccess } from './member-credentials.ts'
 import { isIssuedBy } from './order.ts'
 
 /** One certificate by its file, or all that a user has got so far. */
-export type Revoked = { readonly file: string } | { readonly user: string }
+export type Revoked =
+  { readonly file: string } | { readonly user: string; readonly force?: boolean | undefined }
 
 /** Stores a revocation, and resolves with it. */
-export async function revoke(what: Revoked, flags: TokenFlags): Promise<Revocation> {
+export async function revoke(
+  what: Revoked,
+  flags: TokenFlags,
+  warn: (text: string) => void,
+): Promise<Revocation> {
   const { access, isOwn } = await accessOf(flags)
   const time = revocationTime()
   const revocation: Revocation =
@@ -50,8 +56,23 @@ export async function revoke(what: Revoked, flags: TokenFlags): Promise<Revocati
   if (!isOwn && shown && isRevoked(shown, Object.fromEntries([entryOf(revocation)]))) {
     throw new UsageError('this would revoke the kubeconfig of this command; pass another')
   }
-  await storeRevocation(commandClient(access), revocation)
+  const client = commandClient(access)
+  const isChecked = 'user' in what && what.force !== true
+  const doubt = isChecked ? checkUser(name, await knownUsers(client, flags.dataDir)) : undefined
+  await storeRevocation(client, revocation)
+  if (doubt !== undefined) warn(doubt)
   return revocation
+}
+
+/** Throws for a likely typo. Any other unknown user may have rights by a group, so it only warns. */
+function checkUser(name: string, known: ReadonlySet<string>): string | undefined {
+  if (known.has(name)) return undefined
+  const unknown = `no binding, signing request or kubeconfig made here names the user ${name}`
+  const meant = likelyMeant(name, known)
+  if (meant.length === 0)
+    return `${unknown}; if that is a typo, the user you meant still has access`
+  const advice = `did you mean ${meant.join(' or ')}? If the name is right, add --force`
+  throw new UsageError(printable(`nothing was revoked: ${unknown}; ${advice}`))
 }
 
 /** The revocations of a cluster, the oldest first. */

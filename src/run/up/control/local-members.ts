@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../../base/index.ts'
 import { removeLeftovers } from '../lan/leftovers.ts'
+import { ISSUED_USERS_FILE } from '../../control-plane/issued-users.ts'
 import { readRecord, type ClusterRecord } from '../../local-cluster/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from './data-lock.ts'
@@ -113,7 +114,14 @@ export class LocalMembers {
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
     await removeNodeFiles(this.dir)
     // The record goes last, so that a failed wipe can be repeated.
-    const objects = ['kubeconfig', 'object-keys', RANGES_FILE, NODES_LOG, REGISTRY_LOG]
+    const objects = [
+      'kubeconfig',
+      'object-keys',
+      ISSUED_USERS_FILE,
+      RANGES_FILE,
+      NODES_LOG,
+      REGISTRY_LOG,
+    ]
     for (const name of [...names, ...objects, TARGETS_DIR, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }
