@@ -50,6 +50,11 @@ export async function restoreCluster(options: UpRestoreOptions): Promise<Restore
     if (isS3Url(from.url)) await download(place, name, copy)
     const file = isS3Url(from.url) ? copy : place.locate(name)
     const contents = await runJob('inspect', { file }, signal)
+    // Without the keys, the cluster would store its new Secrets in plain text.
+    const isRemembered = existsSync(join(dir, 'encryption-provider-config'))
+    if (contents.hasEncryptedObjects && !options.hasEncryption && !isRemembered) {
+      throw new Error('the backup has encrypted objects; pass its --encryption-provider-config')
+    }
     if (keys !== undefined && !folder.hasKeys) {
       await unpackKeys(await decryptKeys(keys, options.passwordFile), join(folder.stage, KEYS_DIR))
     }
@@ -90,19 +95,13 @@ async function restoreMembers(
 }
 
 /** What the cluster had that did not come back. */
-function losses(contents: BackupContents, { dir, hasEncryption }: UpRestoreOptions): string[] {
+function losses(contents: BackupContents, { dir }: UpRestoreOptions): string[] {
   const lacks = (name: string): boolean => !existsSync(join(dir, name))
   const lines: string[] = []
   if (contents.hasObjects && lacks(KEYS_DIR)) {
     lines.push(
       'no keys lie beside the backup (see --backup-keys), so the Kubernetes API gets new ones: ' +
         'old kubeconfigs, certificates and service account tokens no longer work',
-    )
-  }
-  if (contents.hasEncryptedObjects && !hasEncryption && lacks('encryption-provider-config')) {
-    lines.push(
-      'the backup has encrypted objects: they cannot be read, and new ones are not encrypted, ' +
-        'until keelson up gets the same --encryption-provider-config as before',
     )
   }
   if (contents.realNodes > 0) {
