@@ -4,6 +4,7 @@ import t from 'tap'
 import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
 import { withSettings } from '../../src/cli/flags/setting-options.ts'
 import { buildProgram } from '../../src/cli/program.ts'
+import { parseVariables } from '../../src/run/machine/life/service-environment.ts'
 import {
   checkServerFlags,
   memberSetup,
@@ -84,11 +85,28 @@ t.test('a flag of init reaches its member, with paths from the working directory
 t.test('flags of init with which no member starts are refused before they are kept', async (t) => {
   const dir = t.testdir()
   const check = (...serverFlags: string[]) =>
-    checkServerFlags(dir, { name: 'a', ip: '192.0.2.1', serverFlags, peers: [], isLearner: false })
+    checkServerFlags(
+      dir,
+      { name: 'a', ip: '192.0.2.1', serverFlags, peers: [], isLearner: false },
+      'here',
+    )
   await t.resolves(check('--tls-san=a', '--backup-schedule='))
   await t.rejects(check('--service-node-port-range=2-1'), /not a port range/)
   await t.rejects(check('--backup-to=', '--backup-keep=5'), /--backup-to/)
   await t.rejects(check('--encryption-provider-config=none.yaml'), /none\.yaml/)
+})
+
+void t.test("the service's variables are read as systemd reads them", async (t) => {
+  const lines = [
+    '# A=0',
+    'A=a+b/c= ',
+    ' B = "x \\"y\\""',
+    "C='$1\\'",
+    'export D=1',
+    'E=one\\',
+    'two',
+  ]
+  t.same(parseVariables(lines.join('\n')), { A: 'a+b/c=', B: 'x "y"', C: '$1\\', E: 'onetwo' })
 })
 
 void t.test("up checks its agents' flags, and makes their paths absolute", async (t) => {

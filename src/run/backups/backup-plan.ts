@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { isS3Url, openPlace, readCredentials, type Location } from '../../backup/archive/index.ts'
-import { readPassword } from '../../backup/archive/index.ts'
+import { readPassword, type Environment } from '../../backup/archive/index.ts'
 import { parseSchedule, type Schedule } from '../../backup/schedule/index.ts'
 import { errorText } from '../../base/index.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
@@ -26,14 +26,11 @@ export function locationOf(
 ): Location {
   const location = { url, s3Endpoint: settings.backupS3Endpoint, s3Region: settings.backupS3Region }
   // Refuses another scheme, which would pass as a path once it is resolved.
-  openPlace(location, process.env)
+  openPlace(location, {})
   return isS3Url(url) ? location : { ...location, url: resolve(url) }
 }
 
-/**
- * Checks the flags, the folder and the credentials, and rejects with a message for the user. It
- * asks no S3 server, so that an outage there keeps no member from starting.
- */
+/** Checks the flags alone, and rejects with a message for the user. */
 export async function planBackups(settings: BackupSettings, hasApi: boolean): Promise<BackupPlan> {
   const { backupTo: url, backupKeys: keepsKeys, backupKeep: keep } = settings
   const [first] = Object.keys(changed(BACKUP_SETTINGS, settings.given))
@@ -44,21 +41,31 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
   if (keepsVolumes && !hasApi) throw new Error('--backup-volumes needs the Kubernetes API')
   if (keepsVolumes && !passwordFile)
     throw new Error('--backup-volumes needs --backup-password-file')
-  if (passwordFile) await checking('backup-password-file', () => readPassword(passwordFile))
   const schedule = await checking('backup-schedule', async () => {
     return parseSchedule(settings.backupSchedule, realClock.wallTime())
   })
   const location = await checking('backup-to', async () => {
     if (url.startsWith('-')) throw new Error('want a folder, or s3://BUCKET/PREFIX')
-    const found = locationOf(url, settings)
-    if (isS3Url(url)) await readCredentials(process.env)
-    else {
-      await makeFolder(found.url)
-      await access(found.url, constants.R_OK | constants.W_OK | constants.X_OK)
-    }
-    return found
+    return locationOf(url, settings)
   })
   return { location, schedule, keep, keepsKeys, keepsVolumes, passwordFile }
+}
+
+/**
+ * Checks the password, and the folder or the credentials, which may be gone at any start. Rejects
+ * with a message for the user. It asks no S3 server.
+ */
+export async function checkAccess(
+  { location, passwordFile }: BackupPlan,
+  env: Environment = process.env,
+): Promise<void> {
+  if (passwordFile) await checking('backup-password-file', () => readPassword(passwordFile))
+  await checking('backup-to', async () => {
+    openPlace(location, env)
+    if (isS3Url(location.url)) return void (await readCredentials(env))
+    await makeFolder(location.url)
+    await access(location.url, constants.R_OK | constants.W_OK | constants.X_OK)
+  })
 }
 
 function checking<T>(name: keyof typeof BACKUP_SETTINGS, check: () => Promise<T>): Promise<T> {

@@ -1,9 +1,10 @@
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
-import { openPlace, surveyBackups, takeBackup } from '../../backup/archive/index.ts'
+import { isS3Url, openPlace, surveyBackups, takeBackup } from '../../backup/archive/index.ts'
 import { lowerPriority, type Location, type Place } from '../../backup/archive/index.ts'
 import { errorText } from '../../base/index.ts'
+import { makeFolder } from '../../os/index.ts'
 import type { Order, Outcome } from './jobs.ts'
 
 const EXIT_USAGE = 2
@@ -40,6 +41,9 @@ async function perform(order: Order, signal: AbortSignal): Promise<unknown> {
       end({ failure: `no data has moved for ${STALL_MS / 60_000} minutes` })
     }, STALL_MS)
     const place = watchedPlace(order.input.location, signal, stall)
+    // The member may have started while the folder could not be made. The job reports that.
+    const { url } = order.input.location
+    if (!isS3Url(url)) await makeFolder(url).catch(() => undefined)
     if (order.type === 'survey') return surveyBackups(place, order.input.now, order.input.verified)
     return takeBackup(
       place,

@@ -1,16 +1,24 @@
 import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Origin } from '../../backup/archive/index.ts'
+import type { Environment, Origin } from '../../backup/archive/index.ts'
 import { writeBackup } from '../../backup/index.ts'
 import { BackupScheduler, type BackupJobs, type LastBackup } from '../../backup/schedule/index.ts'
-import { decodeJson, EMPTY_BYTES, encodeJson, showId, type Log } from '../../base/index.ts'
+import {
+  decodeJson,
+  EMPTY_BYTES,
+  encodeJson,
+  errorText,
+  showId,
+  UsageError,
+  type Log,
+} from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupFigures } from '../../server/http/index.ts'
 import { STORAGE_VERSION } from '../../server/index.ts'
 import type { BackupSettings } from '../settings/backups.ts'
-import { planBackups, type BackupPlan } from './backup-plan.ts'
+import { checkAccess, planBackups, type BackupPlan } from './backup-plan.ts'
 import { runJob } from './run-job.ts'
 import { BackgroundVolumes } from './volumes/background.ts'
 
@@ -33,6 +41,8 @@ interface Folders {
 
 /** Backups whose flags are checked. */
 export interface PlannedBackups {
+  /** Rejects with a UsageError unless this process, or a service with `variables`, can take them. */
+  check(variables?: Environment): Promise<void>
   /** Takes backups whenever the member leads. */
   start(member: Member, folders: Folders, log: Log): Promise<MemberBackups>
 }
@@ -43,7 +53,15 @@ export async function planMemberBackups(
   hasApi: boolean,
 ): Promise<PlannedBackups> {
   const plan = await planBackups(settings, hasApi)
-  return { start: (member, folders, log) => startBackups(member, plan, folders, log) }
+  return {
+    check: async (variables) => {
+      if (variables) return (await import('./service-check.ts')).checkForService(plan, variables)
+      await checkAccess(plan).catch((cause: unknown) => {
+        throw new UsageError(errorText(cause), { cause })
+      })
+    },
+    start: (member, folders, log) => startBackups(member, plan, folders, log),
+  }
 }
 
 async function startBackups(
@@ -64,6 +82,10 @@ async function startBackups(
     volumes.start(backup, signal, () => runJob('volumes', order, signal))
   }
   const record = join(folder, RECORD)
+  // A follower would learn of a fault only when it leads. A mount that hangs must not hold it up.
+  checkAccess(plan).catch((error: unknown) => {
+    log.error('this member cannot take backups', { error: errorText(error) })
+  })
   const jobs: BackupJobs = {
     survey: async (verified, signal) => {
       return runJob('survey', { location, now: await present(member), verified }, signal)

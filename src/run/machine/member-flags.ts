@@ -5,6 +5,7 @@ import { historyFlags, retentionFlag } from '../settings/history.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
 import { argumentsOf, readSettings, type Given } from '../settings/setting.ts'
+import { serviceVariables } from './life/service-environment.ts'
 import { FILES, type MemberRecord } from './machine-dir.ts'
 import { urlOf } from './machine.ts'
 import { RANGE_FLAGS, type Ranges } from './ranges.ts'
@@ -47,15 +48,24 @@ export async function mergeServerFlags(
   return [...earlier.filter((flag) => !given.map(nameOf).includes(nameOf(flag))), ...given]
 }
 
-/** Rejects for flags or files with which the member would not start, before they are remembered. */
-export async function checkServerFlags(dir: string, record: MemberRecord): Promise<void> {
+/**
+ * Rejects for flags or files with which the member would not start, before they are remembered.
+ * `backups` says in whose environment the place of backups must be usable, if in any.
+ */
+export async function checkServerFlags(
+  dir: string,
+  record: MemberRecord,
+  backups: 'here' | 'service' | 'unchecked',
+): Promise<void> {
+  const variables = backups === 'service' ? await serviceVariables() : undefined
   const { checkSettings } = await import('../member/run-member.ts')
   const cwd = process.cwd()
   // The member runs there, so a relative path starts there.
   process.chdir(dir)
   try {
-    const { flags } = await memberSetup(dir, record)
-    await checkSettings(flags)
+    const { flags } = await memberSetup(dir, record, [], variables)
+    const planned = await checkSettings(flags)
+    if (backups !== 'unchecked') await planned?.check(variables)
     await checkRangesAndFiles(flags)
   } finally {
     process.chdir(cwd)
@@ -67,10 +77,11 @@ export function memberSetup(
   dir: string,
   record: MemberRecord,
   defaults: readonly string[] = [],
+  env: NodeJS.ProcessEnv = process.env,
 ): Promise<ServerSetup> {
   const own = Object.entries(ownFlags(dir, record)).map(([name, value]) => `--${name}=${value}`)
   const chosen = givenBy(record.serverFlags)
-  const hasPlace = 'backup-to' in chosen || Boolean(process.env['ETCD_BACKUP_TO'])
+  const hasPlace = 'backup-to' in chosen || Boolean(env['ETCD_BACKUP_TO'])
   const isChosen = hasPlace || chosen['backup-schedule']?.at(-1) === ''
   const backups = isChosen ? [] : DAILY_BACKUPS
   const { ip, apiAddress } = record
@@ -78,7 +89,7 @@ export function memberSetup(
   const advertised = apiAddress === undefined ? [] : [`--advertise-object-address=${ip}`]
   const names = apiAddress === undefined ? [] : [`--tls-san=${apiAddress},${ip}`]
   const usual = [...DEFAULTS, ...defaults, ...backups, ...advertised]
-  return readServerSetup(givenBy([...usual, ...record.serverFlags, ...names, ...own]), process.env)
+  return readServerSetup(givenBy([...usual, ...record.serverFlags, ...names, ...own]), env)
 }
 
 /** The ranges that these flags of a member name. */

@@ -83,7 +83,7 @@ export async function runMemberMachine(machine: Machine, record: MemberRecord): 
   // The agent and the renewals would keep the process alive.
   const status = await consoleFlag(world.log)
     .then((flag) => memberSetup(dir, record, [flag]))
-    .then((setup) => runMember(setup, companion))
+    .then((setup) => runMember(setup, companion, { hasCheckedBackups: true }))
     .catch((error: unknown) => {
       console.error(`keelson: ${errorText(error)}`)
       return error instanceof UsageError ? 2 : 1

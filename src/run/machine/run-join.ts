@@ -132,7 +132,7 @@ async function createCluster(machine: Machine, flags: InitSettings): Promise<Enr
   const { createKeys } = await import('./member-machine.ts')
   await claimNewMachine(withPodRange(machine, ranges.pods), true)
   await backup?.restoreKeys()
-  await checkServerFlags(dir, record)
+  await checkServerFlags(dir, record, flags.install ? 'service' : 'here')
   await backup?.restoreStore()
   await createKeys(dir)
   return asMember(machine, record)
@@ -175,7 +175,11 @@ async function joinAsMember(
   await claimNewMachine(withPodRange(machine, rangesOf(serverFlags).pods), true)
   if (!options.isEnrolled) await (await import('./enrol.ts')).enrol(machine, invitation)
   await unpackBundle(dir, bundle)
-  await checkServerFlags(dir, { name, ip, serverFlags, peers: [], isLearner: true })
+  await checkServerFlags(
+    dir,
+    { name, ip, serverFlags, peers: [], isLearner: true },
+    options.install ? 'service' : 'here',
+  )
   const peers = await (await import('./membership.ts')).addLearner(machine, bundle.ip)
   return asMember(machine, { name, ip, serverFlags, apiAddress, peers, isLearner: true })
 }
@@ -192,8 +196,13 @@ async function resumeMember(
     ? record.apiAddress
     : await apiAddressOf(machine, flags.apiAddress, record.apiAddress)
   const serverFlags = await changedFlags(record.serverFlags, flags)
-  if (serverFlags.join() !== record.serverFlags.join()) {
-    await checkServerFlags(machine.dir, { ...record, serverFlags })
+  if (flags.install || serverFlags.join() !== record.serverFlags.join()) {
+    // Without --install this may be the service itself, which backups must not keep from starting.
+    await checkServerFlags(
+      machine.dir,
+      { ...record, serverFlags },
+      flags.install ? 'service' : 'unchecked',
+    )
   }
   return asMember(machine, { ...record, ip, serverFlags, apiAddress })
 }

@@ -1,4 +1,5 @@
 import { constants } from 'node:os'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, sleep, UsageError, type Backoff, type Log } from '../../base/index.ts'
 import { createLevelDisk, isInitialised, isMendable } from '../../member/index.ts'
@@ -38,8 +39,11 @@ type Ending =
 export async function runMember(
   { flags, warnings }: ServerSetup,
   companion?: MemberCompanion,
+  { hasCheckedBackups = false }: { readonly hasCheckedBackups?: boolean } = {},
 ): Promise<number> {
   const backups = await checkSettings(flags)
+  // Backups that cannot be taken stop only a first start: later, the cluster needs this member.
+  if (!hasCheckedBackups && !existsSync(join(dataDirOf(flags), 'member'))) await backups?.check()
   tuneEngine()
   const log = openLog(flags)
   for (const warning of warnings) log.warn(warning)

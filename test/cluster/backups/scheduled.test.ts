@@ -111,6 +111,10 @@ t.test('a destination that fails is logged once, and backups resume', async (t) 
   const causes = logged(leader, 'the backup failed; retrying').map(({ error }) => error)
   t.match(causes.at(-1), /ENOTDIR/)
   t.equal(new Set(causes).size, causes.length)
+  const follower = (leader + 1) % 3
+  await cluster.member(follower).kill()
+  await t.resolves(cluster.processes.start(60_000), 'a member starts all the same')
+  t.match(logged(follower, 'this member cannot take backups'), [{ error: /EEXIST/ }])
   renameSync(folder, `${folder}.file`)
   const failed = saved(leader).length
   await until('it resumes', () => saved(leader).length > failed)

@@ -25,6 +25,7 @@ case $1 in
   show) if running; then echo ActiveState=active; else echo ActiveState=inactive; fi ;;
   start)
     line=$(sed -n 's/^ExecStart=//p' /etc/systemd/system/keelson.service)
+    [ ! -f /etc/keelson/environment ] || { set -a; . /etc/keelson/environment; }
     setsid sh -c "exec $line" </dev/null >>/var/log/keelson.log 2>&1 &
     echo $! >/run/unit.pid ;;
   stop | disable)

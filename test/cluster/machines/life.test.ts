@@ -2,7 +2,7 @@
 import t from 'tap'
 import { IMAGE, PATIENCE_MS, writeImage, writeVolume } from '../../promises/contents.ts'
 import { needsNodes } from '../pods/set-up.ts'
-import { until } from '../processes.ts'
+import { MAIN, until } from '../processes.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
 t.setTimeout(600_000)
@@ -95,9 +95,30 @@ void t.test('the life of a cluster', await needsNodes(), async (t) => {
 
   await t.test('a second install changes a setting, and the pods keep running', async (t) => {
     await t.rejects(first.keelson('init', '--install', '--backup-schedule=never'), /schedule/)
-    await first.keelson('init', '--install', '--capacity=pods=77', '--cluster-cidr=10.99.0.0/16')
+    // Nothing listens at this port of the machine's own loopback.
+    const toS3 = ['--backup-to=s3://bucket', '--backup-s3-endpoint=http://127.0.0.1:9']
+    const keys = ['AWS_ACCESS_KEY_ID=id', 'AWS_SECRET_ACCESS_KEY=secret']
+    const line = [process.execPath, MAIN, 'init', '--install', ...toS3].join(' ')
+    await t.rejects(
+      first.shell(`${keys.join(' ')} PATH=${first.bin}:$PATH ${line}`),
+      /S3 needs AWS_ACCESS_KEY_ID.*put them into \/etc\/keelson\/environment/,
+      'keys that are only exported would not reach the service',
+    )
+    await first.shell('cat >/etc/keelson/environment', keys.join('\n'))
+    const changes = ['--capacity=pods=77', '--cluster-cidr=10.99.0.0/16', ...toS3]
+    await first.keelson('init', '--install', ...changes)
+    const callsS3 = () => /ECONNREFUSED.*the backup failed/.test(first.log())
+    await until('the service calls S3 with the keys of its file', callsS3, PATIENCE_MS)
     await kubectl(`wait node/first --for=jsonpath={.status.capacity.pods}=77 ${WAIT}`)
     t.equal(await kubectl('exec old -- cat /data/file'), 'old')
+  })
+
+  await t.test('a member starts although its backups have lost their keys', async (t) => {
+    const systemctl = `${first.bin}/systemctl`
+    await first.shell(`rm /etc/keelson/environment; ${systemctl} stop; ${systemctl} start`)
+    const answers = () => kubectl('get node/first').catch(() => '')
+    await until('the API answers', async () => (await answers()) !== '', PATIENCE_MS)
+    t.match(first.log(), /S3 needs.*this member cannot take backups/)
   })
 
   await t.test("a node takes the cluster's ranges, unless it routes them", async (t) => {

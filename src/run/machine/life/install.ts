@@ -15,6 +15,7 @@ import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
 import { CONFIG_FILE } from '../machine.ts'
 import type { Prepared } from '../run-join.ts'
+import { serviceVariables } from './service-environment.ts'
 import { isOwnUnit, pathOf, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
@@ -89,6 +90,7 @@ function assertInstallable(): void {
 }
 
 async function writeService(order: InstallOrder, config: string): Promise<Prepared> {
+  await adoptServiceKeys()
   const prepared = await order.prepare()
   await prepared.unlock()
   // A machine that has joined needs neither secret again.
@@ -102,6 +104,14 @@ async function writeService(order: InstallOrder, config: string): Promise<Prepar
   await systemctl('daemon-reload')
   order.tell(`wrote ${config} and ${UNIT_FILE}`)
   return prepared
+}
+
+/** A restore runs in this process. It may read another bucket, so exported variables go first. */
+async function adoptServiceKeys(): Promise<void> {
+  if (Object.keys(process.env).some((name) => /^AWS_(ACCESS_KEY_ID|PROFILE)$/.test(name))) return
+  for (const [name, value] of Object.entries(await serviceVariables())) {
+    if (name.startsWith('AWS_')) process.env[name] ??= value
+  }
 }
 
 /** The service runs the programs that were checked, wherever this user's PATH has them. */

@@ -6,6 +6,8 @@ import { STOP_COMMAND } from '../machine.ts'
 /** The name that `systemctl` and `journalctl` take. */
 export const UNIT = 'keelson.service'
 export const UNIT_FILE = `/etc/systemd/system/${UNIT}`
+/** The operator's variables for the service, such as S3 credentials. */
+export const ENVIRONMENT_FILE = '/etc/keelson/environment'
 
 const MARK = '# Written by keelson --install, which replaces it.'
 
@@ -34,7 +36,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=exec
 Environment=${quoted(`PATH=${path}`)}
-EnvironmentFile=-/etc/keelson/environment
+EnvironmentFile=-${ENVIRONMENT_FILE}
 ExecStart=${commandLine(command)}
 # Ends the pods, but only when the machine shuts down.
 ExecStop=-${commandLine([...command.slice(0, 2), STOP_COMMAND])}

@@ -5,7 +5,7 @@ import type { LocalClusterOptions } from '../../local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../settings/backups.ts'
 import { changed } from '../../settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
-import { locationOf, planBackups } from '../../backups/backup-plan.ts'
+import { checkAccess, locationOf, planBackups } from '../../backups/backup-plan.ts'
 import type { BackupContents } from '../../backups/jobs.ts'
 import { restoreCluster } from './up-restore.ts'
 
@@ -55,7 +55,9 @@ export async function prepareBackups(
 
 /** Resolves with the place. Unlike a member, whose log few read, `up` also asks the S3 server. */
 async function checkFlags(settings: UpSettings, signal: AbortSignal): Promise<string> {
-  const { location } = await planBackups(settings, settings.objects)
+  const plan = await planBackups(settings, settings.objects)
+  const { location } = plan
+  await checkAccess(plan)
   try {
     if (isS3Url(location.url)) await openPlace(location, process.env, signal).list()
   } catch (cause) {

@@ -1,0 +1,33 @@
+import { userInfo } from 'node:os'
+import {
+  isS3Url,
+  readCredentials,
+  s3Address,
+  type Environment,
+} from '../../backup/archive/index.ts'
+import { errorText, UsageError } from '../../base/index.ts'
+import { ENVIRONMENT_FILE } from '../machine/life/unit.ts'
+import { checkAccess, type BackupPlan } from './backup-plan.ts'
+
+/** Rejects unless a service with these variables could take the backups that this shell means. */
+export async function checkForService(plan: BackupPlan, variables: Environment): Promise<void> {
+  const { url, s3Endpoint, s3Region } = plan.location
+  const refuse = (problem: string): never => {
+    const where = `put them into ${ENVIRONMENT_FILE} as lines NAME=VALUE, with mode 600`
+    throw new UsageError(
+      `${problem}. The service does not get the variables of this shell: ${where}`,
+    )
+  }
+  const env = { HOME: userInfo().homedir, ...variables }
+  if (isS3Url(url)) {
+    await readCredentials(env).catch((error: unknown) => refuse(`--backup-to: ${errorText(error)}`))
+  }
+  await checkAccess(plan, env).catch((error: unknown) => {
+    throw new UsageError(errorText(error), { cause: error })
+  })
+  if (!isS3Url(url)) return
+  const actual = s3Address(url, s3Endpoint, s3Region, env)
+  const meant = s3Address(url, s3Endpoint, s3Region, { ...process.env, ...env })
+  if (actual.bucketUrl === meant.bucketUrl && actual.region === meant.region) return
+  refuse("--backup-to: the S3 endpoint or region is only in AWS' variables")
+}
