@@ -64,7 +64,7 @@ export class PodWorker {
     this.#memory.holdsVolumes = host.runtime.releaseVolumes !== undefined
   }
 
-  /** Whether nothing of the pod is left on the node. Only an evicted pod may lack its final status. */
+  /** Whether nothing of the pod is left on the node. Only an evicted pod may lack its status. */
   get isReleased(): boolean {
     return this.#memory.isReleased
   }

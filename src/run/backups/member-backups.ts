@@ -41,7 +41,7 @@ interface Folders {
 
 /** Backups whose flags are checked. */
 export interface PlannedBackups {
-  /** Rejects with a UsageError unless this process, or a service with `variables`, can take them. */
+  /** Rejects unless this process, or else a service with `variables`, can take them. */
   check(variables?: Environment): Promise<void>
   /** Takes backups whenever the member leads. */
   start(member: Member, folders: Folders, log: Log): Promise<MemberBackups>

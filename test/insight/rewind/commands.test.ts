@@ -283,7 +283,7 @@ void t.test('a backup reaches further back than the history', async (t) => {
   const restore = `up --json --runtime=simulated --members=1 --data-dir=${file}.up --restore=${file}`
   t.match(await run(t, restore), {
     code: 1,
-    err: 'nothing was restored: the backup has encrypted objects; pass its --encryption-provider-config',
+    err: 'nothing was restored: the backup has encrypted objects; pass its --encryption',
   })
   writeFileSync(file, readFileSync(file).fill(1, 9000, 9100))
   t.match(await run(t, `rewind ns/archive ${from} --yes`), { err: 'damaged', code: 1 })

@@ -29,7 +29,8 @@ export const REFUSE_DOT_DOT =
 
 /** The conformance suite of Ingress wants this header in each answer. A route may remove it. */
 export const NAME_SERVER =
-  'http-after-response set-header server keelson unless { res.fhdr(server) -m found } || { var(txn.nameless) -m bool }'
+  'http-after-response set-header server keelson ' +
+  'unless { res.fhdr(server) -m found } || { var(txn.nameless) -m bool }'
 
 const HOUR_MS = 3_600_000
 

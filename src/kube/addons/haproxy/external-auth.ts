@@ -23,10 +23,9 @@ const LINK_LOCAL = '169.254.0.0/16'
  * `txn.auth_status` last, so any failure refuses the request. Arguments: the socket, the method,
  * and the names of the answer's headers that the backend gets, with commas between them.
  */
-const SCRIPT = `local DROPPED = {}
-for name in ('connection content-length expect keep-alive te transfer-encoding upgrade'):gmatch('%S+') do
-  DROPPED[name] = true
-end
+const SCRIPT = `local FRAMING = 'connection content-length expect keep-alive te transfer-encoding upgrade'
+local DROPPED = {}
+for name in FRAMING:gmatch('%S+') do DROPPED[name] = true end
 
 local function question(txn, method)
   local own, lines = {}, { method .. ' ' .. txn:get_var('txn.auth_path') .. ' HTTP/1.1' }
@@ -81,7 +80,8 @@ core.register_action('auth', { 'http-req' }, function(txn, address, method, pass
   for name in pairs(txn.http:req_get_headers()) do
     if reserved[name:gsub('_', '-')] then txn.http:req_del_header(name) end
   end
-  for count = 1, ${COOKIES.length} do keep('cookie' .. count, (headers['set-cookie'] or {})[count]) end
+  local cookies = headers['set-cookie'] or {}
+  for count = 1, ${COOKIES.length} do keep('cookie' .. count, cookies[count]) end
   keep('challenge', table.concat(headers['www-authenticate'] or {}, ', '))
   keep('status', status)
 end, 3)

@@ -24,8 +24,8 @@ export interface HttpListener extends Binding {
   readonly protocol: 'http'
   readonly routes: readonly Route[]
   /**
-   * Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. Its answers
-   * have a header `Server`.
+   * Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. Its
+   * answers have a header `Server`.
    */
   readonly isEdge?: boolean | undefined
   /** Whether it routes the questions of guards whose server is the proxy. At most one does. */
@@ -186,7 +186,7 @@ export type AuthServer =
 /** Literal text, and values of the request. */
 export type Template = readonly (string | { readonly value: RequestValue })[]
 
-/** `authority` is the header Host, and `host` its name alone. `target` is the path and the query. */
+/** `authority` is the header Host, and `host` its name alone. `target` is path and query. */
 export type RequestValue =
   'scheme' | 'host' | 'authority' | 'target' | 'escapedTarget' | 'method' | 'client'
 

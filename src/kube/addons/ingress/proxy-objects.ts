@@ -35,7 +35,7 @@ const POD_HASH = 'keelson.io/pod-hash'
 /** The user `haproxy` of the official image. */
 const USER = 99
 const DRAIN_SECONDS = 3
-/** Nodes forward to a pod a moment after it is ready. That time counts whole seconds, so 1 can be 0. */
+/** Nodes forward to a pod a moment after it is ready. Its time is rounded down, so 1 can be 0. */
 const MIN_READY_SECONDS = 2
 
 /** Where a proxy's objects are. */

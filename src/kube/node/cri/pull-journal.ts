@@ -57,7 +57,7 @@ export class PullJournal {
     // A pull begins only when its entry is complete.
     const entries = names
       .flatMap((name) => parseRecord(textOrEmpty(join(this.#dir, name))) ?? [])
-      .map((record) => record as unknown as Entry)
+      .map((record) => record as Entry)
     const cut = entries.filter(({ boot }) => boot !== this.#boot)
     for (const entry of cut) await this.#discard(call, entry)
     // Their leases hold the finished layers, which the next pull would take as they are.

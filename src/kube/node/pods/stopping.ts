@@ -76,7 +76,7 @@ export function removalActions({ sandboxes, runs }: PodState): readonly Action[]
   return sandboxes.map((sandbox) => removeSandboxStep(sandbox).action)
 }
 
-/** Ephemeral containers end with the sandbox. Runs go once the API or the memory has their exits. */
+/** Ephemeral containers end with the sandbox. Runs go once their exits are kept elsewhere. */
 function sandboxSteps(
   views: readonly ContainerView[],
   { isOver }: Ending,

@@ -88,7 +88,7 @@ export function makeParents(path: string, fsGroup?: number): void {
   makeReadable(parent, fsGroup)
 }
 
-/** As in the kubelet, the pod's group owns each directory of such a volume, and may not write it. */
+/** As in the kubelet, the pod's group owns each directory of the volume, and may not write. */
 function makeReadable(path: string, fsGroup: number | undefined): void {
   makeDirectory(path, 0o755, fsGroup)
   if (fsGroup !== undefined) chmodSync(path, 0o2755)

@@ -8,7 +8,7 @@ import { idOf, restic } from '../../../kube/addons/local-volumes/backups/restic.
 
 /** The repository's folder among the backups. */
 const FOLDER = 'volumes'
-/** As costly to guess from as the archive of the keys. A change would add a key to each repository. */
+/** Those of the archive of the keys, so the user's password is as costly to guess from either. */
 const ITERATIONS = 600_000
 
 /** The repository of the volumes at a place of backups. It may not exist yet. */

@@ -6,7 +6,7 @@ import { ClusterRoleBinding, RoleBinding } from '../../../kube/api/generated/rba
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { issuedUsers } from '../../control-plane/issued-users.ts'
 
-/** The users in bindings, in signing requests, and in the kubeconfigs that this machine has made. */
+/** The users in bindings, in signing requests, and in the kubeconfigs made on this machine. */
 export async function knownUsers(
   client: KubeClient,
   dataDir: string,
@@ -31,7 +31,7 @@ export function likelyMeant(name: string, known: ReadonlySet<string>): readonly 
   return [...known].filter((one) => slipsBetween(name.toLowerCase(), one.toLowerCase(), slipsMax))
 }
 
-/** Whether at most `max` characters that are added, dropped, changed or swapped make `a` into `b`. */
+/** Whether at most `max` added, dropped, changed or swapped characters make `a` into `b`. */
 function slipsBetween(a: string, b: string, max: number): boolean {
   if (a === b) return true
   if (max === 0) return false

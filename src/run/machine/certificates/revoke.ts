@@ -64,7 +64,7 @@ export async function revoke(
   return revocation
 }
 
-/** Throws for a likely typo. Any other unknown user may have rights by a group, so it only warns. */
+/** Throws for a likely typo. Another unknown user may have rights by a group, so it warns. */
 function checkUser(name: string, known: ReadonlySet<string>): string | undefined {
   if (known.has(name)) return undefined
   const unknown = `no binding, signing request or kubeconfig made here names the user ${name}`

@@ -4,7 +4,7 @@ import type { Context } from '../../../client/runner/controller.ts'
 import { update, type Write } from '../../../client/runner/writes.ts'
 import { addressesOf, isServing } from '../proxy-objects.ts'
 
-/** A proxy's pods cannot report which rules they have. They load new ones in about half this time. */
+/** A proxy's pods do not report their rules. They load new ones in about half this time. */
 const LOAD_MS = 1000
 
 /** When each Ingress that still lacks its address entered the configuration, by its UID. */

@@ -17,7 +17,7 @@ import { isGuardAnnotation } from './missing-guards.ts'
 
 /** What the annotations ask for all paths of an Ingress. */
 export interface Annotated {
-  /** A guard is missing, or it or the rewrite is wrong, so serving the paths could expose too much. */
+  /** A guard is missing or wrong, or the rewrite is wrong, so the paths could expose too much. */
   readonly isClosed: boolean
   readonly toHttps: 'always' | 'withCertificate' | undefined
   readonly redirect: Relocate | undefined

@@ -132,7 +132,7 @@ function parseUrl(text: string): AuthUrl | undefined {
   return { isSecure, host, port, path }
 }
 
-/** The page learns from a parameter where the user wanted to go, unless the URL has that already. */
+/** A parameter tells the page where the user wanted to go, unless the URL has it already. */
 function parseSignIn(text: string, parameter: string): Template | undefined {
   const url = /^(https?:\/\/|\$\w+:\/\/|\/)[!-~]*$/.test(text) ? parseTemplate(text) : undefined
   if (url === undefined) return undefined
