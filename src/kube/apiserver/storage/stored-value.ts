@@ -9,9 +9,14 @@ import { indexed } from './object-index.ts'
 import { noteValue, recentValue } from './recent-values.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
 import { parseExact } from '../../api/numbers/exact-json.ts'
+import { BETA_DEFINITION, definitionAsV1 } from './beta-definition.ts'
+import { typeSchema } from '../../api/types.ts'
 
 /** The prefix of the values that this server writes. */
 const OURS = Buffer.from('{"kind":"')
+const BETA_HEAD = Buffer.from(
+  `{"kind":"CustomResourceDefinition","apiVersion":"${BETA_DEFINITION}"`,
+)
 const PROTOBUF = Buffer.from('k8s\0')
 
 /** The versions that were not written with the current encryption key or storage version. */
@@ -28,7 +33,8 @@ export function storedObject(
 ): StoredObject {
   const sealed = Buffer.from(value.buffer, value.byteOffset, value.length)
   const { plain: bytes, isStale } = encryption.open(path, sealed)
-  const text = OURS.equals(bytes.subarray(0, OURS.length)) ? bytes : textToStore(readForeign(bytes))
+  const isOurs = startsWith(bytes, OURS) && !startsWith(bytes, BETA_HEAD)
+  const text = isOurs ? bytes : textToStore(readForeign(bytes))
   const stored = new StoredObject(path, modRevision, text)
   if (isStale) stale.add(stored)
   return stored
@@ -56,12 +62,19 @@ export function indexedObject(path: string, kv: KeyValue, encryption: Encryption
 }
 
 function readForeign(bytes: Buffer): JsonObject {
-  if (!PROTOBUF.equals(bytes.subarray(0, PROTOBUF.length))) {
-    return parseExact(bytes.toString()) as JsonObject
+  if (!startsWith(bytes, PROTOBUF)) {
+    const object = parseExact(bytes.toString()) as JsonObject
+    if (object['apiVersion'] !== BETA_DEFINITION) return object
+    const type = typeSchema('apiextensions.v1.CustomResourceDefinition')
+    return canonicalObject(type, definitionAsV1(object))
   }
   const envelope = openEnvelope(bytes)
   const { apiVersion, kind } = envelope
   const type = kindSchema(apiVersion, kind)
   if (type === undefined) throw new Error(`${apiVersion} ${kind} is not a known kind`)
   return canonicalObject(type, { ...decodeObject(type, envelope), apiVersion, kind })
+}
+
+function startsWith(bytes: Buffer, head: Buffer): boolean {
+  return bytes.length >= head.length && head.compare(bytes, 0, head.length) === 0
 }

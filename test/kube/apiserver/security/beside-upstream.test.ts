@@ -10,6 +10,8 @@ import { startKeelson, temporaryDir, until } from '../../../cluster/processes.ts
 import { ADMIN, Caller } from '../../differential/caller.ts'
 import { auditPolicy, encryptionConfig, provider, yamlFile } from './files.ts'
 import { startIssuer } from './issuer.ts'
+import { objectOf, widgetDefinition } from '../../differential/cases/policy/widgets.ts'
+import { edited, stepsFor } from '../../differential/steps.ts'
 
 // kube-apiserver and Keelson serve one etcd, with the same files for audit, encryption and OIDC.
 t.setTimeout(180_000)
@@ -107,6 +109,22 @@ void t.test('beside kube-apiserver', { skip }, async (t) => {
         t.has(await reader.must('GET', `${CORE}/${resource}/${name}`), { metadata })
       }
     }
+  })
+
+  await t.test('a definition that kube-apiserver has stored keeps its versions', async (t) => {
+    const { collection, path, base } = stepsFor(
+      widgetDefinition('beside.example.com', {
+        schema: { openAPIV3Schema: objectOf({ spec: objectOf({ size: { type: 'string' } }) }) },
+        subresources: { status: {} },
+        additionalPrinterColumns: [{ name: 'Size', type: 'string', jsonPath: '.spec.size' }],
+        selectableFields: [{ jsonPath: '.spec.size' }],
+      }),
+    )
+    const clientConfig = { url: 'https://127.0.0.1:1/' }
+    const webhook = { clientConfig, conversionReviewVersions: ['v1'] }
+    const converted = edited(base, { 'spec.conversion': { strategy: 'Webhook', webhook } })
+    const { spec } = await theirs.must('POST', collection, converted)
+    t.strictSame((await ours.must('GET', path))['spec'], spec)
   })
 
   await t.test('both end the same JSON bodies with a newline', async (t) => {
