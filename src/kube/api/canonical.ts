@@ -90,7 +90,7 @@ class Reader {
     value: JsonValue | undefined,
     canonical: JsonValue | undefined,
   ): JsonValue | undefined {
-    if (value === null && field.keepsNull) return null
+    if (value === null && (field.keepsNull || this.#isApplied(field))) return null
     if (value === undefined || value === null) {
       return field.isKept && !this.#isPart ? this.#zero(field) : undefined
     }
@@ -99,6 +99,10 @@ class Reader {
     this.#path.pop()
     if (field.isKept || field.isPointer || this.#isPart) return read
     return isEmpty(read) ? undefined : read
+  }
+
+  #isApplied({ isNullApplied }: FieldSchema): boolean {
+    return this.#isPart && isNullApplied === true
   }
 
   #zero(field: FieldSchema): JsonValue {
@@ -137,7 +141,7 @@ class Reader {
     // Sorted by key, as Go writes maps.
     for (const key of sortedKeys(value)) {
       const item = value[key] ?? null
-      if (item === null && field.nullItems === 'dropped') continue
+      if (item === null && field.nullItems === 'dropped' && !this.#isApplied(field)) continue
       this.#path.push(key)
       setField(out, key, field.shape === 'map' ? this.#value(field, item) : this.#list(field, item))
       this.#path.pop()
@@ -147,7 +151,7 @@ class Reader {
 
   #value(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
     const { scalar, object, nested } = field
-    if (value === null && field.nullItems === 'kept') {
+    if (value === null && field.nullItems !== undefined) {
       const { itemDefault = null } = field
       return itemDefault === null ? null : this.#value(field, itemDefault as JsonValue)
     }

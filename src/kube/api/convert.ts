@@ -29,7 +29,11 @@ const CONVERSIONS: Readonly<Record<string, Convert>> = {
 
 /** Converts an object to the version of `kind`, after applying a CRD's current defaults. */
 export function convertObject(given: JsonObject, kind: Kind): JsonObject {
-  const object = kind.filled?.(given) ?? given
+  return inVersionOf(kind, kind.filled?.(given) ?? given)
+}
+
+/** Converts an object to the version of `kind`, and gives it no defaults. */
+export function inVersionOf(kind: Kind, object: JsonObject): JsonObject {
   const { apiVersion } = object
   if (apiVersion === kind.apiVersion) return object
   const name = `${textOf(apiVersion)}/${kind.kind} ${kind.apiVersion}/${kind.kind}`

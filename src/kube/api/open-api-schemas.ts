@@ -83,8 +83,7 @@ function typeToOpenApi(
   return {
     description: describeType(type),
     type: 'object',
-    // A client refuses any field that is not listed, unless none is.
-    ...(type.keepsUnknown ? {} : { properties: Object.fromEntries([...meta, ...properties]) }),
+    properties: Object.fromEntries([...meta, ...properties]),
     ...(required.length === 0 ? {} : { required }),
     ...(type.isAtomic ? { 'x-kubernetes-map-type': 'atomic' } : {}),
     ...(kinds === undefined ? {} : { 'x-kubernetes-group-version-kind': kinds }),
@@ -124,7 +123,7 @@ function fieldToOpenApi(field: FieldSchema, version: OpenApiVersion): JsonObject
 }
 
 function valueToOpenApi(
-  { number, scalar, object, filled }: FieldSchema,
+  { scalar, object, filled }: FieldSchema,
   version: OpenApiVersion,
 ): JsonObject {
   const named = version === 'v3' && scalar !== undefined ? NAMED[scalar] : undefined
@@ -133,8 +132,6 @@ function valueToOpenApi(
     const place = { $ref: `#/components/schemas/${named[0]}` }
     return isPlain(filled) ? { allOf: [place], ...said } : place
   }
-  // In a custom resource, which has no field numbers, `raw` stands for a value of any type.
-  if (scalar === 'raw' && number === 0) return said
   if (object === undefined) return { ...SCALARS[scalar ?? 'json'], ...said }
   return referenceTo(object().name, version)
 }

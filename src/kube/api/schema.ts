@@ -37,6 +37,8 @@ export interface FieldSchema {
   readonly isPointer: boolean
   /** Whether null is a value, rather than a way to leave the field unset. */
   readonly keepsNull: boolean
+  /** Whether server-side apply sets a null that is no value, and so fails. CRDs only. */
+  readonly isNullApplied?: boolean
   /** How a CRD's list or map treats null items. In built-in types they become zero values. */
   readonly nullItems?: 'kept' | 'dropped'
   /** The default that replaces a null item of a CRD's list or map. */

@@ -88,10 +88,7 @@ export class KindTable {
     // The storage version by path; for built-in kinds the first listed. Both Event groups share a
     // path.
     const stored = new Map<string, Kind>()
-    for (const kind of custom) {
-      const home = resourcePath('', kind, false)
-      if (kind.apiVersion === kind.storageVersion) stored.set(home, kind)
-    }
+    for (const kind of custom) stored.set(resourcePath('', kind, false), kind.storedAs() ?? kind)
     const served = (kind: Kind, isBuiltIn: boolean): [string, Served] => {
       const home = resourcePath('', kind, isBuiltIn)
       const storedAs = stored.get(home) ?? kind

@@ -1,7 +1,6 @@
 import protobuf from 'protobufjs'
 import t from 'tap'
 import { customKinds } from '../../../src/kube/apiserver/crd/custom-kinds.ts'
-import { structuralType } from '../../../src/kube/apiserver/crd/structural-schema.ts'
 import { OpenApi } from '../../../src/kube/apiserver/openapi/open-api.ts'
 import {
   swaggerPieces,
@@ -14,7 +13,6 @@ import { swaggerProtobuf } from '../../../src/kube/apiserver/openapi/swagger-pro
 import { allDescriptions } from '../../../src/kube/api/descriptions.ts'
 import { partOf } from '../../../src/kube/api/json.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
-import { openApiSchemas } from '../../../src/kube/api/open-api-schemas.ts'
 import { typeSchema } from '../../../src/kube/api/types.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 
@@ -106,13 +104,37 @@ t.test('Swagger lets a client accept what the schema of a CRD accepts', (t) => {
     'x-kubernetes-preserve-unknown-fields': true,
   }
   const properties = { size, names: { type: 'array', items: { type: 'string' } }, open }
-  const type = structuralType('shop.v1.Shop', { type: 'object', properties })
-  const [shop, inner] = [type, type.byName.get('open')?.object?.()].map(
-    (one) => one && [...openApiSchemas([one], new Map(), 'v2')][0]?.[1],
+  const note = { type: 'string', nullable: true, default: 'a', oneOf: [{ minLength: 1 }] }
+  const openAPIV3Schema = {
+    type: 'object',
+    required: ['size', 'note'],
+    properties: { ...properties, note },
+  }
+  const selectableFields = [{ jsonPath: '.size' }]
+  const kinds = customKinds({
+    spec: {
+      group: 'shop.example.com',
+      names: { kind: 'Shop', listKind: 'Mall', plural: 'shops' },
+      versions: [{ name: 'v1', served: true, schema: { openAPIV3Schema }, selectableFields }],
+    },
+  })
+  const text = Buffer.concat([...swaggerPieces(kinds)]).toString()
+  const definitions = partOf(JSON.parse(text) as JsonObject, 'definitions')
+  const shop = partOf(definitions, 'com.example.shop.v1.Shop')
+  t.hasStrict(shop, {
+    required: ['size'],
+    'x-kubernetes-selectable-fields': [{ fieldPath: 'size' }],
+  })
+  const fields = partOf(shop, 'properties')
+  t.strictSame(
+    ['size', 'names', 'open', 'note'].map((name) => fields[name]),
+    [size, properties.names, { 'x-kubernetes-preserve-unknown-fields': true }, {}],
   )
-  const fields = partOf(shop ?? {}, 'properties')
-  t.strictSame([fields['size'], partOf(fields, 'names')['items']], [{}, {}])
-  t.same([inner?.['type'], inner?.['properties']], ['object', undefined])
+  t.match(definitions['com.example.shop.v1.Mall'], {
+    properties: { items: { items: { $ref: '#/definitions/com.example.shop.v1.Shop' } } },
+  })
+  for (const [, name = ''] of text.matchAll(/"#\/definitions\/([^"]+)"/g))
+    t.ok(definitions[name], name)
   t.end()
 })
 

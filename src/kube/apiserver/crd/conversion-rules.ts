@@ -3,10 +3,12 @@ import { unlessThrown } from '../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { subdomainProblem } from '../validation/names.ts'
 import { forbidden, invalidValue, required, type Problem } from '../validation/problem.ts'
-import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
+import { isObject, partOf, textIn, textOf, valueAt } from '../../api/json.ts'
 
 /** The supported ConversionReview versions, preferred first. */
 export const REVIEW_VERSIONS = ['v1', 'v1beta1']
+
+const NO_CERTIFICATE = 'unable to load root certificates: unable to parse bytes as PEM block'
 
 /** Validates a CRD's `spec.conversion`. */
 export function conversionProblems(conversion: JsonObject, at: string): readonly Problem[] {
@@ -19,7 +21,7 @@ export function conversionProblems(conversion: JsonObject, at: string): readonly
   const { clientConfig, conversionReviewVersions: versions } = isObject(webhook) ? webhook : {}
   return [
     ...(isObject(clientConfig)
-      ? clientProblems(clientConfig, place)
+      ? addressProblems(clientConfig, place)
       : [required(place, 'required when strategy is set to Webhook')]),
     ...reviewProblems(versions, `${at}.conversionReviewVersions`),
   ]
@@ -33,25 +35,47 @@ function reviewProblems(versions: JsonValue | undefined, at: string): readonly P
   return [invalidValue(at, given, why)]
 }
 
-/** Validates a webhook's `clientConfig`. */
+/** Validates an admission webhook's `clientConfig`. */
 export function clientProblems(config: JsonObject, at: string): readonly Problem[] {
-  const { url, service, caBundle } = config
+  const { caBundle } = config
+  const isBlank = Buffer.from(textOf(caBundle), 'base64').toString().trim() === ''
+  const isTrust = isBlank || isCertificate(textOf(caBundle))
+  return [
+    ...addressProblems(config, at),
+    ...(isTrust ? [] : [invalidValue(`${at}.caBundle`, caBundle, NO_CERTIFICATE)]),
+  ]
+}
+
+function addressProblems(config: JsonObject, at: string): readonly Problem[] {
+  const { url, service } = config
   if ((url === undefined) === (service === undefined)) {
     return [required(at, 'exactly one of url or service is required')]
   }
-  const isTrust = caBundle === undefined || isCertificate(textOf(caBundle))
-  const why = 'unable to load root certificates: unable to parse bytes as PEM block'
-  return [
-    ...(url === undefined
-      ? serviceProblems(partOf(config, 'service'), `${at}.service`)
-      : urlProblems(textOf(url), `${at}.url`)),
-    ...(isTrust ? [] : [invalidValue(`${at}.caBundle`, caBundle, why)]),
-  ]
+  return url === undefined
+    ? serviceProblems(partOf(config, 'service'), `${at}.service`)
+    : urlProblems(textOf(url), `${at}.url`)
+}
+
+/** Whether the `caBundle` of a CRD's webhook is no certificate, as one is until it is injected. */
+export function hasPlaceholderBundle(definition: JsonObject): boolean {
+  const bundle = bundleOf(definition)
+  return bundle !== '' && !isCertificate(bundle)
+}
+
+/** A CRD that is established may not go back to a placeholder. */
+export function bundleProblems(definition: JsonObject, live: JsonObject): readonly Problem[] {
+  if (bundleOf(definition) === bundleOf(live)) return []
+  if (!hasPlaceholderBundle(definition) || hasPlaceholderBundle(live)) return []
+  const at = 'spec.conversion.webhookClientConfig.caBundle'
+  return [invalidValue(at, bundleOf(definition), NO_CERTIFICATE)]
+}
+
+function bundleOf(definition: JsonObject): string {
+  return textOf(valueAt(definition, 'spec.conversion.webhook.clientConfig.caBundle'))
 }
 
 function isCertificate(bundle: string): boolean {
   const pem = Buffer.from(bundle, 'base64').toString()
-  if (pem.trim() === '') return true
   return unlessThrown(() => new X509Certificate(pem).subject) !== undefined
 }
 

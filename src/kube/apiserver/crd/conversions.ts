@@ -5,7 +5,6 @@ import { convertByWebhook } from './convert-custom.ts'
 import type { CustomKind } from './custom-kinds.ts'
 import { withMetadata } from '../../api/metadata.ts'
 import { canonicalObject } from '../../api/canonical.ts'
-import { withDefaults } from '../../api/defaults.ts'
 import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts'
@@ -48,7 +47,11 @@ export class Conversions {
     const { webhook } = kind as Partial<CustomKind>
     if (webhook === undefined) return undefined
     return async (objects, wanted) => {
-      const left = objects.filter((one) => this.#find(one, wanted) === undefined)
+      const unknown = objects.filter((one) => this.#find(one, wanted) === undefined)
+      for (const one of unknown) {
+        if (isInVersion(one, wanted)) this.#keep(one, wanted, readFilled(one, wanted))
+      }
+      const left = unknown.filter((one) => !isInVersion(one, wanted))
       for (const some of batches(left)) await this.#ask(webhook, some, wanted)
       return objects.map((one) => {
         const text = this.#find(one, wanted) ?? one.text
@@ -59,17 +62,22 @@ export class Conversions {
   }
 
   #find(stored: StoredObject, wanted: Kind): Buffer | undefined {
-    return isInVersion(stored, wanted)
+    const isComplete = fillerOf(stored, wanted) === undefined
+    return isComplete && isInVersion(stored, wanted)
       ? stored.text
       : this.#known.get(stored.text.buffer)?.get(wanted)
   }
 
+  #keep({ text }: StoredObject, wanted: Kind, object: JsonObject): void {
+    const forms = this.#known.get(text.buffer) ?? new WeakMap<Kind, Buffer>()
+    const made = textToStore(object)
+    forms.set(wanted, made.equals(text) ? text : unshared(made))
+    this.#known.set(text.buffer, forms)
+  }
+
   async #ask(webhook: JsonObject, some: readonly StoredObject[], wanted: Kind): Promise<void> {
     const { conversionReviewVersions: spoken = [] } = webhook
-    // An object that is not stored yet has no resourceVersion.
-    const objects = some.map((one) =>
-      one.revision > 0 ? one.read() : withMetadata(one.read(), { resourceVersion: undefined }),
-    )
+    const objects = some.map((one) => readFilled(one, wanted))
     const uid = newUid(this.#random)
     const ask = async (review: JsonObject): Promise<JsonObject> =>
       this.#client.call(partOf(webhook, 'clientConfig'), review, TIMEOUT_MS)
@@ -83,13 +91,22 @@ export class Conversions {
       throw new ApiError('InternalError', (error as Error).message)
     })
     const type = wanted.schema()
-    for (const [at, { text }] of some.entries()) {
-      const whole = withDefaults(type, canonicalObject(type, made[at] ?? {}))
-      const forms = this.#known.get(text.buffer) ?? new WeakMap<Kind, Buffer>()
-      forms.set(wanted, unshared(textToStore(canonicalObject(type, whole))))
-      this.#known.set(text.buffer, forms)
+    for (const [at, one] of some.entries()) {
+      this.#keep(one, wanted, canonicalObject(type, made[at] ?? {}))
     }
   }
+}
+
+/** An object that is not stored yet has its defaults already. */
+function fillerOf({ revision }: StoredObject, kind: Kind): Kind['filled'] {
+  return revision > 0 ? (kind as Partial<CustomKind>).filledForWebhook : undefined
+}
+
+/** An object with the defaults of its own version. One that is not stored has no version yet. */
+function readFilled(stored: StoredObject, kind: Kind): JsonObject {
+  const object = stored.read()
+  if (stored.revision === 0) return withMetadata(object, { resourceVersion: undefined })
+  return fillerOf(stored, kind)?.(object) ?? object
 }
 
 function* batches(objects: readonly StoredObject[]): Generator<readonly StoredObject[]> {

@@ -20,8 +20,7 @@ export function splitSelection(selection: Selection): SplitSelection {
     stored: { ...selection, fields: selection.fields.filter(isKept) },
     accepts: (converted) => {
       const object = converted.read()
-      const shown = selection.filled?.(object) ?? object
-      return selects(later, (field) => textOf(valueAt(shown, field) ?? ''))
+      return selects(later, (field) => textOf(valueAt(object, field) ?? ''))
     },
   }
 }

@@ -68,8 +68,11 @@ export class ConvertingStore implements ObjectAccess {
   async #convertStored(stored: StoredObject | undefined): Promise<StoredObject | undefined> {
     if (stored === undefined) return undefined
     const [converted = stored] = await this.#convert([stored], this.#kind)
-    // The converted object no longer shows in which version and with which key it is stored.
-    if (needsRewrite(stored) || !isInVersion(stored, this.#storedAs)) markForRewrite(converted)
+    // The converted object no longer shows its stored version, its key, or the defaults it lacked.
+    const isFilled = converted !== stored && isInVersion(stored, this.#kind)
+    if (isFilled || needsRewrite(stored) || !isInVersion(stored, this.#storedAs)) {
+      markForRewrite(converted)
+    }
     return converted
   }
 }

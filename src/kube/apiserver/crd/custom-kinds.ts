@@ -11,6 +11,7 @@ import { structuralType } from './structural-schema.ts'
 import { isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
 
 const STORED = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
+const KEEPS_ALL = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 const OF_OBJECT = ['get', 'patch', 'update']
 
 /** The kinds that a CustomResourceDefinition adds: one per served version, by version priority. */
@@ -27,7 +28,13 @@ export function customKinds(definition: JsonObject): readonly CustomKind[] {
     return withDefaults(type, hasChanged ? pruned(type, stored) : stored)
   }
   const filled = hasChanged || [...types.values()].some(hasDefaults) ? fill : undefined
-  return kinds.flatMap((kind) => (kind.isServed ? [{ ...kind, filled }] : []))
+  // What a webhook returns gets no defaults, so those of the stored object come before the call.
+  const all: readonly CustomKind[] = kinds.map((kind) => ({
+    ...kind,
+    ...(kind.webhook === undefined ? { filled } : { filledForWebhook: filled }),
+    storedAs: () => all.find((one) => one.apiVersion === kind.storageVersion),
+  }))
+  return all.filter(({ isServed }) => isServed)
 }
 
 /** An object whose fields no longer have the schema's types is served as it was stored. */
@@ -54,7 +61,7 @@ function deprecationOf(spec: JsonObject, entry: JsonObject): string | undefined 
   return textIn(entry, 'deprecationWarning') || `${shown(own)} is deprecated${advice}`
 }
 
-function allVersions(definition: JsonObject): readonly CustomKind[] {
+function allVersions(definition: JsonObject): readonly Omit<CustomKind, 'storedAs'>[] {
   const spec = partOf(definition, 'spec')
   const names = partOf(spec, 'names')
   const group = textIn(spec, 'group')
@@ -63,18 +70,21 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
   const storageVersion = `${group}/${textIn(stored ?? {}, 'name')}`
   return objectsOf(spec['versions'])
     .toSorted((a, b) => compareVersions(textIn(a, 'name'), textIn(b, 'name')))
-    .map((entry): CustomKind => {
+    .map((entry): Omit<CustomKind, 'storedAs'> => {
       const version = textIn(entry, 'name')
       const apiVersion = `${group}/${version}`
       const kind = textIn(names, 'kind')
       const openApi = partOf(partOf(entry, 'schema'), 'openAPIV3Schema')
-      const type = structuralType(`${group}.${version}.${kind}`, openApi)
+      // Only a definition that kube-apiserver has stored long ago prunes nothing.
+      const pruning = spec['preserveUnknownFields'] === true ? KEEPS_ALL : openApi
+      const type = structuralType(`${group}.${version}.${kind}`, pruning)
       const plural = textIn(names, 'plural')
       return {
         group,
         version,
         apiVersion,
         kind,
+        listKind: textIn(names, 'listKind') || `${kind}List`,
         plural,
         singular: textIn(names, 'singular') || kind.toLowerCase(),
         shortNames: textsOf(names['shortNames']),
@@ -111,11 +121,16 @@ export interface CustomKind extends Kind {
   /** The CRD's name. */
   readonly definition: string
   readonly isServed: boolean
+  readonly listKind: string
   readonly openApi: JsonObject
   readonly columns: readonly JsonObject[]
   /** The JSON paths of the scale subresource. */
   readonly scale: JsonObject | undefined
   readonly storageVersion: string
+  /** The kind of that version, which need not be served. */
+  readonly storedAs: () => CustomKind | undefined
+  /** In place of `filled`, for an object that is about to be converted by the webhook. */
+  readonly filledForWebhook?: Kind['filled']
   /** The conversion webhook; undefined for the strategy `None`. */
   readonly webhook: JsonObject | undefined
 }

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { textIn } from '../../api/json.ts'
 import { finalizersOf } from '../../api/metadata.ts'
-import { newSchemas } from './new-schemas.ts'
-import { partsOf } from './schema-rules.ts'
+import { newSchemas } from './schema/new-schemas.ts'
+import { partsOf } from './schema/parts.ts'
 import { textFormats } from './text-formats.ts'
 
 const STANDARD_FINALIZERS = ['foregroundDeletion', 'orphan']

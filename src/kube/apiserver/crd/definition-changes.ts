@@ -1,11 +1,13 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { isSameJson, objectsOf, partOf } from '../../api/json.ts'
+import { isSameJson, objectsOf, partOf, valueAt } from '../../api/json.ts'
 import { invalidIf, type Problem } from '../validation/problem.ts'
 import { approvalProblems } from './approval.ts'
-import { defaultProblems } from './default-rules.ts'
-import { newSchemas } from './new-schemas.ts'
+import { defaultProblems } from './schema/default-rules.ts'
+import { newSchemas, type PlacedSchema } from './schema/new-schemas.ts'
 import { ruleDefinitionProblems } from './rule-definitions.ts'
-import { schemaProblems } from './schema-rules.ts'
+import { schemaProblems } from './schema/schema-rules.ts'
+import { bundleProblems } from './conversion-rules.ts'
+import { isEstablished } from './definition-status.ts'
 
 /**
  * The checks of an otherwise valid CRD that apply only to what a write changes. They are slow, and
@@ -16,17 +18,42 @@ export function definitionChangeProblems(
   live: JsonObject | undefined,
 ): readonly Problem[] {
   const { versions } = partOf(definition, 'spec')
-  const approval = approvalProblems(definition, live)
-  if (isSameJson(versions, partOf(live ?? {}, 'spec')['versions'])) return approval
+  const outside = [
+    ...approvalProblems(definition, live),
+    ...(live !== undefined && isEstablished(live) ? bundleProblems(definition, live) : []),
+  ]
+  if (isSameJson(versions, partOf(live ?? {}, 'spec')['versions'])) return outside
   const schemas = newSchemas(definition, live)
-  const malformed = schemas.flatMap(([at, schema]) => schemaProblems(schema, at))
+  const withoutOld = (check: SchemaCheck): readonly Problem[] => {
+    const found = check(schemas, definition)
+    if (found.length === 0 || live === undefined) return found
+    const old = new Set(check(newSchemas(live), live).map(faultOf))
+    return found.filter((problem) => !old.has(faultOf(problem)))
+  }
+  const malformed = withoutOld(structureProblems)
   const rules = malformed.length > 0 ? malformed : ruleDefinitionProblems(schemas)
   return [
-    ...approval,
+    ...outside,
     ...objectsOf(versions).flatMap((one, at) => deprecationProblems(one, `spec.versions[${at}]`)),
     // Defaults are checked by the rules.
-    ...(rules.length > 0 ? rules : defaultProblems(schemas)),
+    ...(rules.length > 0 ? rules : withoutOld(defaultProblems)),
   ]
+}
+
+type SchemaCheck = (schemas: readonly PlacedSchema[], definition: JsonObject) => readonly Problem[]
+
+const structureProblems: SchemaCheck = (schemas, definition) => {
+  const hasStatus = (schema: JsonObject): boolean =>
+    objectsOf(partOf(definition, 'spec')['versions']).some((version) => {
+      const isOwn = isSameJson(valueAt(version, 'schema.openAPIV3Schema'), schema)
+      return isOwn && valueAt(version, 'subresources.status') !== undefined
+    })
+  return schemas.flatMap(([at, schema]) => schemaProblems(schema, at, hasStatus(schema)))
+}
+
+/** A fault that the stored CRD has at the same place, in any version, may stay. */
+function faultOf({ field, reason }: Problem): string {
+  return `${field.replace(/^.*?openAPIV3Schema/, '')} ${reason}`
 }
 
 function deprecationProblems(version: JsonObject, at: string): readonly Problem[] {

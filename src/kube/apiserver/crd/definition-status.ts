@@ -2,6 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { isSameJson, objectsOf, partOf, textIn, textsOf, withFields } from '../../api/json.ts'
 import { finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
 import { approvalCondition } from './approval.ts'
+import { hasPlaceholderBundle } from './conversion-rules.ts'
 
 const CLEANUP = 'customresourcecleanup.apiextensions.k8s.io'
 const RESOURCE_NAMES = ['plural', 'singular', 'shortNames']
@@ -11,6 +12,11 @@ const NOT_ESTABLISHED = {
   status: 'False',
   reason: 'NotAccepted',
   message: 'not all names are accepted',
+}
+const INVALID_BUNDLE = {
+  status: 'False',
+  reason: 'InvalidCABundle',
+  message: 'The conversion webhook CABundle is invalid',
 }
 const ESTABLISHED = {
   status: 'True',
@@ -26,7 +32,7 @@ const TERMINATING = {
 
 /**
  * The status of a CRD, given the accepted names of the others in its group. It gets each name that
- * is free, and is established for good once it has them all.
+ * is free, and is established for good once it has them all, and a valid `caBundle`.
  */
 export function definitionStatus(
   definition: JsonObject,
@@ -35,14 +41,23 @@ export function definitionStatus(
 ): JsonObject {
   const { acceptedNames, verdict } = acceptNames(definition, others)
   const approval = approvalCondition(definition)
-  const isEstablished = verdict === ACCEPTED || establishedOf(definition) === 'True'
   const conditions = [
     ...(approval === undefined ? [] : [approval]),
     { type: 'NamesAccepted', ...verdict },
-    { type: 'Established', ...(isEstablished ? ESTABLISHED : NOT_ESTABLISHED) },
+    { type: 'Established', ...establishment(definition, verdict === ACCEPTED) },
   ]
   const status = { ...partOf(definition, 'status'), acceptedNames }
   return conditions.reduce<JsonObject>((result, one) => withCondition(result, one, time), status)
+}
+
+function establishment(definition: JsonObject, hasNames: boolean): JsonObject {
+  if (isEstablished(definition)) return ESTABLISHED
+  if (!hasNames) return NOT_ESTABLISHED
+  return hasPlaceholderBundle(definition) ? INVALID_BUNDLE : ESTABLISHED
+}
+
+export function isEstablished(definition: JsonObject): boolean {
+  return establishedOf(definition) === 'True'
 }
 
 /** Of several conflicts the last is reported, as in Kubernetes. */

@@ -1,43 +1,70 @@
 import type { JsonValue } from '../../../proto/index.ts'
-import { isObject } from '../../api/json.ts'
+import { entryOf, isObject, sortedKeys, textOf } from '../../api/json.ts'
+import { isNumber } from '../../api/numbers/wide-integer.ts'
 
-/** `.name`, `['name']`, `[0]` or `[*]`, `[?(@.name=="value")]`. */
-const STEPS = [
-  /\.?([A-Za-z_][-\w]*)/,
-  /\['([^']*)'\]/,
-  /\[(\d+|\*)\]/,
-  /\[\?\(@\.([\w.]+)\s*==\s*["']([^"']*)["']\)\]/,
+/** A kind of step: its syntax, and what it selects of a value. */
+type Step = readonly [
+  syntax: RegExp,
+  select: (value: JsonValue, parts: readonly (string | undefined)[]) => readonly JsonValue[],
 ]
-const STEP = new RegExp(`^(?:${STEPS.map(({ source }) => source).join('|')})`)
+
+const STEPS: readonly Step[] = [
+  [/^\.?\[\?\(@(\S*?)\s*(?:(==|!=|<=|>=|<|>)\s*(.*?))?\s*\)\]/, filtered],
+  [/^\.?\['([^']*)'\]/, field],
+  [
+    /^\.?\[(-?\d+)\]/,
+    (value, [at]) => itemsOf(value).slice(Number(at), Number(at) + 1 || undefined),
+  ],
+  [
+    /^\.?\[(?:\*|(-?\d*):(-?\d*))\]/,
+    (value, [from, to]) => itemsOf(value).slice(Number(from ?? 0), to ? Number(to) : undefined),
+  ],
+  [
+    /^\.\*/,
+    (value) =>
+      isObject(value) ? sortedKeys(value).map((key) => value[key] ?? null) : itemsOf(value),
+  ],
+  [/^\.((?:\\.|[^.[\\\s])+)/, field],
+]
 
 /** Evaluates the JSONPath subset that CRDs use: `.status.conditions[?(@.type=="Ready")].status`. */
 export function valuesAt(value: JsonValue, path: string): readonly JsonValue[] {
   let found: readonly JsonValue[] = [value]
-  for (let rest = path.replaceAll('\\.', '\u0000'); rest !== '' && rest !== '.';) {
-    const step = STEP.exec(rest)
-    if (step === null) return []
-    rest = rest.slice(step[0].length)
-    const [, field, quoted, place, key, wanted] = step
-    const name = field ?? quoted?.replaceAll('\u0000', '.')
-    found = found.flatMap((one) => inside(one, name, place, key, wanted))
+  for (let rest = path.trim(); rest !== '' && rest !== '.';) {
+    const [syntax, select] = STEPS.find(([one]) => one.test(rest)) ?? []
+    const [text, ...parts] = syntax?.exec(rest) ?? []
+    if (text === undefined || select === undefined) return []
+    rest = rest.slice(text.length)
+    found = found.flatMap((one) => select(one, parts))
   }
   return found
 }
 
-function inside(
+function itemsOf(value: JsonValue): readonly JsonValue[] {
+  return Array.isArray(value) ? value : []
+}
+
+function field(
   value: JsonValue,
-  name: string | undefined,
-  place: string | undefined,
-  key: string | undefined,
-  wanted: string | undefined,
+  [name = '']: readonly (string | undefined)[],
 ): readonly JsonValue[] {
-  if (name !== undefined) {
-    const inner = isObject(value) ? value[name] : undefined
-    return inner === undefined ? [] : [inner]
-  }
-  if (!Array.isArray(value)) return []
-  const items = value as readonly JsonValue[]
-  if (place === '*') return items
-  if (place !== undefined) return items.slice(Number(place), Number(place) + 1)
-  return items.filter((item) => valuesAt(item, `.${key ?? ''}`)[0] === wanted)
+  const inner = isObject(value) ? entryOf(value, name.replaceAll('\\', '')) : undefined
+  return inner === undefined ? [] : [inner]
+}
+
+/** Without a comparison, the items that have the path. */
+function filtered(
+  value: JsonValue,
+  [path = '', operator, literal = '']: readonly (string | undefined)[],
+): readonly JsonValue[] {
+  return itemsOf(value).filter((item) => {
+    const [own] = valuesAt(item, path)
+    if (own === undefined || operator === undefined) return own !== undefined
+    const isQuoted = /^["']/.test(literal)
+    if (isQuoted !== (typeof own === 'string')) return false
+    const wanted = isQuoted ? literal.slice(1, -1) : literal
+    if (textOf(own) === wanted) return operator.endsWith('=') && operator !== '!='
+    const isLess = isNumber(own) ? own < Number(wanted) : textOf(own) < wanted
+    return operator === '!=' || operator.startsWith(isLess ? '<' : '>')
+  })
 }

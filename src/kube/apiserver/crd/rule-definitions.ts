@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn } from '../../api/json.ts'
-import type { PlacedSchema } from './new-schemas.ts'
+import type { PlacedSchema } from './schema/new-schemas.ts'
 import { estimateCost } from '../cel/cost/estimate.ts'
 import { REQUEST_BYTES } from '../cel/schema/shapes.ts'
 import {

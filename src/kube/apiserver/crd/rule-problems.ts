@@ -5,7 +5,7 @@ import { schemaOf } from '../cel/schema/json-values.ts'
 import type { Problem } from '../validation/problem.ts'
 import { combinedRules, compileRules, hasRules, type CompiledRule } from './compiled-rules.ts'
 import { judge, subjectOf } from './rule-verdict.ts'
-import { formerItems } from './unchanged.ts'
+import { formerItems, isEquivalent } from './unchanged.ts'
 
 /** The run-time cost that all rules on one object may use. */
 const OBJECT_BUDGET = 10_000_000
@@ -75,14 +75,15 @@ function illTyped({ rule, problem = '' }: CompiledRule): string {
   return `the definition's rule ${text} is evaluated without type checking: ${firstLine(problem)}`
 }
 
-function isUnchanged({ value, live, at, isKept }: Place): boolean {
-  if (at !== '' || !isObject(value) || !isObject(live)) return isKept || isSameJson(value, live)
+function isUnchanged({ schema, value, live, at, isKept }: Place): boolean {
+  if (at !== '' || !isObject(value) || !isObject(live))
+    return isKept || isEquivalent(schema, value, live)
   // A rule on the whole object must not keep a finalizer from being removed.
   const content = (object: JsonObject): JsonObject => {
     const { labels = null, annotations = null } = partOf(object, 'metadata')
     return { ...object, metadata: { labels, annotations } }
   }
-  return isSameJson(content(value), content(live))
+  return isEquivalent(schema, content(value), content(live))
 }
 
 /** Yields the values that have rules, each before those within it. */

@@ -13,7 +13,7 @@ export function structuralType(name: string, schema: JsonObject): TypeSchema {
   const type = objectType(name, schema)
   const metadata = field('metadata', { type: 'object' }, () => typeSchema('meta.v1.ObjectMeta'))
   const byName = new Map([['metadata', metadata], ...type.byName])
-  byName.set('metadata', { ...metadata, isPointer: false, isKept: true, keepsNull: false })
+  byName.set('metadata', { ...metadata, isPointer: false, isKept: true, isNullApplied: false })
   return { ...type, isKind: true, fields: [...byName.values()], byName }
 }
 
@@ -98,6 +98,7 @@ function field(
     isKept: false,
     isRequired: false,
     isWrapped: false,
+    isNullApplied: true,
     keepsNull: schema['nullable'] === true,
     relation: relationOf(schema),
     keys: Array.isArray(keys) ? (keys as readonly string[]) : [],

@@ -13,6 +13,8 @@ export function unchangedIn(
 ): (pointer: string) => boolean {
   const kept = new Set(keptParts(schema, object, live, ''))
   return (pointer) => {
+    // A read gives these the version that is asked for, so they say nothing of what is stored.
+    if (pointer === '/apiVersion' || pointer === '/kind') return false
     const steps = pointer.split('/')
     return steps.some((_, at) => kept.has(steps.slice(0, at + 1).join('/')))
   }
@@ -26,7 +28,7 @@ function keptParts(
   at: string,
 ): readonly string[] {
   if (live === undefined) return []
-  if (isSameJson(value, live)) return [at]
+  if (isEquivalent(schema, value, live)) return [at]
   if (!isObject(value) || !isObject(live)) {
     const items: readonly JsonValue[] = Array.isArray(value) ? value : []
     const former = formerItems(schema, live)
@@ -38,6 +40,25 @@ function keptParts(
     const step = name.replaceAll('~', '~0').replaceAll('/', '~1')
     return keptParts(schemaOf(schema, name), inner, entryOf(live, name), `${at}/${step}`)
   })
+}
+
+/** Whether two values are equal but for the order of the items in their keyed lists. */
+export function isEquivalent(
+  schema: JsonObject,
+  value: JsonValue,
+  live: JsonValue | undefined,
+): boolean {
+  if (isObject(value) && isObject(live) && value !== live) {
+    const fields = Object.entries(value)
+    return (
+      fields.length === Object.keys(live).length &&
+      fields.every(([name, one]) => isEquivalent(schemaOf(schema, name), one, entryOf(live, name)))
+    )
+  }
+  if (isSameJson(value, live)) return true
+  if (!Array.isArray(value) || !Array.isArray(live) || value.length !== live.length) return false
+  const former = formerItems(schema, live)
+  return value.every((item: JsonValue) => isEquivalent(partOf(schema, 'items'), item, former(item)))
 }
 
 /** Builds a lookup of an item's previous value. Only items of keyed lists can be correlated. */

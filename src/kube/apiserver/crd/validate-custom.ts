@@ -1,15 +1,7 @@
 import type { ErrorObject, Options, ValidateFunction } from 'ajv'
 import { loadPackage } from '../../../base/packages/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import {
-  invalidValue,
-  required,
-  tooLong,
-  tooMany,
-  unsupported,
-  wrongType,
-  type Problem,
-} from '../validation/problem.ts'
+import { invalidValue, type Problem } from '../validation/problem.ts'
 import { hasRules } from './compiled-rules.ts'
 import type { CustomKind } from './custom-kinds.ts'
 import { linearPattern } from '../cel/linear-pattern.ts'
@@ -18,9 +10,10 @@ import { ruleProblems } from './rule-problems.ts'
 import { scaleProblems } from './scale-problems.ts'
 import { textFormats } from './text-formats.ts'
 import { unchangedIn } from './unchanged.ts'
-import { isObject, jsonTypeOf, textOf, withFields } from '../../api/json.ts'
-import { isWide } from '../../api/numbers/wide-integer.ts'
+import { isObject, withFields } from '../../api/json.ts'
 import { EXACT_KEYWORDS, rounded } from './exact-keywords.ts'
+import { embeddedProblems } from './embedded-resources.ts'
+import { problemOf } from './schema-errors.ts'
 
 /**
  * The regex engine for ajv. ajv caches patterns by `toString()`, so without one every field would
@@ -86,15 +79,26 @@ export function customProblems(
   const errors = validate(rounded(object))
     ? []
     : newErrors(validate.errors ?? [], unchangedIn(openApi, object, live))
-  const wrong = errors.flatMap((one) => problemOf(one, object))
+  const wrong = errors.filter(isReported).flatMap((one) => problemOf(one, object))
   // Ratcheting: an object that already had duplicates can still be updated.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const inScale = scale === undefined ? [] : scaleProblems(scale, object, live)
-  const found = [...wrong, ...inScale, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
+  const embedded = embeddedProblems(openApi, object, live)
+  const found = [
+    ...wrong,
+    ...inScale,
+    ...embedded,
+    ...(wasRepeated ? [] : repeatedValues(openApi, object)),
+  ]
   if (!found.some(({ reason }) => BLOCKING_REASONS.has(reason))) {
     return [...found, ...ruleProblems(openApi, object, live, warn)]
   }
   return hasRules(openApi) ? [...found, UNCHECKED] : found
+}
+
+/** Kubernetes validates a written status on its own, so its texts name paths within the status. */
+export function withinStatus(problem: Problem): Problem {
+  return { ...problem, message: problem.message.replace(/(?<=: )status\b\.?(?=\S* in body)/, '') }
 }
 
 /** Ratcheting: drops errors in unchanged values, which would block even a finalizer's removal. */
@@ -102,9 +106,12 @@ function newErrors(
   errors: readonly ErrorObject[],
   isUnchanged: (pointer: string) => boolean,
 ): readonly ErrorObject[] {
-  const found = errors.filter(({ instancePath }) => !isUnchanged(instancePath))
-  // `anyOf` is reported through the errors of its branches, which may all be in unchanged fields.
-  return found.some(({ keyword }) => keyword === 'anyOf') ? errors : found
+  return errors.filter(({ instancePath }) => !isUnchanged(instancePath))
+}
+
+/** Of alternatives that all fail, only the first is explained. */
+function isReported({ schemaPath }: ErrorObject): boolean {
+  return !/\/(?:anyOf|oneOf)\/[1-9]\d*\//.test(schemaPath)
 }
 
 /** Translates an OpenAPI schema to JSON Schema. */
@@ -140,89 +147,4 @@ function partToJsonSchema(word: string, value: JsonValue): JsonValue {
   // A property may have the name of a schema keyword.
   const fields = Object.entries(value).map(([name, one]) => [name, toJsonSchema(one)] as const)
   return Object.fromEntries(fields)
-}
-
-function problemOf(error: ErrorObject, object: JsonObject): readonly Problem[] {
-  const { keyword, instancePath, params, schema } = error
-  const field = pathOf(instancePath)
-  const value = stepsOf(instancePath).reduce<JsonValue>(
-    (outer, step) => (outer as JsonObject)[step] ?? null,
-    object,
-  )
-  const body = `${field} in body`
-  const given = params as Readonly<Record<string, unknown>>
-  const limit = textOf(schema as JsonValue)
-  switch (keyword) {
-    case 'required': {
-      const name = String(given['missingProperty'])
-      return [required(field === '' ? name : `${field}.${name}`)]
-    }
-    case 'enum':
-      return [unsupported(field, value, (schema as readonly unknown[]).map(String))]
-    case 'type':
-      return [
-        wrongType(
-          field,
-          typeOf(value),
-          `${body} must be of type ${String(given['type'])}: "${typeOf(value)}"`,
-        ),
-      ]
-    case 'pattern':
-      return [invalidValue(field, value, `${body} should match '${String(given['pattern'])}'`)]
-    case 'format': {
-      const wanted = `${body} must be of type ${String(given['format'])}: "${textOf(value)}"`
-      return [{ ...invalidValue(field, value, wanted), reason: 'FieldValueTypeInvalid' }]
-    }
-    case 'minimum':
-      return [invalidValue(field, value, `${body} should be greater than or equal to ${limit}`)]
-    case 'maximum':
-      return [invalidValue(field, value, `${body} should be less than or equal to ${limit}`)]
-    case 'exclusiveMinimum':
-      return [invalidValue(field, value, `${body} should be greater than ${limit}`)]
-    case 'exclusiveMaximum':
-      return [invalidValue(field, value, `${body} should be less than ${limit}`)]
-    case 'multipleOf':
-      return [invalidValue(field, value, `${body} should be a multiple of ${limit}`)]
-    case 'int64':
-      return [wrongType(field, 'number', `${body} must be of type integer: "number"`)]
-    case 'minLength':
-      return [invalidValue(field, value, `${body} should be at least ${limit} chars long`)]
-    case 'maxLength':
-      return [tooLong(field, Number(limit))]
-    case 'minItems':
-      return [
-        invalidValue(
-          field,
-          (value as readonly unknown[]).length,
-          `${body} should have at least ${limit} items`,
-        ),
-      ]
-    case 'maxItems':
-      return [tooMany(field, (value as readonly unknown[]).length, Number(limit))]
-    // The errors of their branches are reported instead.
-    case 'anyOf':
-    case 'if':
-      return []
-    default:
-      return [invalidValue(field, value, `${body} must satisfy ${keyword}`)]
-  }
-}
-
-/** Converts `/spec/items/0/name` to `spec.items[0].name`. */
-function pathOf(pointer: string): string {
-  return stepsOf(pointer).reduce((path, step) => {
-    if (/^\d+$/.test(step)) return `${path}[${step}]`
-    return path === '' ? step : `${path}.${step}`
-  }, '')
-}
-
-function stepsOf(pointer: string): readonly string[] {
-  return pointer
-    .split('/')
-    .slice(1)
-    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
-}
-
-function typeOf(value: JsonValue): string {
-  return Number.isSafeInteger(value) || isWide(value) ? 'integer' : jsonTypeOf(value)
 }

@@ -65,13 +65,13 @@ export function checkConnect({ kind, target: { subresource }, request: { method 
  * Throws `ApiError` if the path does not fit the kind's scope. A namespaced kind can only be listed
  * or watched without a namespace, and a `/watch/` path allows only GET.
  */
-export function checkScope({ isNamespaced }: KindFacts, target: Target, method: string): void {
+export function checkScope(kind: KindFacts, target: Target, method: string): void {
   if (target.isWatched && target.subresource !== '') throw pathNotFound()
   if (target.isWatched && method !== 'GET') throw notAllowed()
   const isInNamespace = target.namespace !== ''
-  if (isInNamespace === isNamespaced) return
+  if (isInNamespace === kind.isNamespaced) return
   if (isInNamespace || target.name !== '') throw pathNotFound()
-  if (method !== 'GET') throw notAllowed()
+  if (method !== 'GET') throw 'definition' in kind ? pathNotFound() : notAllowed()
 }
 
 function findRoute({ kind, target, request }: Call): Route | undefined {

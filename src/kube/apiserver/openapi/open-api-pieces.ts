@@ -8,7 +8,8 @@ import type { TypeSchema } from '../../api/schema.ts'
 import { RELEASE } from '../../api/generated/release.ts'
 import { openApiName } from '../../api/type-names.ts'
 import { typeSchema } from '../../api/types.ts'
-import { definedSchema } from './defined-schema.ts'
+import type { CustomKind } from '../crd/custom-kinds.ts'
+import { definedName, definedSchemas } from './defined-schema.ts'
 import { returnsDeletedObject } from '../verbs/returns-deleted.ts'
 import { swaggerProtobuf } from './swagger-protobuf.ts'
 import { exactText } from '../../api/numbers/exact-json.ts'
@@ -19,7 +20,7 @@ const QUERY = { in: 'query', uniqueItems: true } as const
 const WRITE_PARAMETERS = ['dryRun', 'fieldManager', 'fieldValidation'] as const
 
 /** The response type of a delete, unless the kind returns the deleted object. */
-const STATUS = 'meta.v1.Status'
+const STATUS = openApiName('meta.v1.Status')
 
 /** One entry of `paths`, `definitions` or `schemas`. */
 type Entry = readonly [name: string, value: JsonObject]
@@ -113,16 +114,15 @@ function* schemasOf(kinds: readonly Kind[], version: OpenApiVersion): Generator<
     names.set(type.name, [{ ...groupVersion(apiVersion), kind }])
   }
   for (const one of kinds) {
-    const { apiVersion, kind, subresources, schema, openApi } = one
-    const type = schema()
-    if (version === 'v3' && openApi !== undefined) {
-      yield [openApiName(type.name), definedSchema(one, openApi)]
-      types.push(typeSchema('meta.v1.ObjectMeta'))
+    const { apiVersion, kind, subresources, schema } = one
+    if ('definition' in one) {
+      yield* definedSchemas(one as CustomKind, version)
+      types.push(typeSchema('meta.v1.ObjectMeta'), typeSchema('meta.v1.ListMeta'))
     } else {
-      types.push(type)
-      names.set(type.name, [{ ...groupVersion(apiVersion), kind }])
+      types.push(schema())
+      names.set(schema().name, [{ ...groupVersion(apiVersion), kind }])
+      add(apiVersion, `${kind}List`)
     }
-    add(apiVersion, `${kind}List`)
     for (const part of subresources) add(part.apiVersion, part.kind)
   }
   add('v1', 'Status')
@@ -135,7 +135,10 @@ function* pathsOf(kinds: readonly Kind[], version: OpenApiVersion): Generator<En
     const { apiVersion, plural, isNamespaced, verbs } = kind
     const home = versionPath(apiVersion) + (isNamespaced ? '/namespaces/{namespace}' : '')
     const gvk = { ...groupVersion(apiVersion), kind: kind.kind }
-    const own = kind.schema().name
+    const own =
+      'definition' in kind
+        ? definedName(kind as CustomKind, kind.kind)
+        : openApiName(kind.schema().name)
     const call = (action: string, writes: boolean, answer = own): JsonObject => ({
       operationId: `${action}${kind.kind}`,
       'x-kubernetes-action': action,
@@ -168,8 +171,7 @@ function parameter(name: string, version: OpenApiVersion): JsonObject {
   return version === 'v2' ? { ...QUERY, name, ...type } : { name, in: 'query', schema: type }
 }
 
-function bodyOf(type: string, version: OpenApiVersion): JsonObject {
-  const name = openApiName(type)
+function bodyOf(name: string, version: OpenApiVersion): JsonObject {
   if (version === 'v2') return { schema: { $ref: `#/definitions/${name}` } }
   return { content: { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } } }
 }

@@ -1,3 +1,4 @@
+import { unlessThrown } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { KindFacts } from '../../api/kinds.ts'
 import { KUBERNETES_VERSION } from '../../api/version.ts'
@@ -7,10 +8,10 @@ import type { ForeignServers } from '../aggregation/remote-servers.ts'
 import { typesOf, type ForeignTypes } from '../aggregation/remote-openapi.ts'
 import { ISSUER } from '../authn/tokens.ts'
 import type { ApiRequest } from '../http/message.ts'
-import type { Answer } from '../http/response.ts'
+import { metaAnswer, type Answer } from '../http/response.ts'
 import { aggregated, coreVersions, groupInfo, groupList, resourceList } from './discovery.ts'
 import type { KindTable } from '../kind-table.ts'
-import { readParameters } from '../http/negotiate.ts'
+import { readAccept, readParameters } from '../http/negotiate.ts'
 import { documentOf, OpenApi, type Document } from './open-api.ts'
 import { metricsKinds } from '../resource-metrics/kinds.ts'
 import type { ApiContext } from '../context.ts'
@@ -79,8 +80,11 @@ export class SelfDescription {
     }
     const object = this.#plain(place, headers['host'] ?? '')
     if (object === undefined) return undefined
-    // Kubernetes writes these three without its serializer, and so without a newline.
-    const bytes = ['/', '/version', OPEN_ID].includes(place) ? jsonBytes(object) : jsonLine(object)
+    // Kubernetes writes these three without its serializer: always as JSON, and without a newline.
+    const isBare = ['/', '/version', OPEN_ID].includes(place)
+    const form = isBare ? undefined : unlessThrown(() => readAccept(accept))
+    if (form?.encoding === 'yaml') return metaAnswer(200, object, form)
+    const bytes = isBare ? jsonBytes(object) : jsonLine(object)
     return { status: 200, type: 'application/json', pieces: [bytes] }
   }
 

@@ -104,6 +104,13 @@ function writeObject(
   }
 }
 
+/** `additionalProperties`: a schema, or whether any field is allowed. */
+const SCHEMA_OR_FLAG: Form = {
+  wire: 2,
+  write: (writer, value) =>
+    (isObject(value) ? wrapped(1, SCHEMA) : wrapped(2, FLAG)).write(writer, value),
+}
+
 const SCHEMA: Form = object(31, () => ({
   $ref: [1, TEXT],
   format: [2, TEXT],
@@ -112,7 +119,7 @@ const SCHEMA: Form = object(31, () => ({
   default: [5, ANY],
   required: [19, TEXT],
   enum: [20, ANY],
-  additionalProperties: [21, wrapped(1, SCHEMA)],
+  additionalProperties: [21, SCHEMA_OR_FLAG],
   type: [22, wrapped(1, TEXT)],
   items: [23, wrapped(1, SCHEMA)],
   properties: [25, pairsOf(1, () => SCHEMA)],

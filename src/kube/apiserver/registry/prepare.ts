@@ -102,8 +102,12 @@ export function prepareForUpdate(
   next: JsonObject,
   subresource: string,
 ): JsonObject {
-  const writable = writablePart(kind, live, withServerMetadata(next, live), subresource)
-  const part = complete(kind, writable, live)
+  // What a custom resource keeps of `live` gets no defaults of the version that is written.
+  const given = isCustom(kind) ? withDefaults(kind.schema(), next) : next
+  const writable = writablePart(kind, live, withServerMetadata(given, live), subresource)
+  const part = isCustom(kind)
+    ? canonicalObject(kind.schema(), writable)
+    : complete(kind, writable, live)
   const rules = subresource === 'status' ? onStatusUpdate : subresource === '' ? onUpdate : {}
   const continued = rules[nameOf(kind)]?.(part, live) ?? part
   const whole = { ...canonicalObject(kind.schema(), continued, { known: part }) }

@@ -1,8 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { valuesAt } from '../crd/json-path.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf } from '../../api/metadata.ts'
-import { partOf, textOf } from '../../api/json.ts'
+import { partOf, textOf, valueAt } from '../../api/json.ts'
 import { selectorText } from '../../api/label-selector.ts'
 
 /**
@@ -61,7 +60,7 @@ export function viewOf(kind: Kind, subresource: string): View | undefined {
 function customScale(paths: JsonObject): View {
   const { specReplicasPath, statusReplicasPath, labelSelectorPath } = paths
   const at = (object: JsonObject, path: JsonValue | undefined): JsonValue | undefined =>
-    path === undefined ? undefined : valuesAt(object, textOf(path))[0]
+    path === undefined ? undefined : valueAt(object, textOf(path).slice(1))
   return {
     shown: SCALE,
     read: (object) => {

@@ -1,14 +1,12 @@
-import type { CustomKind } from '../crd/custom-kinds.ts'
-import { valuesAt } from '../crd/json-path.ts'
-import { isObject, textOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { age, ageOf, at, text, type Cell } from './cells.ts'
+import { age, at, text, type Cell } from './cells.ts'
 
 /** One column of a table. */
 export interface Column {
   readonly name: string
   readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date'
   readonly format?: string
+  readonly description?: string
   /** Columns with a priority above 0 appear only with `-o wide`. */
   readonly priority?: number
   readonly cell: Cell
@@ -38,25 +36,6 @@ export function integerColumn(name: string, cell: Cell | string, priority = 0): 
 
 export function booleanColumn(name: string, cell: Cell, priority = 0): Column {
   return { name, type: 'boolean', priority, cell }
-}
-
-/** A CRD's printer columns, or Age if it defines none. */
-export function customColumns({ columns }: CustomKind): readonly Column[] {
-  const own = columns.map((one): Column => {
-    const type = textOf(one['type'] ?? 'string') as Column['type']
-    const path = textOf(one['jsonPath'] ?? '')
-    return {
-      name: textOf(one['name'] ?? ''),
-      type,
-      priority: Number(one['priority'] ?? 0),
-      cell: (object) => {
-        const [value] = valuesAt(object, path)
-        if (value === undefined) return null
-        return type === 'date' ? ageOf(value) : isObject(value) ? JSON.stringify(value) : value
-      },
-    }
-  })
-  return [NAME, ...(own.length === 0 ? [AGE] : own)]
 }
 
 /** By `group/Kind`. */

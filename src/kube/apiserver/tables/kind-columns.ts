@@ -1,14 +1,7 @@
 import type { CustomKind } from '../crd/custom-kinds.ts'
-import {
-  columnsKey,
-  CREATED,
-  customColumns,
-  NAME,
-  type Column,
-  type Columns,
-  type Shown,
-} from './columns.ts'
+import { columnsKey, CREATED, NAME, type Column, type Columns, type Shown } from './columns.ts'
 import { coreColumns } from './core-columns.ts'
+import { customColumns } from './custom-columns.ts'
 import { eventColumns } from './event-columns.ts'
 import { metricsColumns } from './metrics-columns.ts'
 import { policyColumns } from './policy-columns.ts'

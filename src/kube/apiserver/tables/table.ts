@@ -19,12 +19,12 @@ export function tableOf(
     apiVersion: `meta.k8s.io/${version}`,
     metadata,
     columnDefinitions: withColumns
-      ? columns.map(({ name, type, format = '', priority = 0 }) => ({
+      ? columns.map(({ name, type, format = '', priority = 0, description }) => ({
           name,
           type,
           format,
           priority,
-          description: `${name} of the object`,
+          description: description ?? `${name} of the object`,
         }))
       : null,
     rows: objects.map((object) => ({

@@ -68,7 +68,7 @@ export function tooLong(field: string, bytesMax: number): Problem {
 }
 
 export function tooMany(field: string, count: number, countMax: number): Problem {
-  const why = `must have at most ${countMax} items`
+  const why = `must have at most ${countMax} ${countMax === 1 ? 'item' : 'items'}`
   return problem('FieldValueTooMany', field, `Too many: ${count}`, why)
 }
 

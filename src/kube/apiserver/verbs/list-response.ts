@@ -65,9 +65,10 @@ export async function listResponse(
 function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
   const { as, version } = form
   if (as === 'object') {
+    const { apiVersion } = kind
+    if (!('listKind' in kind)) return { kind: `${kind.kind}List`, apiVersion, metadata }
     // A list of custom resources always has the field `continue`.
-    const all = 'definition' in kind ? { continue: '', ...metadata } : metadata
-    return { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata: all }
+    return { kind: String(kind.listKind), apiVersion, metadata: { continue: '', ...metadata } }
   }
   if (as === 'metadata') {
     return { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${version}`, metadata }

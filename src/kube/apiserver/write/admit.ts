@@ -13,7 +13,7 @@ import { invalid, type Cause } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
 import { finalizerWarnings, formatWarnings } from '../crd/custom-warnings.ts'
 import { definitionChangeProblems } from '../crd/definition-changes.ts'
-import { customProblems } from '../crd/validate-custom.ts'
+import { customProblems, withinStatus } from '../crd/validate-custom.ts'
 import { withTaintTimes } from '../registry/devices.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
@@ -150,7 +150,8 @@ function check(
   found: readonly Cause[],
 ): void {
   const warn = (text: string): void => notes.warn(text)
-  const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live, warn) : []
+  const custom = 'openApi' in kind ? customProblems(kind as CustomKind, object, live, warn) : []
+  const own = subresource === 'status' ? custom.map(withinStatus) : custom
   const causes = [...validate(kind, object, live, subresource), ...own, ...found]
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
   if (isSoundDefinition) causes.push(...definitionChangeProblems(object, live))

@@ -13,6 +13,7 @@ import {
   OUTDATED,
   untypedConfig,
 } from '../api-error.ts'
+import { appliedNullProblems } from '../crd/applied-nulls.ts'
 import { applyConfig, recordUpdate } from '../merge/apply/apply.ts'
 import { conflictCauses, conflictText } from '../merge/apply/conflicts.ts'
 import { repeatedItems } from '../merge/apply/repeated-items.ts'
@@ -98,6 +99,8 @@ export function application(
         const causes = conflictCauses(result.conflicts).map((cause) => ({ ...cause }))
         throw new ApiError('Conflict', conflictText(result.conflicts), { causes })
       }
+      const nulls = kind.openApi ? appliedNullProblems(kind.openApi, result.object) : []
+      if (nulls.length > 0) throw invalid(kind, name, nulls)
       const saved = withSavedConfig(result.object, config, writer.name)
       const merged = canonicalObject(type, saved, { known: base })
       const prepared = isNew

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
-import { convertObject } from '../../api/convert.ts'
+import { convertObject, inVersionOf } from '../../api/convert.ts'
 import { isSameJson } from '../../api/json.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
 import type { Kind } from '../../api/kinds.ts'
@@ -86,7 +86,7 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
     if (next === undefined) return done(result.stored.read())
     return done(isDeletion ? withMetadata(next, { resourceVersion }) : next)
   }
-  const kept = isDeletion ? next : convertObject(next, storedAs)
+  const kept = isDeletion ? next : inVersionOf(storedAs, next)
   const result = await put(context, path, step, textToWrite(path, kept))
   if (result.type === 'changed') return result
   const { stored } = result
@@ -105,7 +105,7 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
  */
 function isOutdated({ seen, live, isDeletion }: Step, storedAs: Kind): boolean {
   if (isDeletion || live === undefined || !('definition' in storedAs)) return false
-  return !isSameJson(convertObject(live, storedAs), seen?.read())
+  return !isSameJson(inVersionOf(storedAs, live), seen?.read())
 }
 
 function put(context: WriteContext, path: string, step: Step, text: Buffer): Promise<WriteResult> {

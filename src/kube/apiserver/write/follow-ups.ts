@@ -3,7 +3,7 @@
  * that made the change writes them before it is answered, so they need no running controller.
  */
 import type { JsonObject } from '../../../proto/index.ts'
-import { isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
+import { isSameJson, objectsOf, partOf, textIn, withFields } from '../../api/json.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { timeText } from '../../api/times.ts'
 import { ApiError } from '../api-error.ts'
@@ -32,7 +32,7 @@ function outlineOf(stored: StoredObject): JsonObject {
   if (known !== undefined) return known
   const whole = stored.read()
   const spec = partOf(whole, 'spec')
-  const outline = { ...whole, spec: { group: textIn(spec, 'group'), names: partOf(spec, 'names') } }
+  const outline = { ...whole, spec: withFields(spec, { versions: undefined }) }
   outlines.set(stored, outline)
   return outline
 }

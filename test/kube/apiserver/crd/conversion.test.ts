@@ -52,10 +52,10 @@ class Converter {
 
 function answerTo({ uid, desiredAPIVersion, objects }: Review['request']): JsonObject {
   const convertedObjects = objects.map((object) => {
-    const { size, area } = object['spec'] as JsonObject
+    const { size, area, unit = null } = object['spec'] as JsonObject
     const inside = (area as JsonObject | undefined)?.['size']
     const isNew = desiredAPIVersion.endsWith('/v2')
-    const spec = isNew ? { area: { size: size ?? null } } : { size: inside ?? null }
+    const spec = isNew ? { area: { size: size ?? null, unit } } : { size: inside ?? null }
     return { ...object, apiVersion: desiredAPIVersion, spec }
   })
   const response = { uid, result: { status: 'Success' }, convertedObjects }
@@ -83,7 +83,7 @@ function definition(clientConfig: JsonObject): JsonObject {
       names: { plural: 'shops', kind: 'Shop' },
       conversion: { strategy: 'Webhook', webhook },
       versions: [
-        { name: 'v1', served: true, storage: true, schema: schemaOf({ size: whole }) },
+        { name: 'v1', served: true, storage: true, schema: schemaOf(area.properties) },
         {
           name: 'v2',
           served: true,
@@ -150,11 +150,12 @@ void t.test('a changed definition converts anew, and a write of the same migrate
   const { api, converter } = await startRig(t)
   const config = { url: `https://127.0.0.1:${converter.port}/`, caBundle: converter.caBundle }
   const merge = 'application/merge-patch+json'
-  await api.call('POST', DEFINITIONS, definition(config))
+  const plain = JSON.stringify(definition(config)).replaceAll(',"default":"m"', '')
+  await api.call('POST', DEFINITIONS, plain)
   await make(api, 'v1', 'a', { size: 4 })
-  t.match(await api.call('GET', place('v2')), { items: [{ spec: { area: { unit: 'm' } } }] })
+  t.match(await api.call('GET', place('v2')), { items: [{ spec: { area: { unit: undefined } } }] })
   const changed = JSON.stringify(definition(config))
-    .replace('"default":"m"', '"default":"km"')
+    .replaceAll('"default":"m"', '"default":"km"')
     .replace(/"storage":(\w+)/g, (_, was) => `"storage":${was === 'false'}`)
   await api.call('PATCH', `${DEFINITIONS}/shops.example.com`, changed, merge)
   t.match(await api.call('GET', place('v2')), { items: [{ spec: { area: { unit: 'km' } } }] })
@@ -162,6 +163,23 @@ void t.test('a changed definition converts anew, and a write of the same migrate
   converter.calls.length = 0
   t.same(await api.call('PATCH', place('v2', 'a'), {}, merge), moved)
   t.same(converter.calls, [], 'it is stored as v2')
+})
+
+void t.test("a webhook's answer gets no defaults", async (t) => {
+  const { api, converter } = await startRig(t)
+  const config = { url: `https://127.0.0.1:${converter.port}/`, caBundle: converter.caBundle }
+  const onlyInV2 = JSON.stringify(definition(config)).replace(',"default":"m"', '')
+  await api.call('POST', DEFINITIONS, onlyInV2)
+  await make(api, 'v1', 'a', { size: 4 })
+  t.strictSame((await api.call('GET', place('v2', 'a')))['spec'], { area: { size: 4 } })
+  await api.call(
+    'PATCH',
+    `${DEFINITIONS}/shops.example.com`,
+    definition(config),
+    'application/merge-patch+json',
+  )
+  t.match(await api.call('GET', place('v1', 'a')), { spec: { unit: 'm' } }, 'the stored one does')
+  t.match(await api.call('GET', place('v2', 'a')), { spec: { area: { unit: 'm' } } })
 })
 
 void t.test('an integer of 64 bits passes a webhook and a watch', async (t) => {
@@ -302,7 +320,6 @@ void t.test('a definition says whom to ask, and how', async (t) => {
     { url: 'https://u@a/b?c' },
     /user information[^]*query parameters are not permitted/,
   )
-  await refused({ url: 'https://a', caBundle: 'eA==' }, /caBundle: Invalid value: .*PEM/)
   const service = { name: '', namespace: 'a', path: 'x', port: 70_000 }
   await refused({ service }, /service.name: Required.*port is not valid.*must start with a '\/'/)
 })

@@ -229,7 +229,7 @@ void t.test('an address is of the family that its field is for', async (t) => {
   }
   const refused = causes(await api.call('POST', PLACE, shop({ address: '1.2.3.4:80' })))
   const said = 'spec.address: Invalid value: "1.2.3.4:80": spec.address in body must be of type'
-  t.match(refused, [`${said} ipv4: "1.2.3.4:80"`, `${said} ipv6: "1.2.3.4:80"`])
+  t.match(refused, [`${said} ipv4: "1.2.3.4:80"`, /must validate at least one schema/])
 })
 
 void t.test('a definition that makes no sense is refused', async (t) => {
@@ -341,7 +341,7 @@ void t.test('its definition is told in its own words', async (t) => {
   const { components } = await api.call('GET', '/openapi/v3/apis/example.com/v1')
   const { schemas } = components as { readonly schemas: JsonObject }
   const ofMetadata = { $ref: /ObjectMeta$/ }
-  t.match(schemas['io.k8s.api.example.com.v1.Shop'], {
+  t.match(schemas['com.example.v1.Shop'], {
     properties: { kind: text, metadata: ofMetadata, spec },
     'x-kubernetes-group-version-kind': [{ group: 'example.com', version: 'v1', kind: 'Shop' }],
   })

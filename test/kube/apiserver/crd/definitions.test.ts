@@ -7,7 +7,7 @@ import { crdFinalizer } from '../../../../src/kube/controllers/apiserver/crd-fin
 import { eventually, runEach, worldOf } from '../../client/world-rig.ts'
 import { metadataOf } from '../../../../src/kube/api/metadata.ts'
 import { approvalProblems } from '../../../../src/kube/apiserver/crd/approval.ts'
-import { newSchemas } from '../../../../src/kube/apiserver/crd/new-schemas.ts'
+import { newSchemas } from '../../../../src/kube/apiserver/crd/schema/new-schemas.ts'
 import { ruleDefinitionProblems } from '../../../../src/kube/apiserver/crd/rule-definitions.ts'
 import { customProblems } from '../../../../src/kube/apiserver/crd/validate-custom.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { builtInKinds } from '../../../../src/kube/api/kinds.ts'
 import { definitionChangeProblems } from '../../../../src/kube/apiserver/crd/definition-changes.ts'
+import { customProblems } from '../../../../src/kube/apiserver/crd/validate-custom.ts'
 import { withLastSources } from '../../../../src/kube/apiserver/registry/claim-sources.ts'
 import { validate } from '../../../../src/kube/apiserver/validation/validate.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
@@ -74,4 +75,24 @@ void t.test('a signing request cannot become both approved and denied', async (t
     const faults = faultsOf('CertificateSigningRequest', next, live, 'approval')
     t.match(faults.join(), /mutually exclusive/)
   }
+})
+
+void t.test('a stored definition keeps a fault of its schema through a change', async (t) => {
+  const at = 'spec.versions.0.schema.openAPIV3Schema'
+  const bare = { type: 'object', 'x-kubernetes-embedded-resource': true }
+  const live = edited({}, { [at]: { type: 'object', properties: { pod: bare } } })
+  const next = edited(live, { [`${at}.properties.size`]: { type: 'string' } })
+  t.match(definitionChangeProblems(next, undefined), [{ message: /must not be empty/ }])
+  t.strictSame(definitionChangeProblems(next, live), [])
+  const worse = edited(live, { [`${at}.properties.job`]: bare })
+  t.match(definitionChangeProblems(worse, live), [{ field: /\[job\]/ }], 'but gets no other')
+})
+
+void t.test('a stored embedded resource without a kind can still change', async (t) => {
+  const pod = { type: 'object', 'x-kubernetes-embedded-resource': true }
+  const kind = { openApi: { type: 'object', properties: { pod } } }
+  const live = { pod: { apiVersion: 'v1' } }
+  const next = edited(live, { 'pod.metadata.name': 'a' })
+  t.match(customProblems(kind, next, undefined), [{ field: 'pod.kind' }])
+  t.strictSame(customProblems(kind, next, live), [])
 })

@@ -6,6 +6,7 @@ import { selectorMatches, type Labels } from '../../../api/objects/selectors.ts'
 import type { Served } from '../../kind-table.ts'
 import { inVersion } from '../matching/versions.ts'
 import type { Lookup } from '../plugin.ts'
+import type { CustomKind } from '../../crd/custom-kinds.ts'
 
 /** A policy or a binding cannot be applied, so the policy's failure policy decides. */
 export class ConfigurationError extends Error {}
@@ -38,6 +39,7 @@ export async function selectParams(
     const why = 'no params found for policy binding with `Deny` parameterNotFoundAction'
     throw new ConfigurationError(why)
   }
-  const filled = found.map((one) => kind.filled?.(one) ?? one)
+  const fill = kind.filled ?? (kind as Partial<CustomKind>).filledForWebhook
+  const filled = found.map((one) => fill?.(one) ?? one)
   return Promise.all(filled.map((one) => inVersion(one, kind, lookup.services)))
 }

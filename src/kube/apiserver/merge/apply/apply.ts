@@ -14,7 +14,7 @@ import {
 } from './field-tree.ts'
 import { fieldsLastApplied } from './last-applied.ts'
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
-import { mergeValues, removeFields } from './merge-values.ts'
+import { mergeValues, removeFields, withStatedNulls } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
 import { entryOf, isObject, isSameJson, partOf, withFields } from '../../../api/json.ts'
 
@@ -55,9 +55,9 @@ export function applyConfig(
   const bare = withoutManagers(live)
   const merged = mergeValues(topology, bare, withoutManagers(config))
   const owned = (): FieldTree => others.reduce((all, { fields }) => union(all, fields), stated)
-  const object = (
-    isEmptyTree(dropped) ? merged : removeFields(topology, merged, dropped, owned())
-  ) as JsonObject
+  const object = isEmptyTree(dropped)
+    ? (merged as JsonObject)
+    : withStatedNulls(removeFields(topology, merged, dropped, owned()) as JsonObject, config)
 
   const changes = compareValues(topology, bare, object)
   const taken = difference(changes.written, fieldsLastApplied(type, live, writer.name))

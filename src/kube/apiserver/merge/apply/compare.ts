@@ -82,11 +82,13 @@ function saysNothing(value: JsonValue): boolean {
 /** The fields that a configuration specifies, which its manager will own. */
 export function statedFields(topology: Topology, value: JsonValue): FieldTree {
   const stated = new TreeBuilder()
-  // List items and map keys are owned by their presence, struct fields only through their values.
-  const isOpen = topology.type !== 'fields'
+  // List items and map keys are owned by their presence, declared fields only through their values.
+  const isOpen = (name: string): boolean =>
+    topology.type !== 'fields' ||
+    (topology.fields.keepsUnknown && !topology.fields.byName.has(name))
   const add = (step: string, inner: Topology, part: JsonValue): void => {
     const below = statedFields(inner, part)
-    stated.add(step, isOpen || saysNothing(part) ? union(below, WHOLE) : below)
+    stated.add(step, isOpen(step.slice(2)) || saysNothing(part) ? union(below, WHOLE) : below)
   }
   if (hasFields(topology, value)) {
     const object = isObject(value) ? value : EMPTY

@@ -1,4 +1,4 @@
-import type { JsonValue } from '../../../../proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import type { FieldTree } from './field-tree.ts'
 import { mergedOrder } from './merged-order.ts'
 import { allPartsOf, hasFields, partsOf, stepTo, type Topology } from './topology.ts'
@@ -13,7 +13,8 @@ export function mergeValues(
   live: JsonValue | undefined,
   config: JsonValue,
 ): JsonValue {
-  if (config === null) return config
+  // A null names no part of a value, so it takes none from other managers.
+  if (config === null) return live !== undefined && partsOf(topology, live)?.size ? live : config
   if (topology.type === 'set' || topology.type === 'keyed') {
     const items = mergeItems(topology, live, config)
     return live !== undefined && isSameJson(items, live) ? live : items
@@ -48,6 +49,21 @@ function mergeItems(topology: Topology, live: JsonValue | undefined, config: Jso
     const old = there.get(step)
     return part === undefined ? (old ?? null) : mergeValues(part.topology, old, part.value)
   })
+}
+
+/** Sets the fields to null that a configuration has as null, and that a removal has emptied. */
+export function withStatedNulls(object: JsonObject, config: JsonObject): JsonObject {
+  let result = object
+  for (const [name, stated] of Object.entries(config)) {
+    const value = entryOf(object, name)
+    let next = stated === null && value === undefined ? null : value
+    if (isObject(stated) && (value === undefined || isObject(value))) {
+      const inner = withStatedNulls(value ?? {}, stated)
+      if (Object.keys(inner).length > 0) next = inner
+    }
+    if (next !== value) result = withFields(result, { [name]: next })
+  }
+  return result
 }
 
 /** Removes the paths in `removed` from a value, except those that `kept` still needs. */

@@ -2,6 +2,7 @@ import { ApiError } from '../../api-error.ts'
 import { checkNamespacePast } from '../../authz/namespace-past.ts'
 import type { ApiContext } from '../../context.ts'
 import type { ApiResponse, BodySink } from '../../http/message.ts'
+import { MEDIA_TYPES } from '../../http/negotiate.ts'
 import { limitIn, selectionOf, type Call } from '../../http/request.ts'
 import { DEFINITIONS } from '../../kind-table.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
@@ -16,6 +17,7 @@ const WATCH_MS = 1800_000
 export function serveWatch(context: ApiContext, call: Call): ApiResponse {
   const { clock, registry, convert, main, kinds } = context
   const { kind, form, query } = call
+  checkStreamable(call)
   const timeoutMs = limitIn(query, 'timeoutSeconds') * 1000 || WATCH_MS
   const options = readWatchOptions(query, selectionOf(call), timeoutMs)
   const inVersion = convert && ((objects: readonly StoredObject[]) => convert(objects, kind))
@@ -53,4 +55,13 @@ export function serveWatch(context: ApiContext, call: Call): ApiResponse {
 function checkResumable({ from = 0, sendsState }: WatchOptions, definedAt: number): void {
   if (sendsState || from === 0 || from >= definedAt) return
   throw new ApiError('Expired', `too old resource version: ${from} (${definedAt})`)
+}
+
+/** YAML cannot be framed. A client that accepts anything else gets JSON. */
+function checkStreamable({ form, request }: Call): void {
+  if (form.encoding !== 'yaml') return
+  if (request.headers['accept']?.split(',').some((one) => !one.includes(MEDIA_TYPES.yaml))) return
+  const types = [MEDIA_TYPES.json, MEDIA_TYPES.protobuf].map((one) => `${one};stream=watch`)
+  const message = `only the following media types are accepted: ${types.join(', ')}`
+  throw new ApiError('NotAcceptable', message)
 }

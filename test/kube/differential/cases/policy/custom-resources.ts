@@ -1,5 +1,5 @@
 import { each, request, SETTLE, stepsFor, type Edits, type Suite } from '../../steps.ts'
-import { NOT_A_SERVER_ERROR, OWN_WORDING } from '../requests/reasons.ts'
+import { NOT_A_SERVER_ERROR } from '../requests/reasons.ts'
 import { lifeCycle } from '../workloads/templates.ts'
 import { objectOf, widgetDefinition } from './widgets.ts'
 
@@ -129,7 +129,6 @@ export const suite: Suite = {
       'has a string for a list',
     ],
     [NOT_A_SERVER_ERROR]: ['is applied with an unknown field'],
-    [OWN_WORDING]: ['reports an invalid status'],
     'Keelson answers an unknown path with a Status, not with plain text.': [
       'is listed in an unknown version',
     ],

@@ -1,4 +1,5 @@
 import { each, SETTLE, stepsFor, type Edits, type Suite } from '../../steps.ts'
+import { CA_A } from '../core/anchors.ts'
 import { objectOf, widgetDefinition } from './widgets.ts'
 
 const TEXT = { type: 'string' }
@@ -11,6 +12,15 @@ const V1 = 'spec.versions.0'
 const ROOT = `${V1}.schema.openAPIV3Schema`
 const V2 = { name: 'v2', served: true, storage: false, schema }
 const COLUMN = { name: 'Size', type: 'string', jsonPath: '.spec.size' }
+const converting = (bundle: string): Edits => ({
+  'spec.conversion': {
+    strategy: 'Webhook',
+    webhook: {
+      conversionReviewVersions: ['v1'],
+      clientConfig: { service: { namespace: 'default', name: 'hook' }, caBundle: btoa(bundle) },
+    },
+  },
+})
 const inGroup = (group: string) => ({ 'metadata.name': `widgets.${group}`, 'spec.group': group })
 
 export const suite: Suite = {
@@ -61,6 +71,8 @@ export const suite: Suite = {
         [`${ROOT}.properties.metadata`]: objectOf({ labels: { type: 'object' } }),
       },
       'converts by a webhook that it lacks': { 'spec.conversion.strategy': 'Webhook' },
+      'has a blank CA bundle': converting('\n'),
+      'has a placeholder for its CA bundle': converting('placeholder'),
       'has a column': { [`${V1}.additionalPrinterColumns`]: [COLUMN] },
       'has a column of an unknown type': {
         [`${V1}.additionalPrinterColumns`]: [{ ...COLUMN, type: 'text' }],
@@ -116,6 +128,13 @@ export const suite: Suite = {
       'changes its scope': { 'spec.scope': 'Cluster' },
       'changes its kind': { 'spec.names.kind': 'Gadget' },
     }),
+    'gets its CA bundle, and loses it': [
+      ...create(converting('\n')),
+      merge(converting(CA_A)),
+      SETTLE,
+      get(),
+      merge(converting('\n')),
+    ],
     'forgets its stored versions': [...create(), merge({ 'status.storedVersions': [] }, '/status')],
     'takes the kind of another': [
       ...create(),

@@ -1,20 +1,21 @@
-import type { JsonObject } from '../../../proto/index.ts'
-import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
+import type { JsonObject } from '../../../../proto/index.ts'
+import { isObject, partOf, textIn, textsOf } from '../../../api/json.ts'
 import {
   forbidden,
   invalidValue,
   required,
   unsupported,
   type Problem,
-} from '../validation/problem.ts'
+} from '../../validation/problem.ts'
 
 const LIST_TYPE = 'x-kubernetes-list-type'
+const MAP_TYPE = 'x-kubernetes-map-type'
 const KEYS = 'x-kubernetes-list-map-keys'
 
 /** The keywords that say how values merge, with the type that each is for and its values. */
 const TOPOLOGIES = [
   { word: LIST_TYPE, type: 'array', known: ['atomic', 'set', 'map'] },
-  { word: 'x-kubernetes-map-type', type: 'object', known: ['atomic', 'granular'] },
+  { word: MAP_TYPE, type: 'object', known: ['atomic', 'granular'] },
 ]
 
 /** Validates the keywords of one schema that server-side apply merges by. */
@@ -28,7 +29,27 @@ export function topologyProblems(schema: JsonObject, at: string): readonly Probl
   const keys = textsOf(schema[KEYS])
   if (keys.length > 0)
     found.push(...mustBe(schema, LIST_TYPE, 'map', at, `if ${KEYS} is non-empty`))
-  return schema[LIST_TYPE] === 'map' ? [...found, ...keyProblems(schema, keys, at)] : found
+  const type = schema[LIST_TYPE]
+  const items = partOf(schema, 'items')
+  if ((type === 'map' || type === 'set') && items['nullable'] === true) {
+    found.push(forbidden(`${at}.items.nullable`, `cannot be nullable when ${LIST_TYPE} is ${type}`))
+  }
+  if (type === 'set') found.push(...setItemProblems(items, `${at}.items`))
+  if (type === 'map' && new Set(keys).size < keys.length) {
+    found.push(invalidValue(`${at}.${KEYS}`, keys, 'must not contain duplicate entries'))
+  }
+  return type === 'map' ? [...found, ...keyProblems(schema, keys, at)] : found
+}
+
+function setItemProblems(items: JsonObject, at: string): readonly Problem[] {
+  const why = `must be atomic as item of a list with ${LIST_TYPE}=set`
+  if (items['type'] === 'object' && items[MAP_TYPE] !== 'atomic') {
+    return [invalidValue(`${at}.${MAP_TYPE}`, null, why)]
+  }
+  const { [LIST_TYPE]: own = 'atomic' } = items
+  return items['type'] === 'array' && own !== 'atomic'
+    ? [invalidValue(`${at}.${LIST_TYPE}`, own, why)]
+    : []
 }
 
 /** Requires a keyword to have a value. */

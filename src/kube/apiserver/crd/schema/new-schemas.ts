@@ -1,5 +1,5 @@
-import type { JsonObject } from '../../../proto/index.ts'
-import { isSameJson, objectsOf, partOf } from '../../api/json.ts'
+import type { JsonObject } from '../../../../proto/index.ts'
+import { isSameJson, objectsOf, partOf } from '../../../api/json.ts'
 
 /** The schema of a CRD's version, with the path at which its faults are reported. */
 export type PlacedSchema = readonly [at: string, schema: JsonObject]
