@@ -60,7 +60,8 @@ async function step(name: string, body: (t: Test) => Promise<void>): Promise<voi
   await t.test(name, { timeout: HOUR_MS, diagnostic: false }, async (t) => {
     await body(t).catch((error: unknown) => {
       hasThrown = true
-      t.comment(errorText(error))
+      // dpkg draws its progress with carriage returns, at which tap's parser stops for good.
+      t.comment(errorText(error).replaceAll(/.*\r(?!\n)|\r/g, ''))
       t.fail('the step has ended early', { diagnostic: false })
     })
   })
@@ -69,6 +70,7 @@ async function step(name: string, body: (t: Test) => Promise<void>): Promise<voi
   if (process.env['VM_HOLD'] === '1') await wait(HOUR_MS)
   t.comment(`the machine's logs are in ${LOGS}`)
   hasFailed = true
+  process.exitCode = 1
 }
 
 /** The friend reaches the Deployment by name, and the policy keeps the stranger out. */

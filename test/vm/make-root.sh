@@ -16,6 +16,8 @@ install qemu-guest-agent dnsmasq-base nfs-kernel-server
 cp -L "$root/etc/resolv.conf" "$root/tmp/resolv.conf"
 install systemd-resolved iproute2
 mv "$root/tmp/resolv.conf" "$root/etc/resolv.conf"
+# fuse, which restic recommends, would build the initramfs again: minutes under emulation.
+sed -i 's/^update_initramfs=.*/update_initramfs=no/' "$root/etc/initramfs-tools/update-initramfs.conf"
 # The machine has no mirror, so all that apt would install with the .deb waits in its cache.
 in_apt clean
 in_apt satisfy --download-only "$(needs_of Depends)" "$(needs_of Recommends)"
