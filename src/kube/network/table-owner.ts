@@ -13,6 +13,8 @@ const FILE = 'owned-tables.nft'
 /** nft has no word for "done". It answers this command, which needs no kernel, with one line. */
 const QUESTION = 'describe meta mark'
 const ANSWER = 'meta expression, datatype mark'
+/** An nft that never answers must not hold up all later changes of the rules. */
+const PATIENCE_MS = 60_000
 
 /** An interactive nft that owns tables for as long as it runs. It ends with this process. */
 export class TableOwner {
@@ -57,19 +59,28 @@ export class TableOwner {
   }
 
   async #transact(steps: readonly string[]): Promise<void> {
+    const timer = setTimeout(() => void this.stop(), PATIENCE_MS)
     try {
       await writeFile(this.#file, `${steps.join('\n')}\n`)
       this.#child.stdin.write(`include "./${FILE}"\n${QUESTION}\n`)
-      const said: string[] = []
-      let line = (await this.#lines.next()).value
-      for (; line?.includes(ANSWER) === false; line = (await this.#lines.next()).value)
-        said.push(line)
-      if (line !== undefined && !said.some((each) => each.includes('Error: '))) return
-      throw new ProgramError(
-        `nft failed: ${said.join('\n').trim() || 'it ended without a message'}`,
-      )
+      await this.#awaitAnswer()
     } finally {
+      clearTimeout(timer)
       await rm(this.#file, { force: true })
+    }
+  }
+
+  /** Rejects with what nft has said before its answer, if that is an error or no answer comes. */
+  async #awaitAnswer(): Promise<void> {
+    let said = ''
+    for (;;) {
+      const { value: line } = await this.#lines.next()
+      const isAnswer = line?.includes(ANSWER) === true
+      if (isAnswer && !said.includes('Error: ')) return
+      if (isAnswer || line === undefined) {
+        throw new ProgramError(`nft failed: ${said.trim() || 'it ended without a message'}`)
+      }
+      said += `${line}\n`
     }
   }
 }
