@@ -1,5 +1,5 @@
 // The change of one field, as lines for a terminal. Only what is equal on both sides is left out.
-import { structuredPatch } from 'diff'
+import { structuredPatch, type StructuredPatch } from 'diff'
 import { printable } from '../../base/index.ts'
 import type { FieldChange } from '../../kube/api/history/index.ts'
 import type { JsonValue } from '../../proto/index.ts'
@@ -23,8 +23,7 @@ export function fieldLines({ path, before, after }: FieldChange): readonly strin
 }
 
 function textDiff(before: string, after: string): readonly string[] {
-  const options = { context: CONTEXT.lines, maxEditLength: EDITS_MAX }
-  const patch = structuredPatch('', '', before, after, '', '', options)
+  const patch = patchOf(before, after)
   if (patch === undefined) {
     const signed = (sign: string, text: string): readonly string[] =>
       text.split('\n').map((line) => `${sign} ${line}`)
@@ -37,6 +36,28 @@ function textDiff(before: string, after: string): readonly string[] {
       .filter((line) => !endsAlike || !line.startsWith('\\'))
       .map((line) => `${line.charAt(0)} ${line.slice(1)}`),
   ])
+}
+
+/**
+ * The shortest diff. Of two as short, the one that leaves lines in their places: the other shows
+ * two settings that have swapped their values as a heading that has moved.
+ */
+function patchOf(before: string, after: string): Pick<StructuredPatch, 'hunks'> | undefined {
+  const options = { context: CONTEXT.lines, maxEditLength: EDITS_MAX }
+  const free = structuredPatch('', '', before, after, '', '', options)
+  if (free === undefined) return undefined
+  const numbered = (text: string): string =>
+    text
+      .split(/(?<=\n)/)
+      .map((line, at) => `${at} ${line}`)
+      .join('')
+  const edits = free.hunks.flatMap(({ lines }) => lines).filter((line) => /^[-+]/.test(line))
+  const asShort = { ...options, maxEditLength: edits.length }
+  const fixed = structuredPatch('', '', numbered(before), numbered(after), '', '', asShort)
+  const hunks = fixed?.hunks.map((hunk) => {
+    return { ...hunk, lines: hunk.lines.map((line) => line.replace(/(?<=^[-+ ])\d+ /, '')) }
+  })
+  return { hunks: hunks ?? free.hunks }
 }
 
 function valueDiff(before: JsonValue | undefined, after: JsonValue | undefined): string {

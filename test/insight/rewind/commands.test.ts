@@ -8,6 +8,7 @@ import { historyOf, performRewind, prepareRewind } from '../../../src/insight/re
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { ConfigMap, Namespace, Pod, Secret } from '../../../src/kube/api/generated/core.ts'
 import { Service, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
+import { RoleBinding } from '../../../src/kube/api/generated/rbac.ts'
 import { MARK_PATH } from '../../../src/kube/api/history/index.ts'
 import type { KubeObject } from '../../../src/kube/api/objects/resource.ts'
 import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
@@ -66,6 +67,14 @@ async function valueOf(namespace: string, name: string): Promise<string | undefi
 async function deleteNamespace(name: string): Promise<void> {
   await kube.delete(Namespace, { name })
   await until(`${name} is gone`, async () => (await kube.get(Namespace, { name })) === undefined)
+}
+
+/** Writes a kubeconfig for a token, and returns its path. */
+function kubeconfigWith(name: string, token: string): string {
+  const admin = readFileSync(up.record.kubeconfig, 'utf8')
+  const user = /"?client-certificate-data"?:[^]*?"?client-key-data"?: *\S+/
+  writeFileSync(join(dir, name), admin.replace(user, `"token": "${token}"`))
+  return join(dir, name)
 }
 
 /** The administrator's client, with some of its calls replaced. */
@@ -174,10 +183,7 @@ void t.test('a user reads and restores only what the API allows', async (t) => {
     { apiGroups: [''], resources: ['configmaps'], verbs: ['list', 'patch'] },
     { apiGroups: [''], resources: ['services'], verbs: ['list'] },
   ])
-  const kubeconfig = join(dir, 'clerk')
-  const admin = readFileSync(up.record.kubeconfig, 'utf8')
-  const user = /"?client-certificate-data"?:[^]*?"?client-key-data"?: *\S+/
-  writeFileSync(kubeconfig, admin.replace(user, `"token": "${token}"`))
+  const kubeconfig = kubeconfigWith('clerk', token)
   const metadata = { namespace: 'default', name: 'private' }
   await kube.create(Secret, { metadata, stringData: { password: PASSWORD } })
   await kube.create(Service, { metadata, spec: { ports: [{ port: 80 }] } })
@@ -201,6 +207,26 @@ void t.test('a user reads and restores only what the API allows', async (t) => {
     [await kube.get(Secret, metadata), await kube.get(Service, metadata)],
     [undefined, undefined],
   )
+})
+
+void t.test("a namespace's user gets nothing of an earlier one with its name", async (t) => {
+  const namespace = 'reused'
+  await kube.create(Namespace, { metadata: { name: namespace } })
+  const revision = revisionOf(await setValue(namespace, 'left', PASSWORD))
+  await deleteNamespace(namespace)
+  await kube.create(Namespace, { metadata: { name: namespace } })
+  const kubeconfig = kubeconfigWith('heir', await up.newToken('heir', []))
+  await kube.create(RoleBinding, {
+    metadata: { namespace, name: 'heir' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'heir' }],
+  })
+  const line = `rewind cm/left -n ${namespace} --to ${revision} --yes`
+  const err = `the namespace ${namespace} began after that point`
+  t.match(await run(t, line, kubeconfig), { out: /^$/, err, code: 1 })
+  t.match(await run(t, `history cm/left -n ${namespace}`, kubeconfig), { out: /^$/, code: 1 })
+  t.match(await run(t, line), { code: 0 })
+  t.equal(await valueOf(namespace, 'left'), PASSWORD, 'an administrator does')
 })
 
 void t.test('a write that has lost its compare-and-swap overwrites nothing', async (t) => {

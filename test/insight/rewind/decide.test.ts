@@ -210,10 +210,17 @@ void t.test('a diff hides no change', async (t) => {
   const lines = (before: string, after: string) => fieldLines({ path: 'a', before, after })
   const settings = (auth: boolean, port: number): string =>
     `auth:\n  enabled: ${auth}\ndebug:\n  enabled: ${!auth}\nport: ${port}`
-  const shown = lines(settings(true, 80), settings(false, 81)).slice(1)
-  const side = (sign: string): string =>
-    shown.flatMap((line) => (line[2] === sign || line[2] === ' ' ? line.slice(4) : [])).join('\n')
-  t.strictSame([side('-'), side('+')], [settings(true, 80), settings(false, 81)])
+  t.strictSame(lines(settings(true, 80), settings(false, 81)).slice(1), [
+    '    auth:',
+    '  -   enabled: true',
+    '  +   enabled: false',
+    '    debug:',
+    '  -   enabled: false',
+    '  - port: 80',
+    '  +   enabled: true',
+    '  + port: 81',
+  ])
+  t.strictSame(lines('a\nb\n', 'new\na\nb\n').slice(1), ['  + new', '    a', '    b'])
 
   const many = (mark: string): string => Array.from({ length: 40 }, (_, at) => mark + at).join('\n')
   t.equal(lines(many('a'), many('b')).length, 81, 'of many lines')
