@@ -104,6 +104,9 @@ export async function checkRevocation(t: Test, [a, b]: readonly [Host, Host], de
     { kind: 'user', name: 'ann' },
     { kind: 'certificate', name: 'admin' },
   ])
+  t.match(await a.keelson('certificate', 'revoke', '--user=nan', '--force'), 'revoked all')
+  const stranger = `${process.execPath} ${MAIN} certificate revoke --user=stranger 2>&1`
+  t.match(await a.shell(stranger), /warning: no binding.* the user stranger[^]*revoked all/)
 }
 
 /** Rotates on three members, while a client with the old CA, and then one with both, writes. */

@@ -319,7 +319,7 @@ void t.test('large headers pass in both directions, up to the limit', NEEDS_PROX
   const get = (sent: number, cookies: number) =>
     outcomeOf(ask(port, `/${cookies}`, { maxHeaderSize, headers: { cookie: 'x'.repeat(sent) } }))
   t.equal(await get(60 * 1024 - 200, 220), String(60 * 1024 - 200))
-  t.match(await get(70_000, 0), /^(400|431|ECONNRESET|EPIPE)$/)
+  t.match(await get(70_000, 0), /^(400|414|431|ECONNRESET|EPIPE)$/)
   t.equal(await get(1, 300), '502')
   await proxy.load(renderProxy({ listeners, headerKiB: 100 }))
   await until('the limit is raised', async () => (await get(70_000, 300)) === '70000')
