@@ -31,3 +31,11 @@ function isTransient(error: unknown): boolean {
   if (text.includes('failed to pull')) return false
   return hasStatus(error, 'Unavailable') || hasStatus(error, 'Canceled') || BUSY.test(text)
 }
+
+/** The sandbox image, if the runtime's configuration shows it. */
+export async function sandboxImageName(call: Call): Promise<string | undefined> {
+  const { info } = await call('Status', { verbose: true })
+  return (
+    (JSON.parse(info?.['config'] ?? '{}') as { sandboxImage?: string }).sandboxImage || undefined
+  )
+}

@@ -3,7 +3,9 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { encodeJson, errorText, parseRecord, type Clock, type Log } from '../../../base/index.ts'
 import { ifExists, makeFolder, replaceFile, syncFolder, textOrEmpty } from '../../../os/index.ts'
-import { ignoreNotFound, type Call } from './calls.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
+import { ignoreNotFound, sandboxImageName, type Call } from './calls.ts'
+import type { Image } from './generated/messages.ts'
 import { OWNED } from './labels.ts'
 import { releaseInterruptedPulls } from './orphaned-snapshots.ts'
 
@@ -59,20 +61,28 @@ export class PullJournal {
       .flatMap((name) => parseRecord(textOrEmpty(join(this.#dir, name))) ?? [])
       .map((record) => record as Entry)
     const cut = entries.filter(({ boot }) => boot !== this.#boot)
-    for (const entry of cut) await this.#discard(call, entry)
-    // Their leases hold the finished layers, which the next pull would take as they are.
-    if (cut.length > 0) await releaseInterruptedPulls(call)
-    if (cut.length < entries.length) await flush()
+    try {
+      for (const entry of cut) await this.#discard(call, entry)
+      // Their leases hold the finished layers, which the next pull would take as they are.
+      if (cut.length > 0) await releaseInterruptedPulls(call)
+      if (cut.length < entries.length) await flush()
+    } catch (error) {
+      // After any other failure pods start, and a later recovery would remove what they run on.
+      if (!(error instanceof RuntimeDownError)) await this.#removeAll(names)
+      throw error
+    }
+    await this.#removeAll(names)
+  }
+
+  async #removeAll(names: readonly string[]): Promise<void> {
     for (const name of names) await this.#remove(name)
   }
 
   async #discard(call: Call, { image, had, since }: Entry): Promise<void> {
-    if (image === undefined) await removeSandboxesSince(call, since)
-    const found =
-      image === undefined
-        ? ((await call('ListImages', {})).images ?? [])
-        : [(await call('ImageStatus', { image: { image } })).image ?? []].flat()
-    for (const { id = '', repoTags } of found.filter((one) => !had.includes(one.id ?? ''))) {
+    const found = await (image === undefined ? sandboxImages(call) : imageNamed(call, image))
+    const pulled = found.filter(({ id = '' }) => !had.includes(id))
+    if (image === undefined && pulled.length > 0) await removeSandboxesSince(call, since)
+    for (const { id = '', repoTags } of pulled) {
       this.#world.log.warn('removing an image whose pull a power cut has interrupted', {
         image: repoTags?.[0] ?? id,
       })
@@ -85,6 +95,17 @@ export class PullJournal {
     await rm(join(this.#dir, name), { force: true })
     await syncFolder(this.#dir)
   }
+}
+
+async function imageNamed(call: Call, image: string): Promise<readonly Image[]> {
+  return [(await call('ImageStatus', { image: { image } })).image ?? []].flat()
+}
+
+/** containerd 1.6 names the image in its configuration, and later ones pin it. */
+async function sandboxImages(call: Call): Promise<readonly Image[]> {
+  const name = await sandboxImageName(call)
+  if (name !== undefined) return imageNamed(call, name)
+  return ((await call('ListImages', {})).images ?? []).filter(({ pinned }) => pinned)
 }
 
 /** Their snapshots would keep the layers of the sandbox image. */

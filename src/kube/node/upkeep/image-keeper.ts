@@ -1,3 +1,4 @@
+import { sandboxImageName } from '../cri/calls.ts'
 import { existsSync } from 'node:fs'
 import type { Pod } from '../../api/generated/core.ts'
 import { imagesToRemove, listedImages, type ImageRecord } from './image-choice.ts'
@@ -64,8 +65,7 @@ export class ImageKeeper {
   /** The images of containers yet to be made, and the sandbox image, which 1.6 does not pin. */
   async #wantedIds(): Promise<ReadonlySet<string | undefined>> {
     const { cri, pods } = this.#parts
-    const { info } = await cri.call('Status', { verbose: true })
-    const { sandboxImage } = JSON.parse(info?.['config'] ?? '{}') as { sandboxImage?: string }
+    const sandboxImage = await sandboxImageName((method, request) => cri.call(method, request))
     const ids = new Set<string | undefined>()
     for (const image of new Set([sandboxImage, ...pods.pods().flatMap(pendingImages)])) {
       if (!image) continue

@@ -272,7 +272,9 @@ void t.test('a power cut undoes the pulls that were not on disk, and no others',
     const id = present.get(image?.image ?? '')
     return id === undefined ? {} : { image: { id } }
   }
-  cri.handlers.ListImages = () => ({ images: [...present.values()].map((id) => ({ id })) })
+  cri.handlers.ListImages = () => ({
+    images: [...present.values()].map((id) => ({ id, pinned: id === 'sha256:pause' })),
+  })
   cri.handlers.RemoveImage = ({ image }) => (removed.push(image?.image ?? ''), {})
   cri.handlers.List = () => ({
     leases: [{ id: 'pull', labels: { 'containerd.io/gc.expire': '' } }],
@@ -301,8 +303,15 @@ void t.test('a power cut undoes the pulls that were not on disk, and no others',
   await flushing.promise
   t.same(await recoverAfterBoot(), ['sha256:new', 'lease pull'])
   await images.withSandboxImage(async () => void present.set('pause', 'sha256:pause'))
-  t.same(await recoverAfterBoot(), ['sha256:pause', 'lease pull'])
+  present.set('loaded', 'sha256:loaded')
+  t.same(await recoverAfterBoot(), ['sha256:pause', 'lease pull'], 'a loaded image stays')
   t.same(readdirSync(dir), [])
+  await new PullJournal(dir, world).add({ image: 'pause', had: [] })
+  cri.handlers.RemoveImage = () => {
+    throw new Error('busy')
+  }
+  await t.rejects(recoverAfterBoot(), /busy/)
+  t.same(readdirSync(dir), [], 'a recovery that has failed is not repeated once pods run')
 })
 
 void t.test('a pull syncs the disk, unless the node had that image already', async (t) => {
