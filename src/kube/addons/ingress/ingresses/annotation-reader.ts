@@ -36,6 +36,8 @@ const NAMES = [
   'whitelist-source-range',
 ] as const
 
+const EXTERNAL_AUTH = /^auth-(url|method|signin|snippet|request|response)/
+
 /** An annotation that Keelson carries out, without its prefix. */
 export type AnnotationName = (typeof NAMES)[number]
 
@@ -80,7 +82,8 @@ export class AnnotationReader {
     report: (problem: string) => void,
   ): Value | undefined {
     const text = this.text(name)
-    if (text === undefined) return undefined
+    // Charts render these as empty when they are not set, and ingress-nginx then ignores them.
+    if (text === undefined || (text === '' && EXTERNAL_AUTH.test(name))) return undefined
     const value = parse(text)
     if (value === undefined) report(`${PREFIX}${name} must be ${what}, not ${quoted(text)}`)
     return value

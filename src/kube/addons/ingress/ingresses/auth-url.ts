@@ -150,7 +150,10 @@ function parseNames(text: string): readonly string[] | undefined {
 /** Authelia and authentik document such lines. Any other directive could change the verdict. */
 function parseSnippet(text: string): ExternalAuth['headers'] | undefined {
   const headers: ExternalAuth['headers'][number][] = []
-  for (const line of text.split(';').flatMap((one) => one.trim() || [])) {
+  for (const line of text
+    .replaceAll(/^[ \t]*#.*/gm, '')
+    .split(';')
+    .flatMap((one) => one.trim() || [])) {
     const [, name = '', quoted, bare] =
       /^proxy_set_header\s+(\S+)\s+(?:"([^"\\]*)"|([^\s"'\\]+))$/.exec(line) ?? []
     const value = parseTemplate(quoted ?? bare ?? '')

@@ -31,7 +31,10 @@ const HARMLESS_DIRECTIVE = new RegExp(
     'more_(set|clear)_headers',
     'add_header',
     'proxy_(set|hide|pass)_header',
-    'proxy_(http_version|redirect|cookie_\\w+|cache\\w*|\\w*buffer\\w*|\\w+_timeout)',
+    'proxy_(http_version|redirect|cookie_\\w+|cache\\w*|\\w*buffer\\w*)',
+    '\\w+_timeout',
+    'client_(max_body_size|\\w*buffer\\w*)',
+    'server_tokens',
     'auth_request_set',
     'gzip\\w*',
     'sub_filter\\w*',
@@ -40,6 +43,16 @@ const HARMLESS_DIRECTIVE = new RegExp(
     'expires',
   ].join('|')})\\s[^{}]*$`,
 )
+/** A backend may trust a header that nginx clears or fills with a login. A client could set it. */
+const TRUSTED_HEADER = new RegExp(
+  /\bproxy_set_header\s+(?!(connection|accept-encoding)\s)\S+\s+/.source +
+    /(""|''|[^;]*\$\{?(remote_user|upstream_|ssl_client))/.source,
+  'i',
+)
+const OFF = /^(|none|off|false)$/
+const EVERYONE = /^0\.0\.0\.0\/0(,\s*::\/0)?$/
+/** The guards whose ranges admit clients. */
+const ADMITTING = /^(inbound-cidrs|allow|white)/
 
 /** Whether the annotation is meant for another controller. */
 export function isForeignAnnotation(key: string): boolean {
@@ -48,12 +61,15 @@ export function isForeignAnnotation(key: string): boolean {
 
 /** Whether the annotation of another controller may refuse requests there. */
 export function isGuardAnnotation(key: string, value: string): boolean {
-  if (!isForeignAnnotation(key) || /^(|none|off|false)$/.test(value.trim())) return false
   const name = key.slice(key.indexOf('/') + 1)
+  const isOpen = OFF.test(value.trim()) || (EVERYONE.test(value.trim()) && ADMITTING.test(name))
+  if (!isForeignAnnotation(key) || isOpen) return false
   return SNIPPET.test(name) ? !isHarmless(value) : GUARDS.some((guard) => guard.test(name))
 }
 
 function isHarmless(snippet: string): boolean {
+  const passesLogin = /\bauth_request_set\s/.test(snippet) && /\bproxy_set_header\s/.test(snippet)
+  if (passesLogin || TRUSTED_HEADER.test(snippet)) return false
   const bare = snippet.replace(/(?<=^|[\s;])("(\\.|[^"\\])*"|'(\\.|[^'\\])*'|#.*)/g, (text) =>
     text.startsWith('#') ? '' : '""',
   )
