@@ -14,6 +14,8 @@ import { repositoryForNodes } from './repository.ts'
 const ALIVE_MS = 20_000
 /** Holds a PersistentVolume between its deletion and its creation, in case this process dies. */
 const MOVING = { namespace: 'kube-system', name: 'keelson-moving-volume' }
+/** How restic reports a folder or a bucket that takes no write. */
+const READ_ONLY = /read-only file system|permission denied|access ?denied/i
 
 /** What to restore, and where. */
 export interface RestoreChoice {
@@ -65,7 +67,7 @@ async function readableForNodes({
   try {
     return (await repositoryForNodes(repository, signal)).repository
   } catch (error) {
-    signal.throwIfAborted()
+    if (!READ_ONLY.test(errorText(error))) throw error
     tell(`warning: the nodes get the password itself, for want of their own: ${errorText(error)}`)
     return repository
   }
