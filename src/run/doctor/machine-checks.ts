@@ -12,7 +12,7 @@ import { gatherRuntime, judgeRuntime } from './runtime.ts'
 import * as system from './system.ts'
 import { gatherTrials, judgeTrials } from './trials.ts'
 
-/** No program that a check asks may hold up a start for longer. */
+/** The state of the clock is not worth a longer wait. */
 const PATIENCE_MS = 5000
 /** The firewall takes several calls, and its rules decide whether pods work. */
 const FIREWALL_PATIENCE_MS = 60_000

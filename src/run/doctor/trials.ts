@@ -1,5 +1,6 @@
 // Tries the host's programs with a node's own commands. Links and rules are made in a network
 // namespace that ends with the try.
+import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../../base/index.ts'
 import { NFT, transact } from '../../kube/network/nft.ts'
 import { podRules } from '../../kube/network/pod-network/node-config.ts'
@@ -11,7 +12,8 @@ import { isRoot } from '../up/lan/namespaces.ts'
 import { verdictsOf, type Finding } from './finding.ts'
 import type { Program } from './programs.ts'
 
-const PATIENCE_MS = 30_000
+/** The kernel may have to load modules first, on a slow board. */
+const PATIENCE_MS = 60_000
 const BY_KERNEL =
   "check that the kernel's modules are installed, and reboot after an upgrade of them"
 
@@ -67,7 +69,8 @@ export function judgeTrials(facts: readonly TrialFact[]): Finding[] {
 async function attempt({ run, ...trial }: Trial): Promise<TrialFact> {
   // nft repeats the failed command in further lines.
   const wordsOf = (cause: unknown) => errorText(cause).replace(/^\S+ failed: |\n[^]*/g, '')
-  return { ...trial, error: await run().then(() => undefined, wordsOf) }
+  const silence = wait(PATIENCE_MS, 'it does not answer', { ref: false })
+  return { ...trial, error: await Promise.race([run().then(() => undefined, wordsOf), silence]) }
 }
 
 function startTrial(program: string): Trial {
