@@ -30,6 +30,8 @@ const IN_ROOT_DIR = [
   'pod-resources',
   'api-servers',
   'network-policies',
+  'owned-tables.nft',
+  'host-failures.json',
   'keelson-pulls',
 ]
 const ROOT_MARK = 'keelson-agent'
