@@ -11,7 +11,11 @@ const NESTING_MAX = 200
 /** Parses untrusted JSON. Throws `MalformedObjectError` or `SyntaxError`. */
 export function parseJson(text: string): JsonValue {
   checkJsonNesting(text)
-  return parseExact(text)
+  try {
+    return parseExact(text)
+  } catch (error) {
+    throw error instanceof RangeError ? new MalformedObjectError(error.message) : error
+  }
 }
 
 /** Throws `MalformedObjectError` when the text is nested too deeply. */

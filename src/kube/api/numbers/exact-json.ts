@@ -1,8 +1,7 @@
 // `JSON.parse` and `JSON.stringify` for objects, without rounding their integers. Both run natively
 // first, and take a slower way only for the rare text with a wide integer. Node 20 has neither a
-// reviver's source text nor `JSON.rawJSON`.
+// reviver's source text nor `JSON.rawJSON`. The console's page loads this file too.
 import type { JsonValue } from '../../../proto/index.ts'
-import { MalformedObjectError } from '../errors.ts'
 import { floatOf, integerOf, isWide, roundingCount } from './wide-integer.ts'
 
 /** A number beyond 2^53 has sixteen digits or an exponent. A string may match too. */
@@ -13,7 +12,7 @@ const STAND_IN = 2 ** 53
 /** Longer digit strings cannot be 64-bit integers, and are slow to convert to bigint. */
 const INTEGER = /^-?\d{1,19}$/
 
-/** Throws `SyntaxError`, or `MalformedObjectError` for a number that would be infinite. */
+/** Throws `SyntaxError`, or `RangeError` for a number that would be infinite. */
 export function parseExact(text: string): JsonValue {
   const value = JSON.parse(text) as JsonValue
   if (!MAYBE_LARGE.test(text)) return value
@@ -32,9 +31,7 @@ function largeNumber(token: string): number {
   if (INTEGER.test(token)) return integerOf(BigInt(token))
   if (Number.isFinite(Number(token))) return floatOf(Number(token))
   const shown = token.slice(0, 32)
-  throw new MalformedObjectError(
-    `json: cannot unmarshal number ${shown} into Go value of type float64`,
-  )
+  throw new RangeError(`json: cannot unmarshal number ${shown} into Go value of type float64`)
 }
 
 /** The JSON of a value, on one line or with `indent` spaces for each level. */
