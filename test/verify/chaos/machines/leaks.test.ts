@@ -36,6 +36,6 @@ void t.test('one round on one machine reads every figure', { skip }, async (t) =
   const least = (name: unknown) => (name === 'machine-1 console: timers' ? 0 : 1)
   const unread = rows.filter(([name, , atEnd]) => !(Number(atEnd) >= least(name)))
   t.strictSame(unread, [])
-  t.equal(rows.length, 16, 'three of each Node process, one of containerd, three of the machine')
+  t.equal(rows.length, 17, 'three of each Node process, one of containerd, four of the machine')
   t.match(readFileSync(page, 'utf8'), /machine-1 controlPlane: heap, KB: \d+/)
 })
