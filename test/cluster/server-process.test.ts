@@ -151,7 +151,7 @@ t.test('--version, in the form that harnesses parse', async (t) => {
     const [first = '', second = ''] = program.stdout.split('\n')
     const [, major, minor] = /^etcd Version: (\d+)\.(\d+)\.\d+$/.exec(first) ?? []
     t.ok(Number(major) === 3 && Number(minor) >= 6, first)
-    t.match(second, /^Keelson Version: \d+\.\d+\.\d+$/)
+    t.match(second, /^Keelson Version: \d+\.\d+\.\d+(-dev)?$/)
     t.equal(program.stderr, '')
   }
 })
