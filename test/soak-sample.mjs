@@ -11,7 +11,7 @@ const GRACE_MS = 10_000
 /** The exit status of the simulator and of chaos for a run that judged too little. */
 const INCONCLUSIVE = 3
 const SIM = 'dist/src/verify/sim/main.js'
-const MEASURE = 'dist/src/verify/bench/measure/main.js'
+const MEASURE = 'dist/test/bench/measure/main.js'
 const DAMAGE_PARTS = 64
 const FUZZED = [
   'fuzz/files',

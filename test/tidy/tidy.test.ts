@@ -140,8 +140,7 @@ t.test('ARCHITECTURE.md names every top-level folder', (t) => {
 t.test('every source file is used', (t) => {
   const used = new Set([...sources, ...tests].flatMap(imports))
   // Started by their path, not imported.
-  const programs =
-    /(^|\/)(index|main|generate|generator|probe|put-thread|shifted-clock|sync-loop)\.tsx?$/
+  const programs = /(^|\/)(index|main|generate|generator|shifted-clock)\.tsx?$/
   for (const file of sources) {
     if (!programs.test(file) && !used.has(file)) t.fail(`nothing imports ${file}`)
   }

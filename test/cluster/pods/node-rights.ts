@@ -6,7 +6,7 @@ import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { realClock } from '../../../src/os/index.ts'
-import type { PodCluster } from '../../../src/verify/bench/index.ts'
+import type { PodCluster } from '../../bench/index.ts'
 import { openBox } from './run-scenarios.ts'
 
 export const NODE_RIGHTS = "a node's kubeconfig reads only the Secrets of that node's pods"

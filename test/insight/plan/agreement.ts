@@ -18,7 +18,7 @@ import { resolveTarget } from '../../../src/kube/client/target.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { exitOnSignals } from '../../../src/os/index.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
-import { etcd, Stack, upstreamVersion } from '../../../src/verify/bench/index.ts'
+import { etcd, Stack, upstreamVersion } from '../../bench/index.ts'
 import { plannedOutcome, WATCHED, Witness, type Outcome } from './outcome.ts'
 import { HIGH, roundOf, type Round } from './rounds.ts'
 

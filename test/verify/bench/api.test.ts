@@ -1,7 +1,7 @@
 import t from 'tap'
 import { Pod } from '../../../src/kube/api/generated/core.ts'
-import { PodCalls } from '../../../src/verify/bench/api/pod-calls.ts'
-import { connectTo, Stack } from '../../../src/verify/bench/index.ts'
+import { PodCalls } from '../../bench/api/pod-calls.ts'
+import { connectTo, Stack } from '../../bench/index.ts'
 
 t.setTimeout(120_000)
 

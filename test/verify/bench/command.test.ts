@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { CASES, title } from '../../../src/verify/bench/index.ts'
+import { CASES, title } from '../../bench/index.ts'
 // Not behind the door: only the command needs them.
-import { markAgainst, putCpu, ratio, reached } from '../../../src/verify/bench/marks.ts'
+import { markAgainst, putCpu, ratio, reached } from '../../bench/marks.ts'
 
 t.setTimeout(600_000)
 
-const MAIN = fileURLToPath(new URL('../../../src/verify/bench/main.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('../../bench/main.js', import.meta.url))
 
 /** With nothing on PATH there is no etcd to compare with, whatever the machine has. */
 const bench = (...args: readonly string[]) => benchIn({}, ...args)

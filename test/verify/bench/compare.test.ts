@@ -6,21 +6,21 @@ import {
   type BenchResult,
   type Case,
   type Measure,
-} from '../../../src/verify/bench/index.ts'
+} from '../../bench/index.ts'
 // Not behind the door: only the command needs them.
-import { chart } from '../../../src/verify/bench/chart.ts'
-import { failoverGap } from '../../../src/verify/bench/failover-gap.ts'
-import type { Figures } from '../../../src/verify/bench/figures.ts'
-import { generate } from '../../../src/verify/bench/load/generate.ts'
-import { growth } from '../../../src/verify/bench/growth.ts'
-import { h2load } from '../../../src/verify/bench/load/h2load.ts'
-import { judge } from '../../../src/verify/bench/judge.ts'
-import { latencyAtLoad } from '../../../src/verify/bench/latency-at-load.ts'
-import { loadAt } from '../../../src/verify/bench/load/load-figures.ts'
-import { atMost, ratio } from '../../../src/verify/bench/marks.ts'
-import { resultJson, showResult } from '../../../src/verify/bench/report.ts'
-import { stallWhile } from '../../../src/verify/bench/stall.ts'
-import { startUp } from '../../../src/verify/bench/start-up.ts'
+import { chart } from '../../bench/chart.ts'
+import { failoverGap } from '../../bench/failover-gap.ts'
+import type { Figures } from '../../bench/figures.ts'
+import { generate } from '../../bench/load/generate.ts'
+import { growth } from '../../bench/growth.ts'
+import { h2load } from '../../bench/load/h2load.ts'
+import { judge } from '../../bench/judge.ts'
+import { latencyAtLoad } from '../../bench/latency-at-load.ts'
+import { loadAt } from '../../bench/load/load-figures.ts'
+import { atMost, ratio } from '../../bench/marks.ts'
+import { resultJson, showResult } from '../../bench/report.ts'
+import { stallWhile } from '../../bench/stall.ts'
+import { startUp } from '../../bench/start-up.ts'
 
 t.setTimeout(300_000)
 

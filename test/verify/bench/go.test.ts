@@ -1,7 +1,7 @@
 import t from 'tap'
-import { GO_CASES } from '../../../src/verify/bench/go/cases.ts'
-import { parseReport } from '../../../src/verify/bench/go/tool.ts'
-import { compare, keelson } from '../../../src/verify/bench/index.ts'
+import { GO_CASES } from '../../bench/go/cases.ts'
+import { parseReport } from '../../bench/go/tool.ts'
+import { compare, keelson } from '../../bench/index.ts'
 
 t.setTimeout(120_000)
 

@@ -1,8 +1,8 @@
 import t from 'tap'
-import type { Stage } from '../../../src/verify/bench/scale/figures.ts'
-import { sizeProblem } from '../../../src/verify/bench/scale/measure.ts'
-import { scaleReport, showScale } from '../../../src/verify/bench/scale/report.ts'
-import { appsOf } from '../../../src/verify/bench/scale/workload.ts'
+import type { Stage } from '../../bench/scale/figures.ts'
+import { sizeProblem } from '../../bench/scale/measure.ts'
+import { scaleReport, showScale } from '../../bench/scale/report.ts'
+import { appsOf } from '../../bench/scale/workload.ts'
 
 const each = (value: number) => ({ controlPlane: value, member: value, agents: value })
 

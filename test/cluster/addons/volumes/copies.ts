@@ -10,7 +10,7 @@ import {
   type PodSpec,
 } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import type { PodCluster } from '../../../../src/verify/bench/index.ts'
+import type { PodCluster } from '../../../bench/index.ts'
 import { IDLE, shell, type PodBox } from '../../pods/pod-box.ts'
 import { control } from '../../pods/set-up.ts'
 import { runningCommandOf } from '../../processes.ts'

@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import { Node } from '../../../../src/kube/api/generated/core.ts'
-import type { PodCluster } from '../../../../src/verify/bench/index.ts'
+import type { PodCluster } from '../../../bench/index.ts'
 import { openBox } from '../run-scenarios.ts'
 import { SPARE } from './placement.ts'
 import { Scene, type Breakages } from './scene.ts'

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { measureLeaks } from '../../../../src/verify/bench/measure/leaks/leaks.ts'
-import { findingsOf, PLANTED, trendsOf } from '../../../../src/verify/bench/measure/leaks/trends.ts'
+import { measureLeaks } from '../../../bench/measure/leaks/leaks.ts'
+import { findingsOf, PLANTED, trendsOf } from '../../../bench/measure/leaks/trends.ts'
 import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 

@@ -1,0 +1,44 @@
+import { errorText } from '../../../src/base/index.ts'
+import type { Titled } from '../case.ts'
+import type { BenchResult, Progress } from '../compare.ts'
+import type { Contender } from '../contender.ts'
+import type { Figures } from '../figures.ts'
+
+/** A benchmark of whole clusters. */
+export interface ClusterBench {
+  /** What a reader of the figures must know. */
+  readonly method: string
+  readonly cases: readonly Titled[]
+  /** Measures Kubernetes on `etcd`, or else Keelson. The figures are in the order of `cases`. */
+  readonly measure: (
+    etcd: Contender | undefined,
+    rounds: number,
+    progress: Progress,
+  ) => Promise<readonly Figures[]>
+}
+
+/**
+ * Measures Keelson, and then Kubernetes on `etcd` if that is given. They run one after the other,
+ * because an idle Kubernetes takes a share of a small machine.
+ */
+export async function compareClusters(
+  { cases, measure }: ClusterBench,
+  etcd: Contender | undefined,
+  rounds: number,
+  progress: Progress,
+): Promise<BenchResult> {
+  const measured: (readonly Figures[])[] = []
+  const failed: string[] = []
+  for (const store of etcd === undefined ? [undefined] : [undefined, etcd]) {
+    const name = store === undefined ? 'keelson' : 'upstream'
+    const figures = await measure(store, rounds, (text) => progress(`${name}: ${text}`)).catch(
+      (error: unknown) => {
+        failed.push(`${name}: ${errorText(error)}`)
+        return []
+      },
+    )
+    measured.push(figures)
+  }
+  const comparisons = cases.map((on, at) => ({ on, figures: measured.map((side) => side[at]) }))
+  return { comparisons, skipped: [], failed }
+}

@@ -1,0 +1,119 @@
+import { execFile } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import type { Plan } from '../../../src/insight/plan/index.ts'
+import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Node, Service } from '../../../src/kube/api/generated/core.ts'
+import type { Draft } from '../../../src/kube/api/objects/resource.ts'
+import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
+import type { Progress } from '../compare.ts'
+import { keelsonCommand } from '../contender.ts'
+import { median, type Figures } from '../figures.ts'
+import { KEYS } from '../load/loads.ts'
+import { atMost } from '../marks.ts'
+import type { ClusterBench } from './compare.ts'
+import { Stack } from './stack.ts'
+import { until } from './until.ts'
+
+const ZONES = 10
+const NODES_PER_ZONE = 10
+const WORKLOADS = 100
+const REPLICAS = 30
+const MANIFEST = 'web.json'
+
+const CHANGES = [
+  { name: 'plan a rollout of 30 pods', args: ['-f', MANIFEST] },
+  { name: 'plan a drain', args: ['--drain', 'node-0-0'] },
+  { name: 'plan the loss of 10 nodes', args: ['--lose', 'zone=0'] },
+] as const
+
+/** `npm run bench -- --plan`. */
+export const PLAN: ClusterBench = {
+  method:
+    'The whole command, on a cluster of 100 simulated nodes and 100 Deployments with 3,000 pods ' +
+    'that runs on the same machine.',
+  cases: CHANGES.map(({ name }) => ({
+    name,
+    members: 1,
+    keys: KEYS,
+    marks: { planned: atMost(5) },
+  })),
+  measure: (_, rounds, progress) => measure(rounds, progress),
+}
+
+async function measure(rounds: number, progress: Progress): Promise<readonly Figures[]> {
+  progress('starting 100 nodes and 3,000 pods')
+  const stack = await Stack.start({ controllers: 'keelson' })
+  try {
+    await fill(stack)
+    writeFileSync(join(stack.place.dir, MANIFEST), JSON.stringify(deploymentOf('web-0', 2)))
+    const figures: Figures[] = []
+    for (const { name, args } of CHANGES) {
+      const times: number[] = []
+      for (let round = 1; round <= rounds; round++) {
+        progress(`${name}, round ${round} of ${rounds}`)
+        times.push(await timePlan(stack, args))
+      }
+      figures.push({ planned: median(times) })
+    }
+    return figures
+  } finally {
+    await stack.stop()
+  }
+}
+
+async function fill(stack: Stack): Promise<void> {
+  const world = await stack.connect('bench')
+  const { client, informers } = world
+  for (let zone = 0; zone < ZONES; zone++) {
+    const names = Array.from({ length: NODES_PER_ZONE }, (_, at) => `node-${zone}-${at}`)
+    void runSimulatedNodes(world, { names, labels: { 'topology.kubernetes.io/zone': `${zone}` } })
+  }
+  const open = (): number =>
+    informers
+      .of(Node)
+      .cache.list()
+      .filter(({ spec }) => !spec.taints).length
+  await until(world, Node, () => open() === ZONES * NODES_PER_ZONE)
+  for (let at = 0; at < WORKLOADS; at++) {
+    const name = `web-${at}`
+    const spec = { selector: { app: name }, ports: [{ port: 80 }] }
+    await client.create(Service, { metadata: { namespace: 'default', name }, spec })
+    await client.create(Deployment, deploymentOf(name, 1))
+  }
+  const ready = (): number =>
+    informers
+      .of(Deployment)
+      .cache.list()
+      .filter(({ status }) => status.readyReplicas === REPLICAS).length
+  await until(world, Deployment, () => ready() === WORKLOADS)
+}
+
+function deploymentOf(name: string, version: number): Draft<Deployment> {
+  const labels = { app: name }
+  const resources = { requests: { cpu: '100m', memory: '128Mi' } }
+  const containers = [{ name: 'main', image: `web:${version}`, resources }]
+  return {
+    apiVersion: Deployment.apiVersion,
+    kind: Deployment.kind,
+    metadata: { namespace: 'default', name },
+    spec: {
+      replicas: REPLICAS,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers } },
+    },
+  }
+}
+
+async function timePlan({ place }: Stack, args: readonly string[]): Promise<number> {
+  const flags = ['--kubeconfig', place.kubeconfig, '--output', 'json']
+  const [program, ...rest] = keelsonCommand('plan', ...args, ...flags)
+  const begin = performance.now()
+  const { stdout } = await promisify(execFile)(program, rest, { cwd: place.dir })
+  const seconds = (performance.now() - begin) / 1000
+  const { workloads } = JSON.parse(stdout) as Plan
+  const isWhole = workloads.length > 0 && workloads.every(({ ready }) => ready.after === REPLICAS)
+  if (!isWhole) throw new Error(`the plan for ${args.join(' ')} does not replace the pods`)
+  return seconds
+}

@@ -1,0 +1,85 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { median, type Figures } from '../figures.ts'
+import { cpuMs, residentMb } from '../usage.ts'
+import type { Stack } from './stack.ts'
+import { until } from './until.ts'
+
+const namespace = 'default'
+const TAIL_MS = 2000
+const QUIET_MS = 1000
+const SINGLE_PODS = 100
+
+const spec = {
+  containers: [
+    { name: 'app', image: 'app:1', resources: { requests: { cpu: '10m', memory: '16Mi' } } },
+  ],
+}
+
+/** Runs simulated nodes in this process, whose CPU time counts for neither side. */
+export async function addNodes(world: KubeWorld, count: number): Promise<void> {
+  const names = Array.from({ length: count }, (_, at) => `node-${at + 1}`)
+  void runSimulatedNodes(world, { names })
+  const { cache } = world.informers.of(Node)
+  await until(world, Node, () => cache.list().filter((node) => !node.spec.taints).length === count)
+  await wait(TAIL_MS)
+}
+
+/** Measures a Deployment from its creation until all its pods are available, and deletes it. */
+export async function measureRollout(
+  stack: Stack,
+  world: KubeWorld,
+  replicas: number,
+): Promise<Figures> {
+  const { client, informers } = world
+  const metadata = { namespace, name: 'web' }
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec }
+  const { pids } = stack
+  const cpuBefore = cpuMs(pids)
+  const begin = performance.now()
+  await client.create(Deployment, {
+    metadata,
+    spec: { replicas, selector: { matchLabels: labels }, template },
+  })
+  await until(world, Deployment, (web) => web?.status.availableReplicas === replicas)
+  const available = (performance.now() - begin) / 1000
+  await untilNoEvents(client)
+  const figures = { available, cpuSeconds: (cpuMs(pids) - cpuBefore) / 1000, rss: residentMb(pids) }
+  await client.delete(Deployment, metadata)
+  await until(world, Pod, () => informers.of(Pod).cache.list().length === 0)
+  await wait(TAIL_MS)
+  return figures
+}
+
+/** Events are written after the change that they report, and their cost belongs to it. */
+async function untilNoEvents({ api }: KubeClient): Promise<void> {
+  for (let before = -1; ;) {
+    const { metadata } = await api.call('GET', `/api/v1/namespaces/${namespace}/events?limit=1`)
+    const count = 1 + Number((metadata as JsonObject)['remainingItemCount'] ?? 0)
+    if (count === before) return
+    before = count
+    await wait(QUIET_MS)
+  }
+}
+
+/** Creates pods one at a time, and measures the time until a watch shows each on a node. */
+export async function measureBinding(world: KubeWorld): Promise<Figures> {
+  const times: number[] = []
+  for (let at = 0; at < SINGLE_PODS; at++) {
+    const name = `single-${at}`
+    const isBound = (pod: Pod | undefined): boolean =>
+      pod?.metadata.name === name && !!pod.spec.nodeName
+    const bound = until(world, Pod, isBound).then(() => performance.now())
+    const begin = performance.now()
+    await world.client.create(Pod, { metadata: { namespace, name }, spec })
+    times.push((await bound) - begin)
+    await until(world, Pod, (pod) => isBound(pod) && pod?.status.phase === 'Running')
+  }
+  return { p50: median(times) }
+}

@@ -1,0 +1,102 @@
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { wholeNumber } from '../../src/verify/chaos/usage.ts'
+
+/** The exit status for flags that make no sense. */
+export const EXIT_USAGE = 2
+
+/** The flags that a benchmark which runs only as a whole does not take. */
+const WHOLE_ONLY = ['only', 'side', 'nodeFlags', 'chart', 'api', 'draw']
+
+/** The benchmarks that run only as a whole, and the further flags that each does not take. */
+const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[] }>> = {
+  cluster: { help: 'benchmark the control plane instead, beside the Kubernetes on PATH' },
+  pods: { help: 'benchmark real pods instead, beside the Kubernetes on PATH; needs root' },
+  idle: { help: 'measure an idle machine instead, beside the Kubernetes on PATH; needs root' },
+  services: { help: 'measure a node with 5,000 Services instead, beside kube-proxy; needs root' },
+  start: { help: 'measure the start of keelson/testing instead, beside etcd and kube-apiserver' },
+  takeover: {
+    help: "measure how long controllers pause after their machine's death instead; needs root",
+    refuses: ['peerBin'],
+  },
+  plan: { help: 'measure keelson plan on 3,000 pods instead', refuses: ['peerBin'] },
+  authorization: {
+    help: 'measure what RBAC adds to the CPU of a get instead',
+    refuses: ['peerBin'],
+  },
+  scale: {
+    help: 'measure a large cluster of simulated nodes instead; with --peer-bin, beside Kubernetes',
+    refuses: ['quick', 'rounds', 'seconds'],
+  },
+}
+
+/** The flags of `npm run bench`. */
+export interface Flags {
+  readonly quick?: true
+  readonly api?: true
+  readonly cluster?: true
+  readonly pods?: true
+  readonly idle?: true
+  readonly services?: true
+  readonly start?: true
+  readonly takeover?: true
+  readonly plan?: true
+  readonly authorization?: true
+  readonly scale?: true
+  readonly scaleNodes: number
+  readonly scalePods: number
+  readonly only?: RegExp
+  readonly rounds?: number
+  readonly seconds?: number
+  readonly side?: 'keelson' | 'peer'
+  readonly nodeFlags?: readonly string[]
+  readonly peerBin?: string
+  readonly json?: string
+  readonly chart?: string
+  readonly draw?: readonly string[]
+}
+
+/** Parses the command line, or exits. */
+export function parseFlags(): Flags {
+  const command = new Command('bench')
+    .description('Benchmarks Keelson, and etcd if available, under the same load on this machine.')
+    .option('--quick', 'run one short round of the main cases, in under two minutes')
+    .option(
+      '--only <pattern>',
+      "run only the cases whose title matches; ^go selects those of etcd's benchmark tool",
+      pattern,
+    )
+    .option('--rounds <count>', 'measure each case this often (default: 3)', wholeNumber)
+    .option('--seconds <count>', 'size a measurement for about this long (default: 4)', wholeNumber)
+    .addOption(new Option('--side <side>', 'measure one side alone').choices(['keelson', 'peer']))
+    .option(
+      '--node-flags <flags>',
+      "run Keelson's servers with these flags of Node, such as '--cpu-prof --cpu-prof-dir=prof'",
+      (text) => text.split(' ').filter(Boolean),
+    )
+    .option(
+      '--api',
+      'benchmark requests to the Kubernetes API instead, beside the Kubernetes on PATH',
+    )
+    .option('--scale-nodes <count>', 'the nodes of --scale', wholeNumber, 1000)
+    .option('--scale-pods <count>', 'the pods of --scale', wholeNumber, 30_000)
+    .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
+    .option('--json <file>', 'also write all results to this file')
+    .option('--chart <file.svg>', 'draw a chart of the results relative to the peer')
+    .option('--draw <files...>', 'measure nothing, and draw --chart from these files of --json')
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
+  for (const [name, { help, refuses = [] }] of Object.entries(WHOLE)) {
+    const others = Object.keys(WHOLE).filter((other) => other !== name)
+    command.addOption(
+      new Option(`--${name}`, help).conflicts([...WHOLE_ONLY, ...others, ...refuses]),
+    )
+  }
+  return command.parse().opts()
+}
+
+function pattern(text: string): RegExp {
+  try {
+    return new RegExp(text, 'i')
+  } catch {
+    throw new InvalidArgumentError('expected a regular expression')
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * Benchmarks Keelson and etcd on this machine under the same load: `npm run bench`.
+ *
+ * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
+ * `go/` holds the cases of etcd's own `benchmark` tool.
+ * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
+ * `api/` compares the cost of their requests.
+ * `pods/` does the same with real nodes. `scale/` measures a large cluster of simulated nodes.
+ * `measure/` measures Keelson alone: `npm run measure`.
+ *
+ * Servers are real processes with synced disks and production defaults, started with the same
+ * flags. They are measured alternately, so that ratios hold even on a noisy machine. The
+ * generator's CPU time is not counted as the server's, and every skipped or failed case is
+ * reported.
+ */
+export { title, type Case, type Measure } from './case.ts'
+export { CASES } from './cases.ts'
+export { upstreamVersion } from './cluster/commands.ts'
+export { connectTo, type Connection } from './cluster/connection.ts'
+export { Stack, type Parts } from './cluster/stack.ts'
+export { compare, type BenchResult } from './compare.ts'
+export { etcd, keelson } from './contender.ts'
+export { probeSyncs } from './disk-syncs.ts'
+export { closedLoop, openLoop } from './load/pace.ts'
+export { startPodCluster, type PodCluster, type PodClusterSpec } from './pods/pod-cluster.ts'
+export { cpuMs, withDescendants } from './usage.ts'

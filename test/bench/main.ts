@@ -1,0 +1,227 @@
+#!/usr/bin/env node
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { errorText } from '../../src/base/index.ts'
+import { exitOnSignals } from '../../src/os/index.ts'
+import { API_CASES } from './api/cases.ts'
+import { API_METHOD, compareApis } from './api/compare.ts'
+import { title, type BenchTimes, type Titled } from './case.ts'
+import { CASES } from './cases.ts'
+import { chart, type Charted } from './chart.ts'
+import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
+import { upstreamVersion } from './cluster/commands.ts'
+import { compareClusters, type ClusterBench } from './cluster/compare.ts'
+import { CONTROL_PLANE } from './cluster/control-plane.ts'
+import { FIRST_WRITE } from './cluster/first-write.ts'
+import { PLAN } from './cluster/plan.ts'
+import { TAKEOVER } from './cluster/takeover.ts'
+import { compare, type BenchResult } from './compare.ts'
+import { etcd, keelson, withNodeFlags, type Contender } from './contender.ts'
+import { EXIT_USAGE, parseFlags } from './flags.ts'
+import { judge } from './judge.ts'
+import { PODS } from './pods/cases.ts'
+import { IDLE_MACHINE } from './pods/idle-machine.ts'
+import { MANY_SERVICES } from './pods/many-services.ts'
+import { resultJson, showClusterResult, showResult } from './report.ts'
+import { scaleBesidePeer } from './scale/beside.ts'
+import { measureScale, sizeProblem } from './scale/measure.ts'
+import { scaleReport, showScale } from './scale/report.ts'
+import { isInMemory } from './usage.ts'
+
+const CLEAR_LINE = '\r\u001b[K'
+
+const EXIT_FAILED = 1
+const NO_KUBERNETES = 'etcd or a server of Kubernetes is not on PATH'
+
+const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
+const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
+const TAKEOVER_ROUNDS = 10
+
+const flags = parseFlags()
+const times = chooseTimes()
+
+await main()
+
+async function main(): Promise<void> {
+  if (isInMemory(tmpdir())) {
+    say(`${tmpdir()} is in memory, where a sync costs nothing: set TMPDIR to a directory on a disk`)
+  }
+  const other = etcd(flags.peerBin ?? 'etcd')
+  if (other === undefined && flags.peerBin !== undefined) {
+    return refuse(`--peer-bin: there is no etcd at ${flags.peerBin}`)
+  }
+  const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
+  if (file !== undefined) return refuse(`${file} cannot be written`)
+  if (flags.draw !== undefined) return draw(flags.draw)
+  exitOnSignals()
+  if (flags.api === true) return benchApi(other)
+  if (flags.scale === true) return benchScale(other)
+  if (flags.authorization === true) return benchAuthorization()
+  if (flags.start === true) return benchCluster(FIRST_WRITE, other)
+  if (flags.takeover === true) return benchAlone(TAKEOVER, TAKEOVER_ROUNDS)
+  if (flags.plan === true) return benchAlone(PLAN, WHOLE.rounds)
+  if (flags.idle === true) return benchCluster(IDLE_MACHINE, other)
+  if (flags.services === true) return benchCluster(MANY_SERVICES, other)
+  if (flags.pods === true) return benchCluster(PODS, other)
+  return flags.cluster === true ? benchCluster(CONTROL_PLANE, other) : benchStore(other)
+}
+
+function chooseTimes(): BenchTimes {
+  const usual = flags.quick === true ? QUICK : WHOLE
+  const measureMs = flags.seconds === undefined ? usual.measureMs : flags.seconds * 1000
+  const warmMs = (usual.warmMs * measureMs) / usual.measureMs
+  return { rounds: flags.rounds ?? usual.rounds, warmMs, measureMs }
+}
+
+async function benchCluster(bench: ClusterBench, store: Contender | undefined): Promise<void> {
+  const kubernetes = kubernetesOn(store)
+  const contenders = chooseSides(kubernetes, NO_KUBERNETES) ?? []
+  const begin = performance.now()
+  const { rounds } = times
+  const peer = kubernetes && store
+  const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
+  finish(contenders, result, showClusterResult(contenders, result, bench.method))
+}
+
+async function benchAlone(bench: ClusterBench, usualRounds: number): Promise<void> {
+  const sides = [keelson()]
+  const begin = performance.now()
+  const rounds = flags.rounds ?? (flags.quick === true ? 1 : usualRounds)
+  const result = await compareClusters(bench, undefined, rounds, (text) => progress(text, begin))
+  finish(sides, result, showClusterResult(sides, result, bench.method))
+}
+
+async function benchApi(store: Contender | undefined): Promise<void> {
+  const cases = API_CASES.filter(isChosen)
+  if (cases.length === 0) return refuse(titles(API_CASES))
+  const sides = chooseSides(kubernetesOn(store), NO_KUBERNETES)
+  if (sides === undefined) return
+  const begin = performance.now()
+  const result = await compareApis(sides, cases, times.rounds, (text) => progress(text, begin))
+  finish(sides, result, showClusterResult(sides, result, API_METHOD))
+}
+
+/** The Kubernetes on PATH, with the command of its store. */
+function kubernetesOn(store: Contender | undefined): Contender | undefined {
+  const version = store && upstreamVersion()
+  if (store === undefined || version === undefined) return undefined
+  return { ...store, name: 'kubernetes', version: `${version} on etcd ${store.version}` }
+}
+
+async function benchAuthorization(): Promise<void> {
+  const begin = performance.now()
+  const costs = await measureAuthorization(times, (text) => progress(text, begin))
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${showAuthorization(costs)}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(costs)}\n`)
+}
+
+async function benchScale(store: Contender | undefined): Promise<void> {
+  const size = { nodes: flags.scaleNodes, pods: flags.scalePods }
+  const problem = sizeProblem(size)
+  if (problem !== undefined) return refuse(problem)
+  if (flags.peerBin !== undefined) return benchCluster(scaleBesidePeer(size), store)
+  const begin = performance.now()
+  const report = scaleReport(await measureScale(size, (text) => progress(text, begin)))
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${showScale(report)}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(report)}\n`)
+  if (report.marks.some(({ isMet }) => !isMet)) process.exitCode = EXIT_FAILED
+}
+
+async function benchStore(other: Contender | undefined): Promise<void> {
+  const cases = CASES.filter(isChosen)
+  const chosen = flags.quick === true ? cases.filter(({ quick }) => quick) : cases
+  if (chosen.length === 0) return refuse(titles(CASES))
+  if (chosen.length < cases.length) {
+    const count = `${cases.length - chosen.length} of ${cases.length} cases`
+    say(
+      `--quick leaves out ${count}: start-up, stores of 100,000 keys or more, and cases without a target`,
+    )
+  }
+  const contenders = chooseSides(other, 'no etcd on PATH, and no --peer-bin')
+  if (contenders === undefined) return
+  const begin = performance.now()
+  const result = await compare(contenders, chosen, times, (text) => progress(text, begin))
+  finish(contenders, result, showResult(contenders, result))
+}
+
+function draw(files: readonly string[]): void {
+  if (flags.chart === undefined) return refuse('--draw needs --chart')
+  try {
+    const runs = files.map((file) => JSON.parse(readFileSync(file, 'utf8')) as Charted)
+    writeFileSync(flags.chart, chart(runs))
+  } catch (error) {
+    refuse(`--draw needs files that --json wrote: ${errorText(error)}`)
+  }
+}
+
+function isChosen(one: Titled): boolean {
+  return flags.only?.test(title(one)) ?? true
+}
+
+/** The sides to measure. Refuses the flags, and returns undefined, if they need a missing side. */
+function chooseSides(
+  peer: Contender | undefined,
+  whyNoPeer: string,
+): readonly Contender[] | undefined {
+  const ours = flags.side === 'peer' ? undefined : withNodeFlags(keelson(), flags.nodeFlags ?? [])
+  const sides = [ours, flags.side === 'keelson' ? undefined : peer].filter(
+    (side) => side !== undefined,
+  )
+  const isMissed = peer === undefined && flags.side !== 'keelson'
+  const why = isMissed ? whyNoPeer : `--side ${flags.side}`
+  if (sides.length === 0) return refuse(`${why}: --side peer has nothing to measure`)
+  if (sides.length === 1 && flags.chart !== undefined) {
+    return refuse(`${why}: --chart has nothing to compare with`)
+  }
+  if (isMissed) say(`${why}: measuring Keelson alone`)
+  return sides
+}
+
+function finish(contenders: readonly Contender[], result: BenchResult, shown: string): void {
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${shown}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, resultJson(contenders, result))
+  if (flags.chart !== undefined) {
+    const judged = judge(contenders, result.comparisons)
+    writeFileSync(flags.chart, chart([{ servers: contenders, judged }]))
+  }
+  if (result.failed.length > 0) process.exitCode = EXIT_FAILED
+}
+
+/** Shows progress on one overwritten line of a terminal, or else one line per message. */
+function progress(text: string, begin: number): void {
+  const seconds = Math.round((performance.now() - begin) / 1000)
+  const line = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')} ${text}`
+  const { columns, isTTY } = process.stderr
+  process.stderr.write(isTTY ? `${CLEAR_LINE}${line.slice(0, columns - 1)}` : `${line}\n`)
+}
+
+function say(text: string): void {
+  process.stderr.write(`${text}\n`)
+}
+
+function refuse(why: string): undefined {
+  say(why)
+  process.exitCode = EXIT_USAGE
+  return undefined
+}
+
+function titles(cases: readonly Titled[]): string {
+  const among = flags.quick === true ? ' of --quick' : ''
+  const head = `no case${among} matches ${flags.only?.source ?? 'these flags'}; the cases are:`
+  return [head, ...cases.map((one) => `  ${title(one)}`)].join('\n')
+}
+
+/** Checks an output path before the long run, without leaving a new file behind. */
+function isWritable(path: string): boolean {
+  const isNew = !existsSync(path)
+  try {
+    closeSync(openSync(path, 'a'))
+    if (isNew) rmSync(path)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,45 @@
+import { readdir } from 'node:fs/promises'
+import { DISK, type Host, type Process } from '../../../../src/verify/chaos/machines/host.ts'
+import { PROBE_FILE, PROBE_SIGNAL, type Reading } from './probe-file.ts'
+
+/** Figures by their names. */
+export type Gauges = Readonly<Record<string, number>>
+
+const STORE = `${DISK}/machine/store`
+const LOG_VALUES = '*/log/*.val'
+
+/** Shell commands that print one figure of a machine each. */
+const OF_MACHINE = {
+  'lines of nft': 'nft --stateless list ruleset | wc -l',
+  // One of these takes about eighty rounds to fill, and is freed whole. Its size would be a ramp.
+  'value files of the log': `find ${STORE} -path '${LOG_VALUES}' | wc -l`,
+  'rest of the store, KB': `du -sk --exclude='${LOG_VALUES}' ${STORE} | cut -f1`,
+  'other disk, KB': `du -skxc --exclude=${STORE} ${DISK} /var/lib/cni /var/log/pods | tail -1`,
+}
+
+const AWAIT_READING = `timeout 30 sh -c 'until [ -e "$0" ]; do sleep 0.05; done' ${PROBE_FILE}
+cat ${PROBE_FILE}
+rm ${PROBE_FILE}`
+
+/** Reads the figures of a machine, and of each process of Keelson on it. */
+export async function gaugesOf(host: Host): Promise<Gauges> {
+  const gauges: Record<string, number> = {}
+  for (const one of await host.processes()) {
+    if (one.program === undefined) continue
+    for (const [name, value] of Object.entries(await ofProcess(host, one))) {
+      gauges[`${host.name} ${one.program}: ${name}`] = value
+    }
+  }
+  for (const [name, command] of Object.entries(OF_MACHINE)) {
+    gauges[`${host.name}: ${name}`] = Number.parseInt(await host.shell(command), 10)
+  }
+  return gauges
+}
+
+async function ofProcess(host: Host, { pid, program }: Process): Promise<Gauges> {
+  const descriptors = (await readdir(`/proc/${pid}/fd`)).length
+  if (program === 'containerd') return { descriptors }
+  process.kill(pid, PROBE_SIGNAL)
+  const { heapBytes, timers } = JSON.parse(await host.shell(AWAIT_READING)) as Reading
+  return { 'heap, KB': Math.round(heapBytes / 1024), descriptors, timers }
+}
