@@ -1,22 +1,59 @@
-import type { Duplex } from 'node:stream'
+import type { Duplex, Transform } from 'node:stream'
+
+/**
+ * How long a client may take to read the end of its output and close. Until then its socket stays
+ * open, because the kernel answers input to a closed socket, such as kubectl's pings, with a reset,
+ * and drops the megabytes that it has yet to send.
+ */
+export const LINGER_MS = 1_800_000
 
 /**
  * Copies bytes both ways, and resolves when both streams have closed. Node's `pipeline` would
  * destroy one stream as soon as the other closes, and so cut off what a slow reader has yet to get.
+ * What the client sends passes through `input`, if that is given.
  */
-export async function pipeBothWays(one: Duplex, other: Duplex): Promise<void> {
-  await Promise.all([forward(one, other), forward(other, one)])
+export async function pipeBothWays(
+  client: Duplex,
+  backend: Duplex,
+  input?: Transform,
+): Promise<void> {
+  const closed = [
+    whenClosed(client).then(() => closeAfter(client, backend, input)),
+    // A half-open pair mirrors TCP, where a client must learn that nothing reads its input.
+    whenClosed(backend).then(() =>
+      backend.allowHalfOpen ? closeAfter(backend, client) : linger(client, backend),
+    ),
+  ]
+  const sent = input === undefined ? client : client.pipe(input)
+  sent.pipe(backend)
+  backend.pipe(client)
+  await Promise.all(closed)
+  input?.destroy()
 }
 
-function forward(from: Duplex, to: Duplex): Promise<void> {
-  return new Promise((resolve) => {
-    const onClose = (): void => {
-      if (from.readableEnded && !to.writableFinished) to.end(() => to.destroy())
-      else to.destroy()
-      resolve()
-    }
-    from.on('error', () => undefined)
-    if (from.destroyed) onClose()
-    else from.once('close', onClose).pipe(to)
+function whenClosed(stream: Duplex): Promise<void> {
+  stream.on('error', () => undefined)
+  if (stream.destroyed) return Promise.resolve()
+  return new Promise((resolve) => stream.once('close', resolve))
+}
+
+/** Closes `to`. If `from` has ended in order, `to` first writes what is on its way. */
+function closeAfter(from: Duplex, to: Duplex, between?: Transform): void {
+  if (!from.readableEnded || to.writableFinished) to.destroy()
+  else if (between === undefined) to.end(() => to.destroy())
+  else to.once('finish', () => to.destroy())
+}
+
+/** Ends the client's output, and discards its input until it closes. */
+function linger(client: Duplex, backend: Duplex): void {
+  if (client.destroyed) return
+  // A backend that closes with unread input resets the connection, but its output is still valid.
+  backend.unpipe(client)
+  while (client.writable && backend.readableLength > 0) client.write(backend.read())
+  client.unpipe().resume()
+  client.end(() => {
+    if (client.destroyed) return
+    const late = setTimeout(() => client.destroy(), LINGER_MS).unref()
+    client.once('close', () => clearTimeout(late))
   })
 }

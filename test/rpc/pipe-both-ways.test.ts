@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { pipeBothWays } from '../../src/rpc/index.ts'
@@ -20,6 +21,10 @@ t.test('a slow reader gets all that was sent before the close', async (t) => {
   let received = ''
   const slow: Duplex = new Duplex({
     read: () => {},
+    final: (done) => {
+      slow.push(null)
+      done()
+    },
     // The write is still under way when the connection has closed.
     write: (chunk: Buffer, _, done) =>
       void wait(200).then(() => {
@@ -30,6 +35,19 @@ t.test('a slow reader gets all that was sent before the close', async (t) => {
   far.end('the last words')
   await pipeBothWays(slow, near)
   t.equal(received, 'the last words')
+})
+
+t.test('a client keeps what a backend sent before it broke, and may still write', async (t) => {
+  const [client, clientsPeer] = await connection(t)
+  const backend = new Duplex({ allowHalfOpen: false, read: () => {}, write: () => {} })
+  const piped = pipeBothWays(client, backend)
+  backend.pause().push('the last words')
+  backend.destroy(new Error('reset'))
+  await once(client, 'finish')
+  clientsPeer.write('ping')
+  await once(client, 'data')
+  t.equal(await text(clientsPeer), 'the last words')
+  await piped
 })
 
 t.test('a broken side closes the other', async (t) => {

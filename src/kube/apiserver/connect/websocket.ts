@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import type { WebSocket } from 'ws'
 import { loadPackage } from '../../../base/packages/index.ts'
+import { LINGER_MS } from '../../../rpc/index.ts'
 import type { ApiRequest, ApiResponse } from '../http/message.ts'
 import { webSocketProtocols } from './relay.ts'
 
@@ -22,11 +23,14 @@ export function acceptWebSocket(
   serve: (socket: WebSocket) => Promise<Uint8Array | void>,
 ): ApiResponse {
   const { WebSocketServer } = loadPackage('ws')
-  const server = new WebSocketServer({
+  const options = {
     noServer: true,
     clientTracking: false,
     maxPayload: MESSAGE_BYTES_MAX,
-  })
+    // The default of 30 s would cut off a slow reader.
+    closeTimeout: LINGER_MS,
+  }
+  const server = new WebSocketServer(options)
   // `ws` would refuse the slash in `SPDY/3.1+portforward.k8s.io`, so it is shown no protocol.
   const shown = { method, headers: { ...headers, 'sec-websocket-protocol': undefined } }
   if (protocol !== undefined) {

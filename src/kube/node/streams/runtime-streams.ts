@@ -6,6 +6,7 @@ import { pipeBothWays } from '../../../rpc/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { bareId, POD_UID } from '../cri/labels.ts'
 import { allContainers, HttpError, startedRuns, type AgentState } from './agent-api.ts'
+import { HeldPings } from './held-pings.ts'
 
 /** The headers that negotiate a stream. The runtime needs no others. */
 const STREAM_HEADER = /^(connection|upgrade|origin|x-stream-protocol-version|sec-websocket-.*)$/
@@ -90,5 +91,6 @@ export async function joinStream(
     .flatMap(([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`))
   const start = `${request.method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`
   runtime.write(`${start}${headers.join('')}\r\n`, 'latin1')
-  await pipeBothWays(client, runtime)
+  const isSpdy = /^spdy\//i.test(request.headers.upgrade ?? '')
+  await pipeBothWays(client, runtime, isSpdy ? new HeldPings(runtime) : undefined)
 }

@@ -117,10 +117,11 @@ await t.test('a port-forward tunnel is unwrapped, and other protocols pass throu
   const tunnel = await webSocket(`${PODS}/web/portforward`, ['SPDY/3.1+portforward.k8s.io'])
   const [runtime, protocol] = await accepted
   t.same([tunnel.protocol, protocol], ['SPDY/3.1+portforward.k8s.io', 'portforward.k8s.io'])
+  const frames = dataFrames(1, Buffer.from('frames'))
   runtime.once('data', (bytes: Buffer) => runtime.end(`got ${bytes.toString()}`))
-  tunnel.socket.send('frames')
+  tunnel.socket.send(frames)
   await tunnel.closed
-  t.equal(tunnel.messages.join(''), 'got frames')
+  t.equal(tunnel.messages.join(''), `got ${frames.toString()}`)
   const plain = await webSocket(`${PODS}/web/portforward?ports=80,81`, ['v4.channel.k8s.io'])
   t.equal(plain.protocol, 'v4.channel.k8s.io')
   t.same(node.criCalls.at(-1), ['PortForward', { podSandboxId: 'sandbox', port: [80, 81] }])

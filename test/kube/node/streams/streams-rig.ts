@@ -170,6 +170,8 @@ export async function startStreams(t: Test) {
   const agentUrl = `https://127.0.0.1:${agentPort}`
   return {
     api,
+    apiUrl: listener.url,
+    admin,
     authority,
     agentUrl,
     egress,
