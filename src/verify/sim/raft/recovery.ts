@@ -16,8 +16,9 @@ const TICKS_AN_ENTRY = 2
  */
 export function recover(cluster: RaftCluster, load: RaftLoad): number {
   const began = cluster.now
+  const elections = RECOVERY_ELECTIONS * campaignsPerChance(cluster)
   const ticksMax =
-    RECOVERY_ELECTIONS * cluster.profile.raft.electionTicks + TICKS_AN_ENTRY * backlog(cluster)
+    elections * cluster.profile.raft.electionTicks + TICKS_AN_ENTRY * backlog(cluster)
   const target = cluster.checker.committed + 1
   const readsBefore = new Map([...cluster.members.values()].map((one) => [one, one.readsAnswered]))
   const isBack = (member: RaftMember): boolean =>
@@ -38,6 +39,25 @@ export function recover(cluster: RaftCluster, load: RaftLoad): number {
     cluster.step()
   }
   return (cluster.now - began) / TICK
+}
+
+/**
+ * The number of campaigns among which one can win. While a voter is unsure, an election may need
+ * every vote, which only the longest log gets. Without pre-vote each campaign of another voter
+ * starts a term and resets that member's timer, so it stands first only once in so many terms.
+ */
+function campaignsPerChance(cluster: RaftCluster): number {
+  const conf = cluster.conf()
+  if (cluster.profile.raft.preVote || conf === undefined) return 1
+  const ids = new Set([...conf.voters, ...conf.votersOutgoing])
+  const voters = insiders(cluster).filter(({ id }) => ids.has(id))
+  return voters.some(isUnsure) ? voters.length : 1
+}
+
+/** Whether its log may have lost its end, and has no entry of a later term yet. */
+function isUnsure(member: RaftMember): boolean {
+  const cutTerm = member.status()?.cutTerm ?? 0
+  return cutTerm > 0 && (member.log.term(member.log.lastIndex()) ?? 0) <= cutTerm
 }
 
 /** The number of entries between the least applied member and the longest log. */
