@@ -1,4 +1,4 @@
-// A few minutes of the soak. A text, in CI the commit's hash, decides an endless series of small
+// A few minutes of the soak. A text, in CI its FRESH_SEED, decides an endless series of small
 // steps. The speed of the machine decides only how many of them run.
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'

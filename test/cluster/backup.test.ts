@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { method } from '../../src/proto/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { keelson } from '../cli/run-keelson.ts'
 import { putOf } from '../state/mvcc/requests.ts'
 import { etcdMissing, Etcdctl } from './etcdctl.ts'
@@ -148,7 +149,7 @@ t.test('a restore that was killed leaves nothing that starts', async (t) => {
 })
 
 t.test('a restore that is killed, at any moment, is whole or nothing that starts', async (t) => {
-  const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
+  const seed = freshSeed()
   t.comment(`seed ${seed} (SEED=${seed} repeats it)`)
   const random = seededRandom(seed)
   const backup = join(dir, 'again.db')

@@ -2,6 +2,7 @@ import { createConnection } from 'node:net'
 import t, { type Test } from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { codec, methods } from '../../src/proto/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { countOf, errorsIn, readLog } from './log-lines.ts'
 import { until } from './processes.ts'
 import { frame, RawConnection, sendBytes, type RawAnswer } from './raw-grpc.ts'
@@ -10,7 +11,7 @@ import { bytes, startCluster } from './test-cluster.ts'
 // Whatever comes in over its sockets, a member answers clearly, goes on, and loses nothing.
 t.setTimeout(120_000)
 
-const SEED = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
+const SEED = freshSeed()
 const random = seededRandom(SEED)
 const REQUEST_MAX = 1_572_864
 const RECEIVE_MAX = REQUEST_MAX + 512 * 1024

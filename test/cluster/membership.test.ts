@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { freePorts } from '../../src/os/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { Etcdctl, etcdctlMissing } from './etcdctl.ts'
 import { GrowingCluster } from './growing-cluster.ts'
 import { freePlaces, serve } from './lone-member.ts'
@@ -80,7 +81,7 @@ t.test('one grows to three and five and shrinks to one under load', async (t) =>
 })
 
 t.test('kill -9 of the leader and of the newcomer while members change', async (t) => {
-  const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
+  const seed = freshSeed()
   t.comment(`seed ${seed} (SEED=${seed} repeats it)`)
   const random = seededRandom(seed)
   const cluster = await GrowingCluster.prepare(t, 5, [LAX])

@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { method, methods, toJson, type JsonObject, type Method } from '../../src/proto/index.ts'
 import { RpcError, type Channel } from '../../src/rpc/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { freePlace, serve } from '../cluster/lone-member.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { bytes } from './cluster-rig.ts'
@@ -14,7 +15,7 @@ import { RequestMaker } from './request-maker.ts'
 t.setTimeout(0)
 
 const ETCD = process.env['ETCD'] ?? 'etcd'
-const SEED = Number(process.env['FUZZ_SEED'] ?? Date.now() % 1_000_000)
+const SEED = freshSeed('FUZZ_SEED')
 const INPUTS = Number(process.env['FUZZ_INPUTS'] ?? 100_000) / 50
 const DEADLINE_MS = 10_000
 

@@ -3,6 +3,7 @@ import t from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { method, methods, type MemberAddResponse, type Method } from '../../src/proto/index.ts'
 import { RpcError } from '../../src/rpc/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { ClusterRig, type ServedMember } from './cluster-rig.ts'
 import { RequestMaker } from './request-maker.ts'
 
@@ -11,7 +12,7 @@ import { RequestMaker } from './request-maker.ts'
 // FUZZ_SEED repeats the requests (their order of arrival is new), FUZZ_INPUTS makes them more.
 t.setTimeout(0)
 
-const SEED = Number(process.env['FUZZ_SEED'] ?? Date.now() % 1_000_000)
+const SEED = freshSeed('FUZZ_SEED')
 const INPUTS = Number(process.env['FUZZ_INPUTS'] ?? 100_000) / 200
 const IN_FLIGHT = 50
 /** After so many, what shuts the others out is taken back. */

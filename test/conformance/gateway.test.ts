@@ -7,6 +7,7 @@ import t from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { toJson, type Method } from '../../src/proto/index.ts'
 import { REST_PATHS } from '../../src/server/gateway/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { randomMessage } from '../proto/random-message.ts'
 import { ClusterRig } from './cluster-rig.ts'
 
@@ -14,7 +15,7 @@ import { ClusterRig } from './cluster-rig.ts'
 // JSON, and mutated HTTP/1: it answers as it should, and goes on. FUZZ_SEED replays a run,
 // FUZZ_INPUTS makes it longer: a request costs as much as many inputs elsewhere.
 
-const SEED = Number(process.env['FUZZ_SEED'] ?? Date.now() % 1_000_000)
+const SEED = freshSeed('FUZZ_SEED')
 const INPUTS = Number(process.env['FUZZ_INPUTS'] ?? 100_000) / 50
 const random = seededRandom(SEED)
 

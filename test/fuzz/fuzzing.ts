@@ -3,13 +3,14 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { seededRandom, type Random } from '../../src/base/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 
 // A million inputs take their time; `fuzz` tells which one took too long.
 t.setTimeout(0)
 
 // FUZZ_INPUTS=1000000 for more of them, FUZZ_SEED to do the same ones again.
 const inputs = Number(process.env['FUZZ_EACH'] ?? process.env['FUZZ_INPUTS'] ?? 100_000)
-const seed = Number(process.env['FUZZ_SEED'] ?? Date.now() % 1_000_000)
+const seed = freshSeed('FUZZ_SEED')
 t.comment(`seed ${seed}, ${inputs} inputs`)
 let source = seededRandom(seed)
 /** Begins anew with each input, so that one can be done again. */

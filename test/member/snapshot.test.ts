@@ -8,7 +8,7 @@ import {
   type RunningMember,
 } from '../../src/member/index.ts'
 import { createWorld, type World } from '../../src/verify/sim/index.ts'
-import { seedsOf } from '../state/mvcc/seeds.ts'
+import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)
@@ -111,6 +111,8 @@ for (const [what, prepare] of Object.entries({ away, deposed })) {
         try {
           await catchUp({ rig, behind })
           for (const fault of await rig.faults(behind)) faults.push(`at ${at}: ${fault}`)
+          // The old state is removed in the background.
+          await rig.world.runFor(1000)
           const stores = await rig.world.settle(rig.cluster.process(behind).disk.list(''))
           if (stores.length !== 2) faults.push(`at ${at}: it has ${stores.join()}`)
         } catch (error) {

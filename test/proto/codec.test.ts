@@ -30,6 +30,7 @@ import {
 } from '../../src/proto/index.ts'
 import { generatedTexts } from '../../src/proto/generator/generated-texts.ts'
 import { loadRoot } from '../../src/proto/generator/root.ts'
+import { freshSeed } from '../base/seeds.ts'
 import {
   fromReflection,
   randomBytes,
@@ -38,7 +39,7 @@ import {
   withWireForms,
 } from './random-message.ts'
 
-const seed = Number(process.env['SEED'] ?? Math.trunc(Math.random() * 2 ** 31))
+const seed = freshSeed()
 t.comment(`SEED=${seed}`)
 
 const names = Object.keys(zeros) as MessageName[]

@@ -12,9 +12,10 @@ import {
   zeros,
   type MessageName,
 } from '../../src/proto/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { randomMessage } from './random-message.ts'
 
-const seed = Number(process.env['SEED'] ?? Math.trunc(Math.random() * 2 ** 31))
+const seed = freshSeed()
 t.comment(`SEED=${seed}`)
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'))

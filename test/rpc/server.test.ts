@@ -10,6 +10,7 @@ import t from 'tap'
 import { NetworkError, seededRandom } from '../../src/base/index.ts'
 import { codec, protoFolder } from '../../src/proto/index.ts'
 import { RpcError, type RpcServer } from '../../src/rpc/index.ts'
+import { freshSeed } from '../base/seeds.ts'
 import {
   connectOptions,
   engine,
@@ -223,7 +224,7 @@ void t.test('a too large request is refused in the words of grpc-go', async (t) 
 })
 
 void t.test('a seeded stream of random bytes never stops the server', async (t) => {
-  const seed = Date.now() % 1_000_000
+  const seed = freshSeed()
   t.comment(`seed ${seed}`)
   const random = seededRandom(seed)
   const codes = new Set<number>()

@@ -20,6 +20,7 @@ import { Collector } from '../../src/rpc/threads/collector.ts'
 import { ConnectionThread } from '../../src/rpc/threads/thread.ts'
 import { ReadTurns } from '../../src/rpc/listener/read-turns.ts'
 import { routesOf } from '../../src/rpc/route.ts'
+import { freshSeed } from '../base/seeds.ts'
 import { RawPeer, settings, wholeCall } from './http2/raw-peer.ts'
 import { serverOptions, testServices, threaded, until } from './test-services.ts'
 
@@ -65,7 +66,7 @@ t.test('what clients have left unread is given back once they are gone', async (
 })
 
 t.test('a batch is read as it was written, in a buffer used again', (t) => {
-  const seed = Date.now() % 1_000_000
+  const seed = freshSeed()
   t.comment(`seed ${seed}`)
   const random = seededRandom(seed)
   const writer = new BatchWriter()

@@ -2,7 +2,7 @@ import t from 'tap'
 import { DiskError, latin1ToBytes } from '../../src/base/index.ts'
 import type { MemberError } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
-import { seedsOf } from '../state/mvcc/seeds.ts'
+import { seedsOf } from '../base/seeds.ts'
 
 t.setTimeout(300_000)
 

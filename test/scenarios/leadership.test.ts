@@ -5,7 +5,7 @@ import { range } from '../../src/state/mvcc/index.ts'
 import type { MemberClusterOptions } from '../../src/verify/sim/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { rangeOf } from '../state/mvcc/requests.ts'
-import { seedsOf } from '../state/mvcc/seeds.ts'
+import { seedsOf } from '../base/seeds.ts'
 
 t.setTimeout(300_000)
 

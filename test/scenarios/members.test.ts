@@ -2,7 +2,7 @@ import t from 'tap'
 import { AlarmType } from '../../src/proto/index.ts'
 import { pick } from '../../src/verify/sim/draw.ts'
 import { MemberRig } from '../member/member-rig.ts'
-import { seedsOf } from '../state/mvcc/seeds.ts'
+import { seedsOf } from '../base/seeds.ts'
 
 t.setTimeout(300_000)
 

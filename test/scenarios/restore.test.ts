@@ -19,7 +19,7 @@ import { between } from '../../src/verify/sim/index.ts'
 import { MemberLoad } from '../../src/verify/sim/members/load.ts'
 import { openBackup } from '../backup/memory-backup.ts'
 import { MemberRig } from '../member/member-rig.ts'
-import { seedsOf } from '../state/mvcc/seeds.ts'
+import { seedsOf } from '../base/seeds.ts'
 
 t.setTimeout(300_000)
 

@@ -8,6 +8,7 @@ import { compareKeys, copyUsers, Migration } from '../../../src/client/migrate/i
 import { method } from '../../../src/proto/index.ts'
 import { RpcError, type Channel } from '../../../src/rpc/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { keelson } from '../run-keelson.ts'
 import { etcdMissing } from '../../cluster/etcdctl.ts'
 import { freePlace, serve, type Served } from '../../cluster/lone-member.ts'
@@ -152,7 +153,7 @@ function startLoad(client: Client): () => Promise<ReadonlyMap<string, string>> {
 
 /** `way` is the flag that tells of the other cluster. */
 async function killOnTheWay(t: Test, way: 'from' | 'to'): Promise<void> {
-  const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
+  const seed = freshSeed()
   t.comment(`seed ${seed} (SEED=${seed} repeats it)`)
   const random = seededRandom(seed)
   const here = await freePlace()

@@ -2,12 +2,13 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
 import { ConfigMap, Pod } from '../../../src/kube/api/generated/core.ts'
 import { seededRandom } from '../../../src/base/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { TOOLS_IMAGE } from './images.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, control, needsNodes } from './set-up.ts'
 
-const SEED = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
+const SEED = freshSeed()
 const ROUNDS = 8
 const PODS_PER_ROUND = 25
 const KILL_WITHIN_MS = 2500

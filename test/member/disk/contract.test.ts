@@ -1,8 +1,9 @@
 import t from 'tap'
+import { freshSeed } from '../../base/seeds.ts'
 import { diskChecks } from './contract.ts'
 import { LevelFactory, memoryFactory } from './disk-kinds.ts'
 
-const seed = 1 + Math.floor(Math.random() * 2 ** 31)
+const seed = freshSeed()
 
 for (const { name, run } of diskChecks) {
   t.test(`LevelDB: ${name}`, () => run(new LevelFactory()))

@@ -16,11 +16,12 @@ import { checkLevelWal } from '../../../src/member/disk/level/wal-check.ts'
 import { readCut } from '../../../src/member/repair/log-cut.ts'
 import { openStateStore } from '../../../src/member/disk/summed-store.ts'
 import { inspectWal, openRaftLog, tableFault } from '../../../src/raft/log/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { LevelFactory, newFolder, NO_VALUE_FILES, warningLog } from './disk-kinds.ts'
 import { fragment, leftBehind, prefixOf, walBatch, withWal } from './wal-fixture.ts'
 import type { LeftBehind } from './wal-fixture.ts'
 
-const seed = 1 + Math.floor(Math.random() * 2 ** 31)
+const seed = freshSeed()
 const ADVICE = /delete the data directory of this member/
 const SYNC = { sync: true }
 const LOG_OPTIONS = { path: 'log', snapshot: () => undefined }

@@ -9,9 +9,10 @@ import {
   type DiskWrite,
   type Random,
 } from '../../../src/base/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { LevelFactory } from './disk-kinds.ts'
 
-const seed = 1 + Math.floor(Math.random() * 2 ** 31)
+const seed = freshSeed()
 
 /** A disk's answer to who wants to see all records while a store opens, and what LevelDB has. */
 async function bothWays(disk: Disk): Promise<readonly [shown: string[], found: string[]]> {

@@ -1,12 +1,14 @@
 import t from 'tap'
 import { aroundStore, seededRandom } from '../../../src/base/index.ts'
 import type { Disk, DiskRange, DiskStore } from '../../../src/base/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { diskChecks } from './contract.ts'
 import type { DiskFactory } from './contract.ts'
 import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 import { memoryFactory, rushingClock } from './disk-kinds.ts'
 
-const seed = 1 + Math.floor(Math.random() * 2 ** 31)
+const seed = freshSeed()
+t.comment(`seed ${seed}`)
 
 t.test('a crash loses from none to all of what no sync covers, by its seed', async (t) => {
   const kept = new Set<number>()

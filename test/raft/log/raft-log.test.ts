@@ -10,6 +10,7 @@ import {
   seededRandom,
 } from '../../../src/base/index.ts'
 import type { Disk, Random } from '../../../src/base/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import type { DiskFactory } from '../../member/disk/contract.ts'
 import type { ConfChange, Entry, HardState, Write } from '../../../src/raft/core/index.ts'
 import {
@@ -27,7 +28,7 @@ import { LevelFactory, memoryFactory, rushingClock } from '../../member/disk/dis
 import { EMPTY_MODEL, afterTruncate, afterWrite, differs, randomWrites, show } from './log-model.ts'
 import type { LogModel } from './log-model.ts'
 
-const seed = 1 + Math.floor(Math.random() * 2 ** 31)
+const seed = freshSeed()
 const kinds: readonly (readonly [string, () => DiskFactory])[] = [
   ['LevelDB', () => new LevelFactory()],
   ['in memory', () => memoryFactory(seed)],

@@ -6,11 +6,12 @@ import { askCluster, type SnapshotMessage } from '../../../src/raft/transport/in
 import { encodeEnvelope } from '../../../src/raft/transport/peer-envelope.ts'
 import { encodeMessage } from '../../../src/raft/transport/raft-wire.ts'
 import { encodeSnapshot } from '../../../src/raft/transport/snapshot-stream.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { beat, freeUrl, isUp, network, rounds, testMember, until } from './test-members.ts'
 
 const never = new AbortController().signal
 const appendHead = { type: 'append', term: 1, prevTerm: 0, commit: 0, quiet: false } as const
-const seed = Date.now() % 1_000_000
+const seed = freshSeed()
 t.comment(`seed ${seed}`)
 const random = seededRandom(seed)
 

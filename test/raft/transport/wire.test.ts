@@ -17,9 +17,10 @@ import {
 } from '../../../src/raft/transport/peer-envelope.ts'
 import { decodeMessage, encodeMessage, toWire } from '../../../src/raft/transport/raft-wire.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../src/raft/transport/snapshot-stream.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { MessageMaker, packMessages } from './random-message.ts'
 
-const seed = Date.now() % 1_000_000
+const seed = freshSeed()
 t.comment(`seed ${seed}`)
 const random = seededRandom(seed)
 

@@ -7,12 +7,13 @@ import { HpackEncoder } from '../../../src/rpc/http2/hpack/encoder.ts'
 import { createField, type Field } from '../../../src/rpc/http2/hpack/field.ts'
 import { OutBuffer } from '../../../src/rpc/http2/frames/out-buffer.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { serverOptions, testServices, until } from '../test-services.ts'
 import { preface, RawPeer, settings } from './raw-peer.ts'
 
 type Pair = readonly [name: string, value: string]
 
-const seed = Date.now() % 1_000_000
+const seed = freshSeed()
 t.comment(`seed ${seed}`)
 const random = seededRandom(seed)
 

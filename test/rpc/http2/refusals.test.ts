@@ -9,6 +9,7 @@ import { routesOf } from '../../../src/rpc/route.ts'
 import { ReadTurns } from '../../../src/rpc/listener/read-turns.ts'
 import { ServerConnection } from '../../../src/rpc/http2/server/server-connection.ts'
 import type { ServiceTable } from '../../../src/rpc/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { serverOptions, testServices, until } from '../test-services.ts'
 import {
   block,
@@ -232,7 +233,7 @@ void t.test('more than the windows allow', async (t) => {
 })
 
 void t.test('garbage', async (t) => {
-  const seed = Date.now() % 1_000_000
+  const seed = freshSeed()
   t.comment(`seed ${seed}`)
   const random = seededRandom(seed)
   const noise = (size: number) => Buffer.from(Array.from({ length: size }, () => random.below(256)))

@@ -6,7 +6,7 @@ import {
   type Random,
   type Visit,
 } from '../../../src/base/index.ts'
-import { seedsOf } from './seeds.ts'
+import { seedsOf } from '../../base/seeds.ts'
 
 interface Item {
   weight: number

@@ -1,15 +1,15 @@
-import { randomInt } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { FAULT_KINDS, OTHER_FLAGS, runChaos } from '../../../src/verify/chaos/index.ts'
 import { rejudge } from '../../../src/verify/chaos/rejudge.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import { findsPlanted } from './planted.ts'
 
 // Real processes, real disks, real sockets. SEED replays a schedule (the timing is the machine's),
 // KEELSON_CHAOS_SECONDS lengthens the run.
 const seconds = Number(process.env['KEELSON_CHAOS_SECONDS'] ?? 60)
-const seed = Number(process.env['SEED'] ?? randomInt(1, 1_000_000))
+const seed = freshSeed()
 t.setTimeout(seconds * 1000 + 240_000)
 
 t.test('under faults nothing is lost, stale or out of order, and all comes back', async (t) => {

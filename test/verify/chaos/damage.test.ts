@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { damageBlocks } from '../../bench/measure/block-damage.ts'
 import { showTable } from '../../bench/measure/measurement.ts'
-import { seedsOf } from '../../state/mvcc/seeds.ts'
+import { seedsOf } from '../../base/seeds.ts'
 
 // The whole, every block of every file, is `npm run measure -- damage`.
 t.setTimeout(300_000)

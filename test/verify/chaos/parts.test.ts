@@ -15,7 +15,7 @@ import {
   TcpProxy,
 } from '../../../src/verify/chaos/index.ts'
 import { randomHistory, randomWatch } from '../judge/random-history.ts'
-import { seedsOf } from '../../state/mvcc/seeds.ts'
+import { seedsOf } from '../../base/seeds.ts'
 
 /** How long nothing must happen. */
 const SILENCE_MS = 60

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { freshSeed } from '../../base/seeds.ts'
 import { findMutant, passesSound } from './find-mutant.ts'
 import { MUTANTS } from './mutants.ts'
 
@@ -8,7 +9,7 @@ t.setTimeout(600_000)
 const SHARES = 30
 
 t.test('a share of the mutants is caught, each by a seed that sound code passes', async (t) => {
-  const share = Number(process.env['SHARE'] ?? Math.floor(Math.random() * SHARES))
+  const share = freshSeed('SHARE') % SHARES
   t.comment(`share ${share} of ${SHARES} (SHARE=n repeats one)`)
   for (const mutant of MUTANTS.filter((_, at) => at % SHARES === share)) {
     const { seed, what } = await findMutant(mutant)

@@ -1,7 +1,9 @@
 import t from 'tap'
 import { RaftChecker } from '../../../src/verify/sim/raft/checker.ts'
+import { RaftCluster } from '../../../src/verify/sim/raft/cluster.ts'
 import { runRaftSeed, runRaftSeeds, Trace } from '../../../src/verify/sim/index.ts'
 import type { RaftProfile } from '../../../src/verify/sim/index.ts'
+import { freshSeed } from '../../base/seeds.ts'
 import {
   acknowledgesEarly,
   commitsWithoutQuorum,
@@ -19,7 +21,7 @@ import type { Wound } from './wounds.ts'
 t.setTimeout(180_000)
 
 t.test('two hundred clusters keep all promises of Raft under faults', (t) => {
-  const from = 1 + Math.floor(Math.random() * 2 ** 31)
+  const from = freshSeed()
   t.comment(`seeds from ${from}`)
   const summary = runRaftSeeds(from, 200, {
     failed: ({ seed, what }) => t.fail(`seed ${seed}: ${what}`),
@@ -147,7 +149,15 @@ for (const { does, wound: wrap, seedsMax, finding, profile } of BUGS) {
 }
 
 t.test('seven that must all agree find the longest log soon, without pre-votes too', (t) => {
-  t.equal(runRaftSeed(2286624230).type, 'passed')
+  const result = runRaftSeed(2286624230)
+  t.equal(result.type, 'passed')
+  const { electionTicks } = new RaftCluster(result.seed, {}).profile.raft
+  t.ok(result.recoveryTicks <= 40 * electionTicks, 'as soon as any other cluster')
+  t.end()
+})
+
+t.test('six that must all agree recover, although the longest log seldom stands first', (t) => {
+  t.equal(runRaftSeed(714421767).type, 'passed')
   t.end()
 })
 
