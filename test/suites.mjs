@@ -50,6 +50,7 @@ export const QUICK = [
   'kube/addons/metrics',
   'kube/addons/volumes/snapshots',
   'run/doctor/judgements',
+  'run/machine/cluster-settings',
   'run/machine/families',
   'run/machine/host-settings',
   'run/machine/lock',

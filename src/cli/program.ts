@@ -24,6 +24,7 @@ import { machineCommand } from './commands/machine.ts'
 import { volumeCommand } from './commands/volume.ts'
 import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
+import { settingsCommand } from './commands/settings.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
 import { tokenCommand } from './commands/token.ts'
 import { upCommand } from './commands/up.ts'
@@ -68,6 +69,7 @@ function commands(): readonly Command[] {
     tokenCommand(),
     joinCommand(),
     machineCommand(),
+    settingsCommand(),
     volumeCommand(),
     certificateCommand(),
     upgradeCommand(),

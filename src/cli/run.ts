@@ -5,8 +5,29 @@ import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
+import { SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
 
 const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
+const EXIT_USAGE = 2
+
+/** The commands of the child processes, which take their orders from a parent. */
+const CHILDREN = new Map<string, () => Promise<number>>([
+  [
+    CONTROL_PLANE_COMMAND,
+    async () => (await import('../run/control-plane/child.ts')).runControlPlaneChild(),
+  ],
+  [CONSOLE_COMMAND, async () => (await import('../run/console/child.ts')).runConsoleChild()],
+  [BACKUP_JOB_COMMAND, async () => (await import('../run/backups/job-child.ts')).runJobChild()],
+  [NODE_COMMAND, async () => (await import('../run/machine/joined-node.ts')).runNodeChild()],
+  [
+    SOCKET_MAKER_COMMAND,
+    async () => (await import('../run/up/lan/socket-maker.ts')).runSocketMaker(),
+  ],
+  [
+    TEST_CLUSTER_COMMAND,
+    async () => (await import('../run/test-cluster-child.ts')).runTestClusterChild(),
+  ],
+])
 
 /**
  * Runs `keelson` with these arguments and resolves with its exit code. Commands are imported
@@ -24,19 +45,16 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
     // The server parses its flags as etcd does.
     return (await import('./commands/server.ts')).runServer(args.slice(1))
   }
-  if (first === CONTROL_PLANE_COMMAND) {
-    return (await import('../run/control-plane/child.ts')).runControlPlaneChild()
-  }
-  if (first === TEST_CLUSTER_COMMAND) {
-    return (await import('../run/test-cluster-child.ts')).runTestClusterChild()
+  const child = CHILDREN.get(first)
+  if (child !== undefined) {
+    if (process.send !== undefined) return child()
+    console.error(`keelson: only Keelson itself starts ${first}; see keelson --help`)
+    return EXIT_USAGE
   }
   if (first === KUBE_APISERVER_COMMAND) {
     return (await import('./commands/envtest.ts')).runKubeApiserver(args.slice(1))
   }
   if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
-  if (first === BACKUP_JOB_COMMAND)
-    return (await import('../run/backups/job-child.ts')).runJobChild()
-  if (first === CONSOLE_COMMAND) return (await import('../run/console/child.ts')).runConsoleChild()
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])
   }
@@ -50,7 +68,6 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'join' || first === 'init') {
     return (await import('./commands/join.ts')).runJoinCommand(args)
   }
-  if (first === NODE_COMMAND) return (await import('../run/machine/joined-node.ts')).runNodeChild()
   if (first === STOP_COMMAND) return (await import('../run/agent/shutdown.ts')).endPodsAtShutdown()
   if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
   if (first === 'chaos')

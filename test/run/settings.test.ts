@@ -5,16 +5,11 @@ import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
 import { withSettings } from '../../src/cli/flags/setting-options.ts'
 import { buildProgram } from '../../src/cli/program.ts'
 import { parseVariables } from '../../src/run/machine/life/service-environment.ts'
-import {
-  checkServerFlags,
-  memberSetup,
-  mergeServerFlags,
-  serverFlagsOf,
-} from '../../src/run/machine/member-flags.ts'
+import { checkMemberHere, memberGivenOf, memberSetup } from '../../src/run/machine/member-flags.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../src/run/settings/control-plane.ts'
 import { INIT_SETTINGS } from '../../src/run/settings/machine.ts'
 import { OBJECT_SERVE_SETTINGS } from '../../src/run/settings/object-serve.ts'
-import { readSettings, type Settings, type Table } from '../../src/run/settings/setting.ts'
+import { givenBy, readSettings, type Settings, type Table } from '../../src/run/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 import { controlPlaneFlags } from '../../src/run/up/member-flags.ts'
 
@@ -68,9 +63,9 @@ t.test('a flag of up reaches its members', async (t) => {
 
 t.test('a flag of init reaches its member, with paths from the working directory', async (t) => {
   const line = '--tls-san new --backup-to b --oidc-ca-file ca --server-flag=--snapshot-count=7'
-  const given = serverFlagsOf(await parse(INIT_SETTINGS, `${line} --keep-history 6h`))
-  const serverFlags = await mergeServerFlags(['--tls-san=old', '--pre-vote=false'], given)
-  const record = { name: 'a', ip: '192.0.2.1', serverFlags, peers: [], isLearner: false }
+  const chosen = await memberGivenOf(await parse(INIT_SETTINGS, `${line} --keep-history 6h`))
+  const given = { ...givenBy(['--tls-san=old', '--pre-vote=false']), ...chosen }
+  const record = { name: 'a', ip: '192.0.2.1', given, peers: [], isLearner: false }
   t.has((await memberSetup('/machine', record)).flags, {
     tlsSan: ['new'],
     backupTo: resolve('b'),
@@ -85,15 +80,18 @@ t.test('a flag of init reaches its member, with paths from the working directory
 t.test('flags of init with which no member starts are refused before they are kept', async (t) => {
   const dir = t.testdir()
   const check = (...serverFlags: string[]) =>
-    checkServerFlags(
+    checkMemberHere(
       dir,
-      { name: 'a', ip: '192.0.2.1', serverFlags, peers: [], isLearner: false },
+      { name: 'a', ip: '192.0.2.1', given: givenBy(serverFlags), peers: [], isLearner: false },
       'here',
     )
   await t.resolves(check('--tls-san=a', '--backup-schedule='))
   await t.rejects(check('--service-node-port-range=2-1'), /not a port range/)
   await t.rejects(check('--backup-to=', '--backup-keep=5'), /--backup-to/)
   await t.rejects(check('--encryption-provider-config=none.yaml'), /none\.yaml/)
+  const read = async (flag: string) => memberGivenOf(await parse(INIT_SETTINGS, flag))
+  await t.rejects(read('--server-flag=--client-cert-auth=false'), /cannot set/)
+  await t.rejects(read('--server-flag=--no-such=1'), /unknown option/)
 })
 
 void t.test("the service's variables are read as systemd reads them", async (t) => {

@@ -86,6 +86,6 @@ t.test('SIGKILL to the cluster fails its calls, and leaves nothing', async (t) =
   const rest = `process.kill(cluster.pid, 'SIGKILL'); await cluster.leader()`
   const { program, leavesNothing } = await startTest(t, rest)
   await program.exited
-  t.match(program.stderr, /the cluster's process has ended: SIGKILL/)
+  t.match(program.stderr, /the cluster's process has ended: killed by SIGKILL/)
   await leavesNothing()
 })

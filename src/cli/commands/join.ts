@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError } from 'commander'
 import { errorText, UsageError } from '../../base/index.ts'
 import { splitToken } from '../../kube/api/objects/bootstrap-token.ts'
 import { CONFIG_FILE } from '../../run/machine/machine.ts'
-import type { Prepared } from '../../run/machine/run-join.ts'
+import type { Prepared } from '../../run/machine/prepare.ts'
 import {
   CONFIG_KEYS,
   INIT_SETTINGS,
@@ -38,8 +38,10 @@ export function initCommand(): Command {
       const file = line.config ?? CONFIG_FILE
       throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
     }
-    const { prepareInit } = await import('../../run/machine/run-join.ts')
-    await launch('init', line, () => prepareInit(readSettings(INIT_SETTINGS, given)))
+    const { prepareInit } = await import('../../run/machine/init.ts')
+    await launch('init', line, (typed) =>
+      prepareInit({ ...readSettings(INIT_SETTINGS, given), typed }),
+    )
   })
 }
 
@@ -54,8 +56,8 @@ export function joinCommand(): Command {
     const line = { ...parsed, given: { ...parsed.given, ...(url && { server: [url] }) } }
     const flags = readSettings(JOIN_SETTINGS, await withConfig(line, line.given))
     const server = checkJoin(flags)
-    const { prepareJoin } = await import('../../run/machine/run-join.ts')
-    await launch('join', line, () => prepareJoin(server, flags))
+    const { prepareJoin } = await import('../../run/machine/join.ts')
+    await launch('join', line, (typed) => prepareJoin(server, { ...flags, typed }))
   })
 }
 
@@ -88,13 +90,14 @@ async function withConfig({ config, install }: MachineSettings, given: Given): P
 async function launch(
   command: 'init' | 'join',
   { install: isInstall, config, output, given }: MachineSettings,
-  prepare: () => Promise<Prepared>,
+  prepareWith: (typed: readonly string[]) => Promise<Prepared>,
 ): Promise<void> {
   if (!isInstall) {
-    const { runMachine } = await import('../../run/machine/run-join.ts')
-    return runMachine(await prepare())
+    const { runMachine } = await import('../../run/machine/run-machine.ts')
+    return runMachine(await prepareWith([]))
   }
   const { install } = await import('../../run/machine/life/install.ts')
+  const prepare = (): Promise<Prepared> => prepareWith(Object.keys(given))
   const done = await install({ command, config, given, prepare, tell: console.error })
   if (output === 'json') return console.log(JSON.stringify(done))
   console.log(`the node ${done.node} is ready`)

@@ -31,18 +31,10 @@ export interface Jobs {
     readonly location: Location
     readonly now: Origin
     readonly verified: string | undefined
-  }) => Survey
-  readonly take: (input: BackupOrder & { readonly location: Location }) => Survey
+  }) => Promise<Survey>
+  readonly take: (input: BackupOrder & { readonly location: Location }) => Promise<Survey>
   /** The result is the number of volumes that were saved. */
-  readonly volumes: (input: VolumesOrder) => number
-  readonly inspect: (input: { readonly file: string }) => BackupContents
-  readonly restore: (input: RestoreOptions) => { readonly revision: number }
+  readonly volumes: (input: VolumesOrder) => Promise<number>
+  readonly inspect: (input: { readonly file: string }) => Promise<BackupContents>
+  readonly restore: (input: RestoreOptions) => Promise<{ readonly revision: number }>
 }
-
-/** A message to the child: first its job, and perhaps `stop`. */
-export type Order =
-  | { [Type in keyof Jobs]: { type: Type; input: Parameters<Jobs[Type]>[0] } }[keyof Jobs]
-  | { readonly type: 'stop' }
-
-/** The child's only message. */
-export type Outcome = { readonly result: unknown } | { readonly failure: string }

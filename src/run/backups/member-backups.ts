@@ -26,7 +26,7 @@ import { BackgroundVolumes } from './volumes/background.ts'
 const RECORD = 'last-backup.json'
 
 /** The scheduled backups of one member. */
-interface MemberBackups {
+export interface MemberBackups {
   readonly figures: () => BackupFigures
   close(): Promise<void>
 }

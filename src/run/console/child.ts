@@ -17,7 +17,7 @@ const OWNER = { name: 'admin', groups: ['system:masters'], days: 1 }
 
 /** The child process of a member that serves its console. */
 export function runConsoleChild(): Promise<number> {
-  return runChild(start, 'see keelson console --help')
+  return runChild(start)
 }
 
 async function start(

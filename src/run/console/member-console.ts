@@ -1,7 +1,7 @@
 import type { Log } from '../../base/index.ts'
 import { ApiListener } from '../../kube/control-plane/listener.ts'
 import { close, type Component } from '../supervisor/index.ts'
-import { superviseChild } from '../supervisor/supervise.ts'
+import { superviseChild } from '../supervisor/member-child.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { browserTls } from '../member/server-tls.ts'
 import { CONSOLE_COMMAND, type ConsoleSetup } from './setup.ts'

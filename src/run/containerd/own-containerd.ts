@@ -61,10 +61,10 @@ export function snapshotterIn(dir: string): string | undefined {
 }
 
 /**
- * Keeps containerd running until the signal aborts or this process ends, and resolves once it
- * answers. Containers outlive it.
+ * Keeps containerd running until the signal aborts or this process ends. Containers outlive it.
+ * Nothing waits for its exit, since its successor waits for the lock of its database.
  */
-export async function startContainerd(
+export function keepContainerd(
   dir: string,
   { httpsProxy, proxyBypass = [] }: Partial<RuntimeSettings>,
   world: { readonly log: Log; readonly signal: AbortSignal },
@@ -76,14 +76,19 @@ export async function startContainerd(
   const run = async (): Promise<string> => {
     const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), '--log-level=warn']
     const child = spawn('setpriv', args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
-    const stop = (): boolean => child.kill()
-    world.signal.addEventListener('abort', stop)
-    const [code, signal] = await once(child, 'exit')
-    world.signal.removeEventListener('abort', stop)
-    return `${signal ?? code}`
+    try {
+      const [code, signal] = await once(child, 'exit', { signal: world.signal })
+      return `${signal ?? code}`
+    } finally {
+      child.kill()
+    }
   }
-  void keepRunning({ name: 'containerd', run }, world)
-  while (!(await isAnswering(OWN_SOCKET))) await sleep(realClock, POLL_MS, world.signal)
+  return keepRunning({ name: 'containerd', run }, world)
+}
+
+/** Resolves once the machine's own containerd answers, and rejects when the signal aborts. */
+export async function awaitContainerd(signal: AbortSignal): Promise<void> {
+  while (!(await isAnswering(OWN_SOCKET))) await sleep(realClock, POLL_MS, signal)
 }
 
 /** Whether a runtime serves CRI at this socket. */

@@ -17,7 +17,7 @@ import { controlPlaneOptions } from './options.ts'
 /** The child process of a member that runs its control plane. */
 export function runControlPlaneChild(): Promise<number> {
   tuneEngineForObjects()
-  return runChild(start, 'see keelson object serve --help')
+  return runChild(start)
 }
 
 function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Promise<ControlPlane> {

@@ -87,7 +87,7 @@ async function checkForMachine(
 async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding[]> {
   const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
   const flags = { ...given, ...node }
-  const ranges = member ? rangesOf(member.serverFlags) : { pods: flags.clusterCidr, services: '' }
+  const ranges = member ? rangesOf(member.given) : { pods: flags.clusterCidr, services: '' }
   const hostRuntime = existsSync(join(dir, FILES.containerd)) ? undefined : flags.runtimeEndpoint
   const [host, networks, reach] = await Promise.all([
     checkHost({ dir, isMember: member !== undefined, podCidr: ranges.pods, hostRuntime, flags }),

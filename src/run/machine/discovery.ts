@@ -11,12 +11,37 @@ import { realClock } from '../../os/index.ts'
 const CALL_MS = 20_000
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
+/** A verified API server, and the bootstrap token for it. */
+export interface Invitation {
+  readonly url: string
+  readonly ca: string
+  readonly token: string
+}
+
 /** A client for the few calls of a command, which gives up sooner than a component's. */
 export function commandClient(access: ApiAccess): KubeClient {
   const transport = httpTransport(access)
   return new KubeClient(
     new ApiClient({ transport, clock: realClock, name: 'keelson', callMs: CALL_MS }),
   )
+}
+
+/** Runs requests with a bootstrap token, and explains the server's refusal of it. */
+export async function withToken<Result>(
+  { url, ca, token }: Invitation,
+  use: (access: ApiAccess) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await use({
+      url,
+      ca,
+      credentials: { get: async () => ({ authorization: `Bearer ${token}` }) },
+    })
+  } catch (cause) {
+    if (!hasStatus(cause, 401)) throw cause
+    const problem = `the token ${token.slice(0, 6)} has expired, was deleted, or is mistyped`
+    throw new Error(`${problem}; make another with keelson token create`, { cause })
+  }
 }
 
 /** kubeadm's hash of a CA: that of its public key, which stays if the CA is signed again. */

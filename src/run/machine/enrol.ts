@@ -7,7 +7,7 @@ import type { ApiAccess } from '../../kube/client/access.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
 import { realClock, realRandom, replaceFile } from '../../os/index.ts'
 import { kubeLog } from '../control-plane/remote-world.ts'
-import { commandClient } from './discovery.ts'
+import { commandClient, withToken, type Invitation } from './discovery.ts'
 import type { Machine } from './machine.ts'
 import { FILES, writePair } from './machine-dir.ts'
 import { requestCertificate, SigningRefusal } from './signing-request.ts'
@@ -15,33 +15,8 @@ import { requestCertificate, SigningRefusal } from './signing-request.ts'
 /** Long enough for the controllers to move to another member, or for an approval by hand. */
 const APPROVAL_MS = 300_000
 
-/** A verified API server, and the bootstrap token for it. */
-export interface Invitation {
-  readonly url: string
-  readonly ca: string
-  readonly token: string
-}
-
 interface Newcomer extends Pick<Machine, 'dir' | 'name' | 'ip'> {
   readonly flags?: Pick<Machine['flags'], 'cloudProvider'>
-}
-
-/** Runs requests with a bootstrap token, and explains the server's refusal of it. */
-export async function withToken<Result>(
-  { url, ca, token }: Invitation,
-  use: (access: ApiAccess) => Promise<Result>,
-): Promise<Result> {
-  try {
-    return await use({
-      url,
-      ca,
-      credentials: { get: async () => ({ authorization: `Bearer ${token}` }) },
-    })
-  } catch (cause) {
-    if (!hasStatus(cause, 401)) throw cause
-    const problem = `the token ${token.slice(0, 6)} has expired, was deleted, or is mistyped`
-    throw new Error(`${problem}; make another with keelson token create`, { cause })
-  }
 }
 
 /** Trades the token for the node's client certificate, keeps that, and claims the node's name. */

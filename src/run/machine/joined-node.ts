@@ -1,8 +1,7 @@
+// The child process of a machine that runs its node, renews its certificates and follows its
+// cluster.
 import { X509Certificate } from 'node:crypto'
-import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorText } from '../../base/index.ts'
 import {
   BACKDATE_MS,
   NODE_USER_PREFIX,
@@ -10,49 +9,61 @@ import {
 } from '../../kube/api/objects/signing-requests.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
+import { serveParent, tellParent } from '../../os/index.ts'
 import { failoverWorld } from '../agent/api-servers.ts'
 import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
-import { startContainerd } from '../containerd/own-containerd.ts'
+import { awaitContainerd } from '../containerd/own-containerd.ts'
 import { RotationFollower } from './certificates/follower.ts'
 import type { Machine } from './machine.ts'
-import { FILES, readCa, readMemberRecord, readPair, writePair } from './machine-dir.ts'
-import { expiryOf, keepCertificate } from './renewal.ts'
+import { FILES, readCa, readPair, writePair } from './machine-dir.ts'
+import { expiryOf, keepCertificate, type Renewable } from './renewal.ts'
+import { followSettings } from './settings/follower.ts'
 
-/** What a member sends to the process of its node. */
-export interface NodeOrder {
-  readonly machine: Machine
-  readonly url: string
+/** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
+export interface AgentCalls {
+  /** `url` is the API server that the node asks first. Resolves after SIGINT or SIGTERM. */
+  run(order: { readonly machine: Machine; readonly url: string }): Promise<void>
 }
 
-/** Runs the node of a machine that has joined, and renews its certificates. */
-export async function runJoinedNode({ machine, url }: NodeOrder): Promise<void> {
+/** The main function of the child process. It ends with the machine, and the pods keep running. */
+export function runNodeChild(): Promise<never> {
+  const exit = (): never => process.exit()
+  const calls: AgentCalls = { run: ({ machine, url }) => runJoinedNode(machine, url) }
+  return serveParent(calls, { onStop: exit, onOrphaned: exit })
+}
+
+async function runJoinedNode(machine: Machine, url: string): Promise<void> {
   const { dir, name, ip, flags } = machine
   const ca = await readCa(dir)
   const file = join(dir, FILES.client)
   const stored = await readPair(file)
   if (ca === undefined || stored === undefined) throw new Error(`${dir} has no certificates`)
   let client = stored
-  const rotation = new RotationFollower(machine, await readMemberRecord(dir), ca)
+  const rotation = new RotationFollower(machine, ca)
   const credentials = { get: async () => ({ ...client, ca: rotation.ca }) }
   const world = failoverWorld({ url, ca, credentials }, flags.rootDir)
-  void keepCertificate(world, {
-    file,
-    current: client,
-    obtain: () => obtain(world, machine, []),
-    use: (pair) => (client = pair),
-    rotation,
-  })
-  const serving = await keepServing(world, machine, rotation)
-  void rotation.run(world)
-  if (machine.containerdDir !== undefined) {
-    await startContainerd(machine.containerdDir, flags, world).catch((error: unknown) => {
-      if (!world.signal.aborted) throw error
-    })
+  const serving = await servingCertificate(world, machine, rotation)
+  const run = async (): Promise<void> => {
+    const hasOwnRuntime = machine.containerdDir !== undefined
+    if (hasOwnRuntime) await awaitContainerd(world.signal)
+    const { podTokens } = rotation
+    const { onCertificate } = serving
+    await runNode(world, { flags, name, ip, hasOwnRuntime, podTokens, tls: { ca }, onCertificate })
   }
-  const hasOwnRuntime = machine.containerdDir !== undefined
-  const { podTokens } = rotation
-  await runNode(world, { flags, name, ip, hasOwnRuntime, podTokens, tls: { ca }, ...serving })
+  await Promise.all([
+    keepCertificate(world, {
+      file,
+      current: client,
+      obtain: () => obtain(world, machine, []),
+      use: (pair) => (client = pair),
+      rotation,
+    }),
+    keepCertificate(world, serving),
+    rotation.run(world),
+    followSettings(world, machine, rotation, tellParent),
+    run(),
+  ])
 }
 
 /** Issues the client certificate of a member's node, unless it has a valid one. */
@@ -63,30 +74,12 @@ export async function ensureOwnCertificate(machine: Machine): Promise<void> {
   await writePair(file, await issue(machine, []))
 }
 
-/** The child process of a member that runs its node. It ends with the member. */
-export async function runNodeChild(): Promise<number> {
-  if (process.send === undefined) {
-    console.error('keelson: only keelson init and keelson join start this command')
-    return 2
-  }
-  process.once('disconnect', () => process.exit())
-  const ordered = once(process, 'message')
-  // A message that arrives before there is a listener would be lost.
-  process.send('ready', undefined, undefined, (error) => error && process.exit(1))
-  const [order] = (await ordered) as [NodeOrder]
-  await runJoinedNode(order).catch((error: unknown) => {
-    console.error(`keelson: ${errorText(error)}`)
-    process.exit(1)
-  })
-  return 0
-}
-
 /** The node runs without a serving certificate while that waits for approval, as a kubelet does. */
-async function keepServing(
+async function servingCertificate(
   world: ClientWorld,
   machine: Machine,
   rotation: RotationFollower,
-): Promise<Pick<NodeSetup, 'onCertificate'>> {
+): Promise<Renewable & Required<Pick<NodeSetup, 'onCertificate'>>> {
   const file = join(machine.dir, FILES.serving)
   const stored = await readPair(file)
   let current = stored && new X509Certificate(stored.cert).checkIP(machine.ip) ? stored : undefined
@@ -95,7 +88,7 @@ async function keepServing(
     listener?.({ ...(current && rotation.withBridge(current)), ca: rotation.ca })
   }
   rotation.onChange(announce)
-  void keepCertificate(world, {
+  return {
     file,
     current,
     obtain: () => obtain(world, machine, [machine.name, machine.ip]),
@@ -104,8 +97,6 @@ async function keepServing(
       announce()
     },
     rotation,
-  })
-  return {
     onCertificate: (given) => {
       listener = given
       announce()
@@ -119,7 +110,7 @@ async function obtain(
   machine: Machine,
   hosts: readonly string[],
 ): Promise<KeyPair> {
-  if (existsSync(join(machine.dir, FILES.member))) return issue(machine, hosts)
+  if (machine.member !== undefined) return issue(machine, hosts)
   const { requestCertificate } = await import('./signing-request.ts')
   return requestCertificate(world, machine.name, hosts)
 }

@@ -1,12 +1,19 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { Secret } from '../../kube/api/generated/core.ts'
+import { hasStatus } from '../../kube/client/kube-client.ts'
 import { makeFolder, replaceFile } from '../../os/index.ts'
+import { flagsOf } from '../settings/setting.ts'
 import { seal, unseal } from './certificates/sealing.ts'
-import { FILES, type MemberRecord } from './machine-dir.ts'
+import { commandClient, withToken, type Invitation } from './discovery.ts'
+import { FILES } from './machine-dir.ts'
+import type { MemberRecord } from './machine.ts'
 
 /** What a new member gets from the member that made its token. */
-export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'serverFlags' | 'apiAddress'> {
+export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'apiAddress'> {
+  /** The member's settings, in the form that all releases read. */
+  readonly serverFlags: readonly string[]
   /** The content of the keys directory in base64, by relative path. */
   readonly files: Readonly<Record<string, string>>
 }
@@ -22,7 +29,7 @@ export function bundleSecretName(id: string): {
 /** Reads the bundle of the member in `dir`. */
 export async function packBundle(
   dir: string,
-  { ip, serverFlags, apiAddress }: MemberRecord,
+  { ip, given, apiAddress }: MemberRecord,
 ): Promise<KeyBundle> {
   const root = join(dir, FILES.keys)
   const files: Record<string, string> = {}
@@ -30,7 +37,23 @@ export async function packBundle(
     const file = join(root, path)
     if ((await stat(file)).isFile()) files[path] = await readFile(file, 'base64')
   }
-  return { ip, serverFlags, apiAddress, files }
+  return { ip, serverFlags: flagsOf(given), apiAddress, files }
+}
+
+/** Fetches and decrypts the keys that were stored with a control-plane token. */
+export async function fetchBundle(invitation: Invitation, key: string): Promise<KeyBundle> {
+  const id = invitation.token.slice(0, 6)
+  const secret = await withToken(invitation, (access) =>
+    commandClient(access)
+      .get(Secret, bundleSecretName(id))
+      .catch((error: unknown) => {
+        if (!hasStatus(error, 403)) throw error
+      }),
+  )
+  const sealed = secret?.data?.['keys']
+  if (sealed !== undefined) return openBundle(sealed, key)
+  const advice = 'make one with keelson token create --control-plane'
+  throw new Error(`the token ${id} lets a machine join only as a node; ${advice}`)
 }
 
 /** Writes the keys directory of a new member. */
@@ -49,7 +72,7 @@ export function sealBundle(bundle: KeyBundle): { readonly sealed: string; readon
 }
 
 /** Throws if the key is wrong, or if the bundle was changed. */
-export function openBundle(sealed: string, key: string): KeyBundle {
+function openBundle(sealed: string, key: string): KeyBundle {
   try {
     return unseal(sealed, Buffer.from(key, 'hex')) as KeyBundle
   } catch (cause) {

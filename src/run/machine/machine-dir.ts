@@ -9,7 +9,9 @@ import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
 import { anchorsIn } from '../../rpc/index.ts'
 import { ISSUED_USERS_FILE } from '../control-plane/issued-users.ts'
 import type { NodeSettings } from '../settings/node.ts'
-import { MEMBER_FILES, type Machine } from './machine.ts'
+import { flagsOf, givenBy } from '../settings/setting.ts'
+import { MEMBER_FILES, type Machine, type MemberRecord } from './machine.ts'
+import type { KnownSettings } from './settings/values.ts'
 
 /** The names in a machine's data directory. A `.pem` file holds a certificate and its key. */
 export const FILES = {
@@ -31,19 +33,8 @@ export const FILES = {
   ...MEMBER_FILES,
 } as const
 
-/** What a machine that is a member needs to start it again. */
-export interface MemberRecord {
-  readonly name: string
-  readonly ip: string
-  /** The flags of `keelson server` that the operator has chosen, here or on an earlier member. */
-  readonly serverFlags: readonly string[]
-  /** The members that this one joined. The first machine has none. */
-  readonly peers: readonly { readonly name: string; readonly ip: string }[]
-  /** The virtual IP of the API, if the cluster has one. */
-  readonly apiAddress?: string | undefined
-  /** Whether it still has to be promoted. */
-  readonly isLearner: boolean
-}
+/** A member in its file, which keeps the form that all releases read, for a rollback. */
+type StoredMember = Omit<MemberRecord, 'given'> & { readonly serverFlags: readonly string[] }
 
 /** Where a machine's node keeps things, so that other commands need none of its flags. */
 export interface NodeRecord extends Pick<
@@ -51,6 +42,8 @@ export interface NodeRecord extends Pick<
   'rootDir' | 'podLogsDir' | 'cniConfDir' | 'runtimeEndpoint' | 'clusterCidr' | 'clusterDns'
 > {
   readonly name: string
+  /** Missing before 0.4.0, and after a rollback. */
+  readonly settings?: KnownSettings
 }
 
 /**
@@ -75,13 +68,11 @@ async function lockDir(dir: string): Promise<() => Promise<unknown>> {
 }
 
 /** Undefined if the machine is no member. */
-export async function readMemberRecord(dir: string): Promise<MemberRecord | undefined> {
-  return parseFile(join(dir, FILES.member), (text) => JSON.parse(text) as MemberRecord)
-}
-
-/** Replaces the record durably. */
-export function writeMemberRecord(dir: string, record: MemberRecord): Promise<void> {
-  return replaceFile(join(dir, FILES.member), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
+export function readMemberRecord(dir: string): Promise<MemberRecord | undefined> {
+  return parseFile(join(dir, FILES.member), (text) => {
+    const { serverFlags, ...member } = JSON.parse(text) as StoredMember
+    return { ...member, given: givenBy(serverFlags) }
+  })
 }
 
 /** Undefined if the machine has not started since Keelson 0.2. */
@@ -89,11 +80,19 @@ export function readNodeRecord(dir: string): Promise<NodeRecord | undefined> {
   return parseFile(join(dir, FILES.node), (text) => JSON.parse(text) as NodeRecord)
 }
 
-/** Replaces the record durably. */
-export function writeNodeRecord({ dir, name, flags }: Machine): Promise<void> {
+/** Stores a machine durably. Its member goes last, since that file makes the machine a member. */
+export async function writeMachine({ dir, name, flags, member, settings }: Machine): Promise<void> {
   const { rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns } = flags
-  const record = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
-  return replaceFile(join(dir, FILES.node), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
+  const node = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
+  await writeJson(join(dir, FILES.node), { ...node, settings } satisfies NodeRecord)
+  if (member === undefined) return
+  const { given, ...others } = member
+  const stored: StoredMember = { ...others, serverFlags: flagsOf(given) }
+  await writeJson(join(dir, FILES.member), stored)
+}
+
+function writeJson(file: string, value: object): Promise<void> {
+  return replaceFile(file, Buffer.from(`${JSON.stringify(value, null, 2)}\n`))
 }
 
 /** The cluster's CA as PEM, or both of a rotation. Undefined if the machine has not joined. */

@@ -1,22 +1,45 @@
 import { endpointUrl } from '../../base/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { RuntimeSettings } from '../settings/runtime.ts'
+import type { Given } from '../settings/setting.ts'
+import type { KnownSettings } from './settings/values.ts'
 
-/** The internal `keelson` command with which a member starts the node of its machine. */
+/** The internal `keelson` command with which a machine starts the agent of its node. */
 export const NODE_COMMAND = '__node'
 /** The internal `keelson` command that systemd runs before it stops the service. */
 export const STOP_COMMAND = '__stop'
 
-/** A machine that is, or is about to be, a node of a cluster. */
+/** The one record of a machine that is, or is about to be, a node of a cluster. */
 export interface Machine {
   /** The data directory, as an absolute path. */
   readonly dir: string
   readonly name: string
   readonly ip: string
+  /** The settings in force. `flags.given` has only the machine's own. */
   readonly flags: NodeSettings & RuntimeSettings
   /** The folder of the machine's own containerd. Undefined if it uses the host's. */
   readonly containerdDir: string | undefined
+  /** Undefined if the machine is only a node. */
+  readonly member: MemberRecord | undefined
+  readonly settings: KnownSettings
 }
+
+/** What a machine that is a member needs to start it again. */
+export interface MemberRecord {
+  readonly name: string
+  readonly ip: string
+  /** The settings of `keelson server` that were chosen here, on an earlier member or for all. */
+  readonly given: Given
+  /** The members that this one joined. The first machine has none. */
+  readonly peers: readonly { readonly name: string; readonly ip: string }[]
+  /** The virtual IP of the API, if the cluster has one. */
+  readonly apiAddress?: string | undefined
+  /** Whether it still has to be promoted. */
+  readonly isLearner: boolean
+}
+
+/** A machine that runs a member. */
+export type MemberMachine = Machine & { readonly member: MemberRecord }
 
 /** The default of `--data-dir`. */
 export const MACHINE_DIR = '/var/lib/keelson/machine'

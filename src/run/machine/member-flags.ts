@@ -1,114 +1,95 @@
+// The settings of `keelson server` with which a machine runs its member.
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
-import { historyFlags, retentionFlag } from '../settings/history.ts'
+import { historyGiven } from '../settings/history.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
-import { argumentsOf, readSettings, type Given } from '../settings/setting.ts'
-import { serviceVariables } from './life/service-environment.ts'
-import { FILES, type MemberRecord } from './machine-dir.ts'
-import { urlOf } from './machine.ts'
-import { RANGE_FLAGS, type Ranges } from './ranges.ts'
+import { absoluteTexts, givenBy, joinGiven, readSettings, type Given } from '../settings/setting.ts'
+import { FILES } from './machine-dir.ts'
+import { urlOf, type MemberRecord } from './machine.ts'
+import { givenRanges, type Ranges } from './ranges.ts'
 
 /** An operator may override these. Learners that failed joins left must not block later ones. */
-const DEFAULTS = [...historyFlags(), '--max-learners=8']
+const DEFAULTS: Given = { ...historyGiven(), 'max-learners': ['8'] }
 
 /** For a member whose operator has chosen no place for backups. The keys lie next door anyway. */
-const DAILY_BACKUPS = [
-  `--backup-to=${FILES.backups}`,
-  '--backup-schedule=24h',
-  '--backup-keep=7',
-  '--backup-keys',
-]
-
-/** The flags of `keelson server` that the command line of `init` or `join` sets. */
-export function serverFlagsOf({ given, serverFlag = [] }: MachineSettings): readonly string[] {
-  const history = (given['keep-history'] ?? []).map(retentionFlag)
-  return [...argumentsOf(MEMBER_MACHINE_SETTINGS, given), ...history, ...serverFlag]
+const DAILY_BACKUPS: Given = {
+  'backup-to': [FILES.backups],
+  'backup-schedule': ['24h'],
+  'backup-keep': ['7'],
+  'backup-keys': ['true'],
 }
 
 /**
- * Adds flags to earlier ones, and replaces those of the same name. Rejects for a reserved or an
- * invalid flag, which must not be remembered.
+ * The settings of `keelson server` in a command line of `init` or `join`. Rejects for a reserved or
+ * an invalid one, which must not be remembered.
  */
-export async function mergeServerFlags(
-  earlier: readonly string[],
-  given: readonly string[],
-): Promise<readonly string[]> {
-  const blank = { name: '', ip: '', serverFlags: [], peers: [], isLearner: false }
+export async function memberGivenOf({ given, serverFlag = [] }: MachineSettings): Promise<Given> {
+  const history = given['keep-history']
+  const chosen = joinGiven(
+    absoluteTexts(MEMBER_MACHINE_SETTINGS, given),
+    history === undefined ? {} : { 'auto-compaction-retention': history },
+    givenBy(serverFlag),
+  )
+  const blank = { name: '', ip: '', given: {}, peers: [], isLearner: false }
   // With a config file, the member would ignore all of its flags.
   const reserved = [...Object.keys(ownFlags('', blank)), 'config-file']
-  const taken = given.map(nameOf).find((name) => reserved.includes(name))
+  const taken = Object.keys(chosen).find((name) => reserved.includes(name))
   if (taken !== undefined) {
     throw new UsageError(`--server-flag cannot set --${taken}, which Keelson chooses`)
   }
-  const unknown = given.map(nameOf).find((name) => !SERVER_NAMES.includes(name))
+  const unknown = Object.keys(chosen).find((name) => !SERVER_NAMES.includes(name))
   if (unknown !== undefined) throw new UsageError(`--server-flag: unknown option '--${unknown}'`)
-  await checkChoices((await readServerSetup(givenBy(given), {})).flags)
-  return [...earlier.filter((flag) => !given.map(nameOf).includes(nameOf(flag))), ...given]
+  await checkChoices((await readServerSetup(chosen, {})).flags)
+  return chosen
 }
 
 /**
- * Rejects for flags or files with which the member would not start, before they are remembered.
- * `backups` says in whose environment the place of backups must be usable, if in any.
+ * Rejects for settings or files with which the member would not start, before they are remembered.
+ * The place of backups must be usable with the variables in `backups`, `here`, or not at all.
  */
-export async function checkServerFlags(
+export async function checkMemberHere(
   dir: string,
   record: MemberRecord,
-  backups: 'here' | 'service' | 'unchecked',
+  backups: NodeJS.ProcessEnv | 'here' | false,
 ): Promise<void> {
-  const variables = backups === 'service' ? await serviceVariables() : undefined
-  const { checkSettings } = await import('../member/run-member.ts')
+  const variables = typeof backups === 'object' ? backups : undefined
+  const { checkSettings } = await import('../member/check-settings.ts')
   const cwd = process.cwd()
   // The member runs there, so a relative path starts there.
   process.chdir(dir)
   try {
-    const { flags } = await memberSetup(dir, record, [], variables)
-    const planned = await checkSettings(flags)
-    if (backups !== 'unchecked') await planned?.check(variables)
-    await checkRangesAndFiles(flags)
+    const checked = await checkSettings((await memberSetup(dir, record, {}, variables)).flags)
+    if (backups !== false) await checked.backups?.check(variables)
+    await checkRangesAndFiles(checked.flags)
   } finally {
     process.chdir(cwd)
   }
 }
 
-/** The settings of the member in `dir`. An operator's flags replace the `defaults`. */
+/** The settings of the member in `dir`. An operator's replace the `defaults`. */
 export function memberSetup(
   dir: string,
   record: MemberRecord,
-  defaults: readonly string[] = [],
+  defaults: Given = {},
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<ServerSetup> {
-  const own = Object.entries(ownFlags(dir, record)).map(([name, value]) => `--${name}=${value}`)
-  const chosen = givenBy(record.serverFlags)
-  const hasPlace = 'backup-to' in chosen || Boolean(env['ETCD_BACKUP_TO'])
-  const isChosen = hasPlace || chosen['backup-schedule']?.at(-1) === ''
-  const backups = isChosen ? [] : DAILY_BACKUPS
-  const { ip, apiAddress } = record
+  const { ip, apiAddress, given } = record
+  const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
+  const hasPlace = 'backup-to' in given || Boolean(env['ETCD_BACKUP_TO'])
+  const backups = hasPlace || given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
   // The API server of such a member listens on all addresses, so it must be told its own.
-  const advertised = apiAddress === undefined ? [] : [`--advertise-object-address=${ip}`]
-  const names = apiAddress === undefined ? [] : [`--tls-san=${apiAddress},${ip}`]
-  const usual = [...DEFAULTS, ...defaults, ...backups, ...advertised]
-  return readServerSetup(givenBy([...usual, ...record.serverFlags, ...names, ...own]), env)
+  const advertised = apiAddress === undefined ? {} : { 'advertise-object-address': [ip] }
+  const names = apiAddress === undefined ? {} : { 'tls-san': [`${apiAddress},${ip}`] }
+  const all = joinGiven(DEFAULTS, defaults, backups, advertised, given, names, ...own)
+  return readServerSetup(all, env)
 }
 
-/** The ranges that these flags of a member name. */
-export function givenRanges(serverFlags: readonly string[]): Partial<Ranges> {
-  const given = givenBy(serverFlags)
-  const pods = given[RANGE_FLAGS.pods]?.at(-1)
-  const services = given[RANGE_FLAGS.services]?.at(-1)
-  return { ...(pods !== undefined && { pods }), ...(services !== undefined && { services }) }
-}
-
-/** The ranges of a member with these flags. Keelson 0.2 left the defaults out. */
-export function rangesOf(serverFlags: readonly string[]): Ranges {
+/** The ranges of a member with these settings. Keelson 0.2 left the defaults out. */
+export function rangesOf(given: Given): Ranges {
   const { clusterCidr, serviceClusterIpRange } = readSettings(MEMBER_MACHINE_SETTINGS)
-  return { pods: clusterCidr, services: serviceClusterIpRange, ...givenRanges(serverFlags) }
-}
-
-/** The flags that set these ranges. */
-export function rangeFlags({ pods, services }: Ranges): readonly string[] {
-  return [`--${RANGE_FLAGS.pods}=${pods}`, `--${RANGE_FLAGS.services}=${services}`]
+  return { pods: clusterCidr, services: serviceClusterIpRange, ...givenRanges(given) }
 }
 
 /** Both ports of the store admit only certificates of the store's CA, which signs nothing else. */
@@ -140,15 +121,4 @@ function ownFlags(dir: string, record: MemberRecord): Record<string, string> {
     'listen-object-urls': urlOf(apiAddress === undefined ? ip : '0.0.0.0', 'api'),
     'object-keys-dir': join(dir, FILES.keys),
   }
-}
-
-function nameOf(flag: string): string {
-  return flag.slice(2).replace(/=.*/s, '')
-}
-
-/** Each flag is `--name=value`, or `--name` for true. */
-function givenBy(flags: readonly string[]): Given {
-  const given: Record<string, string[]> = {}
-  for (const flag of flags) (given[nameOf(flag)] ??= []).push(/=(.*)/s.exec(flag)?.[1] ?? 'true')
-  return given
 }

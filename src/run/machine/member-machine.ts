@@ -1,110 +1,128 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+// The components that a machine has because it is a member.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorText, UsageError, type Log } from '../../base/index.ts'
-import { Secret } from '../../kube/api/generated/core.ts'
-import { ApiAuthority } from '../../kube/pki/authority.ts'
-import { keepRenewed } from '../../kube/pki/renewal.ts'
-import { hasStatus } from '../../kube/client/kube-client.ts'
+import { aborted, errorText, sleep, ThrottledLog, type Log } from '../../base/index.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import { maintainAdminKubeconfig } from '../../kube/control-plane/admin-kubeconfig.ts'
-import { createFile, realClock, replaceFile } from '../../os/index.ts'
-import { runMember } from '../member/run-member.ts'
-import { keepRunning } from '../supervisor/index.ts'
+import { keepRenewed } from '../../kube/pki/renewal.ts'
+import { createFile, realClock } from '../../os/index.ts'
 import { listenOnDefaultPort } from '../console/loopback.ts'
-import { kubeLog } from '../control-plane/remote-world.ts'
+import { checkSettings } from '../member/check-settings.ts'
+import { keepMember } from '../member/run-member.ts'
+import type { Given } from '../settings/setting.ts'
+import type { Ending } from '../supervisor/ending.ts'
+import { Live } from '../supervisor/index.ts'
 import { apiAddressHolder } from './api-address.ts'
-import { adminKubeconfigOf, renewStoreCertificate } from './certificates/member-credentials.ts'
+import { adminKubeconfigOf, renewCredentials } from './certificates/member-credentials.ts'
 import { commandClient } from './discovery.ts'
-import { withToken, type Invitation } from './enrol.ts'
-import { NODE_COMMAND, urlOf, type Machine } from './machine.ts'
-import { ensureOwnCertificate, type NodeOrder } from './joined-node.ts'
-import { bundleSecretName, openBundle, type KeyBundle } from './key-bundle.ts'
-import { FILES, type MemberRecord } from './machine-dir.ts'
-import { memberSetup } from './member-flags.ts'
+import { ensureOwnCertificate } from './joined-node.ts'
+import { FILES, writeMachine } from './machine-dir.ts'
+import { urlOf, type Machine, type MemberRecord } from './machine.ts'
+import { memberSetup, rangesOf } from './member-flags.ts'
 import { promote, publishAddress } from './membership.ts'
-import { announce } from './published.ts'
-import { MAIN } from '../program-path.ts'
+import { publishRanges, publishRole } from './published.ts'
+import type { Ranges } from './ranges.ts'
+import type { Running } from './running.ts'
 
-/** Creates the keys of a new cluster. */
-export async function createKeys(dir: string): Promise<void> {
-  const keysDir = join(dir, FILES.keys)
-  const { cert } = await ApiAuthority.open(keysDir)
-  await Promise.all([ApiAuthority.frontProxy(keysDir), ApiAuthority.tokenKey(keysDir)])
-  await replaceFile(join(dir, FILES.ca), Buffer.from(cert))
-}
+export { exitAs } from '../member/run-member.ts'
 
-/** Fetches and decrypts the keys that were stored with a control-plane token. */
-export async function fetchBundle(invitation: Invitation, key: string): Promise<KeyBundle> {
-  const id = invitation.token.slice(0, 6)
-  const secret = await withToken(invitation, (access) =>
-    commandClient(access)
-      .get(Secret, bundleSecretName(id))
-      .catch((error: unknown) => {
-        if (!hasStatus(error, 403)) throw error
-      }),
-  )
-  const sealed = secret?.data?.['keys']
-  if (sealed !== undefined) return openBundle(sealed, key)
-  const advice = 'make one with keelson token create --control-plane'
-  throw new Error(`the token ${id} lets a machine join only as a node; ${advice}`)
-}
+const RETRY_MS = 500
+/** The store, the API server and the Node usually answer within this time. */
+const QUIET_MS = 30_000
 
-/**
- * Runs the member in this process, and the node in a child. No failure of the node ends the member,
- * whose vote the cluster may need. Exits when the member has stopped.
- */
-export async function runMemberMachine(machine: Machine, record: MemberRecord): Promise<never> {
-  const { dir, ip } = machine
-  const world = { clock: realClock, log: kubeLog(), signal: new AbortController().signal }
-  const { apiAddress } = record
-  const url = urlOf(ip, 'api')
-  const admin = adminKubeconfigOf(dir, record)
-  const { file, server } = admin
-  const renew = (): Promise<void> => renewStoreCertificate(dir, record)
+/** Starts the components, and runs the member. Resolves with the cause when that has stopped. */
+export async function runMemberMachine(
+  running: Running,
+  record: MemberRecord,
+  startNode: () => Promise<void>,
+): Promise<Ending> {
+  const { machine, log, ending } = running
+  const { dir, ip } = machine.value
+  const renew = (): Promise<void> => renewCredentials(dir, record)
   await renew()
-  void keepRenewed('store', renew, world)
-  await maintainAdminKubeconfig(admin, world)
-  // The node's process fills it.
+  await ensureOwnCertificate(machine.value)
+  // The agent fills it.
   const removed = join(dir, FILES.removedMachines)
   if (!existsSync(removed)) await createFile(removed, Buffer.from('{}'))
-  await ensureOwnCertificate(machine)
-  world.log.info('starting a member and a node', { server, kubeconfig: file })
-  const cwd = process.cwd()
+  const { file: kubeconfig, server } = adminKubeconfigOf(dir, record)
+  log.info('starting a member and a node', { server, kubeconfig })
   // A relative path in a server flag then means the same on every machine.
   process.chdir(dir)
-  const voting = record.isLearner ? promote(dir, record, world.log) : Promise.resolve()
-  const agent = { name: "the node's agent", run: () => runNodeOnce({ machine, url }, cwd) }
-  void voting.then(() => keepRunning(agent, world))
-  void voting.then(async () => announce(await loadKubeconfig({ file, env: {} }), record, world.log))
-  void voting.then(() => publishAddress(dir, record, world.log))
+  const defaults = await consoleUrl(log)
+  const { flags, warnings } = await memberSetup(dir, record, defaults)
+  const settings = new Live(await checkSettings(flags))
+
+  await running.start('the renewals', (signal) => {
+    return keepRenewed('member', renew, { clock: realClock, log, signal })
+  })
+  await running.start("the member's settings", (signal) => {
+    return machine.follow(
+      ({ member }) => member?.given,
+      signal,
+      async ({ member = record }) => {
+        settings.set(await checkSettings((await memberSetup(dir, member, defaults)).flags))
+      },
+    )
+  })
+  await running.start("the member's announcements", (signal) => announce(running, record, signal))
+  await startNode()
+  const { apiAddress } = record
   const companion = apiAddress === undefined ? undefined : apiAddressHolder(apiAddress, ip)
-  // The agent and the renewals would keep the process alive.
-  const status = await consoleFlag(world.log)
-    .then((flag) => memberSetup(dir, record, [flag]))
-    .then((setup) => runMember(setup, companion, { hasCheckedBackups: true }))
-    .catch((error: unknown) => {
-      console.error(`keelson: ${errorText(error)}`)
-      return error instanceof UsageError ? 2 : 1
-    })
-  return process.exit(status)
+  return keepMember({ settings, companion }, warnings, ending)
+}
+
+/** Gets a learner its vote, and then tells the cluster the member's address, role and ranges. */
+async function announce(
+  { machine, log }: Running,
+  record: MemberRecord,
+  stopping: AbortSignal,
+): Promise<void> {
+  const { dir } = machine.value
+  const world = { log, signal: stopping }
+  if (record.isLearner) {
+    await retried('the member cannot vote yet', world, () => promote(dir, record))
+    const voter = { ...machine.value, member: { ...record, isLearner: false } }
+    await writeMachine(voter)
+    log.info('the member votes from now on')
+    machine.set(voter)
+  }
+  const file = join(dir, FILES.kubeconfig)
+  // The member's own server, since the cluster's address may be with a member that is down.
+  const client = async (): Promise<KubeClient> => {
+    const access = await loadKubeconfig({ file, env: {} })
+    return commandClient({ ...access, url: urlOf(record.ip, 'api') })
+  }
+  const ranges = ({ member = record }: Machine): Ranges => rangesOf(member.given)
+  await Promise.all([
+    retried("cannot check the member's address", world, () => publishAddress(dir, record, log)),
+    retried("cannot set the node's role", world, async () => publishRole(await client(), record)),
+    machine.follow(ranges, stopping, (now, signal) => {
+      const publish = async (): Promise<void> => publishRanges(await client(), ranges(now))
+      return retried('cannot publish the ranges', { log, signal }, publish).catch(() => undefined)
+    }),
+  ])
+}
+
+/** Repeats a step until it succeeds. Rejects as soon as the signal aborts. */
+async function retried(
+  warning: string,
+  { log, signal }: { readonly log: Log; readonly signal: AbortSignal },
+  step: () => Promise<void>,
+): Promise<void> {
+  const notes = new ThrottledLog(realClock, log)
+  const stopped = aborted(signal)
+  stopped.catch(() => undefined)
+  for (const began = realClock.now(); ;) {
+    await sleep(realClock, RETRY_MS, signal)
+    const error = await Promise.race([step().catch(errorText), stopped])
+    if (error === undefined) return
+    if (realClock.now() - began > QUIET_MS) notes.warn(warning, { error })
+  }
 }
 
 /** A port that another program has taken must not keep the member from starting. */
-async function consoleFlag(log: Log): Promise<string> {
+async function consoleUrl(log: Log): Promise<Given> {
   const listener = await listenOnDefaultPort((text) => log.warn(text))
   listener.close()
-  return `--listen-console-urls=${listener.url}`
-}
-
-/** Resolves with the cause when the node's process has ended. */
-function runNodeOnce(order: NodeOrder, cwd: string): Promise<string> {
-  const child = spawn(process.execPath, [MAIN, NODE_COMMAND], {
-    cwd,
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    serialization: 'advanced',
-  })
-  child.once('message', () => child.send(order, () => {}))
-  return once(child, 'exit').then(([code, signal]) => `${signal ?? code}`)
+  return { 'listen-console-urls': [listener.url] }
 }

@@ -1,12 +1,12 @@
 import { join } from 'node:path'
-import { errorText, hostOfUrl, sleep, ThrottledLog, type Log } from '../../base/index.ts'
+import { errorText, hostOfUrl, sleep, type Log } from '../../base/index.ts'
 import { connect, UNHEALTHY, type Client, type MemberInfo } from '../../client/index.ts'
 import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import { realClock } from '../../os/index.ts'
 import { commandClient } from './discovery.ts'
-import { urlOf, type Machine } from './machine.ts'
-import { FILES, readCa, writeMemberRecord, type MemberRecord } from './machine-dir.ts'
+import { urlOf, type Machine, type MemberRecord } from './machine.ts'
+import { FILES, readCa } from './machine-dir.ts'
 
 /** The leader refuses changes until its peers have been connected for five seconds. */
 const HEALTHY_WAIT_MS = 30_000
@@ -61,8 +61,7 @@ export async function removeMember(store: Client, id: bigint): Promise<void> {
 /** Tells the store this member's address, which may have changed since its last start. */
 export async function publishAddress(dir: string, record: MemberRecord, log: Log): Promise<void> {
   const { name, ip } = record
-  const notes = new ThrottledLog(realClock, log)
-  const update = async (store: Client): Promise<void> => {
+  await withOwnStore(dir, record, async (store) => {
     const members = await store.members({ serializable: true })
     const own = members.find((one) => one.name === name)
     if (own === undefined || isAt(own, ip)) return
@@ -72,15 +71,7 @@ export async function publishAddress(dir: string, record: MemberRecord, log: Log
     const via = others.length === 0 ? store : connect({ endpoints: others, tls })
     await via.membership.update(own.id, [urlOf(ip, 'peer')]).finally(() => via.close())
     log.info('the member has a new address', { address: ip })
-  }
-  for (let tries = 1; ; tries++) {
-    await sleep(realClock, RETRY_MS)
-    try {
-      return await withOwnStore(dir, record, update)
-    } catch (error) {
-      if (tries > 3) notes.warn("cannot check the member's address", { error: errorText(error) })
-    }
-  }
+  })
 }
 
 async function whenHealthy<Result>(change: () => Promise<Result>): Promise<Result> {
@@ -109,30 +100,23 @@ async function addOnce(store: Client, { name, ip }: Place): Promise<MemberRecord
     .map((one) => ({ name: one.name, ip: hostOfUrl(one.peerUrls[0] ?? '') }))
 }
 
-/** Gives a learner its vote, once its API server answers and the leader finds it up to date. */
-export async function promote(dir: string, record: MemberRecord, log: Log): Promise<void> {
+/** Gives a learner its vote. Rejects until its API server answers and it is up to date. */
+export async function promote(dir: string, record: MemberRecord): Promise<void> {
   const { ip, peers } = record
+  const { api } = commandClient({ url: urlOf(ip, 'api'), ca: await readCa(dir) })
+  // Any answer will do, because a learner's API server cannot read the store yet.
+  await api.call('GET', '/version').catch((error: unknown) => {
+    if (!(error instanceof ApiRefusal)) throw error
+  })
   const endpoints = peers.map((peer) => urlOf(peer.ip, 'client'))
   const store = connect({ endpoints, tls: await storeIdentity({ ...record, dir }) })
-  const { api } = commandClient({ url: urlOf(ip, 'api'), ca: await readCa(dir) })
-  const notes = new ThrottledLog(realClock, log)
-  for (; ; await sleep(realClock, RETRY_MS)) {
-    try {
-      // Any answer will do, because a learner's API server cannot read the store yet.
-      await api.call('GET', '/version').catch((error: unknown) => {
-        if (!(error instanceof ApiRefusal)) throw error
-      })
-      const own = (await store.members()).find((one) => isAt(one, ip))
-      if (own === undefined) throw new Error('the cluster has no member at this address')
-      if (own.isLearner) await store.membership.promote(own.id)
-      break
-    } catch (error) {
-      notes.warn('the member cannot vote yet', { error: errorText(error) })
-    }
+  try {
+    const own = (await store.members()).find((one) => isAt(one, ip))
+    if (own === undefined) throw new Error('the cluster has no member at this address')
+    if (own.isLearner) await store.membership.promote(own.id)
+  } finally {
+    store.close()
   }
-  store.close()
-  await writeMemberRecord(dir, { ...record, isLearner: false })
-  log.info('the member votes from now on')
 }
 
 function isAt({ peerUrls }: MemberInfo, ip: string): boolean {

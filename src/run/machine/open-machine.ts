@@ -13,22 +13,17 @@ import { readLogins } from '../containerd/logins.ts'
 import { OWN_SOCKET } from '../containerd/own-containerd.ts'
 import { readNodeName } from '../settings/kinds.ts'
 import type { MachineSettings } from '../settings/machine.ts'
+import { NODE_SETTINGS } from '../settings/node.ts'
 import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
-import {
-  FILES,
-  lockMachine,
-  readMemberRecord,
-  readNodeRecord,
-  readPair,
-  type MemberRecord,
-} from './machine-dir.ts'
-import type { Machine } from './machine.ts'
+import { absoluteTexts } from '../settings/setting.ts'
+import { FILES, lockMachine, readMemberRecord, readNodeRecord, readPair } from './machine-dir.ts'
+import type { Machine, MemberRecord } from './machine.ts'
+import { withSettings } from './settings/apply.ts'
+import { NO_SETTINGS } from './settings/values.ts'
 
 /** A machine whose directory this process has locked. */
 export interface OpenMachine {
   readonly machine: Machine
-  /** Undefined unless the machine is a member. */
-  readonly record: MemberRecord | undefined
   readonly unlock: () => Promise<unknown>
 }
 
@@ -46,9 +41,18 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
     const ip = checked.nodeIp?.[0] ?? (record ? memberAddress(record) : defaultAddress())
-    const clusterCidr = (await readNodeRecord(dir))?.clusterCidr ?? checked.clusterCidr
-    const flags = { ...checked, clusterCidr }
-    return { machine: { dir, name, ip, ...runtimeOf(dir, flags, known) }, record, unlock }
+    const node = await readNodeRecord(dir)
+    const flags = {
+      ...checked,
+      clusterCidr: node?.clusterCidr ?? checked.clusterCidr,
+      // A member runs in its directory, and reads these again when the cluster's settings change.
+      registryAuth: checked.registryAuth && resolve(checked.registryAuth),
+      given: { ...checked.given, ...absoluteTexts(NODE_SETTINGS, checked.given) },
+    }
+    // What an attempt to make or join a cluster has left is not that of the next one.
+    const settings = (known === undefined ? undefined : node?.settings) ?? NO_SETTINGS
+    const machine = { dir, name, ip, ...runtimeOf(dir, flags, known), member: record, settings }
+    return { machine: withSettings(machine, settings), unlock }
   } catch (error) {
     await unlock()
     throw error
@@ -77,10 +81,7 @@ function runtimeOf(
   if (unfit !== undefined) throw new UsageError(`--registry-ca: ${unfit[1]} holds no certificate`)
   // An unfit file is refused here, before anything changes.
   readLogins(flags.registryAuth)
-  // A network add-on writes to the usual folder. Otherwise no file of the host may come first.
-  const isShared = isGiven('cni-conf-dir') || flags.podNetwork === 'none'
-  const cniConfDir = isShared ? resolve(flags.cniConfDir) : join(containerdDir, 'cni')
-  return { flags: { ...flags, runtimeEndpoint: OWN_SOCKET, cniConfDir }, containerdDir }
+  return { flags: { ...flags, runtimeEndpoint: OWN_SOCKET }, containerdDir }
 }
 
 /**

@@ -10,6 +10,7 @@ import {
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL, TUNNEL } from '../../kube/network/pod-network/routes.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
+import type { Given } from '../settings/setting.ts'
 
 /** The values of `--cluster-cidr` and `--service-cluster-ip-range`: one CIDR, or two. */
 export interface Ranges {
@@ -42,6 +43,25 @@ const CANDIDATES = {
 }
 /** VPNs replace the default route with a few such halves or quarters of all addresses. */
 const DEFAULT_ROUTE_PREFIX_MAX = 7
+
+/** The ranges that these settings name. */
+export function givenRanges(given: Given): Partial<Ranges> {
+  const pods = given[RANGE_FLAGS.pods]?.at(-1)
+  const services = given[RANGE_FLAGS.services]?.at(-1)
+  return { ...(pods !== undefined && { pods }), ...(services !== undefined && { services }) }
+}
+
+/** The settings that name these ranges. */
+export function rangesGiven({ pods, services }: Ranges): Given {
+  return { [RANGE_FLAGS.pods]: [pods], [RANGE_FLAGS.services]: [services] }
+}
+
+/** Rejects if a range of a cluster overlaps what this host routes. */
+export async function assertFree(ranges: Ranges): Promise<void> {
+  const [clash] = clashesOf(ranges, await hostNetworks())
+  if (clash === undefined) return
+  throw new Error(`the cluster's ${clash}, which this machine would no longer reach`)
+}
 
 /** What this host routes, and its gateways and resolvers. A node's own routes are left out. */
 export async function hostNetworks(): Promise<readonly HostNetwork[]> {
@@ -89,15 +109,23 @@ export function widens(now: string, before: string): boolean {
   )
 }
 
-/** The ranges of a new cluster: those given, and free ones for the rest. Throws for a clash. */
-export function chooseRanges(given: Partial<Ranges>, host: readonly HostNetwork[]): Ranges {
+/**
+ * The ranges of a new cluster: those given, and free ones for the rest, of which the `preferred`
+ * come first. Throws for a clash.
+ */
+export function chooseRanges(
+  given: Partial<Ranges>,
+  host: readonly HostNetwork[],
+  preferred?: Readonly<Record<Family, Ranges>>,
+): Ranges {
   const families = familiesOf(given)
   const choose = (kind: keyof Ranges, other: string | undefined): string => {
     const taken = [...host, ...network(other, 'the other range')]
     const free = (family: Family): string => {
-      const range = CANDIDATES[family][kind].find((one) => !clashOf(one, taken))
+      const all = [preferred?.[family][kind] ?? [], CANDIDATES[family][kind]].flat()
+      const range = all.find((one) => !clashOf(one, taken))
       if (range !== undefined) return range
-      const tried = CANDIDATES[family][kind].join(', ')
+      const tried = all.join(', ')
       throw new UsageError(`this host routes parts of ${tried}; pass a free --${RANGE_FLAGS[kind]}`)
     }
     return given[kind] ?? families.map(free).join()

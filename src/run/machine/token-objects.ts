@@ -8,6 +8,7 @@ import {
   type TokenParts,
 } from '../../kube/api/objects/bootstrap-token.ts'
 import type { Draft, KubeObject, Resource } from '../../kube/api/objects/resource.ts'
+import { SETTINGS } from '../../kube/api/objects/revocations.ts'
 import { NODES_GROUP } from '../../kube/api/objects/signing-requests.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { bundleSecretName } from './key-bundle.ts'
@@ -48,6 +49,7 @@ export async function allowJoins(client: KubeClient, kubeconfig: string): Promis
     }),
     letRead(client, reader, user('system:anonymous'), ConfigMap, CLUSTER_INFO.name),
     letRead(client, RANGES, { kind: 'Group', name: JOINERS }, ConfigMap, RANGES.name),
+    letRead(client, SETTINGS, { kind: 'Group', name: JOINERS }, ConfigMap, SETTINGS.name),
     ...BINDINGS.map(([name, role, group]) =>
       ensure(client, ClusterRoleBinding, {
         metadata: { name },

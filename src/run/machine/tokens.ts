@@ -18,8 +18,10 @@ import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
 import { readRotation } from './certificates/order.ts'
 import { caHashOf, clusterInfoText, commandClient, hasCa } from './discovery.ts'
 import { packBundle, sealBundle } from './key-bundle.ts'
-import { FILES, readCa, readMemberRecord } from './machine-dir.ts'
+import { FILES, readCa, readMemberRecord, readNodeRecord } from './machine-dir.ts'
+import { rangesOf } from './member-flags.ts'
 import { publishRanges } from './published.ts'
+import { publishSettings } from './settings/stored.ts'
 import { allowJoins, MEMBER_JOINERS, storeToken } from './token-objects.ts'
 
 const HOUR_MS = 3_600_000
@@ -51,10 +53,15 @@ export async function createToken(flags: CreateFlags) {
   const keys = controlPlane ? await sealedKeys(flags.dataDir, caHash) : undefined
   const client = commandClient(access)
   await allowJoins(client, clusterInfoText(server, ca))
-  // The member publishes them too, but a new one may not have done so yet.
+  // The member publishes its ranges and settings too, but a new one may not have done so yet.
   const own = await readCa(flags.dataDir).catch(() => undefined)
   const record = own && hasCa(own, caHash) && (await readMemberRecord(flags.dataDir))
-  if (record) await publishRanges(client, record)
+  if (own && record) {
+    const dir = flags.dataDir
+    await publishRanges(client, rangesOf(record.given))
+    const known = (await readNodeRecord(dir))?.settings
+    if (known !== undefined) await publishSettings(client, { dir, ca: own, known })
+  }
   const id = randomText(6)
   const secret = randomText(16)
   const expiration = ttl === 0 ? undefined : timeText(realClock.wallTime() + ttl)

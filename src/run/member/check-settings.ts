@@ -1,9 +1,38 @@
+import { errorText, UsageError } from '../../base/index.ts'
+import type { PlannedBackups } from '../backups/member-backups.ts'
+import { checkChoices, checkRanges } from '../control-plane/check-settings.ts'
+import { BACKUP_SETTINGS } from '../settings/backups.ts'
+import { changed } from '../settings/setting.ts'
 import { refuseAuthFlags } from './auth-options.ts'
 import { refuseEngine } from './client-engine.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { refuseLogFlags } from '../log/server-log.ts'
 import { refuseTlsFlags } from './server-tls.ts'
 import { refuseUpkeepFlags } from './upkeep-options.ts'
+
+/** Settings with which a member can start. */
+export interface CheckedSettings {
+  readonly flags: ServerSettings
+  /** Undefined unless a flag asks for backups. Their code is imported only then. */
+  readonly backups: PlannedBackups | undefined
+}
+
+/** Rejects with a `UsageError`. It reads no file, and asks no server. */
+export async function checkSettings(flags: ServerSettings): Promise<CheckedSettings> {
+  const wrong = refuseFlags(flags)
+  if (wrong !== undefined) throw new UsageError(wrong)
+  await checkChoices(flags)
+  const hasApi = flags.listenObjectUrls.length > 0
+  if (hasApi) await checkRanges(flags)
+  // A template leaves a flag empty where its variable is unset.
+  const asked = Object.values(changed(BACKUP_SETTINGS, flags.given))
+  if (asked.every((texts) => texts?.at(-1) === '')) return { flags, backups: undefined }
+  const { planMemberBackups } = await import('../backups/member-backups.ts')
+  const backups = await planMemberBackups(flags, hasApi).catch((cause: unknown) => {
+    throw new UsageError(errorText(cause), { cause })
+  })
+  return { flags, backups }
+}
 
 /** The first invalid value or combination of flags, or undefined if there is none. */
 export function refuseFlags(flags: ServerSettings): string | undefined {

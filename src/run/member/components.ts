@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { adoptEtcdData, refuseHalfRestored } from '../../backup/index.ts'
-import { sleep, type Disk, type Log, type LogFields } from '../../base/index.ts'
+import { aborted, sleep, type Disk, type Log, type LogFields } from '../../base/index.ts'
 import {
   createLevelDisk,
   DEBUG_SOCKET,
@@ -16,14 +16,16 @@ import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
 import { Acceptor } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, WorkTimes } from '../../server/index.ts'
-import type { PlannedBackups } from '../backups/member-backups.ts'
+import type { MemberBackups } from '../backups/member-backups.ts'
+import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { featuresOf } from '../settings/feature-gates.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { keyOf } from '../settings/setting.ts'
-import { close, type Supervisor } from '../supervisor/index.ts'
+import { changed, keyOf } from '../settings/setting.ts'
+import { close, task, type Live, type Supervisor } from '../supervisor/index.ts'
 import { collectYoungAtOnce } from '../supervisor/tune-engine.ts'
 import { KEELSON_VERSION } from '../version.ts'
 import { authOptions } from './auth-options.ts'
+import type { CheckedSettings } from './check-settings.ts'
 import { clientEngine, loadEngine } from './client-engine.ts'
 import { openClientSite } from './client-http.ts'
 import { crashPointWrappers } from './crash-points.ts'
@@ -45,8 +47,8 @@ export type MemberCompanion = (member: Member, log: Log) => { close(): Promise<v
 
 /** What the components of a member are made from. */
 export interface MemberPlan {
-  readonly flags: ServerSettings
-  readonly backups: PlannedBackups | undefined
+  /** The backups and the control plane follow a change. All else keeps its first settings. */
+  readonly settings: Live<CheckedSettings>
   readonly companion?: MemberCompanion | undefined
   readonly log: Log
 }
@@ -54,9 +56,10 @@ export interface MemberPlan {
 /** Starts the components of a member. Resolves when clients are served. */
 export async function startComponents(
   supervisor: Supervisor,
-  { flags, backups: plan, companion, log }: MemberPlan,
+  { settings, companion, log }: MemberPlan,
   onFatal: (error: Error) => void,
 ): Promise<void> {
+  const { flags } = settings.value
   const dataDir = dataDirOf(flags)
   const keysDir = keysDirOf(flags)
   await refuseHalfRestored(dataDir)
@@ -110,15 +113,18 @@ export async function startComponents(
     ...auth,
     onFatal: (error) => member.fail(error),
   })
-  const backups =
-    plan &&
-    (await supervisor.start({
-      name: 'the backups',
-      start: () => plan.start(member, { folder, keysDir, apiUrl: flags.listenObjectUrls[0] }, log),
-      stop: close,
-    }))
+  let backups: MemberBackups | undefined
+  const folders = { folder, keysDir, apiUrl: flags.listenObjectUrls[0] }
+  const takeBackups = (stopping: AbortSignal): Promise<void> => {
+    const pick = (now: CheckedSettings): unknown => changed(BACKUP_SETTINGS, now.flags.given)
+    return settings.follow(pick, stopping, async (now, signal) => {
+      backups = await now.backups?.start(member, folders, log)
+      await aborted(signal).catch(() => backups?.close())
+    })
+  }
+  await supervisor.start(task('the backups', takeBackups, onFatal))
   const metrics = createMetrics(member, {
-    backups: backups?.figures,
+    backups: () => backups?.figures(),
     workTimes,
     features: featuresOf(flags.featureGates),
     traffic: () => rpc.traffic(),
@@ -177,7 +183,7 @@ export async function startComponents(
     const { id } = member.identity
     const view = { isLeader: () => member.leader() === id, peers: () => member.peers() }
     const own = { id, keysDir, services: clients.services, ...view, ...limits }
-    await supervisor.start(ownControlPlane(flags, own, log))
+    await supervisor.start(ownControlPlane(settings, own, log))
   }
   if (companion !== undefined) {
     const start = () => companion(member, log)

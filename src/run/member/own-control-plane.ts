@@ -11,10 +11,10 @@ import { untilApiIsUsed } from '../control-plane/api-in-use.ts'
 import { checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { CONTROL_PLANE_COMMAND, type Setup } from '../control-plane/messages.ts'
 import { CONTROL_PLANE_SETTINGS } from '../settings/control-plane.ts'
-import type { ServerSettings } from '../settings/server.ts'
-import { changed } from '../settings/setting.ts'
-import { close, type Component } from '../supervisor/index.ts'
-import { superviseChild } from '../supervisor/supervise.ts'
+import { changed, type Given } from '../settings/setting.ts'
+import { close, type Component, type Live } from '../supervisor/index.ts'
+import { superviseChild } from '../supervisor/member-child.ts'
+import type { CheckedSettings } from './check-settings.ts'
 import { watchPeers, type PeerView } from './silent-peers.ts'
 
 /** Delays loading on the other members, so that it does not slow the first client's request. */
@@ -32,22 +32,23 @@ export interface OwnMember extends Pick<PeerView, 'isLeader' | 'peers'> {
 /**
  * Serves the Kubernetes API over a member's own store. The member binds the ports. The control
  * plane's process starts on the first connection, or once the API has been used on this store.
- * With manifests to apply, it starts at once.
+ * With manifests to apply, it starts at once. New settings restart it, while connections wait.
  */
 export function ownControlPlane(
-  flags: ServerSettings,
+  settings: Live<CheckedSettings>,
   member: OwnMember,
   log: Log,
 ): Component<{ close(): Promise<void> }> {
-  return { name: CHILD.title, start: (signal) => serve(flags, member, log, signal), stop: close }
+  return { name: CHILD.title, start: (signal) => serve(settings, member, log, signal), stop: close }
 }
 
 async function serve(
-  flags: ServerSettings,
+  settings: Live<CheckedSettings>,
   { id, keysDir, services, receiveBytesMax, isLeader, peers }: OwnMember,
   log: Log,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
+  const { flags } = settings.value
   await checkRangesAndFiles(flags)
   const urls = flags.listenObjectUrls
   const listeners = await Promise.all(urls.map((url) => ApiListener.listen(url)))
@@ -55,8 +56,6 @@ async function serve(
   const addresses = listeners.map(({ url, boundUrl }) => ({ url, boundUrl }))
   // A member has one control plane at a time, so a restarted one may resume its Leases at once.
   const holder = fencedHolder(hostname(), id.toString(16))
-  const given = { ...changed(CONTROL_PLANE_SETTINGS, flags.given), 'object-keys-dir': [keysDir] }
-  const setup: Setup = { given, addresses, holder, logsDebug: flags.logLevel === 'debug' }
   // A trusted client bypasses etcd's authentication, which is safe only if the API server
   // authenticates every request, that is, serves HTTPS only.
   const isTrusted = urls.every((url) => url.startsWith('https:'))
@@ -80,6 +79,11 @@ async function serve(
   const onCrash = (): void => {
     if (peers().length > 0) report(id).catch(() => undefined)
   }
+  const run = (now: CheckedSettings, until: AbortSignal): Promise<void> => {
+    const given = { ...givenIn(now), 'object-keys-dir': [keysDir] }
+    const setup: Setup = { given, addresses, holder, logsDebug: flags.logLevel === 'debug' }
+    return superviseChild(listeners, { ...CHILD, setup, serveStore, log }, until, onCrash)
+  }
   const supervised = Promise.race([
     ...(flags.manifests === '' ? [] : [Promise.resolve()]),
     ...listeners.map(({ firstConnection }) => firstConnection),
@@ -88,7 +92,7 @@ async function serve(
     }),
   ])
     .catch(() => undefined)
-    .then(() => superviseChild(listeners, { ...CHILD, setup, serveStore, log }, signal, onCrash))
+    .then(() => settings.follow(givenIn, signal, run))
   return {
     close: async () => {
       for (const listener of listeners) listener.close()
@@ -96,4 +100,8 @@ async function serve(
       await supervised
     },
   }
+}
+
+function givenIn({ flags }: CheckedSettings): Given {
+  return changed(CONTROL_PLANE_SETTINGS, flags.given)
 }

@@ -1,68 +1,59 @@
-import { constants } from 'node:os'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorText, sleep, UsageError, type Backoff, type Log } from '../../base/index.ts'
+import { errorText, sleep, type Backoff, type Log } from '../../base/index.ts'
 import { createLevelDisk, isInitialised, isMendable } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
 import { damageText } from '../../raft/log/index.ts'
 import { MembershipError } from '../../state/membership/index.ts'
-import { checkChoices, checkRanges } from '../control-plane/check-settings.ts'
 import { createServerLog } from '../log/server-log.ts'
-import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import type { ServerSetup } from '../settings/server-sources.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { changed } from '../settings/setting.ts'
-import { keepRunning, Supervisor } from '../supervisor/index.ts'
+import { dieBy, untilSignalled, type Ending } from '../supervisor/ending.ts'
+import { keepRunning, Live, Supervisor } from '../supervisor/index.ts'
 import { notifyReady } from '../supervisor/notify-ready.ts'
 import { tuneEngine } from '../supervisor/tune-engine.ts'
-import { refuseFlags } from './check-settings.ts'
-import { startComponents, type MemberCompanion, type MemberPlan } from './components.ts'
+import { checkSettings } from './check-settings.ts'
+import { startComponents, type MemberPlan } from './components.ts'
 import { dataDirOf } from './member-options.ts'
 
 /** After a fault, whatever has not closed within this time is left to process exit. */
 const CLOSE_LIMIT_MS = 5_000
-/** The longest wait for a signal that the process sends to itself. */
-const SIGNAL_LIMIT_MS = 1_000
 /** A member on a full disk soon notices that there is space again. */
 const RESTART: Backoff = { firstMs: 50, maxMs: 5_000 }
 const EXIT_FAILED = 1
 
 /** Why one run of the member has ended. A restart may repair a fault that `isMendable`. */
-type Ending =
-  { readonly signal: NodeJS.Signals } | { readonly error: Error; readonly isMendable: boolean }
+type RunEnding = Ending & { readonly isMendable?: boolean }
 
 /**
- * Runs one member until it is signalled, and resolves with the exit status. Rejects before it has
- * a log, with a `UsageError` if the settings are wrong.
+ * `keelson server`: runs one member until it is signalled, and ends the process. Rejects before it
+ * has a log, with a `UsageError` if the settings are wrong.
  */
-export async function runMember(
-  { flags, warnings }: ServerSetup,
-  companion?: MemberCompanion,
-  { hasCheckedBackups = false }: { readonly hasCheckedBackups?: boolean } = {},
-): Promise<number> {
-  const backups = await checkSettings(flags)
+export async function runMember({ flags, warnings }: ServerSetup): Promise<never> {
+  const checked = await checkSettings(flags)
   // Backups that cannot be taken stop only a first start: later, the cluster needs this member.
-  if (!hasCheckedBackups && !existsSync(join(dataDirOf(flags), 'member'))) await backups?.check()
+  if (!existsSync(join(dataDirOf(flags), 'member'))) await checked.backups?.check()
+  return exitAs(await keepMember({ settings: new Live(checked) }, warnings, untilSignalled()))
+}
+
+/** Runs a member until `outside` resolves, or it cannot go on. Resolves once it has stopped. */
+export async function keepMember(
+  parts: Omit<MemberPlan, 'log'>,
+  warnings: readonly string[],
+  outside: Promise<Ending>,
+): Promise<Ending> {
+  const { flags } = parts.settings.value
   tuneEngine()
   const log = openLog(flags)
   for (const warning of warnings) log.warn(warning)
   const stopping = new AbortController()
-  const signalled = new Promise<Ending>((resolve) => {
-    const stop = (signal: NodeJS.Signals): void => {
-      resolve({ signal })
-      stopping.abort()
-    }
-    process.once('SIGTERM', stop).once('SIGINT', stop)
-  })
+  void outside.then(() => stopping.abort())
   const disk = createLevelDisk(join(dataDirOf(flags), 'member'), log)
   let supervisor = new Supervisor(log)
   let last: Ending | undefined
   const run = async (): Promise<string | undefined> => {
-    const ending = await Promise.race([
-      signalled,
-      runOnce(supervisor, { flags, backups, companion, log }),
-    ])
+    const ending: RunEnding = await Promise.race([outside, runOnce(supervisor, { ...parts, log })])
     // Restart only while the directory holds a member: otherwise a start would bootstrap a new one.
     if (
       'signal' in ending ||
@@ -78,22 +69,16 @@ export async function runMember(
     return damageText(ending.error)
   }
   await keepRunning({ name: 'the member', run, backoff: RESTART }, { log, signal: stopping.signal })
-  return exit(last ?? (await signalled), supervisor, { flags, backups, log })
+  const ending = last ?? (await outside)
+  await stop(supervisor, ending, flags, log)
+  return ending
 }
 
-/** Resolves with the planned backups, whose code is imported only if a flag asks for them. */
-export async function checkSettings(flags: ServerSettings): Promise<MemberPlan['backups']> {
-  const wrong = refuseFlags(flags)
-  if (wrong !== undefined) throw new UsageError(wrong)
-  await checkChoices(flags)
-  if (flags.listenObjectUrls.length > 0) await checkRanges(flags)
-  // A template leaves a flag empty where its variable is unset.
-  const asked = Object.values(changed(BACKUP_SETTINGS, flags.given))
-  if (asked.every((texts) => texts?.at(-1) === '')) return undefined
-  const { planMemberBackups } = await import('../backups/member-backups.ts')
-  return planMemberBackups(flags, flags.listenObjectUrls.length > 0).catch((cause: unknown) => {
-    throw new UsageError(errorText(cause), { cause })
-  })
+/** Ends the process of a member that has stopped. No open handle may keep it alive. */
+export function exitAs(ending: Ending): Promise<never> {
+  if ('signal' in ending) return dieBy(ending.signal)
+  // With 0, a service manager does not restart a removed member.
+  return process.exit(isRemoval(ending.error) ? 0 : EXIT_FAILED)
 }
 
 function openLog(flags: ServerSettings): Log {
@@ -105,7 +90,7 @@ function openLog(flags: ServerSettings): Log {
 }
 
 /** Starts the components, and resolves with the fault that ends them. */
-function runOnce(supervisor: Supervisor, plan: MemberPlan): Promise<Ending> {
+function runOnce(supervisor: Supervisor, plan: MemberPlan): Promise<RunEnding> {
   return new Promise((resolve) => {
     let isServing = false
     const onFatal = (error: Error): void => {
@@ -128,30 +113,28 @@ async function announce(supervisor: Supervisor, log: Log): Promise<void> {
   await notifyReady(process.env['NOTIFY_SOCKET'], log)
 }
 
-async function exit(
-  ending: Ending,
+async function stop(
   supervisor: Supervisor,
-  { flags, log }: MemberPlan,
-): Promise<number> {
+  ending: Ending,
+  flags: ServerSettings,
+  log: Log,
+): Promise<void> {
   if ('signal' in ending) {
     log.info('stopping', { signal: ending.signal })
     await supervisor.stop()
-    log.info('stopped')
-    // Die by the signal, so that a supervisor sees the cause. Delivery may take a moment.
-    process.kill(process.pid, ending.signal)
-    await sleep(realClock, SIGNAL_LIMIT_MS)
-    return 128 + constants.signals[ending.signal]
+    return log.info('stopped')
   }
   const { error } = ending
-  if (error instanceof MembershipError && error.code === 'removed') {
-    // Exit with 0, so that a supervisor does not restart a removed member.
+  if (isRemoval(error)) {
     log.warn(error.message)
     log.warn('data-dir used by this member must be removed', { 'data-dir': dataDirOf(flags) })
-    await supervisor.stop()
-    process.exit(0)
+    return supervisor.stop()
   }
   log.error('the member cannot go on', { error: errorText(error) })
-  // Neither a close that hangs on a broken disk nor an open handle may keep the process alive.
+  // A close may hang on a broken disk.
   await Promise.race([supervisor.stop(), sleep(realClock, CLOSE_LIMIT_MS)])
-  return process.exit(EXIT_FAILED)
+}
+
+function isRemoval(error: Error): boolean {
+  return error instanceof MembershipError && error.code === 'removed'
 }

@@ -1,5 +1,5 @@
 import { readDuration, want } from './kinds.ts'
-import { declare, grouped } from './setting.ts'
+import { declare, grouped, type Given } from './setting.ts'
 
 const DEFAULT = '1h'
 /** A compaction could otherwise take the revision of a list between two of its pages. */
@@ -18,12 +18,7 @@ export const HISTORY_SETTINGS = grouped('Kubernetes:', {
   ),
 })
 
-/** The flag of a member that keeps this much. */
-export function retentionFlag(keepHistory: string): string {
-  return `--auto-compaction-retention=${keepHistory}`
-}
-
-/** The flags of a member that no operator compacts: its history is bounded in time and in size. */
-export function historyFlags(keepHistory = DEFAULT): readonly string[] {
-  return [retentionFlag(keepHistory), '--auto-compaction-near-quota']
+/** The settings of a member that no operator compacts: its history is bounded in time and size. */
+export function historyGiven(keepHistory = DEFAULT): Given {
+  return { 'auto-compaction-retention': [keepHistory], 'auto-compaction-near-quota': ['true'] }
 }

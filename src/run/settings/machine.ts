@@ -66,6 +66,18 @@ const MACHINE_KEYS = {
   ),
 }
 
+/** What must be equal on all machines. The cluster stores these, and each machine follows it. */
+export const CLUSTER_SETTINGS = {
+  'cluster-cidr': MACHINE_KEYS['cluster-cidr'],
+  'service-cluster-ip-range': MACHINE_KEYS['service-cluster-ip-range'],
+  'service-node-port-range': MACHINE_KEYS['service-node-port-range'],
+  'pod-network': MACHINE_KEYS['pod-network'],
+  'cluster-domain': MACHINE_KEYS['cluster-domain'],
+  'node-failover-time': MACHINE_KEYS['node-failover-time'],
+  addons: MACHINE_KEYS.addons,
+  ...BACKUP_SETTINGS,
+}
+
 /** The flags that are no keys of the config file. */
 const LAUNCH_FLAGS = {
   config: file(undefined, `YAML file with any of these flags as keys (default: ${CONFIG_FILE})`),

@@ -121,9 +121,41 @@ export function changed(table: Table, given: Given): Given {
   return Object.fromEntries(rows.map(([name]) => [name, given[name]]))
 }
 
+/** Those of the given texts that belong to a table, for a process in any directory. */
+export function absoluteTexts(table: Table, given: Given): Given {
+  const rows = Object.entries(table).filter(([name]) => given[name] !== undefined)
+  return Object.fromEntries(
+    rows.map(([name, { kind }]) => [name, given[name]?.map((one) => kind.absolute?.(one) ?? one)]),
+  )
+}
+
 /** The flags with which another process, in any directory, gets these texts of a table. */
 export function argumentsOf(table: Table, given: Given): readonly string[] {
-  return Object.entries(table).flatMap(([name, { kind }]) => {
-    return (given[name] ?? []).map((text) => `--${name}=${kind.absolute?.(text) ?? text}`)
-  })
+  return flagsOf(absoluteTexts(table, given))
+}
+
+/** Each text as `--name=text`. */
+export function flagsOf(given: Given): readonly string[] {
+  return Object.entries(given).flatMap(([name, texts = []]) =>
+    texts.map((one) => `--${name}=${one}`),
+  )
+}
+
+/** The texts of flags of the form `--name=text`, or `--name` for true. */
+export function givenBy(flags: readonly string[]): Given {
+  return joinGiven(
+    ...flags.map((flag) => {
+      const [, name = '', text = 'true'] = /^--([^=]*)(?:=(.*))?$/s.exec(flag) ?? []
+      return { [name]: [text] }
+    }),
+  )
+}
+
+/** The texts of several sources, as if their flags stood on one command line in this order. */
+export function joinGiven(...sources: readonly Given[]): Given {
+  const all = new Map<string, readonly string[]>()
+  for (const [name, texts = []] of sources.flatMap((source) => Object.entries(source))) {
+    all.set(name, [...(all.get(name) ?? []), ...texts])
+  }
+  return Object.fromEntries(all)
 }

@@ -1,8 +1,9 @@
 /**
  * run/supervisor: how a process starts, stops and restarts its parts.
  *
- * A process is a list of components under a `Supervisor`, and `keepRunning` is the one loop that
- * restarts anything. The other files run a member's child processes, and tune V8.
+ * A process is a list of components under a `Supervisor`. `keepRunning` restarts what has ended,
+ * and `Live` what has new settings. The other files run a member's child processes, and tune V8.
  */
 export { keepRunning } from './keep-running.ts'
-export { close, Supervisor, type Component } from './supervisor.ts'
+export { Live } from './live.ts'
+export { close, Supervisor, task, type Component } from './supervisor.ts'

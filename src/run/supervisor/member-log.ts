@@ -1,16 +1,13 @@
 import { plainFields, type Log, type LogFields } from '../../base/index.ts'
+import { tellParent } from '../../os/index.ts'
 import type { LogLevel, Report } from './messages.ts'
-
-/** Sends a report to the member. `sent` is called also if the member is gone. */
-export function report(message: Report, sent: () => void = () => {}): void {
-  process.send?.(message, undefined, undefined, sent)
-}
 
 /** A log whose lines the member writes to its own outputs. */
 export function memberLog(logsDebug: boolean, common: LogFields = {}): Log {
   const writer = (level: LogLevel): Log[LogLevel] => {
     return (message, fields) => {
-      report({ type: 'log', level, message, fields: plainFields({ ...common, ...fields }) })
+      const all = plainFields({ ...common, ...fields })
+      tellParent({ type: 'log', level, message, fields: all } satisfies Report)
     }
   }
   return {

@@ -1,20 +1,22 @@
+import type { Socket } from 'node:net'
 import type { LogFields } from '../../base/index.ts'
 
 /** The child's descriptor of the socket pair that carries its calls to the member's store. */
 export const STORE_FD = 3
 
-/** From the member to its child. A `connection` comes with a socket. */
-export type Order<Setup = unknown> =
-  | { readonly type: 'start'; readonly setup: Setup }
-  | { readonly type: 'connection'; readonly listener: number }
-  | { readonly type: 'stop' }
+/** What a member asks of its control plane or its console. */
+export interface ServingCalls<Setup = object> {
+  /** Resolves when the child takes connections. */
+  start(setup: Setup): Promise<void>
+  /** Passes on a connection that arrived at the listener with this index. */
+  accept(listener: number, socket: Socket): void
+}
 
 /** The levels of a `Log`. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
-/** From the child to its member. `accepted` confirms the oldest unconfirmed connection. */
+/** From the child to its member. */
 export type Report =
-  | { readonly type: 'serving' | 'accepted' }
   | { readonly type: 'failed'; readonly cause: string }
   | {
       readonly type: 'log'

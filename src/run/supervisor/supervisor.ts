@@ -70,3 +70,21 @@ export class Supervisor {
 export function close(part: { close(): unknown }): unknown {
   return part.close()
 }
+
+/**
+ * A component that is one task, which must settle soon after its signal has aborted. `onFailure`
+ * hears if it rejects before that.
+ */
+export function task(
+  name: string,
+  run: (signal: AbortSignal) => Promise<unknown>,
+  onFailure: (error: Error) => void,
+): Component<{ readonly ended: Promise<unknown> }> {
+  return {
+    name,
+    start: (signal) => ({
+      ended: run(signal).catch((error: Error) => signal.aborted || onFailure(error)),
+    }),
+    stop: ({ ended }) => ended,
+  }
+}

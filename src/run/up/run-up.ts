@@ -5,9 +5,10 @@ import { UsageError } from '../../base/index.ts'
 import { ENDING_SIGNALS, stderrLog } from '../../os/index.ts'
 import { checkChoices } from '../control-plane/check-settings.ts'
 import { LocalCluster, readRecord } from '../local-cluster/index.ts'
+import { rangesGiven } from '../machine/ranges.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
-import { historyFlags } from '../settings/history.ts'
-import { argumentsOf } from '../settings/setting.ts'
+import { historyGiven } from '../settings/history.ts'
+import { argumentsOf, flagsOf } from '../settings/setting.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { close, Supervisor } from '../supervisor/index.ts'
 import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
@@ -18,7 +19,7 @@ import { findMembers } from './control/member-pid.ts'
 import { listNodes } from './control/node-control.ts'
 import type { UpDisplay } from './display.ts'
 import { controlPlaneFlags } from './member-flags.ts'
-import { keepRanges, upRanges, withRanges } from './up-ranges.ts'
+import { keepRanges, upRanges } from './up-ranges.ts'
 import { planNodes } from './nodes/node-runtime.ts'
 import { prepareUp } from './restore/prepare-up.ts'
 import { writeScrapeTargets } from './scrape-targets.ts'
@@ -99,7 +100,7 @@ async function planCluster(
   const cluster = await LocalCluster.open(dataDir, {
     ...layout,
     flags: [
-      ...historyFlags(settings.keepHistory),
+      ...flagsOf(historyGiven(settings.keepHistory)),
       ...(backupTo === '' ? [] : argumentsOf(BACKUP_SETTINGS, given)),
     ],
     ownFlags: (at) => objects?.flagsOf(at) ?? [],
@@ -112,7 +113,8 @@ async function planKube(settings: UpSettings, warn: (text: string) => void): Pro
   if (nodes.obstacle !== undefined) warn(`pods are simulated: ${nodes.obstacle}`)
   const { UpKube } = await import('./up-kube.ts')
   const ranges = upRanges(settings)
-  const flags = await controlPlaneFlags(withRanges(settings, ranges))
+  const given = { ...settings.given, ...rangesGiven(ranges) }
+  const flags = await controlPlaneFlags({ ...settings, given })
   await keepRanges(settings.dataDir, ranges)
   return UpKube.plan({
     dir: resolve(settings.dataDir),

@@ -5,7 +5,13 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { makeFolder, replaceFile, textOrEmpty } from '../../os/index.ts'
-import { clashesOf, familiesOf, networksIn, RANGE_FLAGS, type Ranges } from '../machine/ranges.ts'
+import {
+  chooseRanges,
+  givenRanges,
+  networksIn,
+  RANGE_FLAGS,
+  type Ranges,
+} from '../machine/ranges.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
 import { RANGES_FILE } from './nodes/node-names.ts'
@@ -17,16 +23,10 @@ const DEFAULTS = {
 const KINDS = ['pods', 'services'] as const
 
 /** The ranges for this run. Throws if the flags clash, or would change those of the cluster. */
-export function upRanges({
-  dataDir,
-  given,
-  clusterCidr,
-  serviceClusterIpRange,
-}: UpSettings): Ranges {
-  const asked = {
-    ...(RANGE_FLAGS.pods in given && { pods: clusterCidr }),
-    ...(RANGE_FLAGS.services in given && { services: serviceClusterIpRange }),
-  }
+export function upRanges(settings: UpSettings): Ranges {
+  const { dataDir, given, clusterCidr } = settings
+  // The flag's value is the range in its one spelling.
+  const asked = { ...givenRanges(given), ...(RANGE_FLAGS.pods in given && { pods: clusterCidr }) }
   const kept = keptRanges(dataDir)
   if (kept !== undefined) {
     const changed = KINDS.find((kind) => (asked[kind] ?? kept[kind]) !== kept[kind])
@@ -36,19 +36,8 @@ export function upRanges({
       `the cluster keeps its --${RANGE_FLAGS[changed]} ${kept[changed]}; ${advice}`,
     )
   }
-  const defaults = familiesOf(asked).map((family) => DEFAULTS[family])
-  const usual = (kind: keyof Ranges): string => defaults.map((one) => one[kind]).join()
-  const ranges = { pods: usual('pods'), services: usual('services'), ...asked }
   const lan = [...Object.values(LAN_CIDRS), OUTSIDE_CIDR].map((dst) => ({ dst, dev: BRIDGE }))
-  const [clash] = clashesOf(ranges, networksIn(lan, ''))
-  if (clash !== undefined) throw new UsageError(`${clash}; pass another`)
-  return ranges
-}
-
-/** The settings as if their flags had named these ranges, so that the members get them. */
-export function withRanges(settings: UpSettings, { pods, services }: Ranges): UpSettings {
-  const flags = { [RANGE_FLAGS.pods]: [pods], [RANGE_FLAGS.services]: [services] }
-  return { ...settings, given: { ...settings.given, ...flags } }
+  return chooseRanges(asked, networksIn(lan, ''), DEFAULTS)
 }
 
 /** Stores the ranges for later runs. */

@@ -53,8 +53,8 @@ export interface MetricsOptions {
   readonly features?: readonly Feature[]
   /** Reads when the member last found damage on its disk, in Unix seconds; 0 if it has not. */
   readonly damagedAt?: () => number
-  /** Set if backups are scheduled. */
-  readonly backups?: (() => BackupFigures) | undefined
+  /** Reads undefined while no backups are scheduled. */
+  readonly backups?: () => BackupFigures | undefined
 }
 
 /**
@@ -73,7 +73,6 @@ export function createMetrics(
   addProcess(extensive, registry)
   addFiles(registry)
   addFigures(extensive ? [...FIGURES, ...IDLE_FIGURES] : FIGURES, read, registry)
-  if (backups !== undefined) addFigures(backupFigures(backups), read, registry)
   addHistograms(read, extensive, registry)
   if (workTimes !== undefined) addWork(workTimes, registry)
   addPeers(member.identity.id, read, registry)
@@ -93,6 +92,7 @@ export function createMetrics(
     text: async () => {
       if (traffic !== undefined) clients = await traffic()
       figures = member.figures()
+      showBackups(backups?.(), read, registry)
       return registry.metrics()
     },
     ...addHealth(registry),
@@ -120,6 +120,17 @@ function addFigures(
   registry: Registry,
 ): void {
   for (const one of all) addScraped(registry, { ...one, read: () => one.read(figures()) })
+}
+
+/** Backups can be turned on and off while the member runs, and alerts rely on the absent series. */
+function showBackups(
+  now: BackupFigures | undefined,
+  figures: () => MemberFigures,
+  registry: Registry,
+): void {
+  const all = backupFigures(() => now as BackupFigures)
+  for (const { name } of all) registry.removeSingleMetric(name)
+  if (now !== undefined) addFigures(all, figures, registry)
 }
 
 /** Totals over all connections, including HTTP/2 framing. */

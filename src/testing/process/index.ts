@@ -7,38 +7,33 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { errorText } from '../../base/index.ts'
-import type { Report, Request } from '../protocol/index.ts'
+import { serveParent, tellParent } from '../../os/index.ts'
+import type { Calls, FolderNotice } from '../protocol/index.ts'
 import { ServedCluster } from './served-cluster.ts'
 
-/** Answers the test's requests, and exits when the test disconnects or a signal arrives. */
+/** Answers the test's calls, and exits when the test asks for it or ends, or a signal arrives. */
 export function serveTestCluster(): Promise<never> {
   const cluster = new ServedCluster()
   const end = (): void => void cluster.close().finally(() => process.exit(0))
-  process.once('disconnect', end)
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, end)
-  process.on('message', ({ id, call, argument }: Request) => {
-    const answer = async (): Promise<unknown> => {
-      if (call === 'start') enterTemporaryFolder()
-      return cluster[call](argument as never)
-    }
-    answer().then(
-      (result) => report({ id, result }),
-      (error: unknown) => report({ id, error: errorText(error) }),
-    )
-  })
-  if (!process.connected) end()
-  return new Promise(() => {})
+  const calls: Calls = {
+    start: (settings) => {
+      enterTemporaryFolder()
+      return cluster.start(settings)
+    },
+    apply: (sources) => cluster.apply(sources),
+    leader: () => cluster.leader(),
+    kill: (name) => cluster.kill(name),
+    restart: (name) => cluster.restart(name),
+    isolate: (name) => cluster.isolate(name),
+    heal: (name) => cluster.heal(name),
+  }
+  return serveParent(calls, { onStop: end, onOrphaned: end })
 }
 
 function enterTemporaryFolder(): void {
   const folder = resolve(mkdtempSync(join(tmpdir(), 'keelson-test-')))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  report({ folder })
+  tellParent({ folder } satisfies FolderNotice)
   process.chdir(folder)
-}
-
-/** A failure to send means that the test has ended, which `disconnect` reports. */
-function report(message: Report): void {
-  process.send?.(message, undefined, undefined, () => {})
 }

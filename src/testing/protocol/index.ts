@@ -44,19 +44,7 @@ export interface Calls {
   heal(name?: string): Promise<void>
 }
 
-/** From the test to the cluster. */
-export interface Request {
-  readonly id: number
-  readonly call: keyof Calls
-  readonly argument: unknown
+/** The cluster names its temporary folder first, in case it is killed. */
+export interface FolderNotice {
+  readonly folder: string
 }
-
-/** The outcome of a request. */
-export interface Reply {
-  readonly id: number
-  readonly result?: unknown
-  readonly error?: string
-}
-
-/** From the cluster to the test. It names its temporary folder first, in case it is killed. */
-export type Report = Reply | { readonly folder: string }

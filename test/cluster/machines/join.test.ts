@@ -1,5 +1,12 @@
 import { once } from 'node:events'
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+} from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -43,7 +50,7 @@ async function loadImage(t: Test, machine: Machine): Promise<void> {
   const rootDir = join(temporaryDir(t), 'root')
   mkdirSync(join(rootDir, 'bin'), { recursive: true })
   copyFileSync(findProgram('busybox') ?? '', join(rootDir, 'bin/busybox'))
-  for (const name of ['sleep', 'echo']) symlinkSync('busybox', join(rootDir, 'bin', name))
+  for (const name of ['sleep', 'echo', 'cat']) symlinkSync('busybox', join(rootDir, 'bin', name))
   const file = join(machine.dir, 'image.tar')
   await writeImageArchive(file, { name: IMAGE, rootDir, cmd: ['/bin/sleep', '999'] })
   const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
@@ -67,6 +74,14 @@ async function accessTo(t: Test, lan: Lan, machine: Machine): Promise<ApiAccess>
   return { ...(await loadKubeconfig({ file, env: {} })), url }
 }
 
+function configOf(node: string): string {
+  return `/api/v1/nodes/${node}/proxy/configz`
+}
+
+function namesIn(dir: string): string {
+  return existsSync(dir) ? readdirSync(dir).join() : ''
+}
+
 function soon(what: string, check: () => Promise<unknown>): Promise<void> {
   return until(what, () => check().then(Boolean, () => false), PATIENCE_MS)
 }
@@ -77,9 +92,13 @@ async function isReady(client: KubeClient, name: string): Promise<boolean> {
 }
 
 /** Runs a pod on the worker, and reads its log through the node's serving certificate. */
-async function logOfNewPod(access: ApiAccess, name: string): Promise<string> {
+async function logOfNewPod(
+  access: ApiAccess,
+  name: string,
+  command = ['/bin/echo', name],
+): Promise<string> {
   const client = commandClient(access)
-  const containers = [{ name, image: IMAGE, command: ['/bin/echo', name] }]
+  const containers = [{ name, image: IMAGE, command }]
   const spec = { nodeName: 'worker', restartPolicy: 'Never', containers } as const
   await client.create(Pod, { metadata: { namespace, name }, spec })
   await soon(`the pod ${name} has run`, async () => {
@@ -113,10 +132,8 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     const line = await output(first, 'token', 'create', ...more)
     return [...line.split(' ').slice(1), ...flags]
   }
-  await keelson(first, ['init', '--node-failover-time=40s', ...flags]).says(
-    'objects are ready',
-    PATIENCE_MS,
-  )
+  const init = ['init', '--node-failover-time=40s', '--cluster-domain=first.test', ...flags]
+  await keelson(first, init).says('objects are ready', PATIENCE_MS)
   const [asNode, asMember] = await Promise.all([lineOf(), lineOf('--control-plane')])
   const node = keelson(worker, asNode)
   await loadImage(t, worker)
@@ -162,7 +179,8 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     const lease = await client.get(Lease, { namespace: 'kube-node-lease', name: 'worker' })
     return Date.parse(lease?.spec.renewTime ?? '') > killedAt
   })
-  t.equal(await logOfNewPod(access, 'after-the-loss'), 'after-the-loss\n')
+  const resolver = (name: string) => logOfNewPod(access, name, ['/bin/cat', '/etc/resolv.conf'])
+  t.match(await resolver('after-the-loss'), ' svc.first.test ', "the line brings init's domain")
   t.ok(await isReady(client, 'worker'))
   t.match(node.stderr, /changing the API server/)
   t.match(await doctor(second), new RegExp(`^warning +machines +the agent at ${first.ip}:`, 'm'))
@@ -175,5 +193,52 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
 
   await soon("the dead machine's pod is evicted", async () => {
     return (await client.get(Pod, stranded.metadata))?.metadata.deletionTimestamp !== undefined
+  })
+
+  await t.test('a setting reaches all machines, also one that was off', async (t) => {
+    const set = (...words: string[]) => output(second, 'settings', 'set', ...words, '--output=json')
+    await t.rejects(set('addons=no-such'), /--addons/)
+    await t.rejects(set('cluster-cidr=10.99.0.0/16'), /cluster-cidr must hold 10.244.0.0\/14/)
+    await t.rejects(output(worker, 'settings', 'list'), /holds no member/)
+    const { behind } = JSON.parse(
+      await set(
+        'cluster-domain=later.test',
+        'pod-network=vxlan',
+        'node-failover-time=80s',
+        'backup-to=/var/lib/saved',
+      ),
+    )
+    t.match(behind[0], { name: 'first', reason: /not ready/, hasRefused: false })
+    const hasTunnel = (machine: Machine) => machine.run(['ip', 'link', 'show', 'keelson-vxlan'])
+    for (const machine of [second, third, worker]) {
+      await soon(`${machine.name} has a tunnel`, () => hasTunnel(machine))
+    }
+    await soon('the API server has the new failover time', async () => {
+      const { spec } = await client.create(Pod, {
+        metadata: { namespace, generateName: 'waiting-' },
+        spec: { schedulerName: 'none', containers: [{ name: 'main', image: IMAGE }] },
+      })
+      return spec.tolerations?.[0]?.tolerationSeconds === 30
+    })
+    await soon('the worker serves logs', () => client.api.call('GET', configOf('worker')))
+    t.match(await resolver('after-the-change'), ' svc.later.test ')
+    await soon('the leader has taken a backup', async () => {
+      return [second, third].some(({ dir }) => namesIn(join(dir, 'lib/saved')).includes('.db'))
+    })
+    t.notOk(
+      members.some(({ ending }) => ending !== undefined),
+      'no member has restarted',
+    )
+
+    await first.start()
+    keelson(first, init)
+    await soon('the first machine follows, in spite of its flags', async () => {
+      return JSON.stringify(await client.api.call('GET', configOf('first'))).includes('later.test')
+    })
+    const listed = JSON.parse(await output(first, 'settings', 'list', '--output=json'))
+    t.has(
+      listed.settings.find(({ name }: { name: string }) => name === 'cluster-domain'),
+      { value: 'later.test', source: 'cluster' },
+    )
   })
 })

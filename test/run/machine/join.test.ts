@@ -7,10 +7,9 @@ import { seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts
 import { followApiServers } from '../../../src/run/agent/api-servers.ts'
 import { caHashOf, clusterInfoText, discoverCa } from '../../../src/run/machine/discovery.ts'
 import { enrol } from '../../../src/run/machine/enrol.ts'
-import { unpackBundle } from '../../../src/run/machine/key-bundle.ts'
-import { readPair, writeMemberRecord } from '../../../src/run/machine/machine-dir.ts'
-import { mergeServerFlags } from '../../../src/run/machine/member-flags.ts'
-import { createKeys, fetchBundle } from '../../../src/run/machine/member-machine.ts'
+import { createKeys } from '../../../src/run/machine/init.ts'
+import { fetchBundle, unpackBundle } from '../../../src/run/machine/key-bundle.ts'
+import { readPair } from '../../../src/run/machine/machine-dir.ts'
 import { expiryOf, keepCertificate } from '../../../src/run/machine/renewal.ts'
 import { requestCertificate } from '../../../src/run/machine/signing-request.ts'
 import { allowJoins } from '../../../src/run/machine/token-objects.ts'
@@ -95,7 +94,7 @@ await t.test("only a control-plane token and its key get the cluster's keys", as
   t.match(refused, /^1 .*only a cluster that keelson init has started/)
   await createKeys(first)
   const member = { name: 'a', ip: '203.0.113.1', serverFlags: ['--tls-san=a'], peers: [] }
-  await writeMemberRecord(first, { ...member, isLearner: false })
+  writeFileSync(join(first, 'member.json'), JSON.stringify({ ...member, isLearner: false }))
   const [plain, { id, token, certificateKey: key }] = await Promise.all([
     create(),
     create('--control-plane'),
@@ -130,12 +129,6 @@ await t.test('a mistake in the line is named, without repeating a secret', async
   t.equal(token, '2 keelson join: --token must have the form abcdef.0123456789abcdef\n')
   t.match(key, /^2 .*needs the --certificate-key/)
   t.match(loopback, /^1 .*other machines cannot reach/)
-  t.same(await mergeServerFlags(['--tls-san=a', '--scheduler'], ['--tls-san=b']), [
-    '--scheduler',
-    '--tls-san=b',
-  ])
-  await t.rejects(mergeServerFlags([], ['--client-cert-auth=false']), /cannot set/)
-  await t.rejects(mergeServerFlags([], ['--no-such=1']), /unknown option/)
 })
 
 await t.test('a node renews its certificate late in its life, and retries', async (t) => {

@@ -13,6 +13,9 @@ export const REVOCATIONS = { namespace: 'kube-system', name: 'keelson-removed-no
 /** The ConfigMap through which `keelson certificate rotate` instructs the machines. */
 export const ROTATION = { namespace: 'kube-system', name: 'keelson-rotation' } as const
 
+/** The ConfigMap with the settings that all machines follow. */
+export const SETTINGS = { namespace: 'kube-system', name: 'keelson-settings' } as const
+
 /** The data of the ConfigMap of revocations. */
 export type RevocationData = Readonly<Record<string, unknown>>
 

@@ -7,8 +7,8 @@ import { REVOCATION_LIST } from '../../../kube/node/streams/revoked-callers.ts'
 import { PodTokens } from '../../../kube/node/volumes/token.ts'
 import type { KeyPair } from '../../../kube/pki/authority.ts'
 import { replaceFile, textOrEmpty } from '../../../os/index.ts'
-import { FILES, readPair, type MemberRecord } from '../machine-dir.ts'
-import type { Machine } from '../machine.ts'
+import { FILES, readPair } from '../machine-dir.ts'
+import type { Machine, MemberRecord } from '../machine.ts'
 import {
   caOf,
   isAfter,
@@ -47,10 +47,9 @@ export class RotationFollower {
   #done: Report['done']
   #reported: string | undefined
 
-  /** `member` is undefined for a machine that is only a node. */
-  constructor(machine: Machine, member: MemberRecord | undefined, ca: string) {
+  constructor(machine: Machine, ca: string) {
     this.#machine = machine
-    this.#member = member
+    this.#member = machine.member
     this.#ca = ca
   }
 

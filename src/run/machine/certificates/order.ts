@@ -8,6 +8,7 @@ import type { KeyPair } from '../../../kube/pki/authority.ts'
 import { replaceFile } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
 import { FILES, parseFile } from '../machine-dir.ts'
+import type { ClusterSettings } from '../settings/values.ts'
 
 /** The annotation of a Node that holds its machine's {@link Report}. */
 export const REPORT = 'keelson.io/certificates'
@@ -67,6 +68,7 @@ type Step = Pick<Order, 'id' | 'phase'>
 interface Signed {
   readonly order: Order
   readonly recipient: Recipient
+  readonly settings: ClusterSettings
 }
 
 /** Whether `step` comes after `other`. A machine never goes back, so an old order has no effect. */

@@ -14,7 +14,7 @@ import { without, type Given } from '../../settings/setting.ts'
 import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
 import { CONFIG_FILE } from '../machine.ts'
-import type { Prepared } from '../run-join.ts'
+import type { Prepared } from '../prepare.ts'
 import { serviceVariables } from './service-environment.ts'
 import { isOwnUnit, pathOf, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 
@@ -63,8 +63,8 @@ export async function install(order: InstallOrder): Promise<Installed> {
   await systemctl('start', UNIT)
   order.tell(`waiting for the node ${prepared.machine.name}`)
   await awaitReady(prepared, began)
-  const { machine, url, record } = prepared
-  const kubeconfig = record === undefined ? null : join(machine.dir, FILES.kubeconfig)
+  const { machine, url } = prepared
+  const kubeconfig = machine.member === undefined ? null : join(machine.dir, FILES.kubeconfig)
   return { node: machine.name, server: url, unit: UNIT, config, kubeconfig }
 }
 

@@ -8,7 +8,12 @@ import { CriClient } from '../../../kube/node/cri/client.ts'
 import { OWNED } from '../../../kube/node/cri/labels.ts'
 import { removePodLogs } from '../../../kube/node/cri/logs.ts'
 import { ifExists, realClock, runProgram } from '../../../os/index.ts'
-import { isAnswering, snapshotterIn, startContainerd } from '../../containerd/own-containerd.ts'
+import {
+  awaitContainerd,
+  isAnswering,
+  keepContainerd,
+  snapshotterIn,
+} from '../../containerd/own-containerd.ts'
 import { removalScript } from '../../up/lan/cgroups.ts'
 import type { NodeRecord } from '../machine-dir.ts'
 import { systemctl } from './install.ts'
@@ -39,13 +44,15 @@ export async function removePods(
     stopping.abort(new Error('containerd does not start')),
   )
   const log = { ...SILENT_LOG, error: tell }
+  const running = keepContainerd(ownContainerd, {}, { log, signal: stopping.signal })
   try {
-    await startContainerd(ownContainerd, {}, { log, signal: stopping.signal })
+    await awaitContainerd(stopping.signal)
     timer.cancel()
     await removeThrough(node)
   } finally {
     timer.cancel()
     stopping.abort()
+    await running
   }
   await untilSilent(node.runtimeEndpoint)
 }

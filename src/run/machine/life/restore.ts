@@ -2,22 +2,19 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { chooseBackup, download, isS3Url, unpackKeys } from '../../../backup/archive/index.ts'
-import { decryptKeys } from '../../../backup/archive/index.ts'
 import { UsageError } from '../../../base/index.ts'
 import { makeFolder } from '../../../os/index.ts'
-import { locationOf } from '../../backups/backup-plan.ts'
-import { BUMP_REVISIONS, type BackupContents } from '../../backups/jobs.ts'
-import { runJob } from '../../backups/run-job.ts'
+import type { BackupContents } from '../../backups/jobs.ts'
+import { NEW_KEYS, openBackup, restoreLocation } from '../../backups/restore.ts'
 import type { InitSettings } from '../../settings/machine.ts'
+import type { Given } from '../../settings/setting.ts'
 import { FILES } from '../machine-dir.ts'
 import { urlOf, type Machine } from '../machine.ts'
-import { givenRanges, serverFlagsOf } from '../member-flags.ts'
+import { givenRanges } from '../ranges.ts'
 
-/** A backup that is whole. Nothing of it is in place yet. */
-export interface OpenBackup {
+/** The steps of a restore, between which `init` checks the member's files. */
+export interface Restore {
   readonly contents: BackupContents
-  /** Writes the keys that lie beside the backup. */
   restoreKeys(): Promise<void>
   restoreStore(): Promise<void>
 }
@@ -26,12 +23,12 @@ export interface OpenBackup {
  * Undefined without `--restore`. The folder `restoring` stays until the member's record is written.
  * It shows that a store beside it has never run, and so may be replaced by the next attempt.
  */
-export async function openBackup(
+export async function openRestore(
   { dir, name, ip }: Machine,
   flags: InitSettings,
+  ofMember: Given,
   tell: (text: string) => void,
-): Promise<OpenBackup | undefined> {
-  const { signal } = new AbortController()
+): Promise<Restore | undefined> {
   const stage = join(dir, FILES.restoring)
   const dataDir = join(dir, FILES.store)
   const isRepeated = existsSync(stage)
@@ -39,31 +36,21 @@ export async function openBackup(
     if (!isRepeated) return undefined
     throw new Error(`a restore into ${dir} has not finished; run it again, or run keelson reset`)
   }
-  if (flags.restore === '') throw new UsageError('--restore needs a file, a folder or an S3 URL')
-  const from = locationOf(flags.restore, flags)
+  const from = restoreLocation(flags.restore, flags)
   if (existsSync(dataDir) && !isRepeated) {
     throw new Error(`${dataDir} exists, and a restore never overwrites data`)
   }
-  const chosen = await chooseBackup(from, process.env, signal)
-  const { place, warnings } = chosen
-  const keys = chosen.keys && (await decryptKeys(chosen.keys, flags.backupPasswordFile))
-  for (const warning of warnings) tell(warning)
-  tell(`restoring ${place.locate(chosen.name)}`)
-  const file = isS3Url(from.url) ? join(stage, 'download.db') : place.locate(chosen.name)
-  if (isS3Url(from.url)) {
-    await makeFolder(stage)
-    await rm(file, { force: true })
-    await download(place, chosen.name, file)
-  }
+  const backup = await openBackup({
+    from,
+    stage,
+    hasEncryption: 'encryption-provider-config' in ofMember,
+    passwordFile: flags.backupPasswordFile,
+    tell,
+    signal: new AbortController().signal,
+  })
+  const { contents } = backup
   const keysDir = join(dir, FILES.keys)
-  const contents = await runJob('inspect', { file }, signal)
-  const hasKey = serverFlagsOf(flags).some((flag) =>
-    flag.startsWith('--encryption-provider-config'),
-  )
-  if (contents.hasEncryptedObjects && !hasKey) {
-    throw new UsageError('the backup has encrypted objects; pass its --encryption-provider-config')
-  }
-  const { pods, services } = givenRanges(serverFlagsOf(flags))
+  const { pods, services } = givenRanges(ofMember)
   if (contents.hasEncryptedRanges && (pods === undefined || services === undefined)) {
     const advice = "pass the cluster's --cluster-cidr and --service-cluster-ip-range"
     throw new UsageError(`the backup's address ranges are encrypted; ${advice}`)
@@ -72,20 +59,12 @@ export async function openBackup(
     contents,
     async restoreKeys() {
       await makeFolder(stage)
-      if (keys !== undefined) return unpackKeys(keys, keysDir)
-      if (existsSync(join(keysDir, 'ca.key'))) return tell(`using the keys in ${keysDir}`)
-      tell(
-        'no keys lie beside the backup, so the cluster gets new ones: ' +
-          'old kubeconfigs, certificates and service account tokens no longer work',
-      )
+      if (await backup.restoreKeys(keysDir)) return
+      tell(existsSync(join(keysDir, 'ca.key')) ? `using the keys in ${keysDir}` : NEW_KEYS)
     },
     async restoreStore() {
       await rm(dataDir, { recursive: true, force: true })
-      const peer = urlOf(ip, 'peer')
-      const member = { name, dataDir, initialAdvertisePeerUrls: [peer], walDir: '' }
-      const cluster = { initialCluster: `${name}=${peer}`, initialClusterToken: 'etcd-cluster' }
-      const source = { file, skipHashCheck: false, bumpRevision: BUMP_REVISIONS }
-      await runJob('restore', { ...source, ...member, ...cluster }, signal)
+      await backup.restoreMembers([{ name, dataDir, peer: urlOf(ip, 'peer') }])
       tell(
         'volumes and images are not restored yet: run keelson volume restore if they were saved, ' +
           'and only then keelson machine remove for each lost machine',

@@ -1,6 +1,6 @@
 // The variables with which systemd runs the service. The shell of `--install` has others.
 import { runProgram, textOrEmpty } from '../../../os/index.ts'
-import { ENVIRONMENT_FILE, UNIT } from './unit.ts'
+import { ENVIRONMENT_FILE, isOwnUnit, UNIT, UNIT_FILE } from './unit.ts'
 
 type Variables = Readonly<Record<string, string>>
 
@@ -20,6 +20,11 @@ export async function serviceVariables(): Promise<Variables> {
   const files = [...shown.matchAll(/^EnvironmentFiles=(.*) \(/gm)].map(([, file = '']) => file)
   const texts = [...new Set([ENVIRONMENT_FILE, ...files])].map((file) => textOrEmpty(file))
   return parseVariables([...inline.map(unquoted), ...texts].join('\n'))
+}
+
+/** Undefined on a host without the unit of `--install`. */
+export async function serviceVariablesIfInstalled(): Promise<Variables | undefined> {
+  return isOwnUnit(textOrEmpty(UNIT_FILE)) ? serviceVariables() : undefined
 }
 
 /** Reads a file of variables as systemd does, which skips a line with `export`. */

@@ -2,14 +2,13 @@ import type { Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { chmod, mkdir, realpath } from 'node:fs/promises'
-import { BlockList, connect, type Server, type Socket } from 'node:net'
+import { BlockList, connect, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, GATEWAYS, LAN_CIDRS, macOf } from './addresses.ts'
 import { delegateControllers, makeCgroup, planCgroups, removalScript } from './cgroups.ts'
-import { Hub } from './hub/hub.ts'
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { Machine, type MachineHost, type MachineSpec } from './machine.ts'
@@ -18,6 +17,7 @@ import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
 import { programDirs, type Script } from './script.ts'
+import { SocketMaker } from './socket-maker.ts'
 
 const KEEP_ALIVE_MS = 60_000
 /** These mean the LAN's own loopback and links, never the host's. */
@@ -60,7 +60,7 @@ export class Lan {
   readonly machines: Machine[] = []
   readonly #dir: string
   readonly #host: MachineHost
-  readonly #hub: Hub
+  readonly #sockets: SocketMaker
   readonly #closers: (() => unknown)[] = []
   #stopped: Promise<void> | undefined
 
@@ -71,7 +71,7 @@ export class Lan {
     this.enter = host.namespaces.enter
     this.#dir = dir
     this.#host = host
-    this.#hub = new Hub(this.enter)
+    this.#sockets = new SocketMaker(this.enter)
     this.#closers.push(() => outside?.finish())
   }
 
@@ -129,7 +129,7 @@ export class Lan {
     onConnection: (socket: Socket) => void,
     family: Family = 'IPv4',
   ): Promise<void> {
-    const server: Server = await this.#hub.listen(GATEWAYS[family], port)
+    const server = await this.#sockets.make('listen', { host: GATEWAYS[family], port })
     const sockets = new Set<Socket>()
     server.on('error', () => undefined)
     server.on('connection', (socket) => {
@@ -151,12 +151,12 @@ export class Lan {
 
   /** Opens a TCP connection from the gateway's address. */
   connect(ip: string, port: number): Promise<Socket> {
-    return this.#hub.connect(ip, port)
+    return this.#sockets.make('connect', { host: ip, port })
   }
 
   /** A UDP socket in the LAN, bound to a free port. */
   udpSocket(family: Family = 'IPv4'): Promise<UdpSocket> {
-    return this.#hub.udpSocket(family === 'IPv6' ? 'udp6' : 'udp4')
+    return this.#sockets.make('udp', family === 'IPv6' ? 'udp6' : 'udp4')
   }
 
   /** Routes a subnet, such as that of a node's pods, through a machine's address. */
@@ -188,7 +188,7 @@ export class Lan {
   }
 
   async #stop(): Promise<void> {
-    this.#hub.close()
+    this.#sockets.close()
     await Promise.all(this.machines.map((machine) => machine.kill()))
     await Promise.all(this.#closers.map(async (close) => close()))
     await this.#host.namespaces.holder.finish()

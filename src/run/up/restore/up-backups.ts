@@ -1,13 +1,16 @@
-import { resolve } from 'node:path'
-import { isS3Url, openPlace } from '../../../backup/archive/index.ts'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { isS3Url, keysName, openPlace } from '../../../backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
-import type { LocalClusterOptions } from '../../local-cluster/index.ts'
+import { checkAccess, planBackups } from '../../backups/backup-plan.ts'
+import type { BackupContents } from '../../backups/jobs.ts'
+import { NEW_KEYS, openBackup, restoreLocation } from '../../backups/restore.ts'
+import { LocalCluster, type LocalClusterOptions } from '../../local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../settings/backups.ts'
 import { changed } from '../../settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
-import { checkAccess, locationOf, planBackups } from '../../backups/backup-plan.ts'
-import type { BackupContents } from '../../backups/jobs.ts'
-import { restoreCluster } from './up-restore.ts'
+import { REGISTRY_DIR } from '../nodes/node-names.ts'
+import { KEYS_DIR, RestoreFolder } from './restore-folder.ts'
 
 /** What `--restore` means for the start of `keelson up`. */
 export interface UpRestore {
@@ -32,25 +35,33 @@ export async function prepareBackups(
   const isOnlyRestore = restore !== undefined && names.every((name) => /-(s3|password)-/.test(name))
   const backupTo = isOnlyRestore ? undefined : await checkFlags(options, signal)
   if (restore === undefined) return undefined
-  if (restore === '') throw new Error('--restore needs a file, a folder or an S3 URL')
-  const restored = await restoreCluster({
-    from: locationOf(restore, options),
-    dir: resolve(options.dataDir),
-    backupTo,
-    cluster,
-    hasEncryption: options.encryptionProviderConfig !== '',
-    passwordFile: options.backupPasswordFile,
-    tell,
-    signal,
-  }).catch((cause: unknown) => {
+  const from = restoreLocation(restore, options)
+  const dir = resolve(options.dataDir)
+  let folder: RestoreFolder | undefined
+  const giveUp = async (cause: unknown): Promise<never> => {
+    await folder?.discard()
     const why = signal.aborted ? 'it was interrupted' : errorText(cause)
     throw new Error(`nothing was restored: ${why}`, { cause })
-  })
-  const giveUp = async (cause: unknown): Promise<never> => {
-    await restored.discard()
-    throw new Error(`nothing was restored: ${errorText(cause)}`, { cause })
   }
-  return { nodes: nodesOf(restored.contents, options), giveUp }
+  try {
+    folder = await RestoreFolder.open(dir, [from.url, keysName(from.url), backupTo ?? from.url])
+    const { stage, hasKeys } = folder
+    const isRemembered = existsSync(join(dir, 'encryption-provider-config'))
+    const hasEncryption = isRemembered || options.encryptionProviderConfig !== ''
+    const passwordFile = hasKeys ? undefined : options.backupPasswordFile
+    const backup = await openBackup({ from, stage, hasEncryption, passwordFile, tell, signal })
+    await backup.restoreKeys(join(stage, KEYS_DIR))
+    const members = await LocalCluster.open(stage, cluster)
+    await backup.restoreMembers(members.members.map(({ spec }) => spec))
+    await members.writeRecord('')
+    signal.throwIfAborted()
+    await folder.commit()
+    if (hasKeys) tell(`using the keys in ${join(dir, KEYS_DIR)}`)
+    for (const loss of losses(backup.contents, dir)) tell(loss)
+    return { nodes: nodesOf(backup.contents, options), giveUp }
+  } catch (error) {
+    return giveUp(error)
+  }
 }
 
 /** Resolves with the place. Unlike a member, whose log few read, `up` also asks the S3 server. */
@@ -75,4 +86,18 @@ function nodesOf(
   if (count === 0) return {}
   const asBefore = realNodes === 0 ? 'simulated' : 'containerd'
   return { nodes: nodes ?? count, runtime: runtime === 'auto' ? asBefore : runtime }
+}
+
+/** What the cluster had that did not come back. */
+function losses({ hasObjects, realNodes }: BackupContents, dir: string): readonly string[] {
+  const lacks = (name: string): boolean => !existsSync(join(dir, name))
+  const keys = hasObjects && lacks(KEYS_DIR) ? [NEW_KEYS] : []
+  if (realNodes === 0) return keys
+  const images = lacks(REGISTRY_DIR) ? ', and pushed images must be pushed again' : ''
+  const volumes = 'pods start again with empty volumes, or wait for their local volumes'
+  return [
+    ...keys,
+    `a backup has no files of nodes: ${volumes}${images}`,
+    'keelson volume restore brings back the local volumes that were saved',
+  ]
 }

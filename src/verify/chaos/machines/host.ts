@@ -32,7 +32,7 @@ const PROGRAMS = {
   containerd: new RegExp(`^\\S*containerd --config ${DISK}/`),
 }
 
-/** A process that Keelson runs on a machine. The service is the member, or else the agent. */
+/** A process that Keelson runs on a machine. The service also runs the member, if there is one. */
 export type Program = keyof typeof PROGRAMS
 
 /** A process of a machine, with its pid on this host. */

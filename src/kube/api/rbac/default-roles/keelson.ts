@@ -3,7 +3,7 @@ import type { Subject } from '../../generated/rbac.ts'
 import { MARK_PATH } from '../../history/revision-search.ts'
 import { CLOUD_SETTINGS } from '../../objects/cloud.ts'
 import { KUBE_DNS } from '../../objects/cluster-dns.ts'
-import { REVOCATIONS, ROTATION } from '../../objects/revocations.ts'
+import { REVOCATIONS, ROTATION, SETTINGS } from '../../objects/revocations.ts'
 import { account, EVENTS, group, user, type RoleTable } from './notation.ts'
 
 /** The user of the API server's calls to the agents of nodes. */
@@ -46,6 +46,7 @@ export const KEELSON_ROLES: RoleTable = {
   'kube-system/keelson:node-network': `get list watch on configmaps named ${KUBE_DNS.name}`,
   'kube-system/keelson:node-certificates': `
     get list watch on configmaps named ${REVOCATIONS.name} ${ROTATION.name}`,
+  'kube-system/keelson:node-settings': `get list watch on configmaps named ${SETTINGS.name}`,
   // A user's past objects are found by time, without the right to list the control plane's Leases.
   'keelson:revision-times': `get at ${MARK_PATH}`,
   'keelson:claim-binding': 'patch update on resourceclaims/binding in resource.k8s.io',
@@ -72,6 +73,7 @@ export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
   'keelson:node-network': [group('system:nodes')],
   'kube-system/keelson:node-network': [group('system:nodes')],
   'kube-system/keelson:node-certificates': [group('system:nodes')],
+  'kube-system/keelson:node-settings': [group('system:nodes')],
   'keelson:revision-times': [group('system:authenticated')],
   'keelson:scheduler': [user('system:kube-scheduler')],
   'keelson:up-nodes': UP_NODES.groups.map(group),

@@ -1,0 +1,63 @@
+import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
+import type { Laggard } from '../../run/machine/settings/command.ts'
+import { withMachineDir } from '../flags/machine-dir.ts'
+import { show, type Output } from '../printer.ts'
+
+type Flags = Output & { readonly dataDir: string }
+
+/** Imported late, because every command loads this file. */
+const code = () => import('../../run/machine/settings/command.ts')
+
+/** `keelson settings`: what all machines of a cluster follow. */
+export function settingsCommand(): Command {
+  const list = subcommand('list', 'list the settings, and the machines that do not follow them')
+    .alias('ls')
+    .action((_: object, command: Command) => listSettings(command.optsWithGlobals()))
+  const set = subcommand('set', 'change settings on all machines; pods keep running')
+    .argument('<name=value...>', 'such as backup-to=s3://backups/prod')
+    .action((words: string[], _: object, command: Command) => {
+      return change('assignments', words, command.optsWithGlobals())
+    })
+  const unset = subcommand('unset', 'put settings back to their defaults on all machines')
+    .argument('<name...>', 'such as backup-to')
+    .action((names: string[], _: object, command: Command) => {
+      return change('defaultsOf', names, command.optsWithGlobals())
+    })
+  return new Command('settings')
+    .description('show and change the settings of all machines')
+    .addCommand(list, { isDefault: true })
+    .addCommand(set)
+    .addCommand(unset)
+}
+
+async function listSettings({ dataDir, output }: Flags): Promise<void> {
+  const json = await (await code()).listSettings(dataDir)
+  const rows = json.settings.map(({ name, value, source }) => [name, printable(value), source])
+  await show({ json, head: ['name', 'value', 'source'], rows }, output)
+  warnOf(json.behind)
+}
+
+async function change(
+  read: 'assignments' | 'defaultsOf',
+  words: readonly string[],
+  { dataDir, output }: Flags,
+): Promise<void> {
+  const settings = await code()
+  const changed = settings[read](words)
+  const behind = await settings.changeSettings(dataDir, changed, console.error)
+  warnOf(behind)
+  const done = `${behind.length === 0 ? 'all' : 'the other'} machines follow the settings`
+  await show({ json: { changed, behind }, head: ['done'], rows: [[done]] }, output)
+  if (behind.some(({ hasRefused }) => hasRefused)) process.exitCode = 1
+}
+
+function warnOf(behind: readonly Laggard[]): void {
+  for (const { name, reason } of behind) {
+    console.error(printable(`warning: ${name} does not follow the settings: ${reason}`))
+  }
+}
+
+function subcommand(name: string, description: string): Command {
+  return withMachineDir(new Command(name).description(description))
+}

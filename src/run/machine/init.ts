@@ -1,0 +1,88 @@
+// `keelson init`: makes a new cluster, unless this machine is a member already.
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { ApiAuthority } from '../../kube/pki/authority.ts'
+import { isWithin, replaceFile } from '../../os/index.ts'
+import { BACKUP_SETTINGS } from '../settings/backups.ts'
+import { CLUSTER_SETTINGS, type InitSettings } from '../settings/machine.ts'
+import { flagsOf, type Given } from '../settings/setting.ts'
+import { FILES } from './machine-dir.ts'
+import type { Machine } from './machine.ts'
+import { memberGivenOf, rangesOf } from './member-flags.ts'
+import { apiAddressOf, checkNewMember, claimNewMachine, prepare } from './prepare.ts'
+import type { Order, Prepared } from './prepare.ts'
+import { assertFree, chooseRanges, givenRanges, hostNetworks } from './ranges.ts'
+import { RANGE_FLAGS, rangesGiven, widens, type Ranges } from './ranges.ts'
+import { withSettings } from './settings/apply.ts'
+import { NO_SETTINGS, valuesIn, type Values } from './settings/values.ts'
+
+/** These are remembered like an operator's flags, so that older clusters stay as they are. */
+const NEW_CLUSTER: Given = { addons: ['*'] }
+
+/** A restored cluster may be a drill, whose backups must not mix with those of its original. */
+const NO_BACKUP_SETTINGS: Values = Object.fromEntries(
+  Object.keys(BACKUP_SETTINGS).map((name) => [name, null]),
+)
+
+/** Resolves with the first machine of a cluster. */
+export function prepareInit(flags: Order<InitSettings>): Promise<Prepared> {
+  if (flags.restore !== undefined && existsSync(join(flags.dataDir, FILES.member))) {
+    const advice = isWithin(resolve(flags.restore), resolve(flags.dataDir))
+      ? 'keelson reset deletes that backup, so copy it elsewhere, then reset and restore the copy'
+      : 'start it without --restore, or run keelson reset first'
+    throw new Error(
+      `${flags.dataDir} holds a member, and a restore never overwrites data; ${advice}`,
+    )
+  }
+  return prepare(flags, undefined, (machine) => createCluster(machine, flags))
+}
+
+/** Creates the keys of a new cluster. */
+export async function createKeys(dir: string): Promise<void> {
+  const keysDir = join(dir, FILES.keys)
+  const { cert } = await ApiAuthority.open(keysDir)
+  await Promise.all([ApiAuthority.frontProxy(keysDir), ApiAuthority.tokenKey(keysDir)])
+  await replaceFile(join(dir, FILES.ca), Buffer.from(cert))
+}
+
+async function createCluster(opened: Machine, flags: InitSettings): Promise<Machine> {
+  const { dir, name, ip } = opened
+  if (existsSync(join(dir, FILES.client))) {
+    throw new Error(`${dir} belongs to a node of a cluster; run keelson reset first`)
+  }
+  const chosen = await memberGivenOf(flags)
+  const apiAddress = await apiAddressOf(opened, flags.apiAddress)
+  const { openRestore } = await import('./life/restore.ts')
+  const backup = await openRestore(opened, flags, chosen, console.error)
+  const ranges = backup?.contents.hasObjects
+    ? await restoredRanges(backup.contents.ranges, chosen)
+    : chooseRanges(givenRanges(chosen), await hostNetworks())
+  const given = { ...NEW_CLUSTER, ...chosen }
+  const member = { name, ip, given, apiAddress, peers: [], isLearner: false }
+  const asked = valuesIn(CLUSTER_SETTINGS, { ...flags.given, ...chosen })
+  const pending = {
+    ...(backup && NO_BACKUP_SETTINGS),
+    ...asked,
+    ...valuesIn(CLUSTER_SETTINGS, rangesGiven(ranges)),
+  }
+  const machine = withSettings({ ...opened, member }, { ...NO_SETTINGS, asked, pending })
+  await claimNewMachine(machine)
+  await backup?.restoreKeys()
+  await checkNewMember(machine, flags)
+  await backup?.restoreStore()
+  await createKeys(dir)
+  return machine
+}
+
+/** The objects of a backup have addresses of its ranges, so the cluster keeps those. */
+async function restoredRanges(stored: Ranges | undefined, chosen: Given): Promise<Ranges> {
+  let ranges = rangesOf({ ...(stored && rangesGiven(stored)), ...chosen })
+  if (stored === undefined) {
+    console.error(`the backup names no ranges; using ${flagsOf(rangesGiven(ranges)).join(' ')}`)
+  } else if (!widens(ranges.pods, stored.pods)) {
+    console.error(`the cluster keeps its --${RANGE_FLAGS.pods} ${stored.pods}`)
+    ranges = { ...ranges, pods: stored.pods }
+  }
+  await assertFree(ranges)
+  return ranges
+}

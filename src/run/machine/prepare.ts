@@ -1,0 +1,142 @@
+// The steps that `init` and `join` share. Both end with a machine whose directory has all that it
+// needs to start. The member and the X.509 library are imported late: a node that resumes needs
+// neither.
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { makeFolder } from '../../os/index.ts'
+import { assertAddresses } from '../agent/addresses.ts'
+import { prepareMachine } from '../agent/host.ts'
+import { configureContainerd } from '../containerd/own-containerd.ts'
+import { CLUSTER_SETTINGS, type MachineSettings } from '../settings/machine.ts'
+import { serviceVariables } from './life/service-environment.ts'
+import { FILES, writeMachine } from './machine-dir.ts'
+import { urlOf, type Machine, type MemberMachine, type MemberRecord } from './machine.ts'
+import { checkMemberHere, memberGivenOf, rangesOf } from './member-flags.ts'
+import { openMachine, type OpenMachine } from './open-machine.ts'
+import { assertFree, RANGE_FLAGS, widens } from './ranges.ts'
+import { withSettings } from './settings/apply.ts'
+import { inForce, valuesIn, withAsked } from './settings/values.ts'
+
+/** A machine that belongs to a cluster, and can start. */
+export interface Prepared extends OpenMachine {
+  /** The API server that its node asks first. */
+  readonly url: string
+}
+
+/** The flags of `init` or `join`, with those of the config file. */
+export type Order<Flags extends MachineSettings = MachineSettings> = Flags & {
+  /** The names of those that an operator has just typed, with `--install`. */
+  readonly typed?: readonly string[]
+}
+
+/** Locks the directory, resumes a member or else calls `enrol`, and stores the result. */
+export async function prepare(
+  flags: Order,
+  server: string | undefined,
+  enrol: (machine: Machine) => Promise<Machine>,
+): Promise<Prepared> {
+  const { machine: opened, unlock } = await openMachine(flags)
+  try {
+    const machine = await (opened.member
+      ? resumeMember(opened, opened.member, flags)
+      : enrol(opened))
+    warnOfOverruled(machine)
+    if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags)
+    await writeMachine(machine)
+    await rm(join(machine.dir, FILES.restoring), { recursive: true, force: true })
+    const url = machine.member || server === undefined ? urlOf(machine.ip, 'api') : server
+    return { machine, url, unlock }
+  } catch (error) {
+    await unlock()
+    throw error
+  }
+}
+
+/** The machine as this member, with the flags of this start. Running pods keep their range. */
+export async function withMember(
+  machine: Machine,
+  member: MemberRecord,
+  flags: Order,
+): Promise<MemberMachine> {
+  const earlier = withSettings({ ...machine, member }, machine.settings)
+  const before = rangesOf(earlier.member.given)
+  const given = { ...(await memberGivenOf(flags)) }
+  if (!widens(rangesOf({ ...earlier.member.given, ...given }).pods, before.pods)) {
+    console.error(`the cluster keeps its --${RANGE_FLAGS.pods} ${before.pods}`)
+    delete given[RANGE_FLAGS.pods]
+  }
+  const { [RANGE_FLAGS.pods]: _, ...ofNode } = flags.given
+  const asked = valuesIn(CLUSTER_SETTINGS, { ...ofNode, ...given })
+  const changed = withSettings(
+    { ...earlier, member: { ...member, given: { ...earlier.member.given, ...given } } },
+    withAsked(machine.settings, asked, flags.typed ?? []),
+  )
+  const after = rangesOf(changed.member.given)
+  if (!isDeepStrictEqual(after, before)) await assertFree(after)
+  return changed
+}
+
+/** An empty flag gives up the address that the cluster has had. */
+export async function apiAddressOf(
+  machine: Machine,
+  given: string | undefined,
+  earlier?: string,
+): Promise<string | undefined> {
+  const address = given ?? earlier
+  if (address === undefined || address === '') return undefined
+  await (await import('./api-address.ts')).checkApiAddress(address, machine, address !== earlier)
+  return address
+}
+
+/** Rejects if a new member would not start, or could not take its backups. */
+export async function checkNewMember(
+  { dir, member }: MemberMachine,
+  { install }: MachineSettings,
+): Promise<void> {
+  await checkMemberHere(dir, member, install ? await serviceVariables() : 'here')
+}
+
+/** Refuses a machine that could not run pods, and then makes its directory. */
+export async function claimNewMachine(machine: Machine): Promise<void> {
+  const { dir, ip, flags, containerdDir } = machine
+  const isMember = machine.member !== undefined
+  const hostRuntime = containerdDir === undefined ? flags.runtimeEndpoint : undefined
+  const { assertFitHost } = await import('../doctor/machine-checks.ts')
+  const plan = { dir, ip, isMember, podCidr: flags.clusterCidr, hostRuntime, flags }
+  await assertFitHost(plan, (text) => console.error(`warning: ${text}`))
+  assertAddresses(ip, flags, isMember)
+  await prepareMachine(flags)
+  await makeFolder(containerdDir ?? dir)
+  // The folder marks a machine with its own containerd. An earlier attempt may have left it.
+  if (containerdDir === undefined) {
+    await rm(join(dir, FILES.containerd), { recursive: true, force: true })
+  }
+}
+
+async function resumeMember(opened: Machine, record: MemberRecord, flags: Order): Promise<Machine> {
+  const { dir, ip } = opened
+  if (ip !== record.ip) console.error(`the member moves from ${record.ip} to ${ip}`)
+  const isSame = (flags.apiAddress ?? record.apiAddress) === record.apiAddress && ip === record.ip
+  const apiAddress = isSame
+    ? record.apiAddress
+    : await apiAddressOf(opened, flags.apiAddress, record.apiAddress)
+  const machine = await withMember(opened, { ...record, ip, apiAddress }, flags)
+  if (flags.install || !isDeepStrictEqual(machine.member.given, record.given)) {
+    // Without --install this may be the service itself, which backups must not keep from starting.
+    await checkMemberHere(dir, machine.member, flags.install && (await serviceVariables()))
+  }
+  return machine
+}
+
+function warnOfOverruled({ flags, settings }: Machine): void {
+  const values = inForce(settings)
+  for (const [name, own] of Object.entries(
+    settings.asked ?? valuesIn(CLUSTER_SETTINGS, flags.given),
+  )) {
+    const text = values[name]
+    if (text === undefined || text === own) continue
+    const used = text === null ? 'the default' : JSON.stringify(text)
+    console.error(`--${name} is a setting of the cluster, which has ${used}; see keelson settings`)
+  }
+}

@@ -1,0 +1,105 @@
+// A machine is this list of components. Its member runs in this process, and all else in children.
+import { deferred } from '../../base/index.ts'
+import { Child } from '../../os/index.ts'
+import { configureContainerd, keepContainerd } from '../containerd/own-containerd.ts'
+import { kubeLog } from '../control-plane/remote-world.ts'
+import { MAIN } from '../program-path.ts'
+import { untilSignalled, type Ending } from '../supervisor/ending.ts'
+import { keepRunning, Live, Supervisor, task } from '../supervisor/index.ts'
+import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
+import type { AgentCalls } from './joined-node.ts'
+import { NODE_COMMAND, type Machine } from './machine.ts'
+import type { Prepared } from './prepare.ts'
+import type { Running } from './running.ts'
+import { withSettings } from './settings/apply.ts'
+import type { KnownSettings } from './settings/values.ts'
+
+const AGENT = "the node's agent"
+const STOP_GRACE_MS = 3000
+
+/** Runs the machine until a signal stops it, and then ends the process. Pods keep running. */
+export async function runMachine({ machine: first, url }: Prepared): Promise<never> {
+  const log = kubeLog()
+  const cwd = process.cwd()
+  const supervisor = new Supervisor(log)
+  const failure = deferred<Ending>()
+  const running: Running = {
+    machine: new Live(first),
+    log,
+    ending: Promise.race([untilSignalled(), failure.promise]),
+    start: (name, run) => supervisor.start(task(name, run, (error) => failure.resolve({ error }))),
+  }
+  const startNode = async (): Promise<void> => {
+    await running.start('containerd', (signal) => keepRuntime(running, signal))
+    await running.start(AGENT, (signal) => keepAgent(running, { url, cwd }, signal))
+  }
+  const stopAndThrow = async (error: unknown): Promise<never> => {
+    await supervisor.stop()
+    throw error
+  }
+  if (first.member !== undefined) {
+    const { runMemberMachine, exitAs } = await import('./member-machine.ts')
+    const ending = await runMemberMachine(running, first.member, startNode).catch(stopAndThrow)
+    await supervisor.stop()
+    return exitAs(ending)
+  }
+  tuneEngineForUp()
+  await startNode()
+  const ending = await running.ending
+  if ('error' in ending) return stopAndThrow(ending.error)
+  await supervisor.stop()
+  return process.exit(0)
+}
+
+/** Its configuration differs only where a network add-on brings the plugins. */
+async function keepRuntime({ machine, log }: Running, stopping: AbortSignal): Promise<void> {
+  const { containerdDir: dir } = machine.value
+  if (dir === undefined) return
+  const hasAddon = ({ flags }: Machine): boolean => flags.podNetwork === 'none'
+  let configured = machine.value
+  await machine.follow(hasAddon, stopping, async (now, signal) => {
+    if (hasAddon(now) !== hasAddon(configured)) await configureContainerd(dir, now.flags)
+    configured = now
+    await keepContainerd(dir, now.flags, { log, signal })
+  })
+}
+
+/**
+ * No failure of the agent ends a member, whose vote the cluster may need. Any other machine ends
+ * with its agent, so that its operator or its service manager sees the cause.
+ */
+function keepAgent(
+  { machine, log, ending }: Running,
+  { url, cwd }: { readonly url: string; readonly cwd: string },
+  stopping: AbortSignal,
+): Promise<void> {
+  // Ctrl-C reaches the agent too, which then ends before its turn.
+  let isEnding = false
+  void ending.then(() => (isEnding = true))
+  const runOnce = async (signal: AbortSignal): Promise<string | undefined> => {
+    const child = new Child<AgentCalls, KnownSettings>([process.execPath, MAIN, NODE_COMMAND], {
+      title: AGENT,
+      cwd,
+      stdio: ['ignore', 'inherit', 'inherit'],
+      // Some flags are Maps.
+      serialization: 'advanced',
+      onNotice: (settings) => machine.set(withSettings(machine.value, settings)),
+    })
+    child.stopOn(signal, STOP_GRACE_MS)
+    const cause = await child.call('run', { machine: machine.value, url }).then(
+      () => `${AGENT} has stopped`,
+      (error: Error) => error.message,
+    )
+    await child.stop(STOP_GRACE_MS)
+    return isEnding || signal.aborted ? undefined : cause
+  }
+  const ofNode = ({ flags, member }: Machine): unknown => {
+    return [flags.podNetwork, flags.clusterDomain, flags.clusterCidr, member?.isLearner]
+  }
+  return machine.follow(ofNode, stopping, async ({ member }, signal) => {
+    if (member?.isLearner) return
+    if (member) return keepRunning({ name: AGENT, run: () => runOnce(signal) }, { log, signal })
+    const cause = await runOnce(signal)
+    if (cause !== undefined) throw new Error(cause)
+  })
+}

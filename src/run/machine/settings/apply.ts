@@ -1,0 +1,41 @@
+import { join } from 'node:path'
+import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../settings/machine.ts'
+import { NODE_SETTINGS } from '../../settings/node.ts'
+import { readSettings } from '../../settings/setting.ts'
+import type { Machine } from '../machine.ts'
+import { memberSetup, rangesOf } from '../member-flags.ts'
+import { inForce, overruled, type KnownSettings } from './values.ts'
+
+/** The machine with these settings of its cluster in force. Throws for a bad value. */
+export function withSettings<Own extends Machine>(machine: Own, settings: KnownSettings): Own {
+  const { containerdDir, flags } = machine
+  // A newer release may know more settings.
+  const values = Object.fromEntries(
+    Object.entries(inForce(settings)).filter(([name]) => Object.hasOwn(CLUSTER_SETTINGS, name)),
+  )
+  const member = machine.member && {
+    ...machine.member,
+    given: overruled(MEMBER_MACHINE_SETTINGS, machine.member.given, values),
+  }
+  const node = readSettings(NODE_SETTINGS, overruled(NODE_SETTINGS, flags.given, values))
+  const { podNetwork, clusterDomain } = node
+  const clusterCidr = member
+    ? rangesOf(member.given).pods
+    : (values['cluster-cidr'] ?? flags.clusterCidr)
+  // A network add-on writes to the usual folder. Otherwise no file of the host may come first.
+  const isShared = !containerdDir || 'cni-conf-dir' in flags.given || podNetwork === 'none'
+  const cniConfDir = isShared ? node.cniConfDir : join(containerdDir, 'cni')
+  return {
+    ...machine,
+    member,
+    settings,
+    flags: { ...flags, podNetwork, clusterDomain, clusterCidr, cniConfDir },
+  }
+}
+
+/** Rejects if the machine's member would not start. It reads no file, and asks no server. */
+export async function checkMember({ dir, member }: Pick<Machine, 'dir' | 'member'>): Promise<void> {
+  if (member === undefined) return
+  const { checkSettings } = await import('../../member/check-settings.ts')
+  await checkSettings((await memberSetup(dir, member)).flags)
+}

@@ -1,0 +1,93 @@
+import { isDeepStrictEqual } from 'node:util'
+import { backoffMs, errorText, nap, ThrottledLog, type Backoff } from '../../../base/index.ts'
+import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
+import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
+import { narrowed, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { commandClient } from '../discovery.ts'
+import { writeMachine } from '../machine-dir.ts'
+import type { Machine } from '../machine.ts'
+import { checkMember, withSettings } from './apply.ts'
+import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
+import { newest, type ClusterSettings, type KnownSettings } from './values.ts'
+
+const STORED = narrowed(ConfigMap, {
+  namespace: SETTINGS.namespace,
+  fieldSelector: `metadata.name=${SETTINGS.name}`,
+})
+const RETRY: Backoff = { firstMs: 250, maxMs: 10_000 }
+/** The API server and the Node usually appear within this many tries. */
+const QUIET_TRIES = 8
+const IDLE_MS = 24 * 3_600_000
+
+/** The CAs that the machine trusts, which a rotation changes. */
+interface Trust {
+  readonly ca: string
+  onChange(listener: () => void): void
+}
+
+/**
+ * Stores each new version of the cluster's settings in the machine's record, passes it to
+ * `onChange`, and reports on the Node. It runs in the agent, so that its checks cost the member
+ * nothing.
+ */
+export async function followSettings(
+  world: KubeWorld,
+  first: Machine,
+  trust: Trust,
+  onChange: (settings: KnownSettings) => void,
+): Promise<void> {
+  const { client, clock, log, random, signal } = world
+  let machine = first
+  let reported: SettingsReport = { changedAt: 0, problem: undefined }
+  const adopt = async (wanted: ClusterSettings): Promise<undefined> => {
+    const settings = { ...machine.settings, ...wanted, pending: {} }
+    if (isDeepStrictEqual(settings, machine.settings)) return
+    const next = withSettings(machine, settings)
+    await checkMember(next)
+    await writeMachine(next)
+    machine = next
+    log.info("following the cluster's settings", { settings: JSON.stringify(wanted.values) })
+    onChange(settings)
+  }
+  const step = async (): Promise<void> => {
+    const wanted = await wantedBy(world, machine, trust.ca)
+    const report = { changedAt: wanted.changedAt, problem: await adopt(wanted).catch(errorText) }
+    if (!isDeepStrictEqual(report, reported)) {
+      const annotations = { [SETTINGS_REPORT]: JSON.stringify(report) }
+      await client.patch(Node, { name: machine.name }, { metadata: { annotations } })
+      reported = report
+    }
+    if (report.problem !== undefined) throw new Error(report.problem)
+  }
+  let isDue = true
+  let wake = (): void => {}
+  const onNews = (): void => {
+    isDue = true
+    wake()
+  }
+  world.informers.of(STORED).subscribe(onNews)
+  trust.onChange(onNews)
+  const notes = new ThrottledLog(clock, log)
+  for (let failures = 0; !signal.aborted;) {
+    isDue = false
+    const error = await step().catch(errorText)
+    failures = error === undefined ? 0 : failures + 1
+    if (failures > QUIET_TRIES) notes.warn("cannot follow the cluster's settings", { error })
+    const waitMs = failures > 0 ? backoffMs(RETRY, failures, random) : IDLE_MS
+    if (!isDue) await nap(clock, waitMs, signal, (end) => (wake = end))
+  }
+}
+
+/** A member also publishes what the cluster lacks. */
+async function wantedBy(
+  { client, clock }: KubeWorld,
+  { dir, member, settings: known }: Machine,
+  ca: string,
+): Promise<ClusterSettings> {
+  const published = settingsIn(await client.get(ConfigMap, SETTINGS), ca)
+  const wanted = newest(known, published, clock.wallTime())
+  if (member === undefined || wanted === published || wanted.changedAt === 0) return wanted
+  // Loaded late: a node that is no member needs no X.509 library.
+  const { ownAccess } = await import('../certificates/member-credentials.ts')
+  return publishSettings(commandClient(await ownAccess(dir, member)), { dir, ca, known })
+}

@@ -1,0 +1,145 @@
+// The rules by which the settings of a cluster change. cluster/machines/join has real machines.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
+import { SETTINGS } from '../../../src/kube/api/objects/revocations.ts'
+import { createKeys } from '../../../src/run/machine/init.ts'
+import { readMemberRecord, writeMachine } from '../../../src/run/machine/machine-dir.ts'
+import type { Machine } from '../../../src/run/machine/machine.ts'
+import { withMember } from '../../../src/run/machine/prepare.ts'
+import { withSettings } from '../../../src/run/machine/settings/apply.ts'
+import { assignments, defaultsOf } from '../../../src/run/machine/settings/command.ts'
+import { publishSettings, settingsIn } from '../../../src/run/machine/settings/stored.ts'
+import {
+  inForce,
+  newest,
+  NO_SETTINGS,
+  type KnownSettings,
+} from '../../../src/run/machine/settings/values.ts'
+import { INIT_SETTINGS } from '../../../src/run/settings/machine.ts'
+import { givenBy, readSettings } from '../../../src/run/settings/setting.ts'
+import { Live } from '../../../src/run/supervisor/index.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+import { startWorld } from '../../kube/client/world-rig.ts'
+
+const flagsOf = (...flags: string[]) => readSettings(INIT_SETTINGS, givenBy(flags))
+const memberOf = (...flags: string[]) => {
+  return { name: 'a', ip: '192.0.2.1', given: givenBy(flags), peers: [], isLearner: false }
+}
+
+function machineOf(settings: KnownSettings, ...flags: string[]): Machine {
+  const place = { dir: '/machine', containerdDir: '/machine/runtime' }
+  const own = { name: 'a', ip: '192.0.2.1', member: undefined, flags: flagsOf(...flags) }
+  return withSettings({ ...place, ...own, settings }, settings)
+}
+
+void t.test('the newer version counts, and pending changes go on top of it', async (t) => {
+  const known = { changedAt: 5, values: { addons: 'a' }, pending: {} }
+  const later = { changedAt: 9, values: { addons: 'b' } }
+  t.equal(newest(known, later, 0), later)
+  t.same(newest(known, { ...later, changedAt: 4 }, 0).values, { addons: 'a' }, 'a replay')
+  t.equal(newest({ ...known, pending: { addons: 'b' } }, later, 0), later, 'nothing is new')
+  t.same(
+    newest({ ...known, pending: { 'backup-to': null } }, later, 3),
+    { changedAt: 10, values: { addons: 'b', 'backup-to': null } },
+    'a clock that is behind does not lose a change',
+  )
+})
+
+void t.test("the cluster's value replaces a machine's flag, and only that one", async (t) => {
+  const own = ['--pod-network=vxlan', '--cluster-domain=own.test']
+  const of = (values: KnownSettings['values']) =>
+    machineOf({ ...NO_SETTINGS, values }, ...own).flags
+  t.has(of({}), { podNetwork: 'vxlan', cniConfDir: '/machine/runtime/cni' })
+  t.has(of({ 'pod-network': 'none', 'of-a-later-release': 'x' }), {
+    podNetwork: 'none',
+    cniConfDir: '/etc/cni/net.d',
+    clusterDomain: 'own.test',
+  })
+  t.has(of({ 'cluster-domain': null }), { clusterDomain: 'cluster.local' })
+})
+
+void t.test("a member's flag changes the cluster only when the flag changes", async (t) => {
+  const cluster = { changedAt: 5, values: { 'backup-to': '/new' }, pending: {} }
+  const start = async (known: KnownSettings, flag: string, typed: string[] = []) => {
+    const flags = { ...flagsOf(flag), typed }
+    const machine = await withMember(machineOf(known, flag), memberOf('--backup-to=/old'), flags)
+    return [machine.member.given['backup-to'], machine.settings.pending]
+  }
+  const known = { ...cluster, asked: { 'backup-to': '/old' } }
+  t.same(await start(known, '--backup-to=/old'), [['/new'], {}], 'a restart undoes nothing')
+  t.same(await start(known, '--backup-to=/third'), [['/third'], { 'backup-to': '/third' }])
+  t.same(await start(known, '--backup-to=/old', ['backup-to']), [['/old'], { 'backup-to': '/old' }])
+  t.same(await start(NO_SETTINGS, '--backup-to=/own'), [['/own'], {}], 'nor does an upgrade')
+})
+
+void t.test('a member is stored as every release reads it', async (t) => {
+  const dir = temporaryDir(t)
+  const { given: _, ...facts } = memberOf()
+  const released = { ...facts, serverFlags: ['--tls-san=a', '--tls-san=b=c', '--pre-vote'] }
+  writeFileSync(join(dir, 'member.json'), JSON.stringify(released))
+  const machine = { ...machineOf(NO_SETTINGS), dir, member: await readMemberRecord(dir) }
+  await writeMachine(withSettings(machine, { ...NO_SETTINGS, values: { addons: 'none' } }))
+  t.same(JSON.parse(readFileSync(join(dir, 'member.json'), 'utf8')), {
+    ...facts,
+    serverFlags: ['--tls-san=a', '--tls-san=b=c', '--pre-vote=true', '--addons=none'],
+  })
+})
+
+void t.test('only what a member has signed counts, and a member puts that back', async (t) => {
+  const { client } = await startWorld(t)
+  const [dir, other] = [temporaryDir(t), temporaryDir(t)]
+  await Promise.all([createKeys(dir), createKeys(other)])
+  const caIn = (folder: string) => readFileSync(join(folder, 'ca.crt'), 'utf8')
+  const ca = caIn(dir)
+  const read = async () => settingsIn(await client.get(ConfigMap, SETTINGS), ca)
+  const publish = (folder: string, known: KnownSettings) =>
+    publishSettings(client, { dir: folder, ca: caIn(folder), known })
+  await publish(dir, NO_SETTINGS)
+  t.equal(await client.get(ConfigMap, SETTINGS), undefined, 'an upgraded member writes nothing')
+  await Promise.all(
+    [{ addons: 'none' }, { 'backup-keep': '3' }].map((pending: KnownSettings['pending']) => {
+      return publish(dir, { ...NO_SETTINGS, pending })
+    }),
+  )
+  const known = { ...NO_SETTINGS, ...(await read()) }
+  t.same(inForce(known), { addons: 'none', 'backup-keep': '3' }, 'two changes at once both count')
+  await publish(other, { ...NO_SETTINGS, pending: { 'backup-to': 's3://elsewhere' } })
+  t.equal(await read(), undefined, "another CA's version is none")
+  await publish(dir, known)
+  t.same((await read())?.values, known.values)
+})
+
+void t.test('keelson settings names a mistake', async (t) => {
+  t.same(assignments(['--addons=none', 'backup-to=saved']), {
+    addons: 'none',
+    'backup-to': join(process.cwd(), 'saved'),
+  })
+  t.throws(() => assignments(['addons']), /write addons=VALUE/)
+  t.throws(() => assignments(['name=a']), /"name" is no setting of the cluster/)
+  t.throws(() => assignments(['pod-network=fast']), /invalid value "fast" for --pod-network/)
+  t.throws(() => assignments(['cluster-domain=a b']), /must be a DNS name/)
+  t.same(defaultsOf(['addons', 'backup-to']), { addons: '*', 'backup-to': null })
+  t.throws(() => defaultsOf(['cluster-cidr']), /has no default/)
+})
+
+void t.test('a run is replaced only when its own part of the settings changes', async (t) => {
+  const live = new Live({ mine: 1, other: 1 })
+  const stopping = new AbortController()
+  const events: string[] = []
+  const following = live.follow(
+    ({ mine }) => mine,
+    stopping.signal,
+    async ({ mine }, signal) => {
+      events.push(`start ${mine}`)
+      signal.addEventListener('abort', () => events.push(`stop ${mine}`))
+    },
+  )
+  live.set({ mine: 1, other: 2 })
+  live.set({ mine: 2, other: 2 })
+  await new Promise(setImmediate)
+  stopping.abort()
+  await following
+  t.same(events, ['start 1', 'stop 1', 'start 2', 'stop 2'])
+})
