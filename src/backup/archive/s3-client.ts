@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
-import { request as httpRequest, type IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { AwsV4Signer } from 'aws4fetch'
 import { EMPTY_BYTES, errorText, printable, sleep } from '../../base/index.ts'
-import { systemTrust } from '../../rpc/index.ts'
+import { sendHttp1, systemTrust } from '../../rpc/index.ts'
 import { realClock } from '../../os/index.ts'
 import { ArchiveError, readAll, type Environment } from './place.ts'
 import type { S3Address } from './s3-address.ts'
@@ -76,20 +75,11 @@ export class S3Client {
       url: bucketUrl + path + (pairs.length === 0 ? '' : `?${pairs.join('&')}`),
       headers: bodyHeaders(body),
     }).sign()
-    const send = url.protocol === 'https:' ? httpsRequest : httpRequest
+    const trust = url.protocol === 'https:' ? systemTrust() : {}
     const options = { method, headers: Object.fromEntries(headers), signal, timeout: IDLE_MS }
-    return new Promise((resolve, reject) => {
-      const sent = send(
-        url,
-        url.protocol === 'https:' ? { ...options, ...systemTrust() } : options,
-        resolve,
-      )
-      sent.on('timeout', () => sent.destroy(new Error(`no traffic for ${IDLE_MS / 1000} s`)))
-      sent.on('error', (cause: NodeJS.ErrnoException) => {
-        const text = `cannot reach ${url.origin}: ${errorText(cause) || cause.code}`
-        reject(new ArchiveError('unreachable', text, { cause }))
-      })
-      sent.end(body)
+    return sendHttp1(url, { ...options, ...trust }, body).catch((cause: NodeJS.ErrnoException) => {
+      const text = `cannot reach ${url.origin}: ${errorText(cause) || cause.code}`
+      throw new ArchiveError('unreachable', text, { cause })
     })
   }
 

@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns'
 import type { IncomingMessage } from 'node:http'
-import { request, type RequestOptions } from 'node:https'
+import type { RequestOptions } from 'node:https'
 import { BlockList, isIP, type LookupFunction } from 'node:net'
-import { systemTrust } from '../../../rpc/index.ts'
+import { sendHttp1, systemTrust } from '../../../rpc/index.ts'
 
 const MAX_REDIRECTS = 5
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
@@ -60,7 +60,8 @@ export async function fetchOutside(
       ...(login && { authorization: `Bearer ${token}` }),
     }
     const path = url.pathname + url.search
-    const response = await send({ ...destination(url, standIns), method, path, headers, signal })
+    const options = { ...destination(url, standIns), method, path, headers, signal }
+    const response = await sendHttp1(url.origin, { ...options, timeout: IDLE_MS })
     const { location } = response.headers
     if (!REDIRECTS.has(response.statusCode ?? 0) || location === undefined) return response
     response.destroy()
@@ -72,11 +73,11 @@ export async function fetchOutside(
 function destination(url: URL, standIns?: StandIns): RequestOptions {
   if (url.protocol !== 'https:') throw new Error(`${url.protocol}//${url.host} is not HTTPS`)
   const port = standIns?.ports.get(url.host)
-  if (port !== undefined) return { host: '127.0.0.1', port, ca: standIns?.ca }
+  if (port !== undefined) return { hostname: '127.0.0.1', port, ca: standIns?.ca }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
   // Node does not look up an IP address.
   if (isIP(host) !== 0 && isForbiddenAddress(host)) throw forbidden(host)
-  return { host, port: url.port, lookup: checkedLookup, ...systemTrust() }
+  return { lookup: checkedLookup, ...systemTrust() }
 }
 
 /** The socket connects to the very addresses that are checked, so DNS cannot change in between. */
@@ -90,12 +91,4 @@ const checkedLookup: LookupFunction = (host, options, callback) => {
 
 function forbidden(host: string): Error {
   return new Error(`${host} is a loopback or link-local address`)
-}
-
-function send(options: RequestOptions): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const sent = request({ ...options, timeout: IDLE_MS }, resolve)
-    sent.on('timeout', () => sent.destroy(new Error('the connection is silent')))
-    sent.on('error', reject).end()
-  })
 }

@@ -1,9 +1,7 @@
-import type { IncomingMessage } from 'node:http'
-import { get } from 'node:https'
 import { createRemoteJWKSet, customFetch, decodeJwt, errors, jwtVerify } from 'jose'
 import type { JWTPayload, JWTVerifyGetKey } from 'jose'
 import { errorText, ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
-import { finalTlsOptions } from '../../../rpc/index.ts'
+import { finalTlsOptions, sendHttp1 } from '../../../rpc/index.ts'
 import { LEEWAY_MS } from './token-claims.ts'
 import { authenticatedUser, type User } from './user.ts'
 
@@ -114,10 +112,9 @@ function userOf(claims: JWTPayload, options: OidcOptions): User {
 
 /** `fetch` takes no CA. This refuses plain http, also after a redirect. */
 async function download(url: string, ca: string | undefined, redirects = 0): Promise<Response> {
+  if (new URL(url).protocol !== 'https:') throw new Error(`${url} is not HTTPS`)
   const options = { ...finalTlsOptions(ca === undefined ? {} : { ca }), agent: false }
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) }, resolve).on('error', reject)
-  })
+  const answer = await sendHttp1(url, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) })
   let text = ''
   for await (const chunk of answer.setEncoding('utf8')) {
     text += String(chunk)

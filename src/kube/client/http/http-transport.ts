@@ -1,6 +1,6 @@
-import { request as plainRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
-import { Agent, request as secureRequest, type RequestOptions } from 'node:https'
-import { tlsClientOptions, type TlsClientOptions } from '../../../rpc/index.ts'
+import type { OutgoingHttpHeaders } from 'node:http'
+import { Agent, type RequestOptions } from 'node:https'
+import { sendHttp1, tlsClientOptions, type TlsClientOptions } from '../../../rpc/index.ts'
 import type { ApiAccess, Credentials } from '../access.ts'
 import type { HeaderMap, Transport, TransportRequest, TransportResponse } from '../transport.ts'
 import { Http2Pool } from './http2-pool.ts'
@@ -23,7 +23,7 @@ export function httpTransport(access: ApiAccess, pingMs: number = PING_MS): Tran
   const send: Send =
     url.protocol === 'https:'
       ? secureSender(url, access, pingMs)
-      : (request) => sendHttp1(url, request, undefined)
+      : (request) => sendOverHttp1(url, request, undefined)
   return async (given) => {
     const current = (await credentials?.get()) ?? {}
     // Node omits the body of a DELETE unless its length is set.
@@ -52,21 +52,17 @@ function secureSender(url: URL, access: ApiAccess, pingMs: number): Send {
     }
     const response =
       request.path.length > HTTP2_PATH_MAX ? undefined : await http2.pool.send(request)
-    return response ?? sendHttp1(url, request, { ...trust, cert, key, agent })
+    return response ?? sendOverHttp1(url, request, { ...trust, cert, key, agent })
   }
 }
 
-async function sendHttp1(
+async function sendOverHttp1(
   url: URL,
   { method, path, headers, body, signal }: TransportRequest,
   tls: RequestOptions | undefined,
 ): Promise<TransportResponse> {
   const options = { ...tls, method, path, signal, headers: headers as OutgoingHttpHeaders }
-  const send = tls === undefined ? plainRequest : secureRequest
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    // The listener stays: an abort raises an error on the request even after the response began.
-    send(url, options, resolve).on('error', reject).end(body)
-  })
+  const response = await sendHttp1(url, options, body)
   return { status: response.statusCode ?? 500, headers: response.headers, body: response }
 }
 

@@ -1,5 +1,4 @@
-import { once } from 'node:events'
-import { request, type IncomingMessage } from 'node:http'
+import { sendHttp1 } from '../../../rpc/index.ts'
 import { LOADED_ONLY, type ImageReference } from '../../api/objects/image-reference.ts'
 
 const TIMEOUT_MS = 5000
@@ -14,18 +13,8 @@ export async function loadedDigest(
 ): Promise<string | undefined> {
   const url = `${registry}/v2/${path}/manifests/${digest ?? tag}?ns=${encodeURIComponent(host)}`
   const signal = AbortSignal.timeout(TIMEOUT_MS)
-  const sent = request(url, {
-    method: 'HEAD',
-    headers: { [LOADED_ONLY]: 'true' },
-    agent: false,
-    signal,
-  })
-  try {
-    const [response] = (await once(sent.on('error', () => {}).end(), 'response')) as [
-      IncomingMessage,
-    ]
-    return response.resume().headers['docker-content-digest']?.toString()
-  } catch {
-    return undefined
-  }
+  const headers = { [LOADED_ONLY]: 'true' }
+  const options = { method: 'HEAD', headers, agent: false, signal }
+  const response = await sendHttp1(url, options).catch(() => undefined)
+  return response?.resume().headers['docker-content-digest']?.toString()
 }

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
-import { request } from 'node:http'
 import { freePort } from '../../../os/index.ts'
+import { sendHttp1 } from '../../../rpc/index.ts'
 import { CLOCK_FILE } from './clock-file.ts'
 import type { CrashPoint } from '../../../run/member/failpoints/crash-points.ts'
 
@@ -50,19 +50,10 @@ export class MemberMachine {
   /** Sets a failpoint. An empty payload clears it. */
   async at(point: CrashPoint, payload: string): Promise<void> {
     this.#set.add(point)
-    const options = {
-      host: '127.0.0.1',
-      port: this.#port,
-      path: `/${point}`,
-      timeout: TIMEOUT_MS,
-      method: payload === '' ? 'DELETE' : 'PUT',
-    }
-    await new Promise<void>((resolve) => {
-      // Ignore errors: the process may be down, and a new one starts without failpoints.
-      const asked = request(options, (answer) => answer.resume().once('close', resolve))
-      asked.once('error', () => resolve())
-      asked.once('timeout', () => asked.destroy())
-      asked.end(payload)
-    })
+    const url = `http://127.0.0.1:${this.#port}/${point}`
+    const options = { method: payload === '' ? 'DELETE' : 'PUT', timeout: TIMEOUT_MS }
+    // Ignore errors: the process may be down, and a new one starts without failpoints.
+    const answer = await sendHttp1(url, options, payload).catch(() => undefined)
+    answer?.resume()
   }
 }
