@@ -35,6 +35,8 @@ import { WatchPump } from './upkeep/watch-pump.ts'
  */
 export class RunningMember implements Member {
   readonly identity: MemberIdentity
+  readonly world: MemberContext['world']
+  readonly options: MemberContext['options']
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
   /** The handlers that the peer transport calls. */
@@ -53,6 +55,8 @@ export class RunningMember implements Member {
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
   constructor(context: MemberContext, raft: Raft, onFatal: (error: Error) => void) {
     this.identity = context.identity
+    this.world = context.world
+    this.options = context.options
     this.#context = context
     this.#storage = context.storage
     this.#raft = raft

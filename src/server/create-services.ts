@@ -1,9 +1,10 @@
-import type { Member } from '../member/index.ts'
+import type { RunningMember } from '../member/index.ts'
 import type { ServiceTable } from '../rpc/index.ts'
 import { admitted } from './admission.ts'
 import { watchInvariants } from './interceptors.ts'
 import { createAuthService } from './services/auth.ts'
 import { authorized } from './auth/authorization.ts'
+import { bcryptHasher } from './auth/bcrypt-hasher.ts'
 import { Callers } from './auth/callers.ts'
 import { createClusterService } from './services/cluster.ts'
 import { CreationQueues } from './services/creation-queue.ts'
@@ -23,8 +24,32 @@ import { createWatchService } from './services/watch/watch.ts'
 /** etcd's default interval between progress notifications. */
 const PROGRESS_NOTIFY_MS = 600_000
 
+/** The member's own settings, and etcd's defaults for the rest. */
+function defaultsFor(member: RunningMember): ServiceOptions {
+  const { clock, random, log } = member.world
+  const { heartbeatMs, electionMs, maxRequestBytes } = member.options
+  return {
+    clock,
+    random,
+    log,
+    heartbeatMs,
+    electionMs,
+    maxRequestBytes,
+    maxTxnOps: 128,
+    slowCallMs: 300,
+    progressNotifyMs: 0,
+    passwordHasher: bcryptHasher(10),
+    callers: { signedTokens: undefined, certificateNames: false },
+    onFatal: (error) => member.fail(error),
+  }
+}
+
 /** Builds a member's client services. Any other method returns Unimplemented. */
-export function createServices(member: Member, options: ServiceOptions): ServiceTable {
+export function createServices(
+  member: RunningMember,
+  given: Partial<ServiceOptions> = {},
+): ServiceTable {
+  const options = { ...defaultsFor(member), ...given }
   const { clock, random, log, electionMs, maxRequestBytes, progressNotifyMs } = options
   const callers = new Callers(member, options.callers)
   const services: ServiceTable = {

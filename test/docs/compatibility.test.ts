@@ -3,8 +3,8 @@ import t from 'tap'
 import { FEATURE_GATES } from '../../src/run/settings/feature-gates.ts'
 import { readValue, type Table } from '../../src/run/settings/setting.ts'
 import { SERVER_SETTINGS } from '../../src/run/settings/server.ts'
-import type { Member } from '../../src/member/index.ts'
-import { createServices, type ServiceOptions } from '../../src/server/index.ts'
+import type { RunningMember } from '../../src/member/index.ts'
+import { createServices } from '../../src/server/index.ts'
 import { ManualClock } from '../base/manual-clock.ts'
 import { FakeMember } from '../server/fake-member.ts'
 import { commands, compatibilityPage, etcd } from './compatibility-page.ts'
@@ -22,9 +22,9 @@ t.test('the reference is up to date', (t) => {
 })
 
 t.test('every method is served', (t) => {
-  const member = new FakeMember() as unknown as Member
-  const options = { clock: new ManualClock(), callers: {} } as unknown as ServiceOptions
-  const services = createServices(member, options) as Readonly<Record<string, object | undefined>>
+  const parts = { world: { clock: new ManualClock() }, options: {} }
+  const member = Object.assign(new FakeMember(), parts) as unknown as RunningMember
+  const services = createServices(member) as Readonly<Record<string, object | undefined>>
   for (const path of etcd.methods) {
     const [, service = '', name = ''] = path.split('/')
     t.ok(Object.hasOwn(services[service] ?? {}, name), path)

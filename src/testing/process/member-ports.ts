@@ -2,24 +2,14 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Log } from '../../base/index.ts'
 import { MEMBER_DEFAULTS, type RunningMember } from '../../member/index.ts'
-import { realClock, realRandom } from '../../os/index.ts'
 import { http2Engine, serveSocketPair } from '../../rpc/http2/index.ts'
 import { Acceptor, type RpcServer, type ServiceTable } from '../../rpc/index.ts'
 import type { HttpSite } from '../../server/http/index.ts'
 import { bcryptHasher, createServices } from '../../server/index.ts'
 
-const { heartbeatMs, electionMs, maxRequestBytes } = MEMBER_DEFAULTS
 /** etcd's defaults. */
-const CALL_LIMITS = {
-  heartbeatMs,
-  electionMs,
-  maxRequestBytes,
-  maxTxnOps: 128,
-  slowCallMs: 300,
-  progressNotifyMs: 0,
-}
 const SERVER_LIMITS = {
-  receiveBytesMax: maxRequestBytes + 512 * 1024,
+  receiveBytesMax: MEMBER_DEFAULTS.maxRequestBytes + 512 * 1024,
   concurrentStreamsMax: 2 ** 32 - 1,
   keepaliveMinTimeMs: 5000,
   keepaliveIntervalMs: 7_200_000,
@@ -47,15 +37,7 @@ export class MemberPorts {
   constructor(member: RunningMember, log: Log) {
     this.#member = member
     this.#log = log
-    this.#services = createServices(member, {
-      ...CALL_LIMITS,
-      clock: realClock,
-      random: realRandom(),
-      log,
-      passwordHasher: bcryptHasher(BCRYPT_COST),
-      callers: { signedTokens: undefined, certificateNames: false },
-      onFatal: (error) => member.fail(error),
-    })
+    this.#services = createServices(member, { passwordHasher: bcryptHasher(BCRYPT_COST) })
     const onHttp1 = (socket: Duplex): void => {
       void (this.#site ??= this.#openSite()).then((site) => site.accept(socket))
     }

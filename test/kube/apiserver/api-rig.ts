@@ -200,18 +200,8 @@ export async function startLoneMember(
   }
   const member = await startMember(world, options, fail)
   const services = createServices(member, {
-    clock,
-    random,
-    log,
     onFatal: fail,
-    heartbeatMs: options.heartbeatMs,
-    electionMs: options.electionMs,
-    maxTxnOps: 128,
-    maxRequestBytes: options.maxRequestBytes,
-    slowCallMs: 10_000,
-    progressNotifyMs: 0,
     passwordHasher: { hash: async (word) => word, matches: async (word, hash) => word === hash },
-    callers: { signedTokens: undefined, certificateNames: false },
   })
   return { services, stop: () => member.stop() }
 }

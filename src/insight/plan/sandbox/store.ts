@@ -12,7 +12,7 @@ const SETTINGS = { heartbeatMs: 5000, electionMs: 50_000, maxRequestBytes: 2 ** 
 const QUOTA_BYTES = 2 ** 33
 
 const unused = (): never => {
-  throw new Error("the sandbox's store has neither peers nor users")
+  throw new Error("the sandbox's store has no peers")
 }
 const NO_NETWORK: Network = { serve: async () => ({ close: async () => {} }), connect: unused }
 
@@ -37,18 +37,7 @@ export async function startStore(
   }
   const world = { clock, disk, network: NO_NETWORK, random, log, sha1 }
   const member = await startMember(world, options, onFatal)
-  const services = createServices(member, {
-    ...SETTINGS,
-    clock,
-    random,
-    log,
-    maxTxnOps: 128,
-    slowCallMs: Infinity,
-    progressNotifyMs: 0,
-    passwordHasher: { hash: unused, matches: unused },
-    callers: { signedTokens: undefined, certificateNames: false },
-    onFatal,
-  })
+  const services = createServices(member)
   await member.upkeep.publish()
   const openChannel = (): Channel => withoutDeadlines(localChannel(services, true))
   return connect({ endpoints: [URL], openChannel, clock, random })

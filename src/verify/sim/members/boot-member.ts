@@ -44,17 +44,7 @@ export async function bootMember(
     running = member
     life.started(member)
     const services = createServices(member, {
-      clock,
-      random,
-      log,
-      heartbeatMs: options.heartbeatMs,
-      electionMs: options.electionMs,
-      maxTxnOps: 128,
-      maxRequestBytes: options.maxRequestBytes,
-      slowCallMs: 300,
-      progressNotifyMs: 0,
       passwordHasher: PLAIN_PASSWORDS,
-      callers: { signedTokens: undefined, certificateNames: false },
       onFatal: (error) => clock.defer(() => member.fail(error)),
     })
     const [url = ''] = options.advertiseClientUrls
