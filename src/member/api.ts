@@ -15,7 +15,6 @@ import type { MemberFigures, MemberStatus } from './metrics/figures.ts'
 
 export type { ApplyReply } from '../state/apply/index.ts'
 export type { OperationFigures } from './metrics/apply-times.ts'
-export type { DurationFigures } from './metrics/durations.ts'
 export type { MemberFigures, MemberStatus } from './metrics/figures.ts'
 export type { PeerFigures } from './metrics/peer-counts.ts'
 

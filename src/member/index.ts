@@ -32,7 +32,6 @@ export {
   type DataDirErrorCode,
 } from './disk/data-dir.ts'
 export { DEBUG_SOCKET, serveDebugSocket, type DebugTarget } from './debug/debug-socket.ts'
-export { doubling, Durations } from './metrics/durations.ts'
 export { createLevelDisk, logDeviceOf } from './disk/level/level-disk.ts'
 export { namesIn } from './disk/level/files.ts'
 export { linkedFolder, placeLog } from './disk/level/log-folder.ts'

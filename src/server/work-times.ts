@@ -1,5 +1,4 @@
-import type { Clock } from '../base/index.ts'
-import { doubling, Durations } from '../member/index.ts'
+import { doubling, Durations, type Clock } from '../base/index.ts'
 import type { Encodable, WatchResponse } from '../proto/index.ts'
 import type { ReplySink } from '../rpc/index.ts'
 

@@ -1,10 +1,5 @@
-import { Later } from '../../src/base/index.ts'
-import {
-  doubling,
-  Durations,
-  type MemberFigures,
-  type MemberStatus,
-} from '../../src/member/index.ts'
+import { doubling, Durations, Later } from '../../src/base/index.ts'
+import { type MemberFigures, type MemberStatus } from '../../src/member/index.ts'
 import { storeFigures } from '../../src/member/metrics/figures.ts'
 import { HubWorld } from '../state/mvcc/watch-fixture.ts'
 

@@ -1,6 +1,6 @@
-import { assert, type Clock } from '../../base/index.ts'
+import { assert, Durations, type Clock } from '../../base/index.ts'
 import type { Write } from '../../raft/core/index.ts'
-import { DISK_BUCKETS, Durations } from '../metrics/durations.ts'
+import { DISK_BUCKETS } from '../metrics/buckets.ts'
 
 /** The size at which a batch is closed. Further writes go into the next batch. */
 export const BATCH_BYTES_MAX = 8 * 1024 * 1024

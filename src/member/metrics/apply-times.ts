@@ -1,12 +1,7 @@
+import { Durations, type DurationFigures } from '../../base/index.ts'
 import { contentOf, type ApplyOutcome } from '../../state/apply/index.ts'
 import type { InternalRaftRequest } from '../../proto/index.ts'
-import {
-  APPLY_BUCKETS,
-  DISK_BUCKETS,
-  Durations,
-  TTL_BUCKETS,
-  type DurationFigures,
-} from './durations.ts'
+import { APPLY_BUCKETS, DISK_BUCKETS, TTL_BUCKETS } from './buckets.ts'
 
 /** The durations of one kind of request. */
 export interface OperationFigures {

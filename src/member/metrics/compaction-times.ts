@@ -1,5 +1,4 @@
-import type { Clock } from '../../base/index.ts'
-import { doubling, Durations, type DurationFigures } from './durations.ts'
+import { doubling, Durations, type Clock, type DurationFigures } from '../../base/index.ts'
 
 /** The durations of compactions, as plain data. */
 export interface CompactionFigures {

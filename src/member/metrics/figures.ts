@@ -1,10 +1,10 @@
+import type { DurationFigures } from '../../base/index.ts'
 import type { PrefixUsage, Store, WatchHubStats } from '../../state/mvcc/index.ts'
 import type { RefusedCounts } from '../../raft/transport/index.ts'
 import type { AlarmMember } from '../../proto/index.ts'
 import type { RaftStatus } from '../../raft/core/index.ts'
 import type { OperationFigures } from './apply-times.ts'
 import type { CompactionFigures } from './compaction-times.ts'
-import type { DurationFigures } from './durations.ts'
 import type { PeerFigures } from './peer-counts.ts'
 
 /** All metrics of a member, as plain data read at one moment. Counters start with the process. */

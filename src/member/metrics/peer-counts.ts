@@ -1,11 +1,7 @@
+import { Durations, type DurationFigures } from '../../base/index.ts'
 import type { MemberId } from '../../raft/core/index.ts'
 import type { PeerStatus, PeerTransport } from '../../raft/transport/index.ts'
-import {
-  Durations,
-  ROUND_TRIP_BUCKETS,
-  SNAPSHOT_BUCKETS,
-  type DurationFigures,
-} from './durations.ts'
+import { ROUND_TRIP_BUCKETS, SNAPSHOT_BUCKETS } from './buckets.ts'
 
 /** Snapshots to or from one peer. */
 export interface SnapshotCounts {

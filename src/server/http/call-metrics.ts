@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
+import { doubling, type DurationFigures } from '../../base/index.ts'
 import { isUnary } from '../interceptors.ts'
-import { doubling, type DurationFigures } from '../../member/index.ts'
 import type { Method } from '../../proto/index.ts'
 import { newCallCounts, type CallCounts, type MethodCounts } from './observe.ts'
 import { addDurations } from './read-histogram.ts'

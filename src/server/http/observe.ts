@@ -1,4 +1,4 @@
-import { Durations } from '../../member/index.ts'
+import { Durations } from '../../base/index.ts'
 import { methods, type Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
 import { intercept } from '../interceptors.ts'

@@ -1,5 +1,5 @@
+import type { DurationFigures } from '../../base/index.ts'
 import { Gauge, Histogram, type Registry } from 'prom-client'
-import type { DurationFigures } from '../../member/index.ts'
 
 /** The observations for one label set. */
 export interface LabelledDurations {

@@ -1,5 +1,5 @@
 import type { Registry } from 'prom-client'
-import type { Durations } from '../../member/index.ts'
+import type { Durations } from '../../base/index.ts'
 import type { WorkTimes } from '../work-times.ts'
 import { addDurations } from './read-histogram.ts'
 

@@ -1,4 +1,4 @@
-import { Durations } from '../../../member/index.ts'
+import { Durations } from '../../../base/index.ts'
 import type { ApiRequest } from './message.ts'
 import type { Metric } from '../../api/prometheus.ts'
 import type { RequestInfo } from './request-info.ts'
