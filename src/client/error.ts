@@ -39,3 +39,12 @@ export class CompactedError extends ClientError {
     this.compactRevision = compactRevision
   }
 }
+
+/**
+ * Whether a read or a watch needs a revision that is compacted. etcd gives a future revision the
+ * same status, so only its text tells the two apart.
+ */
+export function isCompacted(error: unknown): boolean {
+  if (error instanceof CompactedError) return true
+  return error instanceof ClientError && error.message.includes('revision has been compacted')
+}

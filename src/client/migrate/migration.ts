@@ -1,4 +1,4 @@
-import { ClientError, CompactedError, fromKey, op, type Client } from '../index.ts'
+import { ClientError, fromKey, isCompacted, op, type Client } from '../index.ts'
 import { EventType, type WatchResponse } from '../../proto/index.ts'
 import type { Change } from './batches.ts'
 import { copyKeys } from './copy-keys.ts'
@@ -15,8 +15,6 @@ export interface MigrationWatcher {
   /** A cluster is unreachable. The migration resumes when it is back. */
   onTrouble(error: ClientError): void
 }
-
-const COMPACTED = 'revision has been compacted'
 
 /** Copies one cluster's keys to another and keeps them in sync. */
 export class Migration {
@@ -110,9 +108,4 @@ function changesOf({ events }: WatchResponse): Change[] {
     last.set(name, { op: change, bytes: key.length + value.length })
   }
   return [...last.values()]
-}
-
-function isCompacted(error: unknown): boolean {
-  if (error instanceof CompactedError) return true
-  return error instanceof ClientError && error.message.includes(COMPACTED)
 }

@@ -1,5 +1,5 @@
 import { errorText, KeelsonError, type Clock } from '../../base/index.ts'
-import { ClientError, type Client } from '../../client/index.ts'
+import { ClientError, isCompacted, type Client } from '../../client/index.ts'
 import type { Failure } from '../protocol/index.ts'
 
 /** What every handler gets besides its parameters. */
@@ -45,7 +45,7 @@ function codeOf(error: unknown): Failure['code'] {
   if (error instanceof CallError) return error.code
   if (error instanceof TypeError || error instanceof RangeError) return 'invalid'
   if (!(error instanceof ClientError)) return 'unavailable'
-  if (error.code === 'compacted' || error.message.includes('has been compacted')) return 'expired'
+  if (isCompacted(error)) return 'expired'
   if (error.code !== 'refused') return 'unavailable'
   if (error.status === 'NotFound') return 'notFound'
   const isDenied = error.status === 'PermissionDenied' || error.status === 'Unauthenticated'

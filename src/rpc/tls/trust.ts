@@ -17,6 +17,7 @@ import type {
   TLSSocket,
 } from 'node:tls'
 import { errorText } from '../../base/index.ts'
+import { TlsError } from './tls-error.ts'
 import { checkChain, type ChainVerdict } from './chain-rules.ts'
 import { refusedByName } from './client-check.ts'
 import { commonNameIn } from './common-name.ts'
@@ -51,7 +52,7 @@ export function tlsClientOptions(tls: ClientTls): TlsClientOptions {
       try {
         return serverFault(serverName ?? host, peer, tls)
       } catch (error) {
-        return new Error(`TLS failed: cannot check the server's certificate: ${errorText(error)}`)
+        return new TlsError(`cannot check the server's certificate: ${errorText(error)}`)
       }
     },
   }
@@ -79,7 +80,7 @@ export function recheckServer(
     const verdict = verify(peer, anchorsIn([ca ?? []].flat().join('\n')), 'server')
     if (verdict.type === 'undecided') return refusal
     if (verdict.type === 'trusted') return faultOf(host, peer)
-    return new Error(`TLS failed: the server's certificate is refused: ${verdict.reason}`)
+    return new TlsError(`the server's certificate is refused: ${verdict.reason}`)
   } catch {
     return refusal
   }
@@ -89,19 +90,19 @@ export function recheckServer(
 function serverFault(host: string, peer: PeerCertificate, tls: ClientTls): Error | undefined {
   const verdict = verify(peer, tls.ca === undefined ? undefined : anchorsIn(tls.ca), 'server')
   if (verdict.type === 'refused') {
-    return new Error(`TLS failed: the server's certificate is refused: ${verdict.reason}`)
+    return new TlsError(`the server's certificate is refused: ${verdict.reason}`)
   }
   // Go matches the alternative names only, while Node falls back to the common name.
   const mismatch = checkServerIdentity(host, { ...peer, subject: { ...peer.subject, CN: '' } })
   if (mismatch !== undefined) {
     const names = peer.subjectaltname ?? 'none'
     const text = `the server's certificate is not valid for ${host} (alternative names: ${names})`
-    return new Error(`TLS failed: ${text}`, { cause: mismatch })
+    return new TlsError(text, { cause: mismatch })
   }
   if (tls.serverRules === undefined) return undefined
   const name = commonNameIn(peer) ?? ''
   const refusal = refusedByName(new X509Certificate(peer.raw), name, tls.serverRules)
-  return refusal && new Error(`TLS failed: ${refusal.reason}: ${refusal.detail ?? ''}`)
+  return refusal && new TlsError(`${refusal.reason}: ${refusal.detail ?? ''}`)
 }
 
 /**

@@ -19,6 +19,7 @@ export function driverPlan(
   description: string,
   { reason, prefix }: FailureWords,
   run: Task['run'],
+  code?: string,
 ): Plan<never, never> {
   const write = task(description, (client, report) =>
     run(client, report).catch((error: unknown) => {
@@ -27,5 +28,5 @@ export function driverPlan(
       throw error
     }),
   )
-  return { writes: [write], minIntervalMs: failed && RETRY_MIN_MS }
+  return { writes: [{ ...write, code }], minIntervalMs: failed && RETRY_MIN_MS }
 }

@@ -34,6 +34,7 @@ type ClaimPlan = Plan<number, never>
 /** A node that is full is soon chosen again, and each round writes the claim three times. */
 const ROUND_MS = 500
 const ROUND_MS_MAX = 30_000
+const CHOOSE_NODE = 'chooseNode'
 
 /** The claims that need a volume, under `''` and under the key of the claim that they clone. */
 const UNSETTLED: Index<PersistentVolumeClaim> = {
@@ -85,10 +86,11 @@ function planBeginning(claim: PersistentVolumeClaim, context: Context<number>): 
     `choose a node for ${keyOf(claim.metadata)}`,
     wordsFor(claim),
     (client) => begin(client, { view: context, claim, storageClass }, attempt),
+    CHOOSE_NODE,
   )
   const restMs = Math.min(ROUND_MS * attempt, ROUND_MS_MAX)
   // Waiting for a source or a node is no round, and ends as soon as that is there.
-  const isWaiting = failed?.write.verb === 'task' && failed.write.description.startsWith('choose')
+  const isWaiting = failed?.write.verb === 'task' && failed.write.code === CHOOSE_NODE
   return isWaiting
     ? { ...plan, memory: attempt }
     : { ...plan, memory: attempt + 1, minIntervalMs: restMs }

@@ -1,10 +1,4 @@
-import {
-  CompactedError,
-  ClientError,
-  between,
-  prefix,
-  type RangeResult,
-} from '../../../client/index.ts'
+import { isCompacted, between, prefix, type RangeResult } from '../../../client/index.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { WatchCache } from '../storage/watch-cache.ts'
 import { isSelected, isUnconditional, type Selection } from '../storage/selection.ts'
@@ -132,7 +126,7 @@ async function listAt(
     const { kvs, more, count }: RangeResult = await client
       .range(between(root + start, rangeEnd), { revision, limit: page })
       .catch((error: unknown) => {
-        throw isGone(error) ? pageExpired(selection, from) : error
+        throw isCompacted(error) ? pageExpired(selection, from) : error
       })
     for (const [at, kv] of kvs.entries()) {
       const path = kv.keyText.slice(root.length)
@@ -148,12 +142,6 @@ async function listAt(
     start = more && last !== undefined ? `${last.keyText.slice(root.length)}\0` : undefined
   }
   return { revision, objects, next: '', remaining: undefined }
-}
-
-/** Whether the store has refused a read because its revision is compacted. */
-export function isGone(error: unknown): boolean {
-  if (error instanceof CompactedError) return true
-  return error instanceof ClientError && error.message.includes('compacted')
 }
 
 /**

@@ -1,10 +1,11 @@
+import { isCompacted } from '../../../client/index.ts'
 import type { Lease } from '../../api/generated/coordination.ts'
 import { lastRenewal, MARK_NAMESPACE, type Mark } from '../../api/history/revision-search.ts'
 import { ApiError } from '../api-error.ts'
 import type { ApiContext } from '../context.ts'
 import type { Answer } from '../http/response.ts'
 import { LEASES } from '../storage/fence.ts'
-import { isGone, listObjects, readVersion, waitFor } from './list-objects.ts'
+import { listObjects, readVersion, waitFor } from './list-objects.ts'
 
 /**
  * The time of `?revision=`, or the current revision and time. It is `{}` if nothing tells, and a
@@ -27,7 +28,9 @@ async function markAt(context: ApiContext, revision: number): Promise<Mark | und
   const { client, root, registry } = context
   await waitFor(registry, revision)
   await client.range(root, { revision, countOnly: true }).catch((error: unknown) => {
-    throw isGone(error) ? new ApiError('Expired', `the revision ${revision} is compacted`) : error
+    throw isCompacted(error)
+      ? new ApiError('Expired', `the revision ${revision} is compacted`)
+      : error
   })
   const time = registry.times.timeOf(revision)
   if (time !== undefined) return { revision, time }

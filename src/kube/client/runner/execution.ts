@@ -1,4 +1,5 @@
 import { backoffMs, errorText, sleep, type Backoff } from '../../../base/index.ts'
+import { objectsOf } from '../../api/json.ts'
 import { generatedName } from '../../api/objects/generate-name.ts'
 import {
   isDeleting,
@@ -187,7 +188,7 @@ function nameIn({ object: { metadata } }: ObjectWrite): ObjectName {
 export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ApiRefusal)) return true
   if ([404, 409, 429, 503, 504].includes(error.status)) return true
-  return error.status === 403 && error.message.includes('because it is being terminated')
+  return objectsOf(error.details['causes']).some(({ reason }) => reason === 'NamespaceTerminating')
 }
 
 function request(client: KubeClient, write: ObjectWrite): Promise<KubeObject | undefined> {

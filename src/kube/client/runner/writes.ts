@@ -31,6 +31,8 @@ export type ObjectWrite = WriteOptions & { readonly resource: Resource } & (
 export interface Task {
   readonly verb: 'task'
   readonly description: string
+  /** Lets the next plan tell which of its tasks has failed. */
+  readonly code?: string | undefined
   /** `report` records an Event. */
   readonly run: (client: KubeClient, report: (notice: Notice) => void) => Promise<void>
 }

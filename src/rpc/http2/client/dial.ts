@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { Endpoint } from '../../endpoint-url.ts'
 import type { ConnectOptions } from '../../engine.ts'
+import { TlsError } from '../../tls/tls-error.ts'
 import { finalTlsOptions } from '../../tls/trust.ts'
 import { openSocketPath } from '../../listener/socket-path.ts'
 import type { ClientTls } from '../../tls/options.ts'
@@ -45,7 +46,7 @@ function openTls(place: Place, tls: ClientTls, ready: () => void): TLSSocket {
   const socket = connectTls(options, () => {
     // Without ALPN agreement the server's protocol is unknown (RFC 9113, 3.2).
     if (socket.alpnProtocol === 'h2') ready()
-    else socket.destroy(new Error('TLS failed: the server does not offer HTTP/2'))
+    else socket.destroy(new TlsError('the server does not offer HTTP/2'))
   })
   return socket.setNoDelay(true)
 }
@@ -55,10 +56,8 @@ export function connectText(failure: Error): string {
   // For a name with several addresses, the first error is enough.
   const first: unknown = failure instanceof AggregateError ? failure.errors[0] : failure
   const error = first instanceof Error ? first : failure
-  if (error.message.startsWith('connect ')) return `cannot ${error.message}`
+  if ('syscall' in error && error.syscall === 'connect') return `cannot ${error.message}`
   // OpenSSL's full message names its source lines, so only the reason is used.
   if ('reason' in error) return `TLS failed: ${String(error.reason)}`
-  return error.message.startsWith('TLS failed')
-    ? error.message
-    : `connection lost: ${error.message}`
+  return error instanceof TlsError ? error.message : `connection lost: ${error.message}`
 }
