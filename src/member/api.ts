@@ -57,7 +57,7 @@ export interface Caller {
 export type ProposedRequest = Omit<Init<InternalRaftRequest>, 'ID' | 'header'>
 
 /** A requested membership change. URLs are normalised by `parsePeerUrl`, and sorted. */
-export type MembershipWish =
+export type MembershipRequest =
   | { readonly type: 'add'; readonly peerURLs: readonly string[]; readonly isLearner: boolean }
   | { readonly type: 'update'; readonly id: bigint; readonly peerURLs: readonly string[] }
   | { readonly type: 'promote' | 'remove'; readonly id: bigint }
@@ -123,7 +123,7 @@ export interface Member {
    * Changes the membership through the leader, and resolves once this member shows the change.
    * Fails with a MembershipError, or a NetworkError that carries its code.
    */
-  changeMembers(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged>
+  changeMembers(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged>
   status(): MemberStatus
   /**
    * Pins a consistent view of all state records while writes continue. The caller closes it. Reads

@@ -10,7 +10,7 @@ import type {
   Member,
   MemberIdentity,
   MembersChanged,
-  MembershipWish,
+  MembershipRequest,
   ProposedRequest,
 } from './api.ts'
 import type { MemberContext } from './context.ts'
@@ -179,8 +179,8 @@ export class RunningMember implements Member {
     return this.#storage.machine.cluster.members()
   }
 
-  changeMembers(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
-    return this.membership.change(wish, signal)
+  changeMembers(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged> {
+    return this.membership.change(request, signal)
   }
 
   status(): MemberStatus {
@@ -241,9 +241,12 @@ export class RunningMember implements Member {
     return (this.#closed ??= this.#close())
   }
 
-  /** Reports a broken invariant or disk damage found outside the member; see `Housekeeper.met`. */
+  /**
+   * Reports a broken invariant or disk damage found outside the member; see
+   * `Housekeeper.handleFault`.
+   */
   fail(error: Error): void {
-    this.#keeper.met(error)
+    this.#keeper.handleFault(error)
   }
 
   #replicationEvents(): ReplicationEvents {

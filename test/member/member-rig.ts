@@ -1,5 +1,5 @@
 import { equalBytes, latin1ToBytes } from '../../src/base/index.ts'
-import type { MembershipWish, RunningMember } from '../../src/member/index.ts'
+import type { MembershipRequest, RunningMember } from '../../src/member/index.ts'
 import { range } from '../../src/state/mvcc/index.ts'
 import {
   createWorld,
@@ -87,7 +87,7 @@ export class MemberRig {
   }
 
   /** Has `name` asked for a change of the members; resolves with the id that it was about. */
-  async change(name: string, wish: MembershipWish): Promise<bigint> {
+  async change(name: string, wish: MembershipRequest): Promise<bigint> {
     const changed = this.member(name).changeMembers(wish, new AbortController().signal)
     const { id } = await this.world.settle(changed, START_MS)
     return id

@@ -2,7 +2,7 @@ import { sleep } from '../../base/index.ts'
 import { MembershipError, type Cluster } from '../../state/membership/index.ts'
 import { codec } from '../../proto/index.ts'
 import type { Introduction } from '../../raft/transport/index.ts'
-import type { MembersChanged, MembershipWish } from '../api.ts'
+import type { MembersChanged, MembershipRequest } from '../api.ts'
 import type { Housekeeper } from '../upkeep/housekeeper.ts'
 import { stateMeta } from '../disk/state.ts'
 import { Promoter } from './promoter.ts'
@@ -41,8 +41,8 @@ export class OwnMembership {
   }
 
   /** Changes the membership through the leader; see `Member.changeMembers`. */
-  change(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
-    return this.#reconfigurer.change(wish, signal)
+  change(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged> {
+    return this.#reconfigurer.change(request, signal)
   }
 
   /** Called once per heartbeat interval. */

@@ -10,7 +10,7 @@ import { codec, type ChangeContext, type MemberListResponse } from '../../proto/
 import type { Encodable } from '../../proto/index.ts'
 import type { Refusal } from '../../raft/core/index.ts'
 import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
-import { MemberError, type MembersChanged, type MembershipWish } from '../api.ts'
+import { MemberError, type MembersChanged, type MembershipRequest } from '../api.ts'
 import type { LeaderCalls, LeaderQuestion } from '../loop/leader-calls.ts'
 import type { MemberContext } from '../context.ts'
 import type { World } from '../options.ts'
@@ -52,8 +52,8 @@ export class Reconfigurer {
   }
 
   /** Resolves once the change is made, and seen here. Rejects with the leader's refusal. */
-  async change(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
-    const change = changeOf(wish, this.#host.world)
+  async change(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged> {
+    const change = changeOf(request, this.#host.world)
     const { id } = change.step
     const { members } = await this.#ask(change, signal)
     // A removed member learns nothing more. The change is made even if this read fails.
@@ -146,18 +146,18 @@ export class Reconfigurer {
   }
 }
 
-function changeOf(wish: MembershipWish, { clock, sha1 }: World): Change {
-  switch (wish.type) {
+function changeOf(request: MembershipRequest, { clock, sha1 }: World): Change {
+  switch (request.type) {
     case 'add': {
-      const id = addedMemberId(wish.peerURLs, clock.wallTime() / 1000, sha1)
-      return changeWith('addLearner', id, wish.peerURLs, wish.isLearner)
+      const id = addedMemberId(request.peerURLs, clock.wallTime() / 1000, sha1)
+      return changeWith('addLearner', id, request.peerURLs, request.isLearner)
     }
     case 'update':
-      return changeWith('update', wish.id, wish.peerURLs)
+      return changeWith('update', request.id, request.peerURLs)
     case 'promote':
-      return changeWith('addVoter', wish.id)
+      return changeWith('addVoter', request.id)
     case 'remove':
-      return changeWith('remove', wish.id)
+      return changeWith('remove', request.id)
   }
 }
 

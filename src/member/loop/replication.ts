@@ -90,7 +90,7 @@ export class Replication {
 
   /** Stops the member after a fault. A full disk only makes it read-only; see {@link FullDisk}. */
   fatal(error: unknown): void {
-    if (isNoSpace(error) && !this.#runState.stopped) this.fullDisk.met(error)
+    if (isNoSpace(error) && !this.#runState.stopped) this.fullDisk.handleNoSpace(error)
     else this.#runState.abort(error)
   }
 

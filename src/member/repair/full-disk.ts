@@ -35,7 +35,7 @@ export class FullDisk {
   }
 
   /** Handles a write that failed for lack of space. */
-  met(error: DiskError): void {
+  handleNoSpace(error: DiskError): void {
     const { loop, proposals } = this.#host
     // Their outcome is unknown: the entries may be on this disk, or may reach other members.
     if (loop.writer.stopped) proposals.failAll(new MemberError('timeout', error.message))

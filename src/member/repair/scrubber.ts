@@ -82,7 +82,7 @@ export class Scrubber {
   }
 
   /** Logs damage, and stops the member for repair if the others have a quorum without it. */
-  met(error: Error): void {
+  handleDamage(error: Error): void {
     this.#report('found damage', { damage: damageText(error) })
     void this.#host.isSpare().then((isSpare) => {
       if (isSpare) this.#host.fatal(error)
@@ -135,7 +135,7 @@ export class Scrubber {
       }
     } catch (error) {
       if (current() !== store || this.#stop.signal.aborted) return
-      if (isDamage(error)) this.met(error)
+      if (isDamage(error)) this.handleDamage(error)
       // For example, clients may hold all file descriptors. That is no reason to stop.
       else this.#log.warn('could not check the files of a store', { error: errorText(error) })
     }
@@ -158,7 +158,7 @@ export class Scrubber {
 
   #logDamaged(last: number, fault: string): void {
     if (last > this.#host.state().machine.appliedIndex) {
-      return this.met(new DiskError('damaged', `the raft log is damaged: ${fault}`))
+      return this.handleDamage(new DiskError('damaged', `the raft log is damaged: ${fault}`))
     }
     this.#report('found damage in log entries that are already applied', { damage: fault })
     this.#host.forgetLog(last)
@@ -181,7 +181,7 @@ export class Scrubber {
       } catch (error) {
         if (this.#stop.signal.aborted || this.#host.state().store !== store) return
         if (!isDamage(error)) throw error
-        return this.met(error)
+        return this.handleDamage(error)
       }
     }
   }

@@ -20,12 +20,12 @@ import { FLUSH_BYTES } from '../disk/state-backend.ts'
 /** The number of keys that one compaction step visits. */
 const COMPACT_STEP_KEYS = 500
 /**
- * Deferred deletes reach the key index `HEAR_STEP_KEYS` at a time, with a pause between steps. The
- * initial delay lets members that share a machine all apply the deleting entry first.
+ * Deferred deletes reach the key index `LATE_DELETE_STEP_KEYS` at a time, with a pause between
+ * steps. The initial delay lets members that share a machine all apply the deleting entry first.
  */
-const HEAR_STEP_KEYS = 100
-const HEAR_PAUSE_MS = 2
-const HEAR_AFTER_MS = 300
+const LATE_DELETE_STEP_KEYS = 100
+const LATE_DELETE_PAUSE_MS = 2
+const LATE_DELETE_AFTER_MS = 300
 /** The delay before a large flush, for the same reason. */
 const FLUSH_PAUSE_MS = 60
 /** The pause between compaction slices, so that compaction takes at most half of the event loop. */
@@ -68,7 +68,7 @@ export class Housekeeper {
   #flushingSoon = false
   #truncating = false
   #compacting = false
-  #hearing = false
+  #isApplyingDeletes = false
   #warmedUp = false
   #dbSize = 0
   #dbSizeAt = -Infinity
@@ -98,7 +98,7 @@ export class Housekeeper {
     this.#scheduleFlush()
     this.#truncateLog()
     this.#compact()
-    this.#hearDeletes()
+    this.#applyLateDeletes()
   }
 
   /** Called at each tick of Raft. Also expires unused auth tokens. */
@@ -124,8 +124,8 @@ export class Housekeeper {
    * Handles a fault by stopping the member. After disk damage the member keeps running if the
    * cluster needs it for quorum.
    */
-  met(error: Error): void {
-    if (isDamage(error)) this.#scrubber.met(error)
+  handleFault(error: Error): void {
+    if (isDamage(error)) this.#scrubber.handleDamage(error)
     else this.#replication.fatal(error)
   }
 
@@ -312,14 +312,14 @@ export class Housekeeper {
     })
   }
 
-  #hearDeletes(pauseMs = HEAR_AFTER_MS): void {
-    if (this.#hearing || this.#storage.machine.store.hearSome(0)) return
-    this.#hearing = true
+  #applyLateDeletes(pauseMs = LATE_DELETE_AFTER_MS): void {
+    if (this.#isApplyingDeletes || this.#storage.machine.store.applyLateDeletes(0)) return
+    this.#isApplyingDeletes = true
     this.#world.clock.after(pauseMs, () => {
-      this.#hearing = false
+      this.#isApplyingDeletes = false
       this.#guard(() => {
-        this.#storage.machine.store.hearSome(HEAR_STEP_KEYS)
-        this.#hearDeletes(HEAR_PAUSE_MS)
+        this.#storage.machine.store.applyLateDeletes(LATE_DELETE_STEP_KEYS)
+        this.#applyLateDeletes(LATE_DELETE_PAUSE_MS)
       })
     })
   }

@@ -32,6 +32,6 @@ export async function warmUp(clock: Pick<Clock, 'defer' | 'now'>): Promise<void>
     }
     await turns.next()
     apply({ leaseRevoke: { ID } })
-    while (!machine.store.hearSome(PUTS)) await turns.next()
+    while (!machine.store.applyLateDeletes(PUTS)) await turns.next()
   }
 }

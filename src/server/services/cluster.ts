@@ -1,4 +1,4 @@
-import type { Member, MembershipWish } from '../../member/index.ts'
+import type { Member, MembershipRequest } from '../../member/index.ts'
 import { InitialClusterError, MembershipError, parsePeerUrl } from '../../state/membership/index.ts'
 import type { Encodable, MemberListResponse } from '../../proto/index.ts'
 import type { CallContext, Implementation } from '../../rpc/index.ts'
@@ -7,10 +7,10 @@ import { headerWithoutRevision } from '../header.ts'
 /** etcd's Cluster service. Membership changes are made by the leader. */
 export function createClusterService(member: Member): Implementation<'etcdserverpb.Cluster'> {
   const change = async (
-    wish: MembershipWish,
+    wanted: MembershipRequest,
     call: CallContext,
   ): Promise<Encodable<MemberListResponse>> => {
-    const { members } = await member.changeMembers(wish, call.signal)
+    const { members } = await member.changeMembers(wanted, call.signal)
     return { header: headerWithoutRevision(member), members }
   }
   return {
@@ -23,8 +23,8 @@ export function createClusterService(member: Member): Implementation<'etcdserver
       const peerURLs = readUrls(given)
       if (peerURLs.length === 0)
         throw new MembershipError('recordMissing', 'no valid peer URL was given')
-      const wish = { type: 'add', isLearner, peerURLs } as const
-      const { id: ID, members } = await member.changeMembers(wish, signal)
+      const wanted = { type: 'add', isLearner, peerURLs } as const
+      const { id: ID, members } = await member.changeMembers(wanted, signal)
       return { header: headerWithoutRevision(member), member: { ID, peerURLs, isLearner }, members }
     },
 

@@ -29,7 +29,7 @@ import { RevisionWrite } from './write.ts'
 
 /** Options of a store. */
 export interface StoreOptions extends PagesOptions {
-  /** A revision with more deletes than this is applied to the index lazily (`hearSome`). */
+  /** A revision with more deletes than this is applied to the index lazily (`applyLateDeletes`). */
   readonly deletesAtOnce: number
   /** The key prefixes whose quota cost is tracked. */
   readonly prefixes: readonly string[]
@@ -253,8 +253,8 @@ export class Store implements View {
    * Applies up to `keysMax` pending deletes of a large revision to the index. Reads give the same
    * results before and after. Call it again soon, until it returns true.
    */
-  hearSome(keysMax: number): boolean {
-    return this.keys.hearSome(keysMax)
+  applyLateDeletes(keysMax: number): boolean {
+    return this.keys.applyLateDeletes(keysMax)
   }
 
   /**
@@ -263,7 +263,7 @@ export class Store implements View {
    */
   compactStep(workMax: number): boolean {
     return (
-      this.hearSome(workMax) &&
+      this.applyLateDeletes(workMax) &&
       this.#compactionHashes.step(workMax) &&
       this.#compaction.step(workMax)
     )

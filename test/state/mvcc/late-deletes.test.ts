@@ -6,7 +6,7 @@ import { allKeys, deleteOf, plainKv, putOf } from './requests.ts'
 
 const NOTHING = new Uint8Array(0)
 
-t.test('of many deletes the index hears in steps, and nobody notices', (t) => {
+t.test('many deletes reach the index in steps, which readers cannot see', (t) => {
   const backend = new MemoryBackend()
   const leases = new MemoryLeases([1n])
   const store = restoredStore(backend)
@@ -34,7 +34,7 @@ t.test('of many deletes the index hears in steps, and nobody notices', (t) => {
   put('k1', '')
   store.deleteRange(deleteOf({ key: 'k1' }), leases)
   let steps = 1
-  while (!store.hearSome(1000)) steps += 1
+  while (!store.applyLateDeletes(1000)) steps += 1
   t.equal(steps, 4, 'a small delete in between waits for none of it')
   t.equal(store.liveBytes, 256 + 6)
   t.strictSame(keysOf(), ['k0001'])

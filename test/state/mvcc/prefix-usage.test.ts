@@ -39,7 +39,7 @@ t.test('what keys with a prefix cost is right while many deletes are late', (t) 
   for (let at = 0; at < 1500; at++) store.put(putOf({ key: `k${at}`, value: '1' }), leases)
   store.deleteRange(deleteOf({ key: 'k', rangeEnd: 'l' }), leases)
   store.put(putOf({ key: 'k7', value: '1' }), leases)
-  while (!store.hearSome(1000));
+  while (!store.applyLateDeletes(1000));
   t.strictSame(store.prefixUsages, [{ prefix: 'k', bytes: 256 + 3 }])
   t.end()
 })

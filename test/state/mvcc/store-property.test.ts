@@ -122,7 +122,7 @@ class Twins {
     }
     const leased = new Map(kvs.filter((kv) => kv.lease !== 0n).map(nameAndLease))
     same('leases', mapText(this.leases.attached), mapText(leased))
-    store.hearSome(Infinity)
+    store.applyLateDeletes(Infinity)
     same('live bytes', String(store.liveBytes), String(costOf(kvs)))
     for (const { bytes, prefix } of store.prefixUsages) {
       const keys = kvs.filter((kv) => bytesToLatin1(kv.key).startsWith(prefix))

@@ -62,7 +62,7 @@ export class KeyTree {
 
   get(key: string): KeyIndex | undefined {
     const index = this.#find(key)
-    if (index !== undefined) this.#hear(key, index)
+    if (index !== undefined) this.#applyLateDelete(key, index)
     return index
   }
 
@@ -156,8 +156,8 @@ export class KeyTree {
 
   /**
    * Records that revision `main` deleted these live keys, in byte order from sub-revision `sub`.
-   * Returns true if they are so many that `hearSome` applies them lazily, which readers cannot
-   * observe.
+   * Returns true if they are so many that `applyLateDeletes` applies them lazily, which readers
+   * cannot observe.
    */
   deleted(main: number, sub: number, keys: KeyRun): boolean {
     const late = new LateDeletes(main, sub, keys)
@@ -165,13 +165,13 @@ export class KeyTree {
       this.#tell(late, keys.length)
       return false
     }
-    this.hearSome(Infinity)
+    this.applyLateDeletes(Infinity)
     this.#late = late
     return true
   }
 
   /** Applies up to `keysMax` pending deletes. Returns true when none are left. */
-  hearSome(keysMax: number): boolean {
+  applyLateDeletes(keysMax: number): boolean {
     if (this.#late === undefined) return true
     this.#tell(this.#late, keysMax)
     if (!this.#late.done) return false
@@ -201,17 +201,17 @@ export class KeyTree {
 
   /** Visits all keys that have a write in history, and applies their pending deletes. */
   visitAll(span: KeySpan, visit: VisitKey): void {
-    const visitHeard: VisitKey = (index, keys, place) => {
-      this.#hear(keys.at(place), index)
+    const visitUpdated: VisitKey = (index, keys, place) => {
+      this.#applyLateDelete(keys.at(place), index)
       return visit(index, keys, place)
     }
-    const chosen = this.#late === undefined ? visit : visitHeard
+    const chosen = this.#late === undefined ? visit : visitUpdated
     this.#tree.ascend(span.from, span.to, this.#showing(chosen))
   }
 
-  #hear(key: string, index: KeyIndex): void {
+  #applyLateDelete(key: string, index: KeyIndex): void {
     const late = this.#late
-    const sub = late?.hear(key, index)
+    const sub = late?.takeKey(key, index)
     if (late !== undefined && sub !== undefined) this.tombstone(key, index, late.revision, sub)
   }
 

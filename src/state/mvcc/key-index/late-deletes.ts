@@ -18,7 +18,7 @@ export class LateDeletes {
   /** The keys before this index are applied. */
   #next = 0
   /** Later keys that were applied early, because they were looked up. */
-  #heard: BTree<true> | undefined
+  #takenEarly: BTree<true> | undefined
 
   constructor(revision: number, sub: number, keys: KeyRun) {
     this.revision = revision
@@ -38,9 +38,9 @@ export class LateDeletes {
   }
 
   /** Takes one key out of order. Returns like {@link SubOf}. */
-  hear(key: string, index: KeyIndex): number | undefined {
+  takeKey(key: string, index: KeyIndex): number | undefined {
     const sub = this.along(key)(key, index)
-    if (sub !== undefined) (this.#heard ??= new BTree(() => 1)).insert(key, true)
+    if (sub !== undefined) (this.#takenEarly ??= new BTree(() => 1)).insert(key, true)
     return sub
   }
 
@@ -64,6 +64,6 @@ export class LateDeletes {
     const begin = Math.max(this.#next, this.#keys.countBelow(from))
     const end = to === undefined ? this.#keys.length : this.#keys.countBelow(to)
     if (end <= begin) return 0
-    return end - begin - (this.#heard?.weight(this.#keys.at(begin), to) ?? 0)
+    return end - begin - (this.#takenEarly?.weight(this.#keys.at(begin), to) ?? 0)
   }
 }

@@ -145,8 +145,8 @@ export function divergenceReports(trace: readonly string[]): readonly string[] {
 /** Adds a member and waits until it is a voter. */
 async function grow(world: World, cluster: MemberCluster): Promise<void> {
   const name = `m${cluster.names.length + 1}`
-  const wish = { type: 'add', peerURLs: [cluster.peerUrl(name)], isLearner: false } as const
-  const changed = cluster.member('m1')?.changeMembers(wish, new AbortController().signal)
+  const request = { type: 'add', peerURLs: [cluster.peerUrl(name)], isLearner: false } as const
+  const changed = cluster.member('m1')?.changeMembers(request, new AbortController().signal)
   await world.settle(Promise.resolve(changed), START_MS)
   cluster.join(name)
   await world.runUntil(() => cluster.settled, START_MS)
