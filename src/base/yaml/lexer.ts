@@ -1,6 +1,6 @@
 import { CST, Lexer } from 'yaml'
 
-type Step = (this: LexerState) => Generator<string, unknown>
+type LexerMethod = (this: LexerState) => Generator<string, unknown>
 
 /** Private members of the library's lexer. The tests of this folder fail if they change. */
 interface LexerState {
@@ -8,10 +8,10 @@ interface LexerState {
   indentNext: number
   /** How many brackets are open. */
   flowLevel: number
-  parseFlowCollection: Step
-  parseQuotedScalar: Step
+  parseFlowCollection: LexerMethod
+  parseQuotedScalar: LexerMethod
   /** Returns the number of characters that it has consumed. */
-  pushIndicators: Step
+  pushIndicators: LexerMethod
   charAt(offset: number): string | undefined
 }
 
@@ -34,7 +34,7 @@ export function* lex(text: string): Generator<string> {
   }
 }
 
-function ignoringIndentation(step: Step): Step {
+function ignoringIndentation(step: LexerMethod): LexerMethod {
   return function* () {
     const { indentNext } = this
     this.indentNext = 0
@@ -44,7 +44,7 @@ function ignoringIndentation(step: Step): Step {
   }
 }
 
-function exceptDashInBrackets(step: Step): Step {
+function exceptDashInBrackets(step: LexerMethod): LexerMethod {
   return function* () {
     return this.flowLevel > 0 && this.charAt(0) === '-' ? 0 : yield* step.call(this)
   }

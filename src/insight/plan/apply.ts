@@ -18,7 +18,7 @@ import { applyManifest } from '../../kube/client/manifests/apply.ts'
 import type { Manifest } from '../../kube/client/manifests/parse.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { isSkipped, type ClusterCopy } from './copy.ts'
-import { refText, type Ref, type Step } from './model/index.ts'
+import { refText, type Ref, type ChangeStep } from './model/index.ts'
 import { dryRuns } from './real-cluster.ts'
 import { refuserIn, type Made } from './report/report.ts'
 import { withoutWebhook } from './sandbox/load.ts'
@@ -105,7 +105,7 @@ export async function judge(real: KubeClient, sandbox: Sandbox, placed: Placed):
 export async function apply(client: KubeClient, judged: Judged): Promise<Made> {
   const { manifest, at, admitted, doubt } = judged
   const ref: Ref = { kind: manifest.kind, ...at }
-  const made = (action: Step['action'], more: Partial<Made> = {}): Made => ({
+  const made = (action: ChangeStep['action'], more: Partial<Made> = {}): Made => ({
     steps: [{ action, ...ref }],
     blocks: [],
     unknowns: [],

@@ -2,7 +2,7 @@ import { UsageError } from '../../base/index.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import { CSINode } from '../../kube/api/generated/storage.ts'
 import { timeText } from '../../kube/api/times.ts'
-import type { Change, Step } from './model/index.ts'
+import type { Change, ChangeStep } from './model/index.ts'
 import { listText } from './report/unknowns.ts'
 import type { Sandbox } from './sandbox/sandbox.ts'
 
@@ -10,7 +10,10 @@ const ZONE = 'topology.kubernetes.io/zone'
 const HOSTNAME = 'kubernetes.io/hostname'
 
 /** Adds, drains and loses nodes in the sandbox. Rejects for an unknown node or zone. */
-export async function changeNodes(sandbox: Sandbox, change: Change): Promise<readonly Step[]> {
+export async function changeNodes(
+  sandbox: Sandbox,
+  change: Change,
+): Promise<readonly ChangeStep[]> {
   const { client, scene } = sandbox
   const { addNodes = [], drain = [], lose = [] } = change
   const { items: nodes } = await client.list(Node)
@@ -26,7 +29,7 @@ export async function changeNodes(sandbox: Sandbox, change: Change): Promise<rea
     if (found.length === 0) throw new UsageError(`no node has the label ${ZONE}=${zone}`)
     return found
   }
-  const steps: Step[] = []
+  const steps: ChangeStep[] = []
   for (const [at, like] of addNodes.map(named).entries()) {
     const name = `${like.metadata.name}-new-${at + 1}`
     await addNode(sandbox, like, name)

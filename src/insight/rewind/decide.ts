@@ -5,7 +5,7 @@ import { isSameJson } from '../../kube/api/json.ts'
 import { compareText, isDeleting, type KubeObject } from '../../kube/api/objects/resource.ts'
 import { declaredPart, isDeclared, isInEveryNamespace, isOwned } from './declared.ts'
 import { manifestOf, rewound, typeOf } from './declared.ts'
-import { labelOf, leave, stepTo, type Decision, type Pair, type Step } from './step.ts'
+import { labelOf, leave, stepTo, type Decision, type Pair, type RewindWrite } from './step.ts'
 import { CLAIM, creationRisk, deletionRisk, dropsClaims, restoreClaim, VOLUME } from './volumes.ts'
 import { isEphemeral, volumeManifest, withLiveBinding, type Storage } from './volumes.ts'
 
@@ -119,8 +119,8 @@ function hasFinished(object: KubeObject): boolean {
   }
 }
 
-function inOrder(a: Step, b: Step): number {
-  const rankOf = ({ resource: { kind } }: Step): number =>
+function inOrder(a: RewindWrite, b: RewindWrite): number {
+  const rankOf = ({ resource: { kind } }: RewindWrite): number =>
     ORDER.includes(kind) ? ORDER.indexOf(kind) : ORDER.length
   return rankOf(a) - rankOf(b) || compareText(labelOf(a), labelOf(b))
 }

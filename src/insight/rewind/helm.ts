@@ -1,10 +1,13 @@
 import { partOf } from '../../kube/api/json.ts'
-import { labelOf, type Note, type Step } from './step.ts'
+import { labelOf, type Note, type RewindWrite } from './step.ts'
 
 const RELEASE = 'meta.helm.sh/release-name'
 
 /** Where a rewind leaves a Helm release in a state from which the next upgrade may fail. */
-export function helmNotes(steps: readonly Step[], isWholeNamespace: boolean): readonly Note[] {
+export function helmNotes(
+  steps: readonly RewindWrite[],
+  isWholeNamespace: boolean,
+): readonly Note[] {
   return steps.flatMap((step) => {
     const labels = partOf(partOf(step.wanted ?? {}, 'metadata'), 'labels')
     const { owner, status } = labels

@@ -2,7 +2,7 @@ import { changeBetween, hideValues, type FieldChange } from '../../kube/api/hist
 import { withMetadata } from '../../kube/api/metadata.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { manifestOf } from './declared.ts'
-import { labelOf, type Note, type Step } from './step.ts'
+import { labelOf, type Note, type RewindWrite } from './step.ts'
 
 /** One write of a rewind, as it is shown. It holds no value of a Secret. */
 export interface ObjectChange {
@@ -41,7 +41,7 @@ export interface RewindResult {
 }
 
 /** A step as it is shown. */
-export function changeIn(step: Step): ObjectChange {
+export function changeIn(step: RewindWrite): ObjectChange {
   const { live, wanted, managers } = step
   const manifest = live && manifestOf(live)
   const before = manifest && hideValues(manifest)

@@ -12,7 +12,7 @@ import { helmNotes } from './helm.ts'
 import { writesTo } from './history.ts'
 import { revisionOf, RewindError, tooEarly, type When } from './moment.ts'
 import { changeIn, type ObjectChange, type RewindReport, type RewindResult } from './report.ts'
-import { labelOf, leave, type Decision, type Note, type Pair, type Step } from './step.ts'
+import { labelOf, leave, type Decision, type Note, type Pair, type RewindWrite } from './step.ts'
 import { fingerprintOf, StepWriter } from './write.ts'
 import { exactText } from '../../kube/api/numbers/exact-json.ts'
 
@@ -31,7 +31,7 @@ export interface RewindOrder {
 export interface Rewind {
   readonly report: RewindReport
   /** These hold the values of Secrets. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly RewindWrite[]
 }
 
 /** Finds the writes that put the target back, and has the API check them by dry runs. */
@@ -84,7 +84,7 @@ export async function performRewind(
   return { changes, undoRevision }
 }
 
-async function attempt(writer: StepWriter, step: Step): Promise<ObjectChange> {
+async function attempt(writer: StepWriter, step: RewindWrite): Promise<ObjectChange> {
   try {
     return { ...changeIn(step), remark: await writer.write(step) }
   } catch (error) {
@@ -174,7 +174,7 @@ function isNamespace({ resource }: Pick<Target, 'resource'>): boolean {
   return typeOf(resource) === 'v1 Namespace'
 }
 
-function digestOf(steps: readonly Step[]): string {
+function digestOf(steps: readonly RewindWrite[]): string {
   const writes = steps.map((step) => {
     const { live, wanted } = step
     const write = live && wanted ? mergePatch(manifestOf(live), wanted) : wanted

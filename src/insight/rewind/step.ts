@@ -10,7 +10,7 @@ export interface Pair extends ObjectName {
 }
 
 /** One write of a rewind. Without `live` it creates, and without `wanted` it deletes. */
-export interface Step extends ObjectName {
+export interface RewindWrite extends ObjectName {
   readonly resource: Resource
   readonly live: KubeObject | undefined
   /** The manifest that the object shall have. */
@@ -28,7 +28,7 @@ export interface Note {
 
 /** Writes, and what they leave undone. */
 export interface Decision {
-  readonly steps: readonly Step[]
+  readonly steps: readonly RewindWrite[]
   readonly notes: readonly Note[]
 }
 
@@ -38,7 +38,7 @@ export function labelOf({ resource, name }: Pick<Pair, 'resource' | 'name'>): st
 }
 
 /** The step that gives an object this manifest, or deletes it. */
-export function stepTo(pair: Pair, wanted: JsonObject | undefined): Step {
+export function stepTo(pair: Pair, wanted: JsonObject | undefined): RewindWrite {
   const { resource, namespace, name, past, live } = pair
   return { resource, namespace, name, live, wanted, managers: past?.metadata.managedFields ?? [] }
 }

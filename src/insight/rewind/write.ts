@@ -9,7 +9,7 @@ import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { ignoring } from './api-past.ts'
 import { declaredPart, isDeclared, isInEveryNamespace, manifestOf, typeOf } from './declared.ts'
 import { isController, REWIND_MANAGER } from './managers.ts'
-import type { Step } from './step.ts'
+import type { RewindWrite } from './step.ts'
 import { CLAIM, VOLUME, withSpec } from './volumes.ts'
 
 /** Controllers write to an object all the time, and each write changes its resourceVersion. */
@@ -48,7 +48,7 @@ export class StepWriter {
   }
 
   /** Resolves with a remark for the user, if there is one. Rejects with the API's refusal. */
-  async write(step: Step): Promise<string | undefined> {
+  async write(step: RewindWrite): Promise<string | undefined> {
     const { live, wanted } = step
     let remark: string | undefined
     if (live !== undefined) await this.#change(step, live)
@@ -60,7 +60,7 @@ export class StepWriter {
     )
   }
 
-  async #create(step: Step, wanted: JsonObject): Promise<string | undefined> {
+  async #create(step: RewindWrite, wanted: JsonObject): Promise<string | undefined> {
     const { resource } = step
     for (let attempt = 1; ; attempt++) {
       try {
@@ -81,7 +81,7 @@ export class StepWriter {
   }
 
   /** A controller may be faster to make what every namespace has. */
-  async #adopt(step: Step, wanted: JsonObject): Promise<undefined> {
+  async #adopt(step: RewindWrite, wanted: JsonObject): Promise<undefined> {
     const made = await this.#client.find(step.resource, step)
     if (made === undefined || !isInEveryNamespace(made) || isDeclared(made))
       throw new Error(CHANGED)
@@ -89,7 +89,7 @@ export class StepWriter {
     await this.#client.patch(step.resource, step, withMetadata(wanted, { resourceVersion }))
   }
 
-  async #change(step: Step, shown: KubeObject): Promise<void> {
+  async #change(step: RewindWrite, shown: KubeObject): Promise<void> {
     const { resource, wanted } = step
     await this.#retry(step, shown, (current) => {
       if (current === undefined || !isSameJson(fingerprintOf(current), fingerprintOf(shown))) {
@@ -109,7 +109,7 @@ export class StepWriter {
   }
 
   /** Returns the fields to their managers, or the next server-side apply would conflict. */
-  async #handBack(step: Step): Promise<void> {
+  async #handBack(step: RewindWrite): Promise<void> {
     const users = step.managers.filter((entry) => !isController(entry))
     if (!users.some(({ operation }) => operation === 'Apply')) return
     await this.#retry(step, await this.#client.find(step.resource, step), async (current) => {
@@ -124,7 +124,7 @@ export class StepWriter {
 
   /** Repeats a write that has lost its compare-and-swap, with the object as it is then. */
   async #retry(
-    step: Step,
+    step: RewindWrite,
     first: KubeObject | undefined,
     write: (current: KubeObject | undefined) => Promise<unknown>,
   ): Promise<void> {

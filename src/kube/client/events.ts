@@ -6,7 +6,7 @@ import { hasStatus, isOutcomeUnknown } from './kube-client.ts'
 import type { ClientWorld } from './world.ts'
 
 /** What an Event tells the user. */
-export interface Notice {
+export interface EventDraft {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
   readonly message: string
@@ -16,13 +16,13 @@ export interface Notice {
   readonly about?: KubeObject | undefined
 }
 
-/** A notice of ordinary progress. */
-export function normal(reason: string, message: string): Notice {
+/** An Event of ordinary progress. */
+export function normal(reason: string, message: string): EventDraft {
   return { type: 'Normal', reason, message }
 }
 
-/** A notice of a problem. */
-export function warning(reason: string, message: string): Notice {
+/** An Event of a problem. */
+export function warning(reason: string, message: string): EventDraft {
   return { type: 'Warning', reason, message }
 }
 
@@ -31,7 +31,7 @@ interface Series {
   readonly name: string
   readonly about: KubeObject
   readonly firstAt: number
-  notice: Notice
+  event: EventDraft
   message: string
   lastAt: number
   count: number
@@ -78,15 +78,15 @@ export class EventRecorder {
   }
 
   /** Never throws and never waits. */
-  record(about: KubeObject, notice: Notice): void {
+  record(about: KubeObject, event: EventDraft): void {
     const now = this.#world.clock.wallTime()
-    const similar = this.#similarTo(about, notice, now)
-    const isCombined = similar.series.size >= MESSAGES_MAX && !similar.series.has(notice.message)
-    const key = isCombined ? '\0combined' : notice.message
-    const series = similar.series.get(key) ?? this.#newSeries(about, notice, now)
+    const similar = this.#similarTo(about, event, now)
+    const isCombined = similar.series.size >= MESSAGES_MAX && !similar.series.has(event.message)
+    const key = isCombined ? '\0combined' : event.message
+    const series = similar.series.get(key) ?? this.#newSeries(about, event, now)
     similar.series.set(key, series)
-    const message = `${isCombined ? '(combined from similar events): ' : ''}${notice.message}`
-    series.notice = notice
+    const message = `${isCombined ? '(combined from similar events): ' : ''}${event.message}`
+    series.event = event
     series.message = message.slice(0, MESSAGE_LENGTH_MAX)
     series.lastAt = now
     series.count++
@@ -96,7 +96,7 @@ export class EventRecorder {
     this.#world.clock.defer(() => this.#sendWaiting())
   }
 
-  #similarTo({ metadata }: KubeObject, { reason, fieldPath }: Notice, now: number): Similar {
+  #similarTo({ metadata }: KubeObject, { reason, fieldPath }: EventDraft, now: number): Similar {
     const key = `${metadata.uid} ${reason} ${fieldPath ?? ''}`
     const similar = this.#recent.get(key) ?? { series: new Map(), lastAt: now, budget: BURST }
     const quietMs = Math.max(0, now - similar.lastAt)
@@ -113,7 +113,7 @@ export class EventRecorder {
     return similar
   }
 
-  #newSeries(about: KubeObject, notice: Notice, now: number): Series {
+  #newSeries(about: KubeObject, event: EventDraft, now: number): Series {
     // kubectl lists Events by name, so the name sorts by time. The rest keeps reporters apart.
     const millis = BigInt(Math.floor(now))
     const drawn = millis * 1_000_000n + BigInt(this.#world.random.below(1_000_000))
@@ -121,8 +121,8 @@ export class EventRecorder {
     const nanos = millis === this.#named.millis ? this.#named.nanos + 1n : drawn
     this.#named = { millis, nanos }
     const name = `${about.metadata.name.slice(0, 200).replace(/[.-]+$/, '')}.${nanos.toString(16)}`
-    const { message } = notice
-    return { name, about, notice, message, firstAt: now, lastAt: now, count: 0, isStored: false }
+    const { message } = event
+    return { name, about, event, message, firstAt: now, lastAt: now, count: 0, isStored: false }
   }
 
   #sendWaiting(): void {
@@ -156,8 +156,8 @@ export class EventRecorder {
   async #write(series: Series): Promise<void> {
     const isFresh = this.#world.clock.wallTime() - series.lastAt < FRESH_MS
     const client = isFresh ? this.#world.client.inBackground() : this.#world.client
-    const { about, notice, message, count } = series
-    const { type, reason, fieldPath } = notice
+    const { about, event, message, count } = series
+    const { type, reason, fieldPath } = event
     const { namespace, name, uid, resourceVersion } = about.metadata
     const metadata = { namespace: namespace ?? 'default', name: series.name }
     const lastTimestamp = timeText(series.lastAt)

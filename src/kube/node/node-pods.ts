@@ -70,7 +70,7 @@ export class NodePods {
       signal,
       networkProblem: () => this.#networkProblem,
       resizeProblem: (pod) => resizeProblemOf(pod, this.#node, this.#neighbours(pod)),
-      report: (pod, notice) => events.record(pod, notice),
+      report: (pod, event) => events.record(pod, event),
       wake: (uid) => {
         this.#syncs.add(uid)
         for (const onChange of this.#subscribers) onChange(uid)

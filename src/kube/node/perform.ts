@@ -48,7 +48,7 @@ export async function cleanUp(action: Action, runtime: Runtime): Promise<void> {
 }
 
 function forContainer(name: string, stage: Stage): Stage {
-  return { ...stage, report: (notice) => stage.report(aboutContainer(stage.pod, name, notice)) }
+  return { ...stage, report: (event) => stage.report(aboutContainer(stage.pod, name, event)) }
 }
 
 /** The Event leaves out the hook's output, as the kubelet's does: it may hold secrets. */

@@ -3,7 +3,7 @@ import type { Pod, PodStatus } from '../api/generated/core.ts'
 import { isReady } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
-import { normal, warning, type Notice } from '../client/events.ts'
+import { normal, warning, type EventDraft } from '../client/events.ts'
 import { perform } from './perform.ts'
 import { PodMemory } from './pod-memory.ts'
 import {
@@ -33,7 +33,7 @@ export interface WorkerHost extends Pick<Stage, 'runtime' | 'clock' | 'log'> {
   readonly network: (pod: Pod) => ReturnType<Stage['network']>
   readonly networkProblem: () => string | undefined
   readonly resizeProblem: (pod: Pod) => Cause | undefined
-  readonly report: (pod: Pod, notice: Notice) => void
+  readonly report: (pod: Pod, event: EventDraft) => void
   /** Asks for another call of `sync`. */
   readonly wake: (podUid: string) => void
 }
@@ -54,8 +54,8 @@ export class PodWorker {
   readonly #pending = new Map<string, number>()
   /** Counts the changes of the pod and its inputs. */
   #changes = 0
-  #reviewed: { readonly pod: Pod; readonly notices: readonly Notice[] } | undefined
-  #said: ReadonlyMap<string, Notice> = new Map()
+  #reviewed: { readonly pod: Pod; readonly events: readonly EventDraft[] } | undefined
+  #said: ReadonlyMap<string, EventDraft> = new Map()
 
   constructor(pod: Pod, host: WorkerHost) {
     this.pod = pod
@@ -89,7 +89,7 @@ export class PodWorker {
     const { runtime, clock, signal } = this.#host
     const { pod } = this
     const memory = this.#memory
-    const reviews = this.#review(pod).map((notice) => [notice.message, notice] as const)
+    const reviews = this.#review(pod).map((event) => [event.message, event] as const)
     // An action that ends during the read may not show in it, so it still counts as under way.
     const pending = new Set(this.#pending.keys())
     const state = await runtime.podState(pod.metadata.uid)
@@ -103,7 +103,7 @@ export class PodWorker {
     const plan = planPod({ pod, state, memory, pending, now, resizeProblem, ...node })
     this.awaitsRoom = resizeProblem !== undefined
     if (plan.isEnding) memory.stoppingSince ??= now
-    this.#say(new Map([...reviews, ...plan.notices]))
+    this.#say(new Map([...reviews, ...plan.events]))
     for (const action of plan.actions) void this.#perform(action, pod)
     const holdMs = pending.size + plan.actions.length > 0 ? this.#holdMs(pod) : 0
     this.planned = holdMs > 0 ? undefined : { pod, status: plan.status }
@@ -117,22 +117,22 @@ export class PodWorker {
     return (isReady(pod) && !isDeleting(pod) ? STATUS_DELAY_MS : statusDelayMs) - busyMs
   }
 
-  #review(pod: Pod): readonly Notice[] {
+  #review(pod: Pod): readonly EventDraft[] {
     const before = this.#reviewed?.pod
-    if (this.#reviewed?.pod === pod) return this.#reviewed.notices
+    if (this.#reviewed?.pod === pod) return this.#reviewed.events
     if (before !== undefined && before.metadata.generation !== pod.metadata.generation) {
       if (!isSame(before.spec.resources, pod.spec.resources)) this.#host.report(pod, POD_RESIZE)
     }
     if (before !== undefined && !isSame(inputsOf(before), inputsOf(pod))) this.onInputs()
-    this.#reviewed = { pod, notices: this.#host.runtime.review(pod) }
-    return this.#reviewed.notices
+    this.#reviewed = { pod, events: this.#host.runtime.review(pod) }
+    return this.#reviewed.events
   }
 
-  #say(notices: ReadonlyMap<string, Notice>): void {
-    for (const [key, notice] of notices) {
-      if (!this.#said.has(key)) this.#host.report(this.pod, notice)
+  #say(events: ReadonlyMap<string, EventDraft>): void {
+    for (const [key, event] of events) {
+      if (!this.#said.has(key)) this.#host.report(this.pod, event)
     }
-    this.#said = notices
+    this.#said = events
   }
 
   async #perform(action: Action, pod: Pod): Promise<void> {
@@ -150,7 +150,7 @@ export class PodWorker {
         pod,
         isEnding: () => signal.aborted || this.#memory.stoppingSince !== undefined,
         network: () => network(pod),
-        report: (notice) => report(pod, notice),
+        report: (event) => report(pod, event),
       })
       this.#memory.succeeded(action, outcome ?? {}, clock.wallTime())
     } catch (error) {

@@ -1,6 +1,6 @@
 import { durationText, errorText, type Clock, type Log } from '../../base/index.ts'
 import type { Container, Pod } from '../api/generated/core.ts'
-import { normal, warning, type Notice } from '../client/events.ts'
+import { normal, warning, type EventDraft } from '../client/events.ts'
 import type { StartAction } from './pods/model.ts'
 import type { Runtime, SandboxConfig } from './runtime/runtime.ts'
 import { RuntimeDownError, StartError } from './runtime/start-error.ts'
@@ -14,7 +14,7 @@ export interface Stage {
   /** Whether the pod or the agent has begun to stop since the action began. */
   readonly isEnding: () => boolean
   readonly network: () => Pick<SandboxConfig, 'podCidrs' | 'takenIps'>
-  readonly report: (notice: Notice) => void
+  readonly report: (event: EventDraft) => void
 }
 
 /** Frees the addresses of a pod's dead sandboxes, and makes a new one. */
@@ -122,7 +122,7 @@ async function ensureImage(container: Container, stage: Stage): Promise<string> 
 function failure(
   { report, isEnding }: Stage,
   reason: string,
-  noticeOf = ({ message }: StartError): Notice => warning('Failed', `Error: ${message}`),
+  noticeOf = ({ message }: StartError): EventDraft => warning('Failed', `Error: ${message}`),
 ): (error: unknown) => never {
   return (error) => {
     if (error instanceof RuntimeDownError) throw error

@@ -25,7 +25,7 @@ export interface Ref {
 }
 
 /** One part of the change itself. */
-export interface Step extends Ref {
+export interface ChangeStep extends Ref {
   readonly action:
     'create' | 'update' | 'unchanged' | 'refused' | 'delete' | 'drain' | 'lose' | 'add'
 }
@@ -105,7 +105,7 @@ export type Hazard = (typeof HAZARDS)[number]
 
 /** What a change would do. It is plain JSON. */
 export interface Plan {
-  readonly steps: readonly Step[]
+  readonly steps: readonly ChangeStep[]
   readonly hazards: readonly Hazard[]
   /** Hazards that may be there unseen, because the user may not list the resources `needs`. */
   readonly undecided: readonly { readonly hazard: Hazard; readonly needs: readonly string[] }[]

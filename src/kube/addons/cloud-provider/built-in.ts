@@ -4,7 +4,7 @@ import { CLOUD_SETTINGS, PROVIDED_NODE_IP } from '../../api/objects/cloud.ts'
 import { areAllSimulated } from '../../api/objects/simulated.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { View } from '../../client/cache/view.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import { selectionByName } from '../../client/kube-client.ts'
 import { allocate } from './allocate.ts'
 import { parsePool } from './pool.ts'
@@ -23,7 +23,7 @@ export const BUILT_IN_PROVIDER: CloudProvider = {
   balancersOf,
 }
 
-function review(view: View): readonly Notice[] {
+function review(view: View): readonly EventDraft[] {
   const about = view.get(SETTINGS, CLOUD_SETTINGS)
   return Object.entries(about?.data ?? {}).flatMap(([key, text]) => {
     const problem = problemOf(key, text)

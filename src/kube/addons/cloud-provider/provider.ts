@@ -1,7 +1,7 @@
 import type { Node, NodeAddress, Service } from '../../api/generated/core.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
-import type { Notice } from '../../client/events.ts'
+import type { EventDraft } from '../../client/events.ts'
 
 /**
  * What knows the machines and the network around a cluster. It decides from cached Nodes, Services
@@ -11,7 +11,7 @@ export interface CloudProvider {
   /** The resource that holds its settings. A change makes it decide everything again. */
   readonly settings: Resource
   /** Warnings about the settings. */
-  readonly review: (view: View) => readonly Notice[]
+  readonly review: (view: View) => readonly EventDraft[]
   /** The machine of a node. Undefined leaves the node to another provider. */
   readonly instanceOf: (node: Node, view: View) => Instance | undefined
   /** The load balancers of Services, which come oldest first. One that is left out stays as is. */

@@ -3,7 +3,7 @@ import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
 import { conditionOf, withCondition, withoutCondition } from '../../api/objects/conditions.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,
@@ -33,7 +33,7 @@ export function serviceController(provider: CloudProvider): Controller {
       const all = context.list(Service)
       const balancers = provider.balancersOf(all.filter(isOurs).toSorted(oldestFirst), context)
       const former = all.filter((service) => isMarked(service) && !wantsBalancer(service))
-      const notices = provider.review(context)
+      const events = provider.review(context)
       return {
         writes: [
           [
@@ -41,8 +41,8 @@ export function serviceController(provider: CloudProvider): Controller {
             ...[...balancers].flatMap(([service, balancer]) => report(service, balancer, now)),
           ],
         ],
-        events: notices.filter(({ message }) => !reported.includes(message)),
-        memory: notices.map(({ message }) => message),
+        events: events.filter(({ message }) => !reported.includes(message)),
+        memory: events.map(({ message }) => message),
       }
     },
   })
@@ -65,8 +65,8 @@ function isOurs(service: Service): boolean {
 /** The API server has cleared the address, when the type changed. */
 function unmark(service: Service): Write {
   const conditions = withoutCondition(service.status.conditions, ADDRESS_ASSIGNED)
-  const notice = normal('DeletedLoadBalancer', 'Deleted load balancer')
-  return writeStatus(service, { ...service.status, conditions }, notice)
+  const event = normal('DeletedLoadBalancer', 'Deleted load balancer')
+  return writeStatus(service, { ...service.status, conditions }, event)
 }
 
 function report(service: Service, balancer: Balancer, now: number): readonly Write[] {
@@ -82,14 +82,14 @@ function report(service: Service, balancer: Balancer, now: number): readonly Wri
     conditions: withCondition(service.status.conditions, condition, now),
   }
   if (isSame(status, service.status)) return []
-  const notice =
+  const event =
     problem === undefined
       ? normal('EnsuredLoadBalancer', `Ensured load balancer: ${message}`)
       : warning('SyncLoadBalancerFailed', `Error syncing load balancer: ${message}`)
-  return [writeStatus(service, status, notice)]
+  return [writeStatus(service, status, event)]
 }
 
-function writeStatus(about: Service, status: ServiceStatus, notice: Notice): Write {
-  const onSuccess = (): Notice => ({ ...notice, about })
+function writeStatus(about: Service, status: ServiceStatus, event: EventDraft): Write {
+  const onSuccess = (): EventDraft => ({ ...event, about })
   return update(Service, { ...about, status }, { subresource: 'status', onSuccess })
 }

@@ -2,7 +2,7 @@ import type { Condition } from '../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import { update, type Write } from '../../client/runner/writes.ts'
 import type { AnyRoute, ParentRef, ParentStatus } from './types.ts'
 
@@ -45,7 +45,7 @@ export function newWarnings(
   verdicts: Verdicts,
   before: readonly Condition[] | undefined,
   about: KubeObject,
-): readonly Notice[] {
+): readonly EventDraft[] {
   const known = new Set(before?.map(({ message }) => message))
   return Object.values(verdicts).flatMap((problem) => {
     if (problem === undefined || problem.reason === 'Pending' || known.has(problem.message))
@@ -65,10 +65,10 @@ export function planRouteStatus(
   controllerName: string,
   parents: readonly { readonly parentRef: ParentRef; readonly verdicts: Verdicts }[],
   now: number,
-): { readonly writes: readonly Write[]; readonly events: readonly Notice[] } {
+): { readonly writes: readonly Write[]; readonly events: readonly EventDraft[] } {
   const all = route.status?.parents ?? []
   const before = all.filter((parent) => parent.controllerName === controllerName)
-  const events: Notice[] = []
+  const events: EventDraft[] = []
   const ours = parents.map(({ parentRef, verdicts }): ParentStatus => {
     const old = before.find((parent) => isSame(parent.parentRef, parentRef))?.conditions
     events.push(...newWarnings(verdicts, old, route))

@@ -2,7 +2,7 @@ import { ConfigMap } from '../../api/generated/core.ts'
 import { parseImageReference } from '../../api/objects/image-reference.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import { quoted } from '../gateway-api/unsupported.ts'
 import { HEADER_KIB } from '../haproxy/configuration.ts'
 import { PROXY_IMAGE } from '../haproxy/container.ts'
@@ -19,7 +19,7 @@ export interface Settings {
   /** How large the headers of a request or a response may be. */
   readonly headerKiB: number | undefined
   readonly source: ConfigMap | undefined
-  readonly warnings: readonly Notice[]
+  readonly warnings: readonly EventDraft[]
 }
 
 const AT = { namespace: PROXY_NAMESPACE, name: 'keelson-ingress' }
@@ -64,7 +64,7 @@ export function readSettings(view: View): Settings {
       ...about?.data,
     }),
   )
-  const warnings: Notice[] = []
+  const warnings: EventDraft[] = []
   for (const [key, text] of values) {
     const [what, holds] = CHECKS.get(key) ?? []
     if (holds?.(text) === true) continue

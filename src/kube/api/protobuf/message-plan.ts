@@ -26,12 +26,12 @@ export interface FieldStep {
 
 /** An embedded struct, whose fields lie in the same JSON object. */
 interface PartStep {
-  readonly part: readonly Step[]
+  readonly part: readonly MessageStep[]
   readonly tag: number
 }
 
 /** One field or embedded struct of a message. */
-export type Step = FieldStep | PartStep
+export type MessageStep = FieldStep | PartStep
 
 /** A JSON key, in the chain of those with the same hash. */
 interface Key {
@@ -52,7 +52,7 @@ export function planOf(type: TypeSchema): MessagePlan {
 /** A type prepared for encoding: its fields in the order of writing, and their JSON keys. */
 export class MessagePlan {
   /** In descending order of field number, because messages are written back to front. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly MessageStep[]
   slotCount = 0
   readonly #keys = Array.from<Key | undefined>({ length: BUCKETS })
 
@@ -73,8 +73,8 @@ export class MessagePlan {
     return -1
   }
 
-  #stepsOf({ parts, fields }: TypeSchema): readonly Step[] {
-    const steps: Step[] = fields.map((field) => this.#stepOf(field))
+  #stepsOf({ parts, fields }: TypeSchema): readonly MessageStep[] {
+    const steps: MessageStep[] = fields.map((field) => this.#stepOf(field))
     for (const { number, type } of parts) {
       steps.push({ part: this.#stepsOf(type), tag: (number << 3) | LENGTH })
     }

@@ -3,7 +3,7 @@ import type { Scalar, TypeSchema } from '../schema.ts'
 import { typeSchema } from '../types.ts'
 import { BackWriter } from './back-writer.ts'
 import { ABSENT, JsonTokens, ROOT, Sign } from '../json-tokens.ts'
-import { planOf, type FieldStep, type MessagePlan, type Step } from './message-plan.ts'
+import { planOf, type FieldStep, type MessagePlan, type MessageStep } from './message-plan.ts'
 import { writeParsed, writeString } from './scalar-tokens.ts'
 
 const SCHEMA = 'apiextensions.v1.JSONSchemaProps'
@@ -45,7 +45,7 @@ function writeFields(plan: MessagePlan, object: number): void {
   slotsUsed = base
 }
 
-function writeSteps(steps: readonly Step[], base: number): void {
+function writeSteps(steps: readonly MessageStep[], base: number): void {
   for (const step of steps) {
     if (step.part !== undefined) {
       const from = writer.size

@@ -18,7 +18,7 @@ import type { WriteContext, WriteTarget, Written } from './target.ts'
 const CACHE_WAIT_MS = 1000
 
 /** An admitted step from one version of an object to the next. */
-export interface Step {
+export interface AdmittedWrite {
   readonly seen: StoredObject | undefined
   /** The object in `seen`. */
   readonly live: JsonObject | undefined
@@ -40,7 +40,7 @@ export type Committed =
 export async function commit(
   context: WriteContext,
   target: WriteTarget,
-  step: Step,
+  step: AdmittedWrite,
 ): Promise<Committed> {
   const { kind, allocator, isDryRun } = target
   if (allocator === undefined) return swap(context, target, step)
@@ -60,7 +60,11 @@ export async function commit(
   return result
 }
 
-async function swap(context: WriteContext, target: WriteTarget, step: Step): Promise<Committed> {
+async function swap(
+  context: WriteContext,
+  target: WriteTarget,
+  step: AdmittedWrite,
+): Promise<Committed> {
   const { store } = context
   const { path, storedAs } = target
   const { seen, live, next, isDeletion } = step
@@ -103,12 +107,17 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
  * Whether a custom resource would now be stored in another version, or with other defaults.
  * Migrations write objects back unchanged, and then remove the old version from the CRD.
  */
-function isOutdated({ seen, live, isDeletion }: Step, storedAs: Kind): boolean {
+function isOutdated({ seen, live, isDeletion }: AdmittedWrite, storedAs: Kind): boolean {
   if (isDeletion || live === undefined || !('definition' in storedAs)) return false
   return !isSameJson(inVersionOf(storedAs, live), seen?.read())
 }
 
-function put(context: WriteContext, path: string, step: Step, text: Buffer): Promise<WriteResult> {
+function put(
+  context: WriteContext,
+  path: string,
+  step: AdmittedWrite,
+  text: Buffer,
+): Promise<WriteResult> {
   const { store, client, main } = context
   const { seen, guarded, storeHook } = step
   const together = (attachment?: Attachment): Promise<WriteResult> =>

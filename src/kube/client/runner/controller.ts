@@ -12,7 +12,7 @@ import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import { byController, controllerTerm } from '../cache/indexes.ts'
 import type { KubeWorld } from '../cache/informers.ts'
 import type { View } from '../cache/view.ts'
-import type { Notice } from '../events.ts'
+import type { EventDraft } from '../events.ts'
 import type { Write } from './writes.ts'
 
 /**
@@ -74,7 +74,7 @@ export interface Plan<Memory = never, Status = unknown> {
   readonly writes?: readonly (Write | readonly Write[])[] | undefined
   /** The object's whole status. It is written last if it differs, even after a failed write. */
   readonly status?: Status | undefined
-  readonly events?: readonly Notice[] | undefined
+  readonly events?: readonly EventDraft[] | undefined
   /** When to plan again if nothing changes, in Unix milliseconds. */
   readonly wakeAt?: number | undefined
   /** Raises the controller's `minIntervalMs` after this plan, whose writes are costly. */

@@ -10,7 +10,7 @@ import {
 } from '../../api/objects/resource.ts'
 import { ApiRefusal } from '../api-client.ts'
 import type { KubeWorld } from '../cache/informers.ts'
-import type { Notice } from '../events.ts'
+import type { EventDraft } from '../events.ts'
 import { hasStatus, isOutcomeUnknown, type KubeClient } from '../kube-client.ts'
 import type { ObjectWrite, Write } from './writes.ts'
 
@@ -33,14 +33,14 @@ export class Execution {
   stored = 0
   readonly #world: KubeWorld
   readonly #leading: AbortSignal
-  readonly #report: (notice: Notice) => void
+  readonly #report: (event: EventDraft) => void
   /** The last version that this plan wrote, by uid. */
   readonly #written = new Map<string, KubeObject>()
   readonly #newest = new Map<Resource, number>()
   readonly #waits: Promise<void>[] = []
 
   /** No write starts after `leading` aborts. */
-  constructor(world: KubeWorld, leading: AbortSignal, report: (notice: Notice) => void) {
+  constructor(world: KubeWorld, leading: AbortSignal, report: (event: EventDraft) => void) {
     this.#world = world
     this.#leading = leading
     this.#report = report
@@ -90,8 +90,8 @@ export class Execution {
       }
       this.#note(write, await this.#send(write))
       this.stored++
-      const notice = write.onSuccess?.(nameIn(write).name)
-      if (notice !== undefined) this.#report(notice)
+      const event = write.onSuccess?.(nameIn(write).name)
+      if (event !== undefined) this.#report(event)
     } catch (error) {
       this.#fail(write, error)
     }
@@ -103,8 +103,8 @@ export class Execution {
     if (write.verb !== 'task') {
       this.#waits.push(this.#readAfresh(write))
       if (write.verb === 'delete' && hasStatus(error, 404)) return
-      const notice = isTransient ? undefined : write.onFailure?.(message)
-      if (notice !== undefined) this.#report(notice)
+      const event = isTransient ? undefined : write.onFailure?.(message)
+      if (event !== undefined) this.#report(event)
     }
     this.failures.push({ write, message, isTransient })
   }

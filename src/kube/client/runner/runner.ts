@@ -3,7 +3,7 @@ import { splitKey, type KubeObject } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import type { KubeWorld } from '../cache/informers.ts'
 import { viewOf, type View } from '../cache/view.ts'
-import { EventRecorder, warning, type Notice } from '../events.ts'
+import { EventRecorder, warning, type EventDraft } from '../events.ts'
 import type { LeaseTerm } from '../transport.ts'
 import { SINGLETON_KEY, type Context, type Controller, type Plan } from './controller.ts'
 import { describeWrite, Execution } from './execution.ts'
@@ -102,7 +102,7 @@ export class Runner {
     // A plan's writes keep the term in which it was made, even if this process leads again.
     const term = this.#term
     const world = { ...this.#world, client: this.#world.client.during(() => term) }
-    const execution = new Execution(world, leading, (notice) => this.#report(subject, notice))
+    const execution = new Execution(world, leading, (event) => this.#report(subject, event))
     let plan: Plan<unknown> = { memory: state?.memory }
     let problem: string | undefined
     try {
@@ -159,7 +159,7 @@ export class Runner {
     subject: (KubeObject & { readonly status?: unknown }) | undefined,
     execution: Execution,
   ): Promise<void> {
-    for (const notice of events) this.#report(subject, notice)
+    for (const event of events) this.#report(subject, event)
     await execution.run(writes)
     const resource = this.#controller.for
     if (status === undefined || subject === undefined || resource === undefined) return
@@ -179,8 +179,8 @@ export class Runner {
     else this.#states.delete(key)
   }
 
-  #report(subject: KubeObject | undefined, notice: Notice): void {
-    const about = notice.about ?? subject
-    if (about !== undefined) this.#events.record(about, notice)
+  #report(subject: KubeObject | undefined, event: EventDraft): void {
+    const about = event.about ?? subject
+    if (about !== undefined) this.#events.record(about, event)
   }
 }

@@ -1,13 +1,13 @@
 import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
-import type { Notice } from '../events.ts'
+import type { EventDraft } from '../events.ts'
 import type { DeleteOptions, KubeClient, PatchOptions } from '../kube-client.ts'
 
 /** What any write may carry besides its request. */
 export interface WriteOptions {
   /** The Event for a stored write. `name` is that of the written object. */
-  readonly onSuccess?: ((name: string) => Notice) | undefined
+  readonly onSuccess?: ((name: string) => EventDraft) | undefined
   /** The Event for a refused write, other than by a conflict. */
-  readonly onFailure?: ((message: string) => Notice) | undefined
+  readonly onFailure?: ((message: string) => EventDraft) | undefined
   /**
    * The runner first reads this object afresh, and writes only if it still exists and is not being
    * deleted. An adoption needs that, or the garbage collector would delete what was adopted.
@@ -34,7 +34,7 @@ export interface Task {
   /** Lets the next plan tell which of its tasks has failed. */
   readonly code?: string | undefined
   /** `report` records an Event. */
-  readonly run: (client: KubeClient, report: (notice: Notice) => void) => Promise<void>
+  readonly run: (client: KubeClient, report: (event: EventDraft) => void) => Promise<void>
 }
 
 /** Something that a plan asks the runner to do. */

@@ -7,7 +7,7 @@ import type { Pod } from '../../api/generated/core.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { nanoOf, NANO } from '../../api/quantity.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import { limit, remember, stabilize, type History } from './behavior.ts'
 import { finding, type Finding, type Reading, type Scale } from './model.ts'
 import { recommend } from './recommend.ts'
@@ -20,7 +20,7 @@ export interface Observation {
   /** One for each metric of the spec. */
   readonly readings: readonly Reading[]
   /** The target's pods, or why they are not known. */
-  readonly pods: readonly Pod[] | Notice
+  readonly pods: readonly Pod[] | EventDraft
 }
 
 /** What an autoscaler has found in one round, and what it will do. */
@@ -34,7 +34,7 @@ export interface Decision {
   readonly metrics?: readonly MetricStatus[] | undefined
   /** Of two conditions of one type, the later counts. */
   readonly conditions: readonly Finding[]
-  readonly events: readonly Notice[]
+  readonly events: readonly EventDraft[]
   readonly history: History | undefined
 }
 

@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import type { MetricSpec, MetricStatus } from '../../api/generated/autoscaling.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import { finding, sourceOf, type Finding, type Reading } from './model.ts'
 import { propose, type Proposal, type Situation } from './proposal.ts'
 
@@ -12,7 +12,7 @@ export interface Recommendation {
   readonly metric: string
   readonly statuses: readonly MetricStatus[]
   readonly condition: Finding
-  readonly events: readonly Notice[]
+  readonly events: readonly EventDraft[]
 }
 
 /** Stands for a metric that failed, because clients match statuses to metrics by position. */
@@ -25,7 +25,7 @@ export function recommend(
   situation: Situation,
 ): Recommendation {
   const statuses: MetricStatus[] = []
-  const events: Notice[] = []
+  const events: EventDraft[] = []
   let best: { readonly replicas: number; readonly metric: string } | undefined
   for (const [at, metric] of metrics.entries()) {
     const result = attempt(metric, readings[at] ?? [], situation)
@@ -57,7 +57,11 @@ export function recommend(
   }
 }
 
-function attempt(metric: MetricSpec, reading: Reading, situation: Situation): Proposal | Notice {
+function attempt(
+  metric: MetricSpec,
+  reading: Reading,
+  situation: Situation,
+): Proposal | EventDraft {
   try {
     if (typeof reading === 'string') throw new Error(reading)
     return propose(metric, reading, situation)

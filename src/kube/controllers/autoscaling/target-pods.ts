@@ -5,7 +5,7 @@ import { entryOf } from '../../api/json.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { parseLabelSelector, selects, type Requirement } from '../../api/selector.ts'
 import type { View } from '../../client/cache/view.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 
 /** The selector of each autoscaler's target as it was last read, by the autoscaler's key. */
 export type Selectors = Map<string, string>
@@ -15,7 +15,7 @@ export function targetPods(
   { metadata }: HorizontalPodAutoscaler,
   selectors: Selectors,
   view: View,
-): readonly Pod[] | Notice {
+): readonly Pod[] | EventDraft {
   const text = selectors.get(keyOf(metadata))
   if (!text) return warning('InvalidSelector', "the HPA target's scale is missing a selector")
   const own = requirementsOf(text)

@@ -3,7 +3,7 @@ import type { ObjectReference } from '../../api/generated/core.ts'
 import { controllerOf, controllerReference } from '../../api/objects/owners.ts'
 import { compareText, isDeleting, oldestFirst } from '../../api/objects/resource.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import { create, remove, type Write } from '../../client/runner/writes.ts'
 import { confirm } from '../confirm.ts'
 import { finalCondition, isFinished } from './job-state.ts'
@@ -14,7 +14,7 @@ const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 /** What a CronJob's Jobs say about its status. */
 export interface Review {
   readonly status: CronJobStatus
-  readonly events: readonly Notice[]
+  readonly events: readonly EventDraft[]
   /** Checks of the Job cache, which must pass before the status is written. */
   readonly checks: readonly Write[]
 }
@@ -34,8 +34,9 @@ export function createJob(cronJob: CronJob, scheduledAt: number, zone: Zone): Wr
     annotations: { ...template.annotations, [SCHEDULED_AT]: zonedTimeText(zone, scheduledAt) },
     ownerReferences: [controllerReference(cronJob)],
   }
-  const onSuccess = (name: string): Notice => normal('SuccessfulCreate', `Created job ${name}`)
-  const onFailure = (text: string): Notice => warning('FailedCreate', `Error creating job: ${text}`)
+  const onSuccess = (name: string): EventDraft => normal('SuccessfulCreate', `Created job ${name}`)
+  const onFailure = (text: string): EventDraft =>
+    warning('FailedCreate', `Error creating job: ${text}`)
   return create(Job, { metadata, spec }, { onSuccess, onFailure })
 }
 
@@ -114,12 +115,12 @@ function checkGone({ metadata }: CronJob, { name = '', uid }: ObjectReference): 
   })
 }
 
-function sawCompleted(job: Job): Notice {
+function sawCompleted(job: Job): EventDraft {
   const message = `Saw completed job: ${job.metadata.name}, condition: ${finalCondition(job)?.type}`
   return normal('SawCompletedJob', message)
 }
 
-function sawUnexpected({ metadata }: Job): Notice {
+function sawUnexpected({ metadata }: Job): EventDraft {
   const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`
   return warning('UnexpectedJob', message)
 }

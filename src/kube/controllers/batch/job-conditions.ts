@@ -2,13 +2,13 @@ import type { Job, JobCondition, JobStatus } from '../../api/generated/batch.ts'
 import { isTrue, withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import type { Verdict } from './job-verdict.ts'
 
 /** The conditions and times of a Job's status, and the Event that announces their change. */
 export interface Transition {
   readonly status: Pick<JobStatus, 'conditions' | 'startTime' | 'completionTime'>
-  readonly notice?: Notice
+  readonly event?: EventDraft
 }
 
 /** When `activeDeadlineSeconds` ends, in Unix milliseconds. It starts anew when a Job resumes. */
@@ -33,7 +33,7 @@ export function whileUndecided(job: Job, now: number): Transition {
       conditions: withProbed(conditions, condition, now),
       startTime: suspend ? startTime : timeText(now),
     },
-    notice: normal(reason, message),
+    event: normal(reason, message),
   }
 }
 
@@ -51,7 +51,7 @@ export function onceDecided(
   if (verdict.type === 'FailureTarget') {
     return {
       status: { conditions: withProbed(conditions, { ...met, type: 'Failed' }, now), startTime },
-      notice: warning(verdict.reason ?? 'Failed', verdict.message ?? ''),
+      event: warning(verdict.reason ?? 'Failed', verdict.message ?? ''),
     }
   }
   return {
@@ -61,7 +61,7 @@ export function onceDecided(
       // The API server refuses an end before the start, which another member's clock may have set.
       completionTime: timeText(Math.max(now, Date.parse(startTime))),
     },
-    notice: normal('Completed', 'Job completed'),
+    event: normal('Completed', 'Job completed'),
   }
 }
 

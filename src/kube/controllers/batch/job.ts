@@ -72,8 +72,8 @@ function advance(progress: Progress, { now, memory }: Context<FailureStreak>): J
   }
   if (podWrites.flat().length === 0 && isSame(status, job.status)) return rest
   // The status goes first, even if it is unchanged: its precondition stops a plan for a stale Job.
-  const { notice } = transition
-  const options = { subresource: 'status', onSuccess: notice && (() => notice) }
+  const { event } = transition
+  const options = { subresource: 'status', onSuccess: event && (() => event) }
   return { ...rest, writes: [checks, update(Job, { ...job, status }, options), ...podWrites] }
 }
 

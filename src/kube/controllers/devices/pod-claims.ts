@@ -12,7 +12,7 @@ import { keyOf, keysOf, type KubeObject } from '../../api/objects/resource.ts'
 import type { Index } from '../../client/cache/cache.ts'
 import { CLAIM_TEMPLATES, RESOURCE_CLAIMS } from '../../client/cache/devices.ts'
 import type { View } from '../../client/cache/view.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import {
   defineController,
   watch,
@@ -77,7 +77,7 @@ export const podClaims: Controller = defineController({
 
 function planClaim(pod: Pod, entry: PodResourceClaim, view: View): Plan<never, never> {
   const { namespace, name } = pod.metadata
-  const onFailure = (problem: string): Notice =>
+  const onFailure = (problem: string): EventDraft =>
     warning('FailedResourceClaimCreation', `PodResourceClaim ${entry.name}: ${problem}`)
   const templateName = entry.resourceClaimTemplateName ?? ''
   const template = view.get(CLAIM_TEMPLATES, { namespace, name: templateName })?.spec

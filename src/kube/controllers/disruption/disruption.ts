@@ -6,7 +6,7 @@ import { isDeleting, keyOf, keysOf, type KubeObject } from '../../api/objects/re
 import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import type { View } from '../../client/cache/view.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import {
   defineController,
   watch,
@@ -103,14 +103,14 @@ function updateFromLiveScales(
 }
 
 /** Read from the stored status, since a plan does not learn the outcome of its live reads. */
-function noticesOnFailure({ status }: Budget): readonly Notice[] {
+function noticesOnFailure({ status }: Budget): readonly EventDraft[] {
   const failure = status.conditions?.find(({ reason }) => reason === 'SyncFailed')
   if (failure === undefined) return []
   const message = `Failed to calculate the number of expected pods: ${failure.message}`
   return [warning('CalculateExpectedPodCountFailed', message)]
 }
 
-function noticesOnPods(budget: Budget, pods: readonly Pod[]): readonly Notice[] {
+function noticesOnPods(budget: Budget, pods: readonly Pod[]): readonly EventDraft[] {
   if (pods.length === 0) return [normal('NoPods', 'No matching pods found')]
   if (!needsScale(budget) || pods.every((pod) => controllerOf(pod) !== undefined)) return []
   const selector = JSON.stringify(budget.spec.selector)

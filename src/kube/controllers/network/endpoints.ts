@@ -3,7 +3,7 @@ import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf, type ObjectName } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels } from '../../api/objects/selectors.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import {
   defineController,
   watch,
@@ -93,12 +93,12 @@ function endpointsWrites(
   }
   const key = keyOf(service.metadata)
   if (current === undefined) {
-    const onFailure = (text: string): Notice =>
+    const onFailure = (text: string): EventDraft =>
       warning('FailedToCreateEndpoint', `Failed to create endpoint for service ${key}: ${text}`)
     const metadata = { namespace, name, labels, annotations }
     return isDeleting(service) ? [] : [create(Endpoints, { metadata, subsets }, { onFailure })]
   }
-  const onFailure = (text: string): Notice =>
+  const onFailure = (text: string): EventDraft =>
     warning('FailedToUpdateEndpoint', `Failed to update endpoint ${key}: ${text}`)
   const metadata = { ...current.metadata, labels, annotations }
   return [update(Endpoints, { ...current, metadata, subsets }, { onFailure })]

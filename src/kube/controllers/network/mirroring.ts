@@ -3,7 +3,7 @@ import { Endpoints, Service, type EndpointSubset } from '../../api/generated/cor
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import type { ObjectName } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import {
   defineController,
   watch,
@@ -74,7 +74,7 @@ function noticesOnSkipped(
   subsets: readonly EndpointSubset[],
   valid: number,
   mirrored: number,
-): readonly Notice[] {
+): readonly EventDraft[] {
   const all = subsets.flatMap((one) => [one.addresses ?? [], one.notReadyAddresses ?? []]).flat()
   const skipped = all.length - valid
   const invalid = `Skipped ${skipped} invalid IP addresses when mirroring to EndpointSlices`

@@ -8,7 +8,7 @@ import {
 } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,
@@ -113,7 +113,7 @@ function rangesIn(pool: Pool, cidr: string): readonly number[] {
   return Array.from({ length: Math.min(last, pool.ranges - 1) - from + 1 }, (_, at) => from + at)
 }
 
-function noneLeft(pool: Pool, node: Node): Notice {
+function noneLeft(pool: Pool, node: Node): EventDraft {
   const message = `Node ${node.metadata.name} status is now: CIDRNotAvailable; all ${pool.ranges} ranges of ${pool.cidr} are taken`
   return { ...warning('CIDRNotAvailable', message), about: node }
 }

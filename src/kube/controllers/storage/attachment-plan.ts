@@ -18,7 +18,7 @@ import { isSame } from '../../api/objects/same.ts'
 import { claimNamesOf, refersTo } from '../../api/objects/volumes.ts'
 import { ATTACHMENTS_BY_VOLUME, PODS_BY_NODE } from '../../client/cache/indexes.ts'
 import type { View } from '../../client/cache/view.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import type { Context, Plan } from '../../client/runner/controller.ts'
 import { create, patch, remove, type Write } from '../../client/runner/writes.ts'
 import { ATTACHMENTS_BY_NODE } from './indexes.ts'
@@ -136,7 +136,7 @@ function isTaken(name: string, { volume }: Need, view: View): boolean {
   return attachments.length > 0 && attachments.every(({ metadata }) => metadata.name !== name)
 }
 
-function warningsOf(name: string, need: Need, view: View): readonly Notice[] {
+function warningsOf(name: string, need: Need, view: View): readonly EventDraft[] {
   const what = `volume "${need.volume.metadata.name}"`
   const error = view.get(VolumeAttachment, { name })?.status.attachError?.message
   const message = isTaken(name, need, view)
@@ -151,7 +151,7 @@ function successes(
   { status }: Node,
   kept: readonly VolumeAttachment[],
   needs: ReadonlyMap<string, Need>,
-): readonly Notice[] {
+): readonly EventDraft[] {
   return kept.flatMap(({ metadata, status: { attached } }) => {
     const need = attached ? needs.get(metadata.name) : undefined
     if (!need || status.volumesAttached?.some(({ name }) => name === uniqueVolumeName(need.id)))
@@ -161,6 +161,6 @@ function successes(
   })
 }
 
-function noticeKey({ about, message }: Notice): string {
+function noticeKey({ about, message }: EventDraft): string {
   return `${about?.metadata.uid} ${message}`
 }

@@ -2,7 +2,7 @@ import { PersistentVolumeClaim, Pod, type Volume } from '../../api/generated/cor
 import { controllerOf, controllerReference } from '../../api/objects/owners.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import {
   defineController,
   watch,
@@ -40,7 +40,7 @@ function planVolume(pod: Pod, volume: Volume, { get }: Context): Plan<never, nev
   const name = claimNameOf(pod, volume)
   if (template === undefined || name === undefined) return {}
   const at = { namespace: pod.metadata.namespace, name }
-  const failure = (problem: string): Notice =>
+  const failure = (problem: string): EventDraft =>
     warning('FailedBinding', `ephemeral volume ${volume.name}: ${problem}`)
   const claim = get(PersistentVolumeClaim, at)
   if (claim === undefined) {

@@ -10,7 +10,7 @@ import {
   SELECTED_NODE,
 } from '../../api/objects/volumes.ts'
 import type { View } from '../../client/cache/view.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import type { Plan } from '../../client/runner/controller.ts'
 import { update } from '../../client/runner/writes.ts'
 import { PODS_BY_CLAIM } from './indexes.ts'
@@ -63,7 +63,7 @@ function failure(message: string): Plan<never, never> {
   return { events: [warning('ProvisioningFailed', message)] }
 }
 
-function waitingNotice({ metadata }: PersistentVolumeClaim, view: View): Notice {
+function waitingNotice({ metadata }: PersistentVolumeClaim, view: View): EventDraft {
   const names = view
     .find(PODS_BY_CLAIM, keyOf(metadata))
     .filter((pod) => pod.spec.nodeName === undefined && !isTerminal(pod))

@@ -2,7 +2,7 @@ import { errorText } from '../../../base/index.ts'
 import { ProgramError } from '../../../os/index.ts'
 import { Node } from '../../api/generated/core.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
-import { EventRecorder, warning, type Notice } from '../../client/events.ts'
+import { EventRecorder, warning, type EventDraft } from '../../client/events.ts'
 import { listTables } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { FailureFile } from './failures.ts'
@@ -115,9 +115,9 @@ export class HostWatch {
   }
 
   /** Records an Event on the Node, unless that is not registered yet. */
-  record(notice: Notice): void {
+  record(event: EventDraft): void {
     const node = this.#world.informers.of(Node).cache.get(this.#nodeName)
-    if (node !== undefined) this.#events.record(node, notice)
+    if (node !== undefined) this.#events.record(node, event)
   }
 
   #report(): void {

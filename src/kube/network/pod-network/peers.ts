@@ -1,7 +1,7 @@
 import { addressText, numberOf, type Family } from '../../api/addresses.ts'
 import type { Node } from '../../api/generated/core.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 import { contains, parseSubnet, type Subnet } from '../subnets.ts'
 
 /** A subnet of a node's pods, and the address of the node by which it is reached. */
@@ -17,7 +17,7 @@ export function subnetOf({ spec }: Node, family: Family): Subnet | undefined {
 }
 
 /** A warning for each of a node's subnets to which the other nodes keep no route. */
-export function subnetWarnings({ spec }: Node, clusters: readonly Subnet[]): Notice[] {
+export function subnetWarnings({ spec }: Node, clusters: readonly Subnet[]): EventDraft[] {
   return (spec.podCIDRs ?? (spec.podCIDR ? [spec.podCIDR] : [])).flatMap((text) => {
     const subnet = parseSubnet(text)
     const cluster = clusters.find(({ family }) => family === subnet?.family)

@@ -8,7 +8,7 @@ import { CONFIG_SOURCE } from '../../api/objects/pods.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
-import type { Notice } from '../../client/events.ts'
+import type { EventDraft } from '../../client/events.ts'
 import { textOrEmpty } from '../../../os/index.ts'
 import type * as cri from '../cri/generated/messages.ts'
 import { addressFields } from '../pods/addresses.ts'
@@ -96,8 +96,8 @@ export class PodConfigurer {
   }
 
   /** Warnings about the parts of a pod that have no effect on this node. */
-  review(pod: Pod): readonly Notice[] {
-    return [...ignoredFields(pod, this.#features), ...podResolver(pod, this.#dns()).notices]
+  review(pod: Pod): readonly EventDraft[] {
+    return [...ignoredFields(pod, this.#features), ...podResolver(pod, this.#dns()).events]
   }
 
   /** The request for a new sandbox. */

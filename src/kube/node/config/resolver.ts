@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/generated/core.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 
 /** The settings of a `resolv.conf`. */
 export interface Resolver {
@@ -52,7 +52,7 @@ export function parseResolvConf(text: string): Resolver {
 export function podResolver(
   pod: Pod,
   dns: NodeDns,
-): { readonly resolver: Resolver; readonly notices: readonly Notice[] } {
+): { readonly resolver: Resolver; readonly events: readonly EventDraft[] } {
   const base = policyResolver(pod, dns)
   const { nameservers = [], searches = [], options = [] } = pod.spec.dnsConfig ?? {}
   const wantedServers = [...new Set([...base.servers, ...nameservers])]
@@ -63,20 +63,20 @@ export function podResolver(
     searches: fittingSearches(wantedSearches),
     options: mergedOptions([...base.options, ...ownOptions]),
   }
-  const notices: Notice[] = []
+  const events: EventDraft[] = []
   if (resolver.servers.length < wantedServers.length) {
     const message = `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${resolver.servers.join(' ')}`
-    notices.push(warning('DNSConfigForming', message))
+    events.push(warning('DNSConfigForming', message))
   }
   if (resolver.searches.length < wantedSearches.length) {
     const message = `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${resolver.searches.join(' ')}`
-    notices.push(warning('DNSConfigForming', message))
+    events.push(warning('DNSConfigForming', message))
   }
   if (wantsClusterDns(pod) && dns.clusterDns === undefined) {
     const message = 'The node has no cluster DNS address. Falling back to "Default" policy.'
-    notices.push(warning('MissingClusterDNS', message))
+    events.push(warning('MissingClusterDNS', message))
   }
-  return { resolver, notices }
+  return { resolver, events }
 }
 
 function wantsClusterDns({ spec: { dnsPolicy, hostNetwork } }: Pod): boolean {

@@ -1,5 +1,5 @@
 import type { Container, Pod, PodSpec } from '../../api/generated/core.ts'
-import { warning, type Notice } from '../../client/events.ts'
+import { warning, type EventDraft } from '../../client/events.ts'
 
 /** What a node can enforce. */
 export interface NodeFeatures {
@@ -37,7 +37,7 @@ const CONTAINER_FIELDS = wordsOf(`
 const UNSUPPORTED = 'it is not supported'
 
 /** A warning for each field of a pod that is set and has no effect on this node. */
-export function ignoredFields({ spec }: Pod, features: NodeFeatures): readonly Notice[] {
+export function ignoredFields({ spec }: Pod, features: NodeFeatures): readonly EventDraft[] {
   const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const
   const ofContainers = lists.flatMap((list) =>
     (spec[list] ?? []).flatMap((container) =>
@@ -118,7 +118,7 @@ function hasFields(options: object = {}): boolean {
   return Object.keys(options).length > 0
 }
 
-function noticesOf(at: string, findings: readonly Finding[]): readonly Notice[] {
+function noticesOf(at: string, findings: readonly Finding[]): readonly EventDraft[] {
   return findings.map(([path, why]) => warning('FieldIgnored', `${at}.${path} is ignored: ${why}`))
 }
 

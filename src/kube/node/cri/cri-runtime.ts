@@ -1,7 +1,7 @@
 import { errorText, sleep } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
-import type { Notice } from '../../client/events.ts'
+import type { EventDraft } from '../../client/events.ts'
 import { podResources } from '../config/resources.ts'
 import { ProbeCounts } from '../probes/counts.ts'
 import type {
@@ -112,7 +112,7 @@ export class CriRuntime implements Runtime {
     return (await this.#parts.cache.get(podUid)).state
   }
 
-  review(pod: Pod): readonly Notice[] {
+  review(pod: Pod): readonly EventDraft[] {
     this.#parts.volumes.update(pod)
     this.#countRequests(pod).catch((error: unknown) => {
       this.#parts.log.warn('cannot set the CPU weight of Burstable pods', {

@@ -6,7 +6,7 @@ import type {
   Probe,
   ResourceRequirements,
 } from '../../api/generated/core.ts'
-import type { Notice } from '../../client/events.ts'
+import type { EventDraft } from '../../client/events.ts'
 import type { PodState, ProbeKind, Run } from '../runtime/runtime.ts'
 
 /** All that the plan for a pod depends on. Times are Unix milliseconds. */
@@ -148,7 +148,7 @@ export interface ProbeAction {
 }
 
 /** An action, and the time from which it is due. */
-export interface Step {
+export interface TimedAction {
   readonly action: Action
   readonly at: number
 }
@@ -157,17 +157,17 @@ export interface Step {
 export interface PodPlan {
   readonly actions: readonly Action[]
   readonly status: PodStatus
-  /** Notices that hold now, by a key. Each is recorded when its key first appears. */
-  readonly notices: ReadonlyMap<string, Notice>
+  /** Events that hold now, by a key. Each is recorded when its key first appears. */
+  readonly events: ReadonlyMap<string, EventDraft>
   /** Whether the pod's containers are being stopped for good. */
   readonly isEnding: boolean
   /** When to plan again if nothing changes. */
   readonly wakeAt: number
 }
 
-/** Makes a notice refer to one container of the pod. */
-export function aboutContainer({ spec }: Pod, name: string, notice: Notice): Notice {
+/** Makes an Event refer to one container of the pod. */
+export function aboutContainer({ spec }: Pod, name: string, event: EventDraft): EventDraft {
   const lists = ['initContainers', 'ephemeralContainers'] as const
   const list = lists.find((key) => spec[key]?.some((one) => one.name === name)) ?? 'containers'
-  return { ...notice, fieldPath: `spec.${list}{${name}}` }
+  return { ...event, fieldPath: `spec.${list}{${name}}` }
 }

@@ -1,7 +1,7 @@
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
 import { readySandbox, viewContainers, type ContainerView } from './containers.ts'
 import { deadlineOf, endingOf, type Ending } from './ending.ts'
-import { aboutContainer, type Observation, type PodPlan, type Step } from './model.ts'
+import { aboutContainer, type Observation, type PodPlan, type TimedAction } from './model.ts'
 import { awaitsNetwork, runningSteps } from './running.ts'
 import { podStatus } from './status.ts'
 import { stoppingSteps } from './stopping.ts'
@@ -28,47 +28,47 @@ export function planPod(seen: Observation): PodPlan {
   return {
     actions: steps.filter(({ at }) => at <= now).map(({ action }) => action),
     status: podStatus(views, ending, seen),
-    notices: new Map(
+    events: new Map(
       ending
-        ? endingNotices(ending, seen)
-        : [...podNotices(views, seen), ...backoffNotices(views, seen)],
+        ? endingEvents(ending, seen)
+        : [...podEvents(views, seen), ...backoffEvents(views, seen)],
     ),
     isEnding: ending !== undefined,
     wakeAt: Math.min(...times.filter((at) => at > now)),
   }
 }
 
-function delayedByFailure({ action, at }: Step, { memory }: Observation): Step {
+function delayedByFailure({ action, at }: TimedAction, { memory }: Observation): TimedAction {
   const failure = memory.failures.get(action.key)
   return { action, at: failure === undefined ? at : Math.max(at, retryAt(failure)) }
 }
 
-function endingNotices({ failure }: Ending, { memory }: Observation): [string, Notice][] {
+function endingEvents({ failure }: Ending, { memory }: Observation): [string, EventDraft][] {
   if (failure === undefined) return []
-  const notice = (memory.rejection ?? memory.eviction) === undefined ? normal : warning
-  return [[failure.reason, notice(failure.reason, failure.message)]]
+  const event = (memory.rejection ?? memory.eviction) === undefined ? normal : warning
+  return [[failure.reason, event(failure.reason, failure.message)]]
 }
 
-function podNotices(views: readonly ContainerView[], seen: Observation): [string, Notice][] {
-  const notices = views
+function podEvents(views: readonly ContainerView[], seen: Observation): [string, EventDraft][] {
+  const events = views
     .filter(({ spec }) => spec.restartPolicyRules?.some((rule) => rule.action !== 'Restart'))
     .map(({ spec }) => {
       const message = `The restart rule RestartAllContainers of container ${spec.name} is not supported and has no effect`
       return warning('UnsupportedField', message)
     })
   if (awaitsNetwork(seen)) {
-    notices.push(warning('NetworkNotReady', `network is not ready: ${seen.networkProblem}`))
+    events.push(warning('NetworkNotReady', `network is not ready: ${seen.networkProblem}`))
   }
   if (readySandbox(seen) === undefined && seen.now < sandboxDueAt(seen)) {
-    notices.push(warning('BackOff', 'Back-off re-creating the pod sandbox, which keeps dying'))
+    events.push(warning('BackOff', 'Back-off re-creating the pod sandbox, which keeps dying'))
   }
-  return notices.map((notice) => [notice.message, notice])
+  return events.map((event) => [event.message, event])
 }
 
-function backoffNotices(views: readonly ContainerView[], seen: Observation): [string, Notice][] {
+function backoffEvents(views: readonly ContainerView[], seen: Observation): [string, EventDraft][] {
   const { pod, memory } = seen
   const { name, namespace, uid } = pod.metadata
-  return views.flatMap((view): [string, Notice][] => {
+  return views.flatMap((view): [string, EventDraft][] => {
     const { spec, run } = view
     const reason = view.isFinished ? undefined : waitOf(view, seen)?.reason
     if (reason === 'CrashLoopBackOff') {
@@ -77,7 +77,7 @@ function backoffNotices(views: readonly ContainerView[], seen: Observation): [st
     }
     if (reason !== 'ImagePullBackOff') return []
     const key = `pull ${spec.name} ${memory.failures.get(startKey(spec))?.count}`
-    const notice = normal('BackOff', `Back-off pulling image "${spec.image}"`)
-    return [[key, aboutContainer(pod, spec.name, notice)]]
+    const event = normal('BackOff', `Back-off pulling image "${spec.image}"`)
+    return [[key, aboutContainer(pod, spec.name, event)]]
   })
 }

@@ -1,7 +1,7 @@
 import type { Probe } from '../../api/generated/core.ts'
 import type { ProbeKind } from '../runtime/runtime.ts'
 import { probeKey, type ContainerView } from './containers.ts'
-import type { Memory, Observation, ProbeState, Step } from './model.ts'
+import type { Memory, Observation, ProbeState, TimedAction } from './model.ts'
 
 /** Adds one result. The verdict changes when enough results in a row agree. */
 export function afterProbe(
@@ -20,7 +20,7 @@ export function probeSteps(
   { spec, run, postStart, isStarted }: ContainerView,
   { memory: { probes }, now }: Observation,
   kinds: readonly ProbeKind[],
-): readonly Step[] {
+): readonly TimedAction[] {
   if (run?.state !== 'running' || postStart !== undefined) return []
   const { id, name, startedAt = 0 } = run
   return kinds.flatMap((kind) => {

@@ -1,6 +1,6 @@
 import type { Run, Sandbox } from '../runtime/runtime.ts'
 import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
-import type { Memory, Observation, StartAction, Step } from './model.ts'
+import type { Memory, Observation, StartAction, TimedAction } from './model.ts'
 import { removeSandboxStep, stopSteps } from './stopping.ts'
 import { superviseSteps } from './supervising.ts'
 import { sandboxDueAt, startKey, streakOf, waitOf } from './waiting.ts'
@@ -9,7 +9,10 @@ import { sandboxDueAt, startKey, streakOf, waitOf } from './waiting.ts'
 const RUNS_KEPT = 2
 
 /** The steps that bring a pod up and keep it running. */
-export function runningSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+export function runningSteps(
+  views: readonly ContainerView[],
+  seen: Observation,
+): readonly TimedAction[] {
   const sandbox = readySandbox(seen)
   if (sandbox === undefined) return sandboxSteps(views, seen)
   const regular = views.filter(({ role }) => role !== 'ephemeral')
@@ -32,7 +35,7 @@ export function awaitsNetwork(seen: Observation): boolean {
 }
 
 /** Containers cannot outlive their sandbox, so they stop before a new one is made. */
-function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly TimedAction[] {
   const { pod, state } = seen
   const running = views.filter(({ run }) => run?.state === 'running')
   if (running.length > 0) {
@@ -84,7 +87,7 @@ function ephemeralSteps(
   views: readonly ContainerView[],
   sandbox: Sandbox,
   seen: Observation,
-): readonly Step[] {
+): readonly TimedAction[] {
   return (seen.pod.spec.ephemeralContainers ?? []).flatMap(({ name, targetContainerName }) => {
     const view = views.find(({ spec }) => spec.name === name)
     if (view === undefined || view.isFinished || view.run?.state === 'running') return []
@@ -100,7 +103,7 @@ function startStep(
   sandbox: Sandbox,
   seen: Observation,
   target?: StartAction['target'],
-): Step {
+): TimedAction {
   const { spec: container, run } = view
   const isCreated = run?.state === 'created' && run.sandboxId === sandbox.id
   const isRepeat = run !== undefined && run.image === container.image
@@ -120,7 +123,7 @@ function startStep(
 }
 
 /** A run without a sandbox is known only from the pod's status. */
-function removeSteps({ id, sandboxId }: Run): readonly Step[] {
+function removeSteps({ id, sandboxId }: Run): readonly TimedAction[] {
   if (sandboxId === '') return []
   return [{ action: { type: 'remove-container', key: `remove ${id}`, id }, at: 0 }]
 }

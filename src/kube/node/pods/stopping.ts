@@ -4,7 +4,7 @@ import { isDeleting } from '../../api/objects/resource.ts'
 import type { PodState, Run, Sandbox } from '../runtime/runtime.ts'
 import { hookKey, type ContainerView } from './containers.ts'
 import { EVICTED, type Ending } from './ending.ts'
-import type { Action, Observation, Step, StopAction } from './model.ts'
+import type { Action, Observation, TimedAction, StopAction } from './model.ts'
 import { probeSteps } from './probes.ts'
 import { isStartKey } from './waiting.ts'
 
@@ -20,7 +20,7 @@ export function stopSteps(
   graceSeconds: number,
   { memory, now }: Observation,
   options: StopOptions = {},
-): readonly Step[] {
+): readonly TimedAction[] {
   if (run === undefined) return []
   const { id, name } = run
   const begunAt = Math.min(memory.stoppingSince ?? now, memory.stops.get(id) ?? now)
@@ -45,7 +45,7 @@ export function stoppingSteps(
   views: readonly ContainerView[],
   ending: Ending,
   seen: Observation,
-): readonly Step[] {
+): readonly TimedAction[] {
   const { pod, memory } = seen
   const running = views.filter(({ role, run }) => run?.state === 'running' && role !== 'ephemeral')
   if (running.length === 0) return sandboxSteps(views, ending, seen)
@@ -65,7 +65,7 @@ export function stoppingSteps(
 }
 
 /** Removes a sandbox and its runs. */
-export function removeSandboxStep({ id }: Sandbox): Step {
+export function removeSandboxStep({ id }: Sandbox): TimedAction {
   return { action: { type: 'remove-sandbox', key: `remove ${id}`, id }, at: 0 }
 }
 
@@ -81,7 +81,7 @@ function sandboxSteps(
   views: readonly ContainerView[],
   { isOver }: Ending,
   seen: Observation,
-): readonly Step[] {
+): readonly TimedAction[] {
   const { pod, state, memory, pending } = seen
   const live = state.sandboxes.filter(
     ({ id, isReady }) => isReady || !memory.stoppedSandboxes.has(id),
@@ -104,7 +104,7 @@ function sandboxSteps(
 }
 
 /** A finished pod keeps its runs and logs, but no volumes. A start under way could remount them. */
-function volumeSteps(seen: Observation): readonly Step[] {
+function volumeSteps(seen: Observation): readonly TimedAction[] {
   if (!seen.memory.holdsVolumes || isStarting(seen)) return []
   return [{ action: { type: 'release-volumes', key: 'release-volumes' }, at: 0 }]
 }

@@ -1,12 +1,12 @@
 import { TIMER_MS_MAX } from '../../../base/index.ts'
 import { hookKey, type ContainerView } from './containers.ts'
-import type { Observation, Step } from './model.ts'
+import type { Observation, TimedAction } from './model.ts'
 import { failedProbe, probeSteps } from './probes.ts'
 import { isResized, needsRestart, resizeKey } from './resizing.ts'
 import { stopSteps } from './stopping.ts'
 
 /** The steps for a running container: its postStart hook, its probes and a resize, or its stop. */
-export function superviseSteps(view: ContainerView, seen: Observation): readonly Step[] {
+export function superviseSteps(view: ContainerView, seen: Observation): readonly TimedAction[] {
   const { spec, run } = view
   if (run?.state !== 'running') return []
   const { id, name } = run
@@ -27,7 +27,7 @@ export function superviseSteps(view: ContainerView, seen: Observation): readonly
   return steps
 }
 
-function replace(view: ContainerView, why: string, seen: Observation): readonly Step[] {
+function replace(view: ContainerView, why: string, seen: Observation): readonly TimedAction[] {
   const message = `Container ${view.spec.name} ${why}, will be restarted`
   const grace = seen.pod.spec.terminationGracePeriodSeconds
   return stopSteps(view, grace, seen, { message, willRestart: true })
@@ -38,7 +38,7 @@ function failureSteps(
   view: ContainerView,
   id: string,
   seen: Observation,
-): readonly Step[] | undefined {
+): readonly TimedAction[] | undefined {
   const { spec } = view
   const { pod, memory } = seen
   const grace = pod.spec.terminationGracePeriodSeconds

@@ -5,7 +5,7 @@ import type {
   Pod,
   Probe,
 } from '../../api/generated/core.ts'
-import type { Notice } from '../../client/events.ts'
+import type { EventDraft } from '../../client/events.ts'
 
 /** The namespaces and the addresses that the containers of a pod share. */
 export interface Sandbox {
@@ -105,7 +105,7 @@ export interface Runtime {
   listPods(): Promise<readonly string[]>
   podState(podUid: string): Promise<PodState>
   /** Takes note of a pod's current version, and returns what the user should be told about it. */
-  review(pod: Pod): readonly Notice[]
+  review(pod: Pod): readonly EventDraft[]
   /** Frees a finished pod's volumes, devices and watches. Absent if nothing is mounted. */
   releaseVolumes?(podUid: string): Promise<void>
   /** Removes the volumes, directories, logs and cgroup of a pod that has no sandbox. */

@@ -2,11 +2,11 @@ import { Deployment } from '../../../kube/api/generated/apps.ts'
 import { HorizontalPodAutoscaler } from '../../../kube/api/generated/autoscaling.ts'
 import { amountsOf } from '../../../kube/api/objects/requests.ts'
 import type { Check, Expected } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** No change of replicas leaves the bounds of the Deployment's autoscaler, which never change. */
 export function* judgeAutoscaling(
-  { before, now }: Step<Deployment>,
+  { before, now }: ObjectTransition<Deployment>,
   history: ClusterHistory,
 ): Iterable<Check> {
   if (before === undefined || now === undefined || before.spec.replicas === now.spec.replicas)

@@ -3,7 +3,13 @@ import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { beginsDeletion, type Check } from './check.ts'
-import { exists, stateAt, type ClusterHistory, type Lifetime, type Step } from './history.ts'
+import {
+  exists,
+  stateAt,
+  type ClusterHistory,
+  type Lifetime,
+  type ObjectTransition,
+} from './history.ts'
 import { atDeletion, disruptionOf, isHealthy } from './pod-facts.ts'
 
 /** No cache of a run lags by more than this. */
@@ -13,7 +19,10 @@ const STALE_MS = 45_000
  * The eviction of a ready pod leaves as many healthy pods as its budget demands. Pods that were
  * lost in another way still count if the budget's last status may have been computed before that.
  */
-export function* judgeEviction(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+export function* judgeEviction(
+  step: ObjectTransition<Pod>,
+  history: ClusterHistory,
+): Iterable<Check> {
   if (!beginsDeletion(step) || !isEvictedWhileReady(step.lifetime)) return
   const pod = step.lifetime.object
   for (const lifetime of history.ever(PodDisruptionBudget).filter(exists)) {

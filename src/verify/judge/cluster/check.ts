@@ -1,5 +1,5 @@
 import { isDeleting, type KubeObject, type Resource } from '../../../kube/api/objects/resource.ts'
-import { exists, type ClusterHistory, type Lifetime, type Step } from './history.ts'
+import { exists, type ClusterHistory, type Lifetime, type ObjectTransition } from './history.ts'
 
 /**
  * The rules of a cluster.
@@ -65,7 +65,7 @@ export interface Check {
 
 /** Applies rules to one change. The history already includes the change. */
 export type StepJudge<Type extends KubeObject = KubeObject> = (
-  step: Step<Type>,
+  step: ObjectTransition<Type>,
   history: ClusterHistory,
 ) => Iterable<Check>
 
@@ -75,11 +75,11 @@ export function judgeOf<Type extends KubeObject>(
   judge: StepJudge<Type>,
 ): StepJudge {
   return (step, history) =>
-    step.lifetime.object.kind === kind ? judge(step as Step<Type>, history) : []
+    step.lifetime.object.kind === kind ? judge(step as ObjectTransition<Type>, history) : []
 }
 
 /** Whether this change begins the object's deletion, or removes it without a grace period. */
-export function beginsDeletion({ before, now }: Step): boolean {
+export function beginsDeletion({ before, now }: ObjectTransition): boolean {
   return before !== undefined && !isDeleting(before) && (now === undefined || isDeleting(now))
 }
 

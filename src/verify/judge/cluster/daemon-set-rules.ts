@@ -2,13 +2,16 @@ import { DaemonSet } from '../../../kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
-import type { ClusterHistory, Lifetime, Step } from './history.ts'
+import type { ClusterHistory, Lifetime, ObjectTransition } from './history.ts'
 import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
 
 const UNREACHABLE = 'node.kubernetes.io/unreachable'
 
 /** A DaemonSet has one pod per node, or two in a surge, and updates only a few nodes at once. */
-export function* judgeDaemons(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+export function* judgeDaemons(
+  step: ObjectTransition<Pod>,
+  history: ClusterHistory,
+): Iterable<Check> {
   const pod = step.lifetime.object
   const set = history.ownerOf(DaemonSet, pod)
   if (set === undefined) return

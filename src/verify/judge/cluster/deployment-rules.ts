@@ -3,13 +3,13 @@ import { Pod } from '../../../kube/api/generated/core.ts'
 import { scaledCount } from '../../../kube/api/objects/int-or-percent.ts'
 import { isActive, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { sumOf, versionsInUse, type Check } from './check.ts'
-import { exists, type ClusterHistory, type Lifetime, type Step } from './history.ts'
+import { exists, type ClusterHistory, type Lifetime, type ObjectTransition } from './history.ts'
 
 const DESIRED = 'deployment.kubernetes.io/desired-replicas'
 
 /** A ReplicaSet creates a pod only while it has fewer active ones than it may be asked for. */
 export function* judgeReplicas(
-  { before, now }: Step<Pod>,
+  { before, now }: ObjectTransition<Pod>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const set = before === undefined && now && history.ownerOf(ReplicaSet, now)
@@ -22,7 +22,7 @@ export function* judgeReplicas(
 
 /** A Deployment resizes its ReplicaSets only within the bounds of its strategy. */
 export function* judgeResize(
-  { before, now }: Step<ReplicaSet>,
+  { before, now }: ObjectTransition<ReplicaSet>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const owner = now && history.ownerOf(Deployment, now)

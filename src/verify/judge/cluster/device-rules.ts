@@ -3,11 +3,11 @@ import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import type { Check, Expected } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** No device is in two claims, and a claim keeps its devices while a pod may run on them. */
 export function* judgeAllocation(
-  { lifetime, before, now }: Step<ResourceClaim>,
+  { lifetime, before, now }: ObjectTransition<ResourceClaim>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const old = devicesOf(before)
@@ -38,7 +38,7 @@ export function* judgeAllocation(
 
 /** A pod is bound only with its claims reserved for it, and to the node of their devices. */
 export function* judgeClaimedBinding(
-  { before, now }: Step<Pod>,
+  { before, now }: ObjectTransition<Pod>,
   history: ClusterHistory,
 ): Iterable<Check> {
   if (now?.spec.nodeName === undefined || before?.spec.nodeName !== undefined) return

@@ -1,7 +1,7 @@
 import type { Node } from '../../../kube/api/generated/core.ts'
 import { conditionOf } from '../../../kube/api/objects/conditions.ts'
 import type { Check } from './check.ts'
-import type { Step, StoreChange } from './history.ts'
+import type { ObjectTransition, StoreChange } from './history.ts'
 
 const LEASES = 'leases/kube-node-lease/'
 /** A node that renews its Lease every 10 s has missed a renewal after this long. */
@@ -20,7 +20,7 @@ export class HeartbeatJudge {
     this.#nodes.set(name, { renewedAt: at, silentAt: this.#silentAt(name, at) })
   }
 
-  *judge({ before, now }: Step<Node>, at: number): Iterable<Check> {
+  *judge({ before, now }: ObjectTransition<Node>, at: number): Iterable<Check> {
     if (now === undefined || !isUnknown(now) || before === undefined || isUnknown(before)) return
     const { name } = now.metadata
     const holds = !this.#nodes.has(name) || at - this.#silentAt(name, at) <= STALE_MS

@@ -28,7 +28,7 @@ export interface Lifetime<Type extends KubeObject = KubeObject> {
 }
 
 /** A change of one object: `before` is undefined if it is new, `now` if it is gone. */
-export interface Step<Type extends KubeObject = KubeObject> {
+export interface ObjectTransition<Type extends KubeObject = KubeObject> {
   readonly lifetime: Lifetime<Type>
   readonly before: Type | undefined
   readonly now: Type | undefined
@@ -47,7 +47,7 @@ export class ClusterHistory {
   readonly #byKind = new Map<string, Entry[]>()
 
   /** Adds the next change. Undefined for the deletion of an unknown key. */
-  add({ revision, at, path, object }: StoreChange): Step | undefined {
+  add({ revision, at, path, object }: StoreChange): ObjectTransition | undefined {
     const known = this.#byPath.get(path)
     const before = known?.object
     if (object === undefined) {

@@ -4,11 +4,11 @@ import { isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isActive, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import { isLiving, type Check } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** A Job's counters never fall, and never exceed the pods and indexes that really finished. */
 export function* judgeJobCounts(
-  { before, now }: Step<Job>,
+  { before, now }: ObjectTransition<Job>,
   history: ClusterHistory,
 ): Iterable<Check> {
   if (before === undefined || now === undefined || isDeleting(now)) return
@@ -37,7 +37,7 @@ export function* judgeJobCounts(
 
 /** A Job runs no more pods than its parallelism, and an index only once at a time. */
 export function* judgeJobPods(
-  { before, now }: Step<Pod>,
+  { before, now }: ObjectTransition<Pod>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const job = before === undefined && now && history.ownerOf(Job, now)
@@ -57,7 +57,7 @@ export function* judgeJobPods(
 
 /** A CronJob starts one Job per scheduled time, and under `Forbid` none beside a running one. */
 export function* judgeSchedule(
-  { before, now }: Step<Job>,
+  { before, now }: ObjectTransition<Job>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const cronJob = before === undefined && now && history.ownerOf(CronJob, now)?.object

@@ -1,10 +1,10 @@
 import { Namespace } from '../../../kube/api/generated/core.ts'
 import { isLiving, type Check } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** A namespace goes only when it is empty, and nothing is created in it once its deletion began. */
 export function* judgeNamespace(
-  { lifetime, before, now }: Step,
+  { lifetime, before, now }: ObjectTransition,
   history: ClusterHistory,
 ): Iterable<Check> {
   const { kind, metadata } = lifetime.object

@@ -4,12 +4,12 @@ import { tolerates } from '../../../kube/api/objects/taints.ts'
 import { nanoOf } from '../../../kube/api/quantity.ts'
 import { beginsDeletion, sumOf, type Check } from './check.ts'
 import type { ClockSkews } from './clock-skews.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 import { disruptionOf } from './pod-facts.ts'
 
 /** The pods on a node fit it after each binding. A pod holds its share until it has stopped. */
 export function* judgeBinding(
-  { before, now }: Step<Pod>,
+  { before, now }: ObjectTransition<Pod>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const name = now?.spec.nodeName
@@ -31,7 +31,7 @@ export function* judgeBinding(
  * plane decides and another may write the time, so the skew of their clocks since then is slack.
  */
 export function* judgeTaintEviction(
-  step: Step<Pod>,
+  step: ObjectTransition<Pod>,
   history: ClusterHistory,
   skews: ClockSkews,
 ): Iterable<Check> {
@@ -56,7 +56,10 @@ export function* judgeTaintEviction(
 }
 
 /** A pod is preempted only for one of higher priority that was not yet gone when it was created. */
-export function* judgePreemption(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+export function* judgePreemption(
+  step: ObjectTransition<Pod>,
+  history: ClusterHistory,
+): Iterable<Check> {
   const pod = step.now
   if (pod === undefined || !beginsDeletion(step)) return
   if (disruptionOf(pod) !== 'PreemptionByScheduler') return

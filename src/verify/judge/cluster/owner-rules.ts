@@ -2,14 +2,14 @@ import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { ConfigMap, Namespace, Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
-import type { ClusterHistory, Lifetime, Step } from './history.ts'
+import type { ClusterHistory, Lifetime, ObjectTransition } from './history.ts'
 import { isDeletedByOwner } from './pod-facts.ts'
 
 /**
  * An object that only the garbage collector would delete goes only when it has owners and none of
  * them lives. One that its owner orphaned stays.
  */
-export function* judgeCollection(step: Step, history: ClusterHistory): Iterable<Check> {
+export function* judgeCollection(step: ObjectTransition, history: ClusterHistory): Iterable<Check> {
   const object = step.before
   if (object === undefined || !beginsDeletion(step)) return
   if (!isOnlyCollected(step.lifetime, history)) return
@@ -43,7 +43,7 @@ function mayHaveSurplus(set: Lifetime<ReplicaSet>, history: ClusterHistory): boo
 }
 
 /** Whether the owner's deletion with the policy `Orphan` began after the object depended on it. */
-function orphaned({ object: owner, versions }: Lifetime, { lifetime }: Step): boolean {
+function orphaned({ object: owner, versions }: Lifetime, { lifetime }: ObjectTransition): boolean {
   const began = versions.find(({ object }) => isDeleting(object))
   const isOrphaning = versions.every(
     ({ object }) => !isDeleting(object) || object.metadata.finalizers?.includes('orphan'),

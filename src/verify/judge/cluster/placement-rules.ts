@@ -2,7 +2,7 @@ import { Node, Pod, type PodAffinityTerm } from '../../../kube/api/generated/cor
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import type { Check } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 type Term = Pick<PodAffinityTerm, 'labelSelector' | 'topologyKey'>
 
@@ -12,7 +12,7 @@ type Term = Pick<PodAffinityTerm, 'labelSelector' | 'topologyKey'>
  * both count wherever they excuse the binding.
  */
 export function* judgePlacement(
-  { before, now: pod }: Step<Pod>,
+  { before, now: pod }: ObjectTransition<Pod>,
   history: ClusterHistory,
 ): Iterable<Check> {
   if (pod?.spec.nodeName === undefined || !before || before.spec.nodeName !== undefined) return

@@ -3,7 +3,7 @@ import { isActive } from '../../../kube/api/objects/pods.ts'
 import { amountsOf, podRequests } from '../../../kube/api/objects/requests.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { sumOf, type Check, type Expected } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** The limits that are judged, by the kind that they count. */
 const LIMITS: Readonly<Record<string, readonly string[]>> = {
@@ -12,7 +12,10 @@ const LIMITS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** No create takes the true usage of a namespace above a limit that is in force. */
-export function* judgeQuotas({ before, now }: Step, history: ClusterHistory): Iterable<Check> {
+export function* judgeQuotas(
+  { before, now }: ObjectTransition,
+  history: ClusterHistory,
+): Iterable<Check> {
   const names = LIMITS[now?.kind ?? '']
   if (before !== undefined || now === undefined || names === undefined) return
   for (const quota of beside(now, history.list(ResourceQuota))) {

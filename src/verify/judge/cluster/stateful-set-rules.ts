@@ -3,11 +3,14 @@ import { Pod } from '../../../kube/api/generated/core.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
-import type { ClusterHistory, Lifetime, Step } from './history.ts'
+import type { ClusterHistory, Lifetime, ObjectTransition } from './history.ts'
 import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
 
 /** A StatefulSet has one pod per ordinal, and creates and deletes its pods in order. */
-export function* judgeOrdinals(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+export function* judgeOrdinals(
+  step: ObjectTransition<Pod>,
+  history: ClusterHistory,
+): Iterable<Check> {
   const pod = step.lifetime.object
   const set = history.ownerOf(StatefulSet, pod)
   if (set === undefined) return

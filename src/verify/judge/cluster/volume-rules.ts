@@ -3,11 +3,11 @@ import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import type { Check, Expected } from './check.ts'
-import type { ClusterHistory, Step } from './history.ts'
+import type { ClusterHistory, ObjectTransition } from './history.ts'
 
 /** A volume for one node never has two attachments. */
 export function* judgeAttachment(
-  { before, now }: Step<VolumeAttachment>,
+  { before, now }: ObjectTransition<VolumeAttachment>,
   history: ClusterHistory,
 ): Iterable<Check> {
   const name = now?.spec.source.persistentVolumeName

@@ -3,14 +3,14 @@ import { Service, type Secret } from '../../../kube/api/generated/core.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import type { Check } from './check.ts'
-import { exists, type ClusterHistory, type Step } from './history.ts'
+import { exists, type ClusterHistory, type ObjectTransition } from './history.ts'
 
 /** An API server whose cache lags may not know a younger webhook, as in Kubernetes. */
 const KNOWN_MS = 20_000
 
 /** No Secret gets past a webhook that must not fail and whose Service never existed. */
 export function* judgeWebhooks(
-  { lifetime, before, now }: Step<Secret>,
+  { lifetime, before, now }: ObjectTransition<Secret>,
   history: ClusterHistory,
 ): Iterable<Check> {
   if (before !== undefined || now === undefined) return

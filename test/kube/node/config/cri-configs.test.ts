@@ -84,10 +84,10 @@ void t.test('each dnsPolicy gives its resolver, and dnsConfig adds to it', async
   const nameservers = ['192.0.2.2', '192.0.2.3', '192.0.2.4']
   const searches = Array.from({ length: 40 }, (_, i) => `d${i}`)
   const pod = podOf({ dnsConfig: { nameservers, searches } })
-  const { resolver, notices } = podResolver(pod, { ...DNS, clusterDns: undefined })
+  const { resolver, events } = podResolver(pod, { ...DNS, clusterDns: undefined })
   t.strictSame([resolver.servers.length, resolver.searches.length], [3, 32])
   t.strictSame(
-    notices.map(({ reason }) => reason),
+    events.map(({ reason }) => reason),
     ['DNSConfigForming', 'DNSConfigForming', 'MissingClusterDNS'],
   )
 })

@@ -5,7 +5,7 @@ import { isPrerequisite, type Manifest } from './manifests.ts'
 import { commit, dryRun, type Outcome, type Write } from './write.ts'
 
 /** One object of "Apply YAML", and how far it has come. */
-export type Step = { readonly manifest: Manifest } & (
+export type ApplyStep = { readonly manifest: Manifest } & (
   | { readonly state: 'checked' | 'applied'; readonly outcome: Outcome }
   /** It has had no dry run, because an earlier step creates its namespace or its kind. */
   | { readonly state: 'waiting' }
@@ -19,8 +19,8 @@ const NEW_KIND = { attempts: 25, pauseMs: 200 }
 export async function checkSteps(
   manifests: readonly Manifest[],
   isForced: boolean,
-): Promise<readonly Step[]> {
-  const steps: Step[] = []
+): Promise<readonly ApplyStep[]> {
+  const steps: ApplyStep[] = []
   for (const manifest of manifests) {
     try {
       const outcome = await dryRun(await writeOf(manifest, isForced))
@@ -35,9 +35,9 @@ export async function checkSteps(
 
 /** Applies checked steps in their order, up to the first that fails. */
 export async function applySteps(
-  checked: readonly Step[],
+  checked: readonly ApplyStep[],
   isForced: boolean,
-): Promise<readonly Step[]> {
+): Promise<readonly ApplyStep[]> {
   const steps = [...checked]
   for (const [at, step] of checked.entries()) {
     const { manifest } = step

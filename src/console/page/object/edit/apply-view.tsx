@@ -10,7 +10,7 @@ import { toast } from '../../kit/toasts.tsx'
 import { moment, namespace } from '../../kube/scope.ts'
 import { RevealButton } from '../secret-values.tsx'
 import { useYaml, type Yaml } from '../use-yaml.ts'
-import { applySteps, checkSteps, type Step } from './apply-steps.ts'
+import { applySteps, checkSteps, type ApplyStep } from './apply-steps.ts'
 import { useDraft } from './drafts.ts'
 import { manifestsOf } from './manifests.ts'
 import { Problem } from './notices.tsx'
@@ -23,7 +23,7 @@ interface Result {
   readonly text: string
   readonly home: string
   readonly isForced: boolean
-  readonly steps: readonly Step[]
+  readonly steps: readonly ApplyStep[]
   /** Why the text has no steps. */
   readonly error?: unknown
 }
@@ -66,7 +66,7 @@ function useForm(yaml: Yaml, home: string): Form {
   const [typed, setTyped] = useState('')
   const text = draft?.text ?? typed
   const result = last?.text === text && last.home === home ? last : undefined
-  const run = (isForced: boolean, work: () => Promise<readonly Step[]>): void => {
+  const run = (isForced: boolean, work: () => Promise<readonly ApplyStep[]>): void => {
     const input = { text, home, isForced }
     setBusy(true)
     void work()

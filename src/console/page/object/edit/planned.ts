@@ -1,7 +1,7 @@
 import { partOf, withFields } from '../../../../kube/api/json.ts'
 import { nameOf, withMetadata } from '../../../../kube/api/metadata.ts'
 import type { JsonObject } from '../../../../proto/index.ts'
-import type { Step } from './apply-steps.ts'
+import type { ApplyStep } from './apply-steps.ts'
 import type { Outcome } from './write.ts'
 
 /** What a plan gets for a changed object: all of it, with the fields of its other managers. */
@@ -12,7 +12,7 @@ export function wholeManifest({ after }: Outcome): JsonObject {
 }
 
 /** What a plan gets for a step. The name of the dry run stands in for one that is generated. */
-export function plannedManifest(step: Step): JsonObject {
+export function plannedManifest(step: ApplyStep): JsonObject {
   const { body } = step.manifest
   if (!('outcome' in step)) return body
   const { outcome } = step

@@ -5,12 +5,12 @@ import type { JsonObject } from '../../../../proto/index.ts'
 import { Badge, Card, type Tone } from '../../kit/layout.tsx'
 import { objectLink } from '../../kube/links.ts'
 import { ObjectDiff } from '../object-diff.tsx'
-import type { Step } from './apply-steps.ts'
+import type { ApplyStep } from './apply-steps.ts'
 import { Problem, Warnings } from './notices.tsx'
 import type { Outcome } from './write.ts'
 
 /** One object of "Apply YAML": its diff, or why the server refuses it. */
-export function StepCard({ step, isRevealed }: { step: Step; isRevealed: boolean }): VNode {
+export function StepCard({ step, isRevealed }: { step: ApplyStep; isRevealed: boolean }): VNode {
   const [tone, status] = statusOf(step)
   return (
     <Card title={titleOf(step)} actions={<Badge tone={tone}>{status}</Badge>}>
@@ -26,7 +26,7 @@ export function StepCard({ step, isRevealed }: { step: Step; isRevealed: boolean
   )
 }
 
-function titleOf(step: Step): VNode | string {
+function titleOf(step: ApplyStep): VNode | string {
   const { kind, name } = step.manifest
   if (!('outcome' in step)) return `${kind} ${name}`
   const { metadata } = step.outcome.after as unknown as KubeObject
@@ -38,7 +38,7 @@ function titleOf(step: Step): VNode | string {
   )
 }
 
-function statusOf(step: Step): readonly [Tone, string] {
+function statusOf(step: ApplyStep): readonly [Tone, string] {
   if (step.state === 'failed') return ['bad', 'Refused']
   if (step.state === 'waiting') return ['muted', 'Not checked']
   if (isUnchanged(step.outcome)) return ['muted', 'Unchanged']

@@ -1,5 +1,5 @@
 import { isDeleting } from '../../../api/objects/resource.ts'
-import type { Notice } from '../../../client/events.ts'
+import type { EventDraft } from '../../../client/events.ts'
 import type { MemberCluster, Placement, PlacementSpec, PlacementStatus } from '../resources.ts'
 import { accept, chosenClusters, type Chosen } from './accept.ts'
 import { blocked, changesFor, removal, whyClosed, type Changes } from './changes.ts'
@@ -29,7 +29,7 @@ export interface PlacementPlan {
   /** By the name of the cluster. */
   readonly changes: ReadonlyMap<string, Changes>
   readonly status?: PlacementStatus
-  readonly events?: readonly Notice[]
+  readonly events?: readonly EventDraft[]
   readonly wakeAt?: number
   readonly minIntervalMs?: number
 }

@@ -1,6 +1,6 @@
 import type { Condition } from '../../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../../api/objects/conditions.ts'
-import { normal, warning, type Notice } from '../../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../../client/events.ts'
 import type { ClusterStatus, Counts, Placement, PlacementStatus } from '../resources.ts'
 import type { Verdict } from './accept.ts'
 import { contactSince } from './failover.ts'
@@ -30,8 +30,11 @@ export function statusOf(
 }
 
 /** The Events for what has changed between two statuses. */
-export function eventsOf(before: PlacementStatus | undefined, after: PlacementStatus): Notice[] {
-  const events: Notice[] = []
+export function eventsOf(
+  before: PlacementStatus | undefined,
+  after: PlacementStatus,
+): EventDraft[] {
+  const events: EventDraft[] = []
   const accepted = conditionOf(after.conditions, 'Accepted')
   const isNew = accepted?.message !== conditionOf(before?.conditions, 'Accepted')?.message
   if (accepted?.status === 'False' && isNew) events.push(warning(accepted.reason, accepted.message))

@@ -10,7 +10,7 @@ import { renderProxy } from '../../haproxy/render.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { STATUS_PORT } from '../names.ts'
-import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
+import { reportOnce, simulationEvents, type Reported } from '../events.ts'
 import { proxyAt, removeProxy, writeProxy } from '../proxy-objects.ts'
 import { headerLimitOf, readSettings, type Settings } from '../settings.ts'
 import { routesOfGateway } from './attachment.ts'
@@ -45,12 +45,12 @@ export const gateways: Controller = defineController<Gateway, Reported>({
     const proxy = { name, annotations: { [GATEWAY_ANNOTATION]: key }, files: built.files, ports }
     const findings = { proxy: name, problem, attached: built.attached, lastGood }
     const { status, events } = gatewayStatusOf(context, gateway, findings)
-    const notices = [
+    const drafts = [
       ...settings.warnings,
       ...built.warnings,
-      ...simulationNotices(context, [gateway]),
+      ...simulationEvents(context, [gateway]),
     ]
-    const once = reportOnce(notices, context.memory)
+    const once = reportOnce(drafts, context.memory)
     return {
       writes: spec ? writeProxy(context, proxy, settings) : removeProxy(context, name),
       status,

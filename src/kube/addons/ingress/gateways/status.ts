@@ -1,5 +1,5 @@
 import type { Condition } from '../../../api/generated/meta.ts'
-import type { Notice } from '../../../client/events.ts'
+import type { EventDraft } from '../../../client/events.ts'
 import type { Context } from '../../../client/runner/controller.ts'
 import {
   conditionsOf,
@@ -34,9 +34,9 @@ export function gatewayStatusOf(
   context: Context<unknown>,
   gateway: Gateway,
   findings: Findings,
-): { readonly status: GatewayStatus; readonly events: readonly Notice[] } {
+): { readonly status: GatewayStatus; readonly events: readonly EventDraft[] } {
   const { proxy, problem, attached } = findings
-  const events: Notice[] = []
+  const events: EventDraft[] = []
   const state = (
     verdicts: Verdicts,
     before: GatewayStatus['conditions'],

@@ -1,6 +1,6 @@
 import { keyOf } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { warning, type Notice } from '../../../client/events.ts'
+import { warning, type EventDraft } from '../../../client/events.ts'
 import { poolWithPolicy } from '../../gateway-api/backend-tls.ts'
 import { resolveServices, translateRoute } from '../../gateway-api/routes.ts'
 import { byPrecedence, hostMatchOf } from '../../gateway-api/matches.ts'
@@ -22,7 +22,7 @@ import { settleRivals, type HasLost } from './rivals.ts'
 
 /** Turns a Gateway and its routes into a proxy's listeners. Add the oldest route first. */
 export class GatewayTranslation {
-  readonly warnings: Notice[] = []
+  readonly warnings: EventDraft[] = []
   /** The number of routes by the name of their listener. */
   readonly attached = new Map<string, number>()
   readonly #view: View

@@ -10,7 +10,7 @@ import {
 } from '../../../api/objects/resource.ts'
 import type { Index } from '../../../client/cache/cache.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { warning, type Notice } from '../../../client/events.ts'
+import { warning, type EventDraft } from '../../../client/events.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,
@@ -27,7 +27,7 @@ import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
 import { STATUS_PORT } from '../names.ts'
-import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
+import { reportOnce, simulationEvents, type Reported } from '../events.ts'
 import {
   proxyAt,
   proxyNameOf,
@@ -93,11 +93,11 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
   const settings = readSettings(context)
   const past = new LastGood(context.get(Secret, proxyAt(PROXY)))
   const all = context.list(Ingress).toSorted(oldestFirst)
-  const notices: Notice[] = [...settings.warnings]
+  const drafts: EventDraft[] = [...settings.warnings]
   const ours = all.filter((about) => {
     const { isOurs, problem } = ownershipOf(context, about)
     if (problem === undefined) return isOurs
-    notices.push({ ...warning('InvalidClass', problem), about })
+    drafts.push({ ...warning('InvalidClass', problem), about })
     return past.keep(about, undefined) !== undefined
   })
   const built = fit(ours, (some) => build(context, some, new LastGood(past), settings))
@@ -105,11 +105,11 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
     ours.length > 0
       ? writeProxy(context, { name: PROXY, ...built }, settings)
       : removeProxy(context, PROXY)
-  notices.push(...built.warnings, ...simulationNotices(context, ours))
+  drafts.push(...built.warnings, ...simulationEvents(context, ours))
   const refused = context.refused && { reason: 'ProxyNotUpdated', message: context.refused.message }
   for (const problem of [refused, missingImageOf(context, PROXY)]) {
     if (problem === undefined) continue
-    notices.push(...ours.map((about) => ({ ...warning(problem.reason, problem.message), about })))
+    drafts.push(...ours.map((about) => ({ ...warning(problem.reason, problem.message), about })))
   }
   const { memory } = context
   const {
@@ -119,7 +119,7 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
   } = planAddresses(context, PROXY, new Set(built.served), memory?.arrivals)
   // A Service that goes takes with it the address by which a stale status is recognized.
   const writes = ours.length > 0 ? [...proxyWrites, statuses] : [statuses, ...proxyWrites]
-  const { events, memory: reported } = reportOnce(notices, memory?.reported)
+  const { events, memory: reported } = reportOnce(drafts, memory?.reported)
   return { writes, events, wakeAt, memory: { reported, arrivals } }
 }
 

@@ -5,7 +5,7 @@ import type {
   IngressTLS,
 } from '../../../api/generated/networking.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { warning, type Notice } from '../../../client/events.ts'
+import { warning, type EventDraft } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 import type { Listener, Rewrite, ServerCertificate } from '../../haproxy/model.ts'
 import { poolOf, UNAVAILABLE } from '../../haproxy/pools.ts'
@@ -21,7 +21,7 @@ const CLOSED: Handling = { action: { type: 'respond', status: 503 }, isGuarded: 
 
 /** Turns Ingresses into the listeners of one proxy. Add the oldest first: it wins each conflict. */
 export class IngressTranslation {
-  readonly warnings: Notice[] = []
+  readonly warnings: EventDraft[] = []
   /** Whether a guard needs the addresses of clients. */
   checksSources = false
   #hasStreams = false

@@ -8,7 +8,7 @@ import { CelMap, isList, kindOf, Optional, type List, type Value } from './value
 export type Frame = (Value | CelError)[]
 
 /** Evaluates one node. */
-export type Step = (frame: Frame) => Value
+export type Evaluation = (frame: Frame) => Value
 
 /** Throwing is slow, so an absorbed error has a cost here, although it has none in cel-go. */
 const ERROR_COST = 20
@@ -23,7 +23,7 @@ export function read(frame: Frame, slot: number): Value {
   return value
 }
 
-function attempt(step: Step, frame: Frame): Value | CelError {
+function attempt(step: Evaluation, frame: Frame): Value | CelError {
   try {
     return step(frame)
   } catch (error) {
@@ -36,10 +36,10 @@ function attempt(step: Step, frame: Frame): Value | CelError {
 /** The step of a call that needs no dispatch, or may skip arguments; otherwise undefined. */
 export function controlStep(
   call: Call,
-  args: readonly Step[],
+  args: readonly Evaluation[],
   isOnResult: boolean,
-): Step | undefined {
-  const [first, second, third] = args as readonly [Step, Step, Step]
+): Evaluation | undefined {
+  const [first, second, third] = args as readonly [Evaluation, Evaluation, Evaluation]
   switch (call.name) {
     case '_&&_':
     case '_||_':
@@ -71,7 +71,7 @@ export function controlStep(
 }
 
 /** A term that equals `decisive` decides, whatever errors the others raise. */
-function logicalStep(terms: readonly Step[], decisive: boolean): Step {
+function logicalStep(terms: readonly Evaluation[], decisive: boolean): Evaluation {
   const cost = terms.length > 2 ? terms.length / TERMS_PER_UNIT : 0
   return (frame) => {
     spend(cost)
@@ -87,7 +87,7 @@ function logicalStep(terms: readonly Step[], decisive: boolean): Step {
   }
 }
 
-function orStep(first: Step, fallback: Step, unwraps: boolean): Step {
+function orStep(first: Evaluation, fallback: Evaluation, unwraps: boolean): Evaluation {
   return (frame) => {
     const optional = first(frame)
     if (!(optional instanceof Optional)) fail('no such overload')
@@ -97,7 +97,7 @@ function orStep(first: Step, fallback: Step, unwraps: boolean): Step {
 }
 
 /** Extends a macro's result in place, which keeps `map` and `filter` linear. */
-function appendStep(result: Step, items: Step): Step {
+function appendStep(result: Evaluation, items: Evaluation): Evaluation {
   return (frame) => {
     spend(1)
     const list = result(frame) as Value[]
@@ -110,15 +110,15 @@ function appendStep(result: Step, items: Step): Step {
 interface Fold {
   readonly slot: number
   readonly hasTwoVariables: boolean
-  readonly range: Step
-  readonly start: Step
-  readonly condition: Step
-  readonly step: Step
-  readonly result: Step
+  readonly range: Evaluation
+  readonly start: Evaluation
+  readonly condition: Evaluation
+  readonly step: Evaluation
+  readonly result: Evaluation
 }
 
 /** The step of a comprehension. */
-export function foldStep(fold: Fold): Step {
+export function foldStep(fold: Fold): Evaluation {
   const { slot, hasTwoVariables, condition, step } = fold
   return (frame) => {
     const range = fold.range(frame)

@@ -12,7 +12,7 @@ import {
   type Select,
 } from '../syntax/tree.ts'
 import { entry, optionalEntry } from './access.ts'
-import { controlStep, foldStep, read, type Frame, type Step } from './control.ts'
+import { controlStep, foldStep, read, type Frame, type Evaluation } from './control.ts'
 import { dispatcher } from './dispatch.ts'
 import { BuiltMap } from './maps.ts'
 import { TypedObject } from './typed-objects.ts'
@@ -36,7 +36,7 @@ interface Context {
   readonly names: readonly string[]
 }
 
-function stepOf(node: Node, context: Context): Step {
+function stepOf(node: Node, context: Context): Evaluation {
   switch (node.kind) {
     case 'literal':
       return () => node.value
@@ -55,14 +55,14 @@ function stepOf(node: Node, context: Context): Step {
   }
 }
 
-function identStep(name: string, { names }: Context): Step {
+function identStep(name: string, { names }: Context): Evaluation {
   const slot = names.lastIndexOf(name)
   if (slot >= 0) return (frame) => read(frame, slot)
   const type = typeValue(name)
   return TYPE_NAMES.has(name) ? () => type : () => fail(`no such attribute(s): ${name}`)
 }
 
-function selectStep({ operand, field, mode }: Select, context: Context): Step {
+function selectStep({ operand, field, mode }: Select, context: Context): Evaluation {
   const owner = stepOf(operand, context)
   if (mode === 'has') return (frame) => optionalEntry(owner(frame), field).value !== undefined
   const select = mode === 'get' ? entry : optionalEntry
@@ -72,7 +72,7 @@ function selectStep({ operand, field, mode }: Select, context: Context): Step {
   }
 }
 
-function callStep(node: Call, context: Context): Step {
+function callStep(node: Call, context: Context): Evaluation {
   const args = node.args.map((arg) => stepOf(arg, context))
   const [first] = node.args
   const isOnResult = first?.kind === 'ident' && first.name === RESULT
@@ -98,7 +98,7 @@ function itemStep(item: Item, context: Context): (frame: Frame) => Value | undef
   }
 }
 
-function listStep(items: readonly Item[], context: Context): Step {
+function listStep(items: readonly Item[], context: Context): Evaluation {
   const steps = items.map((item) => itemStep(item, context))
   const build = (frame: Frame): List =>
     steps.map((step) => step(frame)).filter((value) => value !== undefined)
@@ -113,7 +113,7 @@ function listStep(items: readonly Item[], context: Context): Step {
   }
 }
 
-function mapStep({ items, typeName }: MapNode, context: Context): Step {
+function mapStep({ items, typeName }: MapNode, context: Context): Evaluation {
   const steps = items.map((item) => [stepOf(item.key, context), itemStep(item, context)] as const)
   return (frame) => {
     spend(steps.length === 0 ? 0 : MAP_COST)
@@ -127,7 +127,7 @@ function mapStep({ items, typeName }: MapNode, context: Context): Step {
   }
 }
 
-function loopStep(node: Loop, context: Context): Step {
+function loopStep(node: Loop, context: Context): Evaluation {
   const outer = { ...context, names: [...context.names, node.accumulator] }
   const inner = { ...context, names: [...outer.names, ...node.variables] }
   // The loop appends to its list in place, so it needs a new one each time.

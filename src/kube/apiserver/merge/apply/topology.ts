@@ -74,12 +74,12 @@ function withRepeatsJoined(parts: readonly (readonly [string, Part])[]): Readonl
 }
 
 /** The path element of a field or a map entry, and the topology of its value. */
-export interface Step {
+export interface PathChild {
   readonly step: string
   readonly topology: Topology
 }
 
-const stepsByType = new WeakMap<TypeSchema, ReadonlyMap<string, Step>>()
+const stepsByType = new WeakMap<TypeSchema, ReadonlyMap<string, PathChild>>()
 
 /** Whether the parts of a value are the fields of an object, which `stepTo` describes. */
 export function hasFields(topology: Topology, value: JsonValue | undefined): boolean {
@@ -88,7 +88,7 @@ export function hasFields(topology: Topology, value: JsonValue | undefined): boo
 }
 
 /** The step to a field or a map entry. Those of a type's fields are made once. */
-export function stepTo(of: Topology, name: string): Step {
+export function stepTo(of: Topology, name: string): PathChild {
   if (of.type === 'map') return { step: `f:${name}`, topology: of.inner }
   if (of.type !== 'fields') return { step: `f:${name}`, topology: UNTYPED }
   const { fields } = of
@@ -96,8 +96,8 @@ export function stepTo(of: Topology, name: string): Step {
   return known ?? { step: `f:${name}`, topology: fields.keepsUnknown ? UNTYPED : LEAF }
 }
 
-function prepareSteps(type: TypeSchema): ReadonlyMap<string, Step> {
-  const steps = new Map<string, Step>()
+function prepareSteps(type: TypeSchema): ReadonlyMap<string, PathChild> {
+  const steps = new Map<string, PathChild>()
   for (const [name, field] of type.byName) {
     steps.set(name, { step: `f:${name}`, topology: topologyOf(field) })
   }

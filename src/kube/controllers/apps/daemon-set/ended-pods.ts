@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/generated/core.ts'
 import { isTerminal } from '../../../api/objects/pods.ts'
 import { keyOf } from '../../../api/objects/resource.ts'
-import { normal, warning, type Notice } from '../../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../../client/events.ts'
 import type { Site } from './placement.ts'
 
 const FIRST_DELAY_MS = 1000
@@ -16,7 +16,7 @@ export interface Failures {
 /** The result of {@link endedPods}. */
 export interface Ended {
   readonly remove: readonly Pod[]
-  readonly events: readonly Notice[]
+  readonly events: readonly EventDraft[]
   readonly wakeAt: number
   readonly memory: Failures | undefined
 }
@@ -34,7 +34,7 @@ export function endedPods(
   const earlier = known?.generation === generation ? [...known.byNode] : []
   const byNode = new Map(earlier.filter(([, { at }]) => now - at < 2 * DELAY_MAX_MS))
   const remove: Pod[] = []
-  const events: Notice[] = []
+  const events: EventDraft[] = []
   let wakeAt = Infinity
   for (const { nodeName, pods } of sites.filter(({ mayStay }) => mayStay)) {
     for (const pod of pods.filter(isTerminal)) {
@@ -56,7 +56,7 @@ export function endedPods(
   return { remove, events, wakeAt, memory: byNode.size > 0 ? { generation, byNode } : undefined }
 }
 
-function noticeOf({ metadata, status }: Pod, nodeName: string): Notice {
+function noticeOf({ metadata, status }: Pod, nodeName: string): EventDraft {
   const pod = `daemon pod ${keyOf(metadata)} on node ${nodeName}`
   return status.phase === 'Failed'
     ? warning('FailedDaemonPod', `Found failed ${pod}, will try to kill it`)

@@ -7,14 +7,14 @@ import { isEmpty, isObserved, sumOf, wantsPods, type Rollout, type Sizes } from 
 import { isRescaled, scaledSizes } from './scaling.ts'
 
 /** The next step of a Deployment. */
-export interface Step {
+export interface RolloutStep {
   readonly sizes: Sizes
   /** The size with which to create the set of the current template, if the time has come. */
   readonly createWith?: number | undefined
 }
 
 /** Decides the next step. A change of `replicas` goes before the rollout, and ignores a pause. */
-export function nextStep(rollout: Rollout, view: View): Step {
+export function nextStep(rollout: Rollout, view: View): RolloutStep {
   const { paused = false, strategy, replicas } = rollout.deployment.spec
   const isRolling = strategy.type === 'RollingUpdate'
   if (paused || isRescaled(rollout)) {
@@ -29,7 +29,7 @@ export function nextStep(rollout: Rollout, view: View): Step {
   return { sizes: new Map(rollout.old.filter(wantsPods).map((set) => [set, 0])) }
 }
 
-function withCurrent({ current }: Rollout, size: number, old?: Sizes): Step {
+function withCurrent({ current }: Rollout, size: number, old?: Sizes): RolloutStep {
   const sizes = new Map(old)
   if (current === undefined) return { sizes, createWith: size }
   return { sizes: sizes.set(current, size) }

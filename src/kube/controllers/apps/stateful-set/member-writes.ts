@@ -4,7 +4,7 @@ import { isActive } from '../../../api/objects/pods.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
 import { hasLabels } from '../../../api/objects/selectors.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { normal, warning, type Notice } from '../../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../../client/events.ts'
 import type { Plan } from '../../../client/runner/controller.ts'
 import {
   create,
@@ -46,11 +46,15 @@ export function planMembers(
       .filter((member) => !changes.remove.includes(member))
       .flatMap((member) => restoreIdentity(set, member)),
   ]
-  return { writes, events: obstacles.flatMap((notices) => notices ?? []) }
+  return { writes, events: obstacles.flatMap((events) => events ?? []) }
 }
 
 /** Why the pod cannot be created yet, if it cannot: the Events to report, perhaps none. */
-function obstacleTo(set: StatefulSet, ordinal: number, view: View): readonly Notice[] | undefined {
+function obstacleTo(
+  set: StatefulSet,
+  ordinal: number,
+  view: View,
+): readonly EventDraft[] | undefined {
   const name = podName(set, ordinal)
   const { onFailure } = reporting(set, ordinal, 'Create')
   const namesake = view.get(Pod, { namespace: set.metadata.namespace, name })
@@ -69,7 +73,7 @@ function reporting(
   set: StatefulSet,
   ordinal: number,
   verb: 'Create' | 'Update' | 'Delete',
-): WriteOptions & { readonly onFailure: (message: string) => Notice } {
+): WriteOptions & { readonly onFailure: (message: string) => EventDraft } {
   const what = `${verb.toLowerCase()} Pod ${podName(set, ordinal)} in StatefulSet ${set.metadata.name}`
   return {
     onSuccess: () => normal(`Successful${verb}`, `${what} successful`),

@@ -1,28 +1,31 @@
 import { Node } from '../../api/generated/core.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
 import { areAllSimulated } from '../../api/objects/simulated.ts'
-import { normal, type Notice } from '../../client/events.ts'
+import { normal, type EventDraft } from '../../client/events.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { Plan } from '../../client/runner/controller.ts'
 
-/** The notices of a key's last plan. */
+/** The Events of a key's last plan. */
 export type Reported = ReadonlySet<string>
 
 /** The part of a plan that reports a lasting state once, and not at every change of a pod. */
 export function reportOnce(
-  notices: readonly Notice[],
+  events: readonly EventDraft[],
   before: Reported | undefined,
 ): Pick<Plan<Reported>, 'events' | 'memory'> {
-  const byKey = new Map(notices.map((one) => [`${one.about?.metadata.uid} ${one.message}`, one]))
+  const byKey = new Map(events.map((one) => [`${one.about?.metadata.uid} ${one.message}`, one]))
   return {
-    events: [...byKey].filter(([key]) => before?.has(key) !== true).map(([, notice]) => notice),
+    events: [...byKey].filter(([key]) => before?.has(key) !== true).map(([, event]) => event),
     memory: byKey.size > 0 ? new Set(byKey.keys()) : undefined,
   }
 }
 
 /** Tells the users of a cluster without real nodes why their address does not answer. */
-export function simulationNotices(view: View, objects: readonly KubeObject[]): readonly Notice[] {
+export function simulationEvents(
+  view: View,
+  objects: readonly KubeObject[],
+): readonly EventDraft[] {
   if (!areAllSimulated(view.list(Node))) return []
-  const notice = normal('Simulated', 'the nodes are simulated, so the proxy answers no request')
-  return objects.map((about) => ({ ...notice, about }))
+  const event = normal('Simulated', 'the nodes are simulated, so the proxy answers no request')
+  return objects.map((about) => ({ ...event, about }))
 }
