@@ -1,10 +1,9 @@
 /**
- * The commands of ctl, which also work without `ctl` in front, grouped as `keelson --help` lists
+ * The commands of ctl, which also work without `ctl` in front, grouped as `keelson help all` lists
  * them. They are repeated here so that dispatching a command does not load all of ctl.
  */
 export const CTL_COMMANDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'Operate a cluster:': {
-    status: 'show the status of every member',
+  'Operate the store:': {
     top: 'show members, rates and latencies live',
     snapshot: 'save, inspect or restore a snapshot file',
     migrate: 'copy all data from or to a running etcd',
@@ -30,7 +29,7 @@ export const CTL_COMMANDS: Readonly<Record<string, Readonly<Record<string, strin
     elect: 'join or observe a leader election',
     shell: 'run commands interactively',
   },
-  'Control access:': {
+  'Control access to keys:': {
     auth: 'enable or disable authentication',
     user: 'manage users',
     role: 'manage roles and their permissions',

@@ -1,5 +1,9 @@
 import { Command, Help, Option } from 'commander'
 import { agentCommand } from './commands/agent.ts'
+import { backupCommand } from './commands/backups/backup.ts'
+import { restoreCommand } from './commands/backups/restore.ts'
+import { kubectlCommand } from './commands/kubectl.ts'
+import { statusCommand } from './commands/status.ts'
 import { clusterCommand } from './commands/cluster.ts'
 import { consoleCommand } from './commands/console.ts'
 import { debugCommand } from './commands/debug.ts'
@@ -18,10 +22,10 @@ import { objectCommand } from './commands/object.ts'
 import { planCommand } from './commands/plan.ts'
 import { historyCommand, rewindCommand } from './commands/rewind.ts'
 import { whyCommand } from './commands/why.ts'
-import { recoverCommand } from './commands/recover.ts'
+import { recoverCommand } from './commands/backups/recover.ts'
 import { certificateCommand } from './commands/certificate.ts'
 import { machineCommand } from './commands/machine.ts'
-import { volumeCommand } from './commands/volume.ts'
+import { volumeCommand } from './commands/backups/volume.ts'
 import { resetCommand } from './commands/reset.ts'
 import { runWithClusterCommand } from './commands/run.ts'
 import { settingsCommand } from './commands/settings.ts'
@@ -36,63 +40,95 @@ export function runProgram(args: readonly string[]): Promise<number> {
 
 /** Builds the parser of all commands except ctl's, which only appear in its help. */
 export function buildProgram(): Command {
-  const program = rootCommand()
+  const program: Command = rootCommand()
     .description('A drop-in etcd v3 with a Kubernetes API on top.')
-    .configureHelp({ showGlobalOptions: true, visibleCommands })
+    .configureHelp({ showGlobalOptions: true, visibleCommands, subcommandTerm })
     .addOption(
       new Option('-w, --output <form>', 'output format').choices(OUTPUT_FORMS).default('simple'),
     )
+    .addOption(new Option('-o <form>', 'the same as --output').choices(OUTPUT_FORMS))
+    .on('option:o', (form: string) => program.setOptionValue('output', form))
     .option('-V, --version', 'print the versions and exit')
-  program
-    .command('server', "run one member, with etcd's flags")
-    .command('sim', 'test simulated clusters under seeded faults')
-    .command('chaos', 'test a cluster of real processes under faults')
-    .command('ctl', "etcdctl's commands, listed below; ctl is optional")
     .addHelpText('after', '\nExit status: 0 success, 1 failure, 2 usage error.')
-  return withCommands(program, commands())
+  const commands = Object.entries(commandsByTask()).flatMap(([heading, group]) => {
+    return group.map((command) => command.helpGroup(heading))
+  })
+  return withCommands(program, commands)
 }
 
-function commands(): readonly Command[] {
-  return [
-    upCommand(),
-    downCommand(),
-    clusterCommand(),
-    runWithClusterCommand(),
-    envtestCommand(),
-    consoleCommand(),
-    planCommand(),
-    whyCommand(),
-    historyCommand(),
-    rewindCommand(),
-    doctorCommand(),
-    initCommand(),
-    tokenCommand(),
-    joinCommand(),
-    machineCommand(),
-    settingsCommand(),
-    volumeCommand(),
-    certificateCommand(),
-    upgradeCommand(),
-    resetCommand(),
-    agentCommand(),
-    imageCommand(),
-    federationCommand(),
-    kubeconfigCommand(),
-    recoverCommand(),
-    gatewayCommand(),
-    objectCommand(),
-    debugCommand(),
-  ]
+/** In the order of their use. `overview.ts` has the ones that a newcomer needs. */
+function commandsByTask(): Readonly<Record<string, readonly Command[]>> {
+  return {
+    'Try it on this computer:': [upCommand(), kubectlCommand(), clusterCommand(), downCommand()],
+    'Run it on your machines:': [
+      doctorCommand(),
+      initCommand(),
+      tokenCommand(),
+      joinCommand(),
+      machineCommand(),
+      upgradeCommand(),
+      resetCommand(),
+    ],
+    'Day to day:': [
+      statusCommand(),
+      consoleCommand(),
+      planCommand(),
+      whyCommand(),
+      settingsCommand(),
+      imageCommand(),
+      kubeconfigCommand(),
+      certificateCommand(),
+      federationCommand(),
+    ],
+    'Keep your data:': [
+      backupCommand(),
+      restoreCommand(),
+      historyCommand(),
+      rewindCommand(),
+      volumeCommand(),
+      recoverCommand(),
+    ],
+    'Run single parts:': [
+      withOwnParser('server', "run one member, with etcd's flags"),
+      agentCommand(),
+      objectCommand(),
+      gatewayCommand(),
+      withOwnParser('ctl', "etcdctl's commands, listed below; ctl is optional"),
+    ],
+    'Test and debug:': [
+      runWithClusterCommand(),
+      envtestCommand(),
+      withOwnParser('sim', 'test simulated clusters under seeded faults'),
+      withOwnParser('chaos', 'test a cluster of real processes under faults'),
+      debugCommand(),
+    ],
+  }
+}
+
+/** `run.ts` starts such a command if it is the first word. */
+function withOwnParser(name: string, description: string): Command {
+  const command: Command = new Command(name).description(description)
+  return command
+    .allowUnknownOption()
+    .allowExcessArguments()
+    .action(() => command.error(`the flags of ${name} come after its name`))
+}
+
+/** An alias is a former name, which the help leaves out. */
+function subcommandTerm(command: Command): string {
+  return new Help()
+    .subcommandTerm(command)
+    .replace(/^([\w-]+)\|\S+/, '$1')
+    .replace(' [options]', '')
 }
 
 /** Commander lists these in the help, and picks its suggestion for a typo from them. */
 function visibleCommands(command: Command): Command[] {
-  const own = new Help().visibleCommands(command)
-  if (command.parent !== null) return own
+  if (command.parent !== null) return new Help().visibleCommands(command)
   const ofCtl = Object.entries(CTL_COMMANDS).flatMap(([heading, group]) =>
     Object.entries(group).map(([name, summary]) =>
       new Command(name).summary(summary).helpGroup(heading),
     ),
   )
-  return [...own, ...ofCtl]
+  return [...command.commands, ...ofCtl]
 }

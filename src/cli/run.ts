@@ -1,13 +1,17 @@
 import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
 import { BACKUP_JOB_COMMAND } from '../run/backups/jobs.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
+import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
 import { SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
 
-const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
+const ETCDCTL = new Set([
+  'status',
+  ...Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)),
+])
 const EXIT_USAGE = 2
 
 /** The commands of the child processes, which take their orders from a parent. */
@@ -39,6 +43,14 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
     if (error.code === 'EPIPE' || error.code === 'EIO') process.exit()
     throw error
   })
+  if (given.length === 0) {
+    process.stderr.write(OVERVIEW)
+    return EXIT_USAGE
+  }
+  if (['help', '--help', '-h'].includes(given.join(' '))) {
+    process.stdout.write(OVERVIEW)
+    return 0
+  }
   const args = normalize(given)
   const [first = ''] = args
   if (first === 'server') {
@@ -55,13 +67,14 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
     return (await import('./commands/envtest.ts')).runKubeApiserver(args.slice(1))
   }
   if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
+  if (first === 'kubectl') return (await import('./commands/kubectl.ts')).runKubectlCommand(args)
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])
   }
   if (first === 'version' && args.length === 1) {
     return (await import('./commands/version.ts')).runVersion()
   }
-  if (first === 'ctl' || isForCtl(args)) {
+  if (first === 'ctl' || (await isForCtl(args))) {
     return (await import('./commands/ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
   }
   if (first === 'agent') return (await import('./commands/agent.ts')).runAgentCommand(args)
@@ -76,13 +89,17 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
 }
 
 /** Whether `args` are a ctl command, whose flags may come first: `--endpoints=URL get KEY`. */
-function isForCtl(args: readonly string[]): boolean {
-  const [first = ''] = args
+async function isForCtl(args: readonly string[]): Promise<boolean> {
+  const [first = '', ...rest] = afterOutputFlag(args)
+  if (first === 'status') return !(await (await import('./status-route.ts')).asksForHealth(args))
   if (ETCDCTL.has(first)) return true
-  // Keelson's own commands also have -w, so the word after its value decides.
-  if (first.startsWith('-w')) return isForCtl(args.slice(first === '-w' ? 2 : 1))
-  const isOwn = first === '--help' || first.startsWith('--output')
-  return first.startsWith('--') && !isOwn && args.some((arg) => ETCDCTL.has(arg))
+  return first.startsWith('--') && first !== '--help' && rest.some((arg) => ETCDCTL.has(arg))
+}
+
+/** All commands have that flag, so the word after it decides. */
+function afterOutputFlag(args: readonly string[]): readonly string[] {
+  const [, flag, value] = /^(-w|-o|--output)(.*)/.exec(args[0] ?? '') ?? []
+  return flag === undefined ? args : afterOutputFlag(args.slice(value === '' ? 2 : 1))
 }
 
 /** Rewrites alternative spellings of a command. */
@@ -90,6 +107,7 @@ function normalize(given: readonly string[]): readonly string[] {
   const [first, second] = given
   // With keelson installed as `etcd`, `etcd gateway` arrives as `server gateway`.
   if (first === 'server' && second === 'gateway') return given.slice(1)
+  if (first === 'help' && second === 'all') return ['--help']
   // `help X` becomes `X --help`, because the commands use different parsers.
   return first === 'help' && second !== undefined ? [...given.slice(1), '--help'] : given
 }

@@ -5,6 +5,7 @@
  * - member/, control-plane/, agent/, console/, backups/: one process each.
  * - up/: a cluster on this machine, on local-cluster/. machine/: `init` and `join`.
  * - doctor/: the checks of the host, for these and for `keelson doctor`.
+ * - own-cluster/: finds either on this host, for `keelson status`, `backup` and `kubectl`.
  * - federation/: joins clusters to a hub. log/: the servers' logs.
  *
  * It is imported file by file, so that a process loads only what it runs. It parses no command line

@@ -7,12 +7,12 @@
  * names of the files are the only record. Credentials never come from a flag or from the network.
  */
 export { lowerPriority } from '../lower-priority.ts'
-export { keysName, listBackups, originOf, type Backup, type Origin } from './catalog.ts'
+export { backupName, keysName, listBackups, originOf, type Backup, type Origin } from './catalog.ts'
 export { findFault } from './checksum.ts'
 export { chooseBackup, download, type ChosenBackup } from './choose-backup.ts'
 export { unpackKeys } from './keys-archive.ts'
 export { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'
-export { surveyBackups, takeBackup } from './own-backups.ts'
+export { addBackup, surveyBackups, takeBackup } from './own-backups.ts'
 export type { BackupOrder, GoodBackup, Survey } from './own-backups.ts'
 export { decryptKeys, readPassword } from './password.ts'
 export type { Environment, Place } from './place.ts'

@@ -24,14 +24,18 @@ export interface Survey {
 }
 
 /** What a new backup is, and what goes with it. */
-export interface BackupOrder {
+export interface NewBackup {
   readonly origin: Origin
-  /** How many backups stay; 0 for all. */
-  readonly keep: number
   /** The folder of the Kubernetes API's keys, if they are kept too. */
   readonly keysDir: string | undefined
   /** The file with the password that encrypts them. Without one they are plain. */
   readonly passwordFile?: string | undefined
+}
+
+/** A new backup, and which older ones stay. */
+export interface BackupOrder extends NewBackup {
+  /** How many backups stay; 0 for all. */
+  readonly keep: number
   /** Backups that do not count toward `keep`. */
   readonly damaged: readonly string[]
 }
@@ -58,16 +62,33 @@ export async function surveyBackups(
   return { newest: undefined, damaged, warnings }
 }
 
-/**
- * Writes a snapshot and reads it back. Only then it deletes the backups that have expired. A file
- * that is complete when the signal aborts stays, since the next leader may count on it already.
- */
+/** Adds a backup, and only then deletes those that have expired or were left unfinished. */
 export async function takeBackup(
   place: Place,
   order: BackupOrder,
   snapshot: Pieces,
   signal: AbortSignal,
 ): Promise<Survey> {
+  const newest = await addBackup(place, order, snapshot, signal)
+  const warnings: string[] = []
+  const warn = (what: string) => (error: unknown) => {
+    warnings.push(`cannot delete ${what}: ${errorText(error)}`)
+  }
+  await deleteExpired(place, order).catch(warn('old backups'))
+  await discardUnfinished(place, order.origin).catch(warn('unfinished backups'))
+  return { newest, damaged: [], warnings }
+}
+
+/**
+ * Writes a snapshot and reads it back. It touches no other file, so it may run beside a schedule. A
+ * file that is complete when the signal aborts stays, since the next leader may count on it.
+ */
+export async function addBackup(
+  place: Place,
+  order: NewBackup,
+  snapshot: Pieces,
+  signal: AbortSignal,
+): Promise<GoodBackup> {
   const name = backupName(order.origin)
   const keys = await keysOf(order)
   const sent = new Checksum()
@@ -82,13 +103,7 @@ export async function takeBackup(
     if (!mayCount) await removeAll(place, written).catch(() => undefined)
     throw error
   }
-  const warnings: string[] = []
-  const warn = (what: string) => (error: unknown) => {
-    warnings.push(`cannot delete ${what}: ${errorText(error)}`)
-  }
-  await deleteExpired(place, order).catch(warn('old backups'))
-  await discardUnfinished(place, order.origin).catch(warn('unfinished backups'))
-  return { newest: { name, time: order.origin.time, bytes: sent.bytes }, damaged: [], warnings }
+  return { name, time: order.origin.time, bytes: sent.bytes }
 }
 
 /** Throws before its end if the snapshot is incomplete, so that the file never gets its name. */
@@ -100,7 +115,7 @@ async function* checked(snapshot: Pieces, sent: Checksum): AsyncGenerator<Uint8A
   if (sent.sum === undefined) throw new BackupError('damaged', 'the snapshot broke off')
 }
 
-async function keysOf({ keysDir, passwordFile }: BackupOrder): Promise<Buffer | undefined> {
+async function keysOf({ keysDir, passwordFile }: NewBackup): Promise<Buffer | undefined> {
   const keys = keysDir === undefined ? undefined : await packKeys(keysDir)
   return keys && passwordFile ? encrypt(keys, await readPassword(passwordFile)) : keys
 }

@@ -11,7 +11,7 @@ export function completeOwn(words: readonly string[]): readonly string[] | undef
   const before = words.slice(0, -1)
   let command = buildProgram()
   for (const word of before) {
-    const child = command.commands.find((each) => each.name() === word)
+    const child = command.commands.find((each) => [each.name(), each.alias()].includes(word))
     if (child?.name() === 'ctl' || (child === undefined && command.parent === null))
       return undefined
     command = child ?? command
@@ -21,7 +21,9 @@ export function completeOwn(words: readonly string[]): readonly string[] | undef
 }
 
 function commandsOf({ commands }: Command): readonly string[] {
-  return commands.map((command) => `${command.name()}\t${command.description()}`)
+  return commands.map(
+    (command) => `${command.name()}\t${command.summary() || command.description()}`,
+  )
 }
 
 function flagsOf(command: Command): readonly string[] {

@@ -38,7 +38,8 @@ function joinCommand(): Command {
 }
 
 function leaveCommand(): Command {
-  return subcommand('leave', "remove a cluster from the hub, and the hub's copies from it")
+  return subcommand('remove', "remove a cluster from the hub, and the hub's copies from it")
+    .alias('leave')
     .argument('<name>', "the hub's name for the cluster", clusterName)
     .option('--keep-copies', 'leave the copies running; this also works for a lost cluster')
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)

@@ -30,19 +30,22 @@ export function initCommand(): Command {
   const command = new Command('init').description(
     'run the first machine of a cluster: a member, an API server and a node',
   )
-  return withSettings(command, INIT_SETTINGS, async (line) => {
-    const given = await withConfig(line, line.given)
-    const stray = Object.keys(given).find((name) => !(name in INIT_SETTINGS))
-    if (stray !== undefined) {
-      const advice = 'on a machine that has joined, run keelson join'
-      const file = line.config ?? CONFIG_FILE
-      throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
-    }
-    const { prepareInit } = await import('../../run/machine/init.ts')
-    await launch('init', line, (typed) =>
-      prepareInit({ ...readSettings(INIT_SETTINGS, given), typed }),
-    )
-  })
+  return withSettings(command, INIT_SETTINGS, init)
+}
+
+/** Runs or installs the first machine, with the flags of a command line. */
+export async function init(line: MachineSettings): Promise<void> {
+  const given = await withConfig(line, line.given)
+  const stray = Object.keys(given).find((name) => !(name in INIT_SETTINGS))
+  if (stray !== undefined) {
+    const advice = 'on a machine that has joined, run keelson join'
+    const file = line.config ?? CONFIG_FILE
+    throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
+  }
+  const { prepareInit } = await import('../../run/machine/init.ts')
+  await launch('init', line, (typed) =>
+    prepareInit({ ...readSettings(INIT_SETTINGS, given), typed }),
+  )
 }
 
 /** `keelson join`: makes this machine a node of a cluster, and perhaps a member. */

@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText } from '../../base/index.ts'
+import { runInForeground } from '../../run/foreground.ts'
 import { NODES_MAX } from '../../run/settings/up.ts'
 import type { ClusterOptions } from '../../testing/index.ts'
 import { between, directory } from '../flags/read-argument.ts'
@@ -35,8 +36,12 @@ export function runWithClusterCommand(): Command {
     .option('--verbose', "print the cluster's warnings and errors")
     .action(async (command: string, args: readonly string[], options: ClusterOptions) => {
       if (command === '') throw new InvalidArgumentError('the command is empty')
-      const { runWithCluster } = await import('../../run/with-cluster.ts')
-      process.exitCode = await runWithCluster(command, args, options)
+      const cluster = await (await import('../../testing/index.ts')).startCluster(options)
+      try {
+        process.exitCode = await runInForeground('keelson run', command, args, { ...cluster.env })
+      } finally {
+        await cluster.stop()
+      }
     })
 }
 

@@ -11,9 +11,10 @@ const code = () => import('../../run/machine/settings/command.ts')
 
 /** `keelson settings`: what all machines of a cluster follow. */
 export function settingsCommand(): Command {
-  const list = subcommand('list', 'list the settings, and the machines that do not follow them')
-    .alias('ls')
-    .action((_: object, command: Command) => listSettings(command.optsWithGlobals()))
+  const list = subcommand(
+    'list',
+    'list the settings, and the machines that do not follow them',
+  ).action((_: object, command: Command) => listSettings(command.optsWithGlobals()))
   const set = subcommand('set', 'change settings on all machines; pods keep running')
     .argument('<name=value...>', 'such as backup-to=s3://backups/prod')
     .action((words: string[], _: object, command: Command) => {

@@ -16,13 +16,14 @@ export function tokenCommand(): Command {
   const list = subcommand('list', 'list the valid tokens, without their secrets').action(
     (_: object, command: Command) => listTokens(command.optsWithGlobals()),
   )
-  const remove = subcommand('delete', 'delete tokens; the machines that have joined stay')
+  const remove = subcommand('remove', 'remove tokens; the machines that have joined stay')
+    .alias('delete')
     .argument('<id...>', 'a token, or its first six characters')
     .action(async (ids: readonly string[], _: object, command: Command) => {
       await deleteTokens(ids, command.optsWithGlobals())
     })
   return new Command('token')
-    .description('create, list and delete the tokens with which machines join')
+    .description('create, list and remove the tokens with which machines join')
     .addCommand(create)
     .addCommand(list)
     .addCommand(remove)

@@ -1,17 +1,22 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
-import { UP_SETTINGS } from '../../run/settings/up.ts'
+import { UP_SETTINGS, type UpSettings } from '../../run/settings/up.ts'
 import { withSettings } from '../flags/setting-options.ts'
+import type { Output } from '../printer.ts'
 
 /** `keelson up`: runs a cluster on this machine, in the foreground, until a signal stops it. */
 export function upCommand(): Command {
   const command = new Command('up').description(
     'start a cluster on this machine and show its status',
   )
-  return withSettings(command, UP_SETTINGS, async (settings) => {
-    // Imported late, because every command loads this file.
-    const { runUp } = await import('../../run/up/run-up.ts')
-    const { UpScreen } = await import('../up-screen.ts')
-    process.exitCode = await runUp(settings, new UpScreen(resolve(settings.dataDir), settings.json))
-  })
+  return withSettings(command, UP_SETTINGS, (settings) => up(settings, command.optsWithGlobals()))
+}
+
+/** `--output json` prints what `--json` prints, but keeps the usual ports. */
+export async function up(settings: UpSettings, { output }: Output): Promise<void> {
+  // Imported late, because every command loads this file.
+  const { runUp } = await import('../../run/up/run-up.ts')
+  const { UpScreen } = await import('../up-screen.ts')
+  const screen = new UpScreen(resolve(settings.dataDir), settings.json || output === 'json')
+  process.exitCode = await runUp(settings, screen)
 }

@@ -1,7 +1,10 @@
-import { InvalidArgumentError, Option, type Command } from 'commander'
+import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { InvalidArgumentError, type Command } from 'commander'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import type { Transport } from '../../kube/client/transport.ts'
-import { OUTPUT_FORMS } from '../printer.ts'
+import { findOwnCluster } from '../../run/own-cluster/index.ts'
 
 /** kubectl's flags that choose a cluster and a namespace. */
 export interface ClusterFlags {
@@ -23,11 +26,9 @@ const UNREACHABLE = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENO
 /** Adds the {@link ClusterFlags}. */
 export function withCluster(command: Command): Command {
   return command
-    .option('--kubeconfig <file>', 'kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
+    .option('--kubeconfig <file>', "kubeconfig file (default: kubectl's, or else this host's)")
     .option('--context <name>', 'its context (default: the current context)')
     .option('-n, --namespace <name>', "the namespace (default: the context's)", namespaceName)
-    .addOption(new Option('-o <form>', 'the same as --output').choices(OUTPUT_FORMS))
-    .on('option:o', (form: string) => command.parent?.setOptionValue('output', form))
 }
 
 /** Loads the kubeconfig. It sends no request. */
@@ -38,7 +39,8 @@ export async function connect(flags: ClusterFlags): Promise<Connection> {
   const { ApiClient } = await import('../../kube/client/api-client.ts')
   const { KubeClient } = await import('../../kube/client/kube-client.ts')
   const { realClock } = await import('../../os/index.ts')
-  const options = { file: flags.kubeconfig, context: flags.context, env: process.env }
+  const file = flags.kubeconfig ?? (await ownUnlessKubectlHasOne())
+  const options = { file, context: flags.context, env: process.env }
   const access = await loadKubeconfig(options)
   const direct = httpTransport(access)
   const transport: Transport = (request) =>
@@ -50,6 +52,11 @@ export async function connect(flags: ClusterFlags): Promise<Connection> {
     })
   const client = new KubeClient(new ApiClient({ transport, clock: realClock, name: 'keelson' }))
   return { transport, client, namespace: flags.namespace ?? (await contextNamespace(options)) }
+}
+
+async function ownUnlessKubectlHasOne(): Promise<string | undefined> {
+  if (process.env['KUBECONFIG'] || existsSync(join(homedir(), '.kube', 'config'))) return undefined
+  return (await findOwnCluster())?.kubeconfig
 }
 
 function namespaceName(text: string): string {

@@ -10,3 +10,9 @@ export function withMachineDir(command: Command): Command {
       command.setOptionValue('dataDir', command.getOptionValue('dataDir') ?? (await installedDir()))
     })
 }
+
+/** Adds `--data-dir` to a command that serves both `up` and machines. */
+export function withClusterDir(command: Command): Command {
+  const help = "directory of up, init or join (default: ./data, or the machine's)"
+  return command.option('--data-dir <dir>', help, directory)
+}

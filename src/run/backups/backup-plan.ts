@@ -56,11 +56,12 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
  * with a message for the user. It asks no S3 server.
  */
 export async function checkAccess(
-  { location, passwordFile }: BackupPlan,
+  { location, passwordFile }: Pick<BackupPlan, 'location' | 'passwordFile'>,
   env: Environment = process.env,
+  flagNames = { to: 'backup-to', passwordFile: 'backup-password-file' },
 ): Promise<void> {
-  if (passwordFile) await checking('backup-password-file', () => readPassword(passwordFile))
-  await checking('backup-to', async () => {
+  if (passwordFile) await checking(flagNames.passwordFile, () => readPassword(passwordFile))
+  await checking(flagNames.to, async () => {
     openPlace(location, env)
     if (isS3Url(location.url)) return void (await readCredentials(env))
     await makeFolder(location.url)
@@ -68,7 +69,7 @@ export async function checkAccess(
   })
 }
 
-function checking<T>(name: keyof typeof BACKUP_SETTINGS, check: () => Promise<T>): Promise<T> {
+function checking<T>(name: string, check: () => Promise<T>): Promise<T> {
   return check().catch((cause: unknown) => {
     throw new Error(`--${name}: ${errorText(cause)}`, { cause })
   })

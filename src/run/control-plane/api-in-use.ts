@@ -9,6 +9,11 @@ import { realClock } from '../../os/index.ts'
 const OWN_LEASE = '/registry/leases/kube-system/keelson-controllers'
 const RETRY_MS = 500
 
+/** Whether Keelson's Kubernetes API has been used on the store. */
+export async function isApiUsed(store: Client): Promise<boolean> {
+  return (await store.get(OWN_LEASE)) !== undefined
+}
+
 /**
  * Resolves with true once Keelson's Kubernetes API has been used on the store. Resolves with false
  * when the signal aborts, or if the store's authentication refuses the client.

@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { kubeconfigText } from '../../kube/control-plane/kubeconfig-text.ts'
 import { nodeKubeconfig, type NodeKubeconfig } from '../../kube/control-plane/node-kubeconfig.ts'
 import type { Subject } from '../../kube/pki/index.ts'
+import { UP_FILES } from '../machine/installed-dir.ts'
 import { MEMBER_FILES } from '../machine/machine.ts'
 import { noteIssuedUser } from './issued-users.ts'
-
-const UP_FILES = { kubeconfig: 'kubeconfig', keys: 'object-keys' }
 
 /** The directory of `keelson up` or `init`, and what replaces its keys and its server. */
 interface Issuer {

@@ -69,7 +69,7 @@ function checkIsNew(name: string, id: string, clusters: readonly MemberCluster[]
     if (spec.id === id && !hasName) throw new Error(`this cluster has joined as ${metadata.name}`)
     if (hasName && isDeleting(cluster)) throw new Error(`the cluster ${name} is still leaving`)
     if (hasName && (spec.id ?? id) !== id) {
-      const advice = `choose another name, or run keelson federation leave ${name}`
+      const advice = `choose another name, or run keelson federation remove ${name}`
       throw new Error(`another cluster has joined as ${name}; ${advice}`)
     }
   }

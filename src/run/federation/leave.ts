@@ -6,13 +6,13 @@ import { ClusterRole } from '../../kube/api/generated/rbac.ts'
 import { accountName } from './account.ts'
 import { clientOf, clusterId, openHub, TIMEOUT_MS, waitFor, type HubFlags } from './hub.ts'
 
-/** The flags of `keelson federation leave`. */
+/** The flags of `keelson federation remove`. */
 export interface LeaveFlags extends HubFlags {
   readonly keepCopies?: boolean
   readonly timeout?: number
 }
 
-/** `keelson federation leave`. */
+/** `keelson federation remove`. */
 export async function leaveHub(name: string, flags: LeaveFlags) {
   const { keepCopies = false, timeout = TIMEOUT_MS } = flags
   const { client, clusters } = await openHub(flags)

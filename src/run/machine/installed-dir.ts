@@ -6,6 +6,9 @@ import { configOf, UNIT_FILE } from './life/unit.ts'
 /** The default data directory of `keelson up`. */
 export const UP_DIR = 'data'
 
+/** Where that directory has the administrator's kubeconfig and the API's keys. */
+export const UP_FILES = { kubeconfig: 'kubeconfig', keys: 'object-keys' } as const
+
 /** For a command that serves both: the directory of `up`, unless only a machine's exists. */
 export async function upOrInstalledDir(): Promise<string> {
   if (existsSync(UP_DIR)) return UP_DIR

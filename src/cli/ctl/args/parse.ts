@@ -135,7 +135,9 @@ export function findFlag(
   letter = '',
 ): readonly [string, Flag] | undefined {
   const known = path.toReversed().flatMap(({ flags }) => Object.entries(flags))
+  // `--output json` and `-o json` work on all of Keelson's commands.
+  const meant = long === 'output' || letter === 'o' ? 'write-out' : long
   return known.find(([name, { short }]) => {
-    return long === undefined ? short === letter : flagName(name) === long
+    return meant === undefined ? short === letter : flagName(name) === meant
   })
 }

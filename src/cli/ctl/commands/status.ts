@@ -68,7 +68,8 @@ function simpleLine(row: readonly Line[]): Line {
   return lineOf(...cells.flatMap((cell, at) => (at === 0 ? [cell] : [', ', cell])))
 }
 
-function reportJson({ endpoint, status, error }: EndpointReport): GoObject {
+/** One endpoint in the JSON of `status`. */
+export function reportJson({ endpoint, status, error }: EndpointReport): GoObject {
   if (status === undefined) return { endpoint, error }
   const { memberId, clusterId, leader } = status
   const ids = { memberId, clusterId, leader }

@@ -15,7 +15,7 @@ import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
 import { CONFIG_FILE } from '../machine.ts'
 import type { Prepared } from '../prepare.ts'
-import { serviceVariables } from './service-environment.ts'
+import { adoptKeys, serviceVariables } from './service-environment.ts'
 import { isOwnUnit, pathOf, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
@@ -90,7 +90,8 @@ function assertInstallable(): void {
 }
 
 async function writeService(order: InstallOrder, config: string): Promise<Prepared> {
-  await adoptServiceKeys()
+  // A restore runs in this process.
+  adoptKeys(await serviceVariables())
   const prepared = await order.prepare()
   await prepared.unlock()
   // A machine that has joined needs neither secret again.
@@ -104,14 +105,6 @@ async function writeService(order: InstallOrder, config: string): Promise<Prepar
   await systemctl('daemon-reload')
   order.tell(`wrote ${config} and ${UNIT_FILE}`)
   return prepared
-}
-
-/** A restore runs in this process. It may read another bucket, so exported variables go first. */
-async function adoptServiceKeys(): Promise<void> {
-  if (Object.keys(process.env).some((name) => /^AWS_(ACCESS_KEY_ID|PROFILE)$/.test(name))) return
-  for (const [name, value] of Object.entries(await serviceVariables())) {
-    if (name.startsWith('AWS_')) process.env[name] ??= value
-  }
 }
 
 /** The service runs the programs that were checked, wherever this user's PATH has them. */

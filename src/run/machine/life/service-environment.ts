@@ -27,6 +27,14 @@ export async function serviceVariablesIfInstalled(): Promise<Variables | undefin
   return isOwnUnit(textOrEmpty(UNIT_FILE)) ? serviceVariables() : undefined
 }
 
+/** Gives this process the service's S3 keys. It may mean another bucket, so its own go first. */
+export function adoptKeys(ofService: Variables): void {
+  if (Object.keys(process.env).some((name) => /^AWS_(ACCESS_KEY_ID|PROFILE)$/.test(name))) return
+  for (const [name, value] of Object.entries(ofService)) {
+    if (name.startsWith('AWS_')) process.env[name] ??= value
+  }
+}
+
 /** Reads a file of variables as systemd does, which skips a line with `export`. */
 export function parseVariables(text: string): Variables {
   const pairs = [...text.matchAll(ASSIGNMENT)].map(([, name = '', value = '']) => {

@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { openPlace, takeBackup } from '../../../backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
-import { makeFolder, realClock, textOrEmpty } from '../../../os/index.ts'
+import { makeFolder, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
+import { bytesOf, originNow } from '../../backups/over-client.ts'
 import { readMachineConfig } from '../../settings/machine-config.ts'
 import { CONFIG_KEYS, JOIN_SETTINGS } from '../../settings/machine.ts'
 import { readSettings } from '../../settings/setting.ts'
@@ -60,20 +61,12 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
     const url = join(dir, FILES.upgrades)
     await makeFolder(url)
     tell(`saving the store and its keys in ${url}`)
-    const origin = {
-      clusterId: status.clusterId.toString(16).padStart(16, '0'),
-      time: Math.floor(realClock.wallTime() / 1000) * 1000,
-      revision: status.revision,
-    }
+    const origin = originNow(status)
     const order = { origin, keep: KEPT_BACKUPS, keysDir: join(dir, FILES.keys), damaged: [] }
     const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
     const { newest } = await takeBackup(place, order, bytesOf(store), new AbortController().signal)
     return newest ? place.locate(newest.name) : null
   })
-}
-
-async function* bytesOf(store: Client): AsyncGenerator<Uint8Array> {
-  for await (const { blob } of store.snapshot()) yield blob
 }
 
 async function assertOthersRun(store: Client, own: string): Promise<void> {

@@ -1,8 +1,8 @@
 import { Command } from 'commander'
-import { showId } from '../../base/index.ts'
-import type { Candidate, Finding, Unreadable } from '../../run/member/recover.ts'
-import { directory } from '../flags/read-argument.ts'
-import { show, write, type OutputForm, type View } from '../printer.ts'
+import { showId } from '../../../base/index.ts'
+import type { Candidate, Finding, Unreadable } from '../../../run/member/recover.ts'
+import { directory } from '../../flags/read-argument.ts'
+import { show, write, type OutputForm, type View } from '../../printer.ts'
 
 const REMOVED = ', removed from the cluster'
 
@@ -16,7 +16,7 @@ export function recoverCommand(): Command {
     )
     .option('--apply', 'perform the recovery; without it, only print the plan')
     .action(async (dirs: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
-      const { choose, look } = await import('../../run/member/recover.ts')
+      const { choose, look } = await import('../../../run/member/recover.ts')
       const found = await Promise.all(dirs.map((dir) => look(directory(dir))))
       const finding = choose(found)
       const { best, removed } = finding
@@ -46,7 +46,7 @@ function proposal({ survivor }: Candidate): readonly string[] {
 }
 
 async function recover({ dir, survivor }: Candidate): Promise<readonly string[]> {
-  const removed = await (await import('../../run/member/recover.ts')).continueAlone(dir)
+  const removed = await (await import('../../../run/member/recover.ts')).continueAlone(dir)
   if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED
   return [
     `done: it is the only member now, without ${removed.map(showId).join(', ')}`,

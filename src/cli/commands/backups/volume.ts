@@ -1,16 +1,16 @@
 import { Command, InvalidArgumentError } from 'commander'
-import { printable } from '../../base/index.ts'
-import type { Report } from '../../run/backups/volumes/cluster.ts'
-import type { VolumeFlags } from '../../run/backups/volumes/command.ts'
-import { S3_HELP } from '../../run/settings/backups.ts'
-import { withMachineDir } from '../flags/machine-dir.ts'
-import { show, type Output } from '../printer.ts'
+import { printable } from '../../../base/index.ts'
+import type { Report } from '../../../run/backups/volumes/cluster.ts'
+import type { VolumeFlags } from '../../../run/backups/volumes/command.ts'
+import { S3_HELP } from '../../../run/settings/backups.ts'
+import { withMachineDir } from '../../flags/machine-dir.ts'
+import { show, type Output } from '../../printer.ts'
 
 type Moves = ReadonlyMap<string, string>
 type Flags = VolumeFlags & Output & { readonly backup?: string; readonly move?: Moves }
 
 // Imported late, because every command loads this file.
-const load = () => import('../../run/backups/volumes/command.ts')
+const load = () => import('../../../run/backups/volumes/command.ts')
 
 /** `keelson volume`: the backups of local volumes. */
 export function volumeCommand(): Command {
@@ -24,17 +24,21 @@ export function volumeCommand(): Command {
     const rows = snapshots.map((one) => head.map((key) => printable(one[key])))
     await show({ json: { snapshots }, head, rows }, flags.output)
   })
-  const restore = subcommand('restore', 'bring back lost local volumes', async (place, flags) => {
+  return new Command('volume')
+    .description('back up and restore local volumes')
+    .addCommand(backup)
+    .addCommand(list)
+    .addCommand(restoreVolumesCommand('restore'))
+}
+
+/** `keelson restore volumes`, and `keelson volume restore`. */
+export function restoreVolumesCommand(name: string): Command {
+  return subcommand(name, 'bring back lost local volumes', async (place, flags) => {
     const choice = { backup: flags.backup, moves: flags.move ?? new Map() }
     await showReports(await (await load()).restore(place, flags, choice), flags)
   })
     .option('--backup <name>', 'the backup to restore (default: the newest complete one)')
     .option('--move <old=new>', 'put the volumes of a lost node on another; repeatable', readMove)
-  return new Command('volume')
-    .description('back up and restore local volumes')
-    .addCommand(backup)
-    .addCommand(list)
-    .addCommand(restore)
 }
 
 function subcommand(
@@ -61,6 +65,11 @@ async function showReports(volumes: readonly Report[], { output }: Output): Prom
   const head = ['volume', 'claim', 'node', 'outcome'] as const
   const rows = volumes.map((one) => head.map((key) => printable(one[key])))
   await show({ json: { volumes }, head, rows }, output)
+  assertNoneFailed(volumes)
+}
+
+/** Each failure has been told already, so the error only counts them. */
+export function assertNoneFailed(volumes: readonly Report[]): void {
   const failed = volumes.filter(({ outcome }) => outcome === 'failed').length
   if (failed > 0) throw new Error(`${failed} of ${volumes.length} volumes have failed`)
 }

@@ -1,0 +1,42 @@
+import { existsSync } from 'node:fs'
+import { Command } from 'commander'
+import { errorText } from '../../base/index.ts'
+import { findProgram } from '../../os/index.ts'
+import { runInForeground } from '../../run/foreground.ts'
+import { ownCluster } from '../../run/own-cluster/index.ts'
+import { withClusterDir } from '../flags/machine-dir.ts'
+import { rootCommand, runCommand, withCommands } from '../run-command.ts'
+
+/** Runs `keelson kubectl` on a parser of its own, which leaves kubectl's flags to kubectl. */
+export function runKubectlCommand(args: readonly string[]): Promise<number> {
+  const program = rootCommand().enablePositionalOptions()
+  const command = kubectlCommand().passThroughOptions().allowUnknownOption()
+  return runCommand(withCommands(program, [command]), args, errorText)
+}
+
+/** `keelson kubectl`: the host's kubectl, aimed at the host's cluster. */
+export function kubectlCommand(): Command {
+  return withClusterDir(new Command('kubectl'))
+    .summary("run kubectl with this cluster's kubeconfig")
+    .description(
+      "Run the kubectl on PATH as the administrator of this host's cluster. " +
+        "$KUBECONFIG and ~/.kube/config are not used; kubectl's --kubeconfig is.",
+    )
+    .argument('[args...]', "kubectl's arguments")
+    .action(async (args: readonly string[], { dataDir }: { readonly dataDir?: string }) => {
+      if (findProgram('kubectl') === undefined) {
+        throw new Error(
+          'kubectl is not on PATH; install it: https://kubernetes.io/docs/tasks/tools',
+        )
+      }
+      const KUBECONFIG = await ownKubeconfig(dataDir)
+      process.exitCode = await runInForeground('keelson kubectl', 'kubectl', args, { KUBECONFIG })
+    })
+}
+
+async function ownKubeconfig(dataDir: string | undefined): Promise<string> {
+  const { kind, dir, kubeconfig } = await ownCluster(dataDir)
+  if (existsSync(kubeconfig)) return kubeconfig
+  if (kind === 'node') throw new Error('this machine is only a node; run this on a member')
+  throw new Error(`the cluster in ${dir} has no Kubernetes API, or has never started`)
+}

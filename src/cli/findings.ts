@@ -1,0 +1,29 @@
+import { printable } from '../base/index.ts'
+import type { Finding } from '../run/doctor/index.ts'
+import { colors, show, write, type Output } from './printer.ts'
+
+const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }
+const LEVEL_WIDTH = 9
+const CHECK_WIDTH = 14
+
+/** Prints the findings of `doctor` or `status`, and sets the exit status. JSON gets all fields. */
+export async function showFindings<Report extends { readonly findings: readonly Finding[] }>(
+  report: Report,
+  { output, strict }: Output & { readonly strict?: boolean },
+): Promise<void> {
+  const { findings } = report
+  const ok = findings.every(({ level }) => level === 'ok' || (level === 'warning' && !strict))
+  if (!ok) process.exitCode = 1
+  if (output === 'simple') return write(findings.map(linesOf).join(''))
+  const head = ['level', 'check', 'finding', 'remedy']
+  const rows = findings.map(({ level, check, message, remedy = '' }) =>
+    [level, check, message, remedy].map(printable),
+  )
+  await show({ json: { ok, ...report }, head, rows }, output)
+}
+
+function linesOf({ level, check, message, remedy }: Finding): string {
+  const first = `${PAINTS[level](level.padEnd(LEVEL_WIDTH))}${check.padEnd(CHECK_WIDTH)}${printable(message)}\n`
+  if (remedy === undefined) return first
+  return `${first}${' '.repeat(LEVEL_WIDTH + CHECK_WIDTH)}${printable(remedy)}\n`
+}
