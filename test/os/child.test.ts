@@ -56,3 +56,10 @@ void t.test('a program that cannot start fails its calls', async (t) => {
   })
   await t.rejects(child.call('double', 1), /it has ended: .*ENOENT/)
 })
+
+void t.test('a child of a released parent ends, and does not leave it waiting', async (t) => {
+  const child = start(t, '')
+  child.process.send({ type: 'take', input: {} })
+  await child.ended
+  t.equal(child.process.exitCode, 1)
+})

@@ -6,6 +6,7 @@ import { defaultAddress } from '../agent/host.ts'
 import { FILES, readMemberRecord, readNodeRecord } from '../machine/machine-dir.ts'
 import { rangesOf } from '../machine/member-flags.ts'
 import { hostNetworks } from '../machine/ranges.ts'
+import { inForce, NO_SETTINGS, overruled } from '../machine/settings/values.ts'
 import { DOCTOR_SETTINGS, type DoctorSettings } from '../settings/doctor.ts'
 import { readMachineConfig } from '../settings/machine-config.ts'
 import { CONFIG_FILE } from '../machine/machine.ts'
@@ -86,7 +87,8 @@ async function checkForMachine(
 
 async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding[]> {
   const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
-  const flags = { ...given, ...node }
+  const texts = overruled(DOCTOR_SETTINGS, given.given, inForce(node?.settings ?? NO_SETTINGS))
+  const flags = { ...readSettings(DOCTOR_SETTINGS, texts), ...node }
   const ranges = member ? rangesOf(member.given) : { pods: flags.clusterCidr, services: '' }
   const hostRuntime = existsSync(join(dir, FILES.containerd)) ? undefined : flags.runtimeEndpoint
   const [host, networks, reach] = await Promise.all([

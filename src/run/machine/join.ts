@@ -93,15 +93,14 @@ async function joinAsMember(
   invitation: Invitation,
   flags: Order & { readonly certificateKey: string; readonly isEnrolled: boolean },
 ): Promise<Machine> {
-  const { dir, name, ip, settings } = opened
+  const { dir, name, ip } = opened
   const bundle = await fetchBundle(invitation, flags.certificateKey)
   const apiAddress = await apiAddressOf(opened, flags.apiAddress, bundle.apiAddress)
   const given = givenBy(bundle.serverFlags)
   const machine = await withMember(
-    // Each flag of a new member is a change.
-    { ...opened, settings: { ...settings, asked: {} } },
+    opened,
     { name, ip, given, apiAddress, peers: [], isLearner: true },
-    flags,
+    { ...flags, isJoining: true },
   )
   if (!flags.isEnrolled) await assertFree(rangesOf(machine.member.given))
   await claimNewMachine(machine)

@@ -1,7 +1,8 @@
 // The settings of `keelson server` with which a machine runs its member.
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
+import type { BackupSettings } from '../settings/backups.ts'
 import { historyGiven } from '../settings/history.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
@@ -84,6 +85,18 @@ export function memberSetup(
   const names = apiAddress === undefined ? {} : { 'tls-san': [`${apiAddress},${ip}`] }
   const all = joinGiven(DEFAULTS, defaults, backups, advertised, given, names, ...own)
   return readServerSetup(all, env)
+}
+
+/** The member's backup settings for a process that does not run in its directory. */
+export async function memberBackupSettings(
+  dir: string,
+  record: MemberRecord,
+  env?: NodeJS.ProcessEnv,
+): Promise<BackupSettings> {
+  const { flags } = await memberSetup(dir, record, {}, env)
+  const absolute = (path: string): string => (/^$|:\/\//.test(path) ? path : resolve(dir, path))
+  const backupPasswordFile = absolute(flags.backupPasswordFile)
+  return { ...flags, backupTo: absolute(flags.backupTo), backupPasswordFile }
 }
 
 /** The ranges of a member with these settings. Keelson 0.2 left the defaults out. */

@@ -16,7 +16,7 @@ import { apiAddressHolder } from './api-address.ts'
 import { adminKubeconfigOf, renewCredentials } from './certificates/member-credentials.ts'
 import { commandClient } from './discovery.ts'
 import { ensureOwnCertificate } from './joined-node.ts'
-import { FILES, writeMachine } from './machine-dir.ts'
+import { FILES, readCa, writeMachine } from './machine-dir.ts'
 import { urlOf, type Machine, type MemberRecord } from './machine.ts'
 import { memberSetup, rangesOf } from './member-flags.ts'
 import { promote, publishAddress } from './membership.ts'
@@ -79,25 +79,30 @@ async function announce(
 ): Promise<void> {
   const { dir } = machine.value
   const world = { log, signal: stopping }
+  // The member's own server, since the cluster's address may be with a member that is down.
+  const url = urlOf(record.ip, 'api')
   if (record.isLearner) {
-    await retried('the member cannot vote yet', world, () => promote(dir, record))
+    const anonymous = commandClient({ url, ca: await readCa(dir) })
+    await retried('the member cannot vote yet', world, () => promote(dir, record, anonymous))
     const voter = { ...machine.value, member: { ...record, isLearner: false } }
     await writeMachine(voter)
     log.info('the member votes from now on')
     machine.set(voter)
   }
   const file = join(dir, FILES.kubeconfig)
-  // The member's own server, since the cluster's address may be with a member that is down.
-  const client = async (): Promise<KubeClient> => {
-    const access = await loadKubeconfig({ file, env: {} })
-    return commandClient({ ...access, url: urlOf(record.ip, 'api') })
+  const connect = async (): Promise<KubeClient> => {
+    return commandClient({ ...(await loadKubeconfig({ file, env: {} })), url })
   }
+  const client = await connect()
   const ranges = ({ member = record }: Machine): Ranges => rangesOf(member.given)
   await Promise.all([
     retried("cannot check the member's address", world, () => publishAddress(dir, record, log)),
-    retried("cannot set the node's role", world, async () => publishRole(await client(), record)),
+    retried("cannot set the node's role", world, () => publishRole(client, record)),
     machine.follow(ranges, stopping, (now, signal) => {
-      const publish = async (): Promise<void> => publishRanges(await client(), ranges(now))
+      // The kubeconfig may have been renewed since the start.
+      let current: KubeClient | undefined
+      const publish = async (): Promise<void> =>
+        publishRanges((current ??= await connect()), ranges(now))
       return retried('cannot publish the ranges', { log, signal }, publish).catch(() => undefined)
     }),
   ])

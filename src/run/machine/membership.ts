@@ -3,10 +3,10 @@ import { errorText, hostOfUrl, sleep, type Log } from '../../base/index.ts'
 import { connect, UNHEALTHY, type Client, type MemberInfo } from '../../client/index.ts'
 import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
-import { commandClient } from './discovery.ts'
 import { urlOf, type Machine, type MemberRecord } from './machine.ts'
-import { FILES, readCa } from './machine-dir.ts'
+import { FILES } from './machine-dir.ts'
 
 /** The leader refuses changes until its peers have been connected for five seconds. */
 const HEALTHY_WAIT_MS = 30_000
@@ -101,9 +101,12 @@ async function addOnce(store: Client, { name, ip }: Place): Promise<MemberRecord
 }
 
 /** Gives a learner its vote. Rejects until its API server answers and it is up to date. */
-export async function promote(dir: string, record: MemberRecord): Promise<void> {
+export async function promote(
+  dir: string,
+  record: MemberRecord,
+  { api }: KubeClient,
+): Promise<void> {
   const { ip, peers } = record
-  const { api } = commandClient({ url: urlOf(ip, 'api'), ca: await readCa(dir) })
   // Any answer will do, because a learner's API server cannot read the store yet.
   await api.call('GET', '/version').catch((error: unknown) => {
     if (!(error instanceof ApiRefusal)) throw error

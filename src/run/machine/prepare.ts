@@ -14,9 +14,9 @@ import { FILES, writeMachine } from './machine-dir.ts'
 import { urlOf, type Machine, type MemberMachine, type MemberRecord } from './machine.ts'
 import { checkMemberHere, memberGivenOf, rangesOf } from './member-flags.ts'
 import { openMachine, type OpenMachine } from './open-machine.ts'
-import { assertFree, RANGE_FLAGS, widens } from './ranges.ts'
+import { assertFree, RANGE_FLAGS, unfitRanges } from './ranges.ts'
 import { withSettings } from './settings/apply.ts'
-import { inForce, valuesIn, withAsked } from './settings/values.ts'
+import { inForce, valuesIn, withAsked, withJoining, withOwnBackups } from './settings/values.ts'
 
 /** A machine that belongs to a cluster, and can start. */
 export interface Prepared extends OpenMachine {
@@ -42,6 +42,7 @@ export async function prepare(
       ? resumeMember(opened, opened.member, flags)
       : enrol(opened))
     warnOfOverruled(machine)
+    warnOfDropped(opened, machine)
     if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags)
     await writeMachine(machine)
     await rm(join(machine.dir, FILES.restoring), { recursive: true, force: true })
@@ -53,24 +54,27 @@ export async function prepare(
   }
 }
 
-/** The machine as this member, with the flags of this start. Running pods keep their range. */
+/** The machine as this member, with the flags of this start. Its ranges can only widen. */
 export async function withMember(
   machine: Machine,
   member: MemberRecord,
-  flags: Order,
+  flags: Order & { readonly isJoining?: boolean },
 ): Promise<MemberMachine> {
   const earlier = withSettings({ ...machine, member }, machine.settings)
   const before = rangesOf(earlier.member.given)
   const given = { ...(await memberGivenOf(flags)) }
-  if (!widens(rangesOf({ ...earlier.member.given, ...given }).pods, before.pods)) {
-    console.error(`the cluster keeps its --${RANGE_FLAGS.pods} ${before.pods}`)
-    delete given[RANGE_FLAGS.pods]
+  for (const kind of unfitRanges(rangesOf({ ...earlier.member.given, ...given }), before)) {
+    console.error(`the cluster keeps its --${RANGE_FLAGS[kind]} ${before[kind]}`)
+    delete given[RANGE_FLAGS[kind]]
   }
-  const { [RANGE_FLAGS.pods]: _, ...ofNode } = flags.given
+  const { [RANGE_FLAGS.pods]: _, [RANGE_FLAGS.services]: __, ...ofNode } = flags.given
   const asked = valuesIn(CLUSTER_SETTINGS, { ...ofNode, ...given })
+  const known = flags.isJoining
+    ? withJoining(machine.settings, asked)
+    : withAsked(machine.settings, asked, flags.typed ?? [])
   const changed = withSettings(
     { ...earlier, member: { ...member, given: { ...earlier.member.given, ...given } } },
-    withAsked(machine.settings, asked, flags.typed ?? []),
+    withOwnBackups(known, valuesIn(CLUSTER_SETTINGS, earlier.member.given)),
   )
   const after = rangesOf(changed.member.given)
   if (!isDeepStrictEqual(after, before)) await assertFree(after)
@@ -138,5 +142,14 @@ function warnOfOverruled({ flags, settings }: Machine): void {
     if (text === undefined || text === own) continue
     const used = text === null ? 'the default' : JSON.stringify(text)
     console.error(`--${name} is a setting of the cluster, which has ${used}; see keelson settings`)
+  }
+}
+
+/** Before 0.4.0, a key that was taken out of the config file could bring its default back. */
+function warnOfDropped(before: Machine, { settings }: Machine): void {
+  for (const name of Object.keys(before.settings.asked ?? {})) {
+    const text = inForce(settings)[name]
+    if (typeof text !== 'string' || settings.asked?.[name] !== undefined) continue
+    console.error(`--${name} stays ${JSON.stringify(text)} for the cluster; see keelson settings`)
   }
 }

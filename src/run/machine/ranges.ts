@@ -110,6 +110,23 @@ export function widens(now: string, before: string): boolean {
 }
 
 /**
+ * The ranges of `now` that a running cluster cannot change to. Pods and Services keep their
+ * addresses, and the API's certificate names the first address of the Services' range.
+ */
+export function unfitRanges(now: Ranges, before: Ranges): readonly (keyof Ranges)[] {
+  const [first, former] = [now, before].map(({ services }) => subnetsIn(services)[0])
+  const fits = {
+    pods: widens(now.pods, before.pods),
+    services:
+      first?.first === former?.first &&
+      subnetsIn(before.services).every((inner) =>
+        subnetsIn(now.services).some((outer) => contains(outer, inner)),
+      ),
+  }
+  return (['pods', 'services'] as const).filter((kind) => !fits[kind])
+}
+
+/**
  * The ranges of a new cluster: those given, and free ones for the rest, of which the `preferred`
  * come first. Throws for a clash.
  */
@@ -146,8 +163,12 @@ export function clashesOf(ranges: Ranges, host: readonly HostNetwork[]): readonl
   })
 }
 
+function subnetsIn(cidrs: string): readonly Subnet[] {
+  return cidrs.split(',').flatMap((cidr) => parseSubnet(cidr.trim()) ?? [])
+}
+
 function clashOf(cidrs: string, taken: readonly HostNetwork[]): HostNetwork | undefined {
-  const own = cidrs.split(',').flatMap((cidr) => parseSubnet(cidr.trim()) ?? [])
+  const own = subnetsIn(cidrs)
   // Of two CIDRs that overlap, one holds the other.
   return taken.find(({ subnet }) =>
     own.some((one) => contains(one, subnet) || contains(subnet, one)),

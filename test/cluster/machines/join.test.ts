@@ -240,5 +240,13 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
       listed.settings.find(({ name }: { name: string }) => name === 'cluster-domain'),
       { value: 'later.test', source: 'cluster' },
     )
+
+    await second.run(['sh', '-c', 'echo secret >/var/lib/password'])
+    // Whether the others have answered by the end of the command depends on the load.
+    await set('backup-password-file=/var/lib/password').catch(() => undefined)
+    await soon('a member that lacks the password says so', async () => {
+      const text = await output(second, 'settings', 'list', '--output=json')
+      return /"third","reason":"it cannot take backups: --backup-password-file/.test(text)
+    })
   })
 })

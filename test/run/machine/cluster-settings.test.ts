@@ -8,6 +8,7 @@ import { createKeys } from '../../../src/run/machine/init.ts'
 import { readMemberRecord, writeMachine } from '../../../src/run/machine/machine-dir.ts'
 import type { Machine } from '../../../src/run/machine/machine.ts'
 import { withMember } from '../../../src/run/machine/prepare.ts'
+import { unfitRanges } from '../../../src/run/machine/ranges.ts'
 import { withSettings } from '../../../src/run/machine/settings/apply.ts'
 import { assignments, defaultsOf } from '../../../src/run/machine/settings/command.ts'
 import { publishSettings, settingsIn } from '../../../src/run/machine/settings/stored.ts'
@@ -72,6 +73,33 @@ void t.test("a member's flag changes the cluster only when the flag changes", as
   t.same(await start(known, '--backup-to=/third'), [['/third'], { 'backup-to': '/third' }])
   t.same(await start(known, '--backup-to=/old', ['backup-to']), [['/old'], { 'backup-to': '/old' }])
   t.same(await start(NO_SETTINGS, '--backup-to=/own'), [['/own'], {}], 'nor does an upgrade')
+})
+
+void t.test(
+  "an upgraded member's place of backups is not shared without its retention",
+  async (t) => {
+    const known = { ...NO_SETTINGS, values: { 'backup-keys': 'false' }, asked: {} }
+    const member = memberOf('--backup-keep=0', '--backup-keys', '--addons=none')
+    const { settings } = await withMember(machineOf(known), member, flagsOf('--backup-to=/all'))
+    t.same(settings.pending, { 'backup-to': '/all', 'backup-keep': '0' })
+  },
+)
+
+void t.test("a joining member's flags replace no value of the cluster", async (t) => {
+  const known = { ...NO_SETTINGS, values: { 'backup-keep': '365' } }
+  const flags = { ...flagsOf('--backup-keep=7', '--addons=none'), typed: ['backup-keep'] }
+  const joined = await withMember(machineOf(known), memberOf(), { ...flags, isJoining: true })
+  t.same(inForce(joined.settings), { 'backup-keep': '365', addons: 'none' })
+  const restarted = await withMember(joined, joined.member, { ...flags, typed: [] })
+  t.same(restarted.member.given['backup-keep'], ['365'], 'nor at the start of its service')
+})
+
+void t.test("the Services' range keeps its first address", async (t) => {
+  const before = { pods: '10.244.0.0/14', services: '10.98.0.0/16' }
+  t.same(unfitRanges({ ...before, services: '10.98.0.0/15' }, before), [])
+  for (const services of ['10.96.0.0/14', '10.98.0.0/17', '10.50.0.0/16']) {
+    t.same(unfitRanges({ ...before, services }, before), ['services'], services)
+  }
 })
 
 void t.test('a member is stored as every release reads it', async (t) => {

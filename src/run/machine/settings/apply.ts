@@ -1,9 +1,10 @@
 import { join } from 'node:path'
+import { errorText } from '../../../base/index.ts'
 import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../settings/machine.ts'
 import { NODE_SETTINGS } from '../../settings/node.ts'
 import { readSettings } from '../../settings/setting.ts'
 import type { Machine } from '../machine.ts'
-import { memberSetup, rangesOf } from '../member-flags.ts'
+import { memberBackupSettings, memberSetup, rangesOf } from '../member-flags.ts'
 import { inForce, overruled, type KnownSettings } from './values.ts'
 
 /** The machine with these settings of its cluster in force. Throws for a bad value. */
@@ -38,4 +39,17 @@ export async function checkMember({ dir, member }: Pick<Machine, 'dir' | 'member
   if (member === undefined) return
   const { checkSettings } = await import('../../member/check-settings.ts')
   await checkSettings((await memberSetup(dir, member)).flags)
+}
+
+/** Rejects if the member, whose variables this process has, cannot take the cluster's backups. */
+export async function checkBackupAccess({ dir, member, settings }: Machine): Promise<void> {
+  const { values } = settings
+  if (member === undefined || !(values['backup-to'] || values['backup-password-file'])) return
+  const { checkAccess, locationOf } = await import('../../backups/backup-plan.ts')
+  const own = await memberBackupSettings(dir, member)
+  const access = { location: locationOf(own.backupTo, own), passwordFile: own.backupPasswordFile }
+  await checkAccess(access).catch((cause: unknown) => {
+    const advice = 'a service reads new variables only when it restarts'
+    throw new Error(`it cannot take backups: ${errorText(cause)}; ${advice}`, { cause })
+  })
 }

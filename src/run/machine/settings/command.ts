@@ -14,10 +14,10 @@ import { commandClient } from '../discovery.ts'
 import { readCa, readMemberRecord, readNodeRecord } from '../machine-dir.ts'
 import type { MemberRecord } from '../machine.ts'
 import { checkMemberHere, memberSetup, rangesOf } from '../member-flags.ts'
-import { assertFree, familiesOf, RANGE_FLAGS, widens } from '../ranges.ts'
+import { assertFree, familiesOf, RANGE_FLAGS, unfitRanges } from '../ranges.ts'
 import { serviceVariablesIfInstalled } from '../life/service-environment.ts'
 import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
-import { newest, NO_SETTINGS, overruled, valuesIn } from './values.ts'
+import { isOfBackups, newest, NO_SETTINGS, overruled, valuesIn, withOwnBackups } from './values.ts'
 import type { ClusterSettings, KnownSettings, Values } from './values.ts'
 
 const TABLE: Table = CLUSTER_SETTINGS
@@ -25,6 +25,8 @@ const TABLE: Table = CLUSTER_SETTINGS
 const DEFAULTS: Values = { addons: '*', 'node-failover-time': '5m50s' }
 const DOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const FOLLOW_MS = 15_000
+/** An API server of a slow machine is back within this time. */
+const API_RESTART_MS = 60_000
 const POLL_MS = 250
 const NO_ANSWER = 'it has not answered, and follows when it is back'
 
@@ -102,19 +104,37 @@ export async function changeSettings(
   changes: Values,
   tell: (progress: string) => void,
 ): Promise<readonly Laggard[]> {
+  await untilFlagsAreStored(dir)
   const own = await openMember(dir)
-  const known = { ...own.known, pending: { ...own.known.pending, ...changes } }
+  const current = newest(
+    own.known,
+    settingsIn(await own.client.get(ConfigMap, SETTINGS), own.ca),
+    0,
+  )
+  const known = withOwnBackups({ ...current, pending: changes }, valuesIn(TABLE, own.member.given))
   const check = (wanted: ClusterSettings): Promise<void> => checkChange(own, wanted, changes)
-  const { changedAt } = await publishSettings(own.client, { ...own, known }, check)
+  const { changedAt, values } = await publishSettings(own.client, { ...own, known }, check)
+  if (changes['backup-to'] && !values['backup-keys']) {
+    tell("warning: without backup-keys=true, these backups lack the Kubernetes API's keys")
+  }
   tell('the cluster has stored the settings; waiting for the machines')
   // The API servers restart for some settings.
   for (const end = realClock.now() + FOLLOW_MS; ; await sleep(realClock, POLL_MS)) {
     const isLate = realClock.now() > end
     const behind = await laggards(own.client, changedAt).catch((cause: unknown) => {
-      if (isLate)
-        throw new Error(`cannot tell which machines follow: ${errorText(cause)}`, { cause })
+      if (realClock.now() < end + API_RESTART_MS) return
+      throw new Error(`cannot tell which machines follow: ${errorText(cause)}`, { cause })
     })
     if (behind && (isLate || behind.every(({ reason }) => reason !== NO_ANSWER))) return behind
+  }
+}
+
+/** The agent stores what the member's flags have changed, and would do so over a later change. */
+async function untilFlagsAreStored(dir: string): Promise<void> {
+  for (const end = realClock.now() + API_RESTART_MS; ; await sleep(realClock, POLL_MS)) {
+    if (Object.keys((await readNodeRecord(dir))?.settings?.pending ?? {}).length === 0) return
+    if (realClock.now() < end) continue
+    throw new Error("the cluster has not stored this member's own flags yet; see keelson status")
   }
 }
 
@@ -145,14 +165,16 @@ async function checkChange(
 ): Promise<void> {
   const given = overruled(MEMBER_MACHINE_SETTINGS, member.given, values)
   const [before, after] = [rangesOf(member.given), rangesOf(given)]
-  if (!widens(after.pods, before.pods)) {
-    throw new UsageError(`pods keep their addresses, so cluster-cidr must hold ${before.pods}`)
+  const [unfit] = unfitRanges(after, before)
+  if (unfit !== undefined) {
+    const rule = `${RANGE_FLAGS[unfit]} must ${unfit === 'pods' ? 'hold' : 'begin with'} ${before[unfit]}`
+    throw new UsageError(`${unfit} keep their addresses, so ${rule}`)
   }
   if (after.pods !== before.pods || after.services !== before.services) {
     familiesOf(after)
     await assertFree(after)
   }
-  const hasBackups = Object.keys(changes).some((name) => name.startsWith('backup-'))
+  const hasBackups = Object.keys(changes).some(isOfBackups)
   const backups = hasBackups && ((await serviceVariablesIfInstalled()) ?? 'here')
   await checkMemberHere(dir, { ...member, given }, backups)
 }

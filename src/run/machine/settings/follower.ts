@@ -3,10 +3,11 @@ import { backoffMs, errorText, nap, ThrottledLog, type Backoff } from '../../../
 import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
 import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
 import { narrowed, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { assertNoOtherNetwork } from '../../agent/host.ts'
 import { commandClient } from '../discovery.ts'
 import { writeMachine } from '../machine-dir.ts'
 import type { Machine } from '../machine.ts'
-import { checkMember, withSettings } from './apply.ts'
+import { checkBackupAccess, checkMember, withSettings } from './apply.ts'
 import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
 import { newest, type ClusterSettings, type KnownSettings } from './values.ts'
 
@@ -39,11 +40,15 @@ export async function followSettings(
   const { client, clock, log, random, signal } = world
   let machine = first
   let reported: SettingsReport = { changedAt: 0, problem: undefined }
-  const adopt = async (wanted: ClusterSettings): Promise<undefined> => {
+  const adopt = async (wanted: ClusterSettings): Promise<void> => {
     const settings = { ...machine.settings, ...wanted, pending: {} }
     if (isDeepStrictEqual(settings, machine.settings)) return
     const next = withSettings(machine, settings)
     await checkMember(next)
+    // The agent would not start, and so could not learn of a correction.
+    const { podNetwork, cniConfDir } = next.flags
+    const isNewNetwork = podNetwork !== 'none' && podNetwork !== machine.flags.podNetwork
+    if (isNewNetwork) await assertNoOtherNetwork(cniConfDir)
     await writeMachine(next)
     machine = next
     log.info("following the cluster's settings", { settings: JSON.stringify(wanted.values) })
@@ -51,7 +56,10 @@ export async function followSettings(
   }
   const step = async (): Promise<void> => {
     const wanted = await wantedBy(world, machine, trust.ca)
-    const report = { changedAt: wanted.changedAt, problem: await adopt(wanted).catch(errorText) }
+    const problem = await adopt(wanted)
+      .then(() => checkBackupAccess(machine))
+      .then(() => undefined, errorText)
+    const report = { changedAt: wanted.changedAt, problem }
     if (!isDeepStrictEqual(report, reported)) {
       const annotations = { [SETTINGS_REPORT]: JSON.stringify(report) }
       await client.patch(Node, { name: machine.name }, { metadata: { annotations } })

@@ -65,6 +65,28 @@ export function withAsked(
   return { ...known, asked, pending: { ...known.pending, ...Object.fromEntries(changes) } }
 }
 
+/**
+ * Adds a member's own backup flags that the cluster lacks to a change of any of them. After an
+ * upgrade the others would else get its place without its `backup-keep`, and delete its history.
+ */
+export function withOwnBackups(known: KnownSettings, own: Values): KnownSettings {
+  if (!Object.keys(known.pending).some(isOfBackups)) return known
+  const lacking = Object.entries(own).filter(
+    ([name]) => isOfBackups(name) && !(name in known.values),
+  )
+  return { ...known, pending: { ...Object.fromEntries(lacking), ...known.pending } }
+}
+
+/** A joining member's flags may be those of an old template, so they only fill the gaps. */
+export function withJoining(known: KnownSettings, asked: Values): KnownSettings {
+  const gaps = Object.entries(asked).filter(([name]) => !(name in known.values))
+  return { ...known, asked, pending: Object.fromEntries(gaps) }
+}
+
+export function isOfBackups(name: string): boolean {
+  return name.startsWith('backup-')
+}
+
 /** The last text of each of these settings that is given. */
 export function valuesIn(table: object, given: Given): Values {
   const names = Object.keys(table).filter((name) => given[name] !== undefined)
