@@ -1,0 +1,20 @@
+import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import t from 'tap'
+import { temporaryDir } from '../cluster/processes.ts'
+
+t.test('npm run test:file runs a source that was never built, and names its line', (t) => {
+  const dir = temporaryDir(t)
+  writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
+  writeFileSync(
+    join(dir, 'new.ts'),
+    `import { durationText } from '${resolve('src/base/duration.ts')}'
+    type Text = string
+    throw new Error(durationText(90_000) satisfies Text)`,
+  )
+  const ran = spawnSync('npm', ['run', 'test:file', join(dir, 'new.ts')], { encoding: 'utf8' })
+  t.equal(ran.status, 1)
+  t.match(ran.stderr, /Error: 1m30s\n.*new\.ts:3:/)
+  t.end()
+})
