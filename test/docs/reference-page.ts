@@ -1,0 +1,70 @@
+import { DOCTOR_SETTINGS } from '../../src/run/settings/doctor.ts'
+import { CLUSTER_SETTINGS, CONFIG_KEYS, INIT_SETTINGS } from '../../src/run/settings/machine.ts'
+import { JOIN_SETTINGS } from '../../src/run/settings/machine.ts'
+import { AGENT_SETTINGS } from '../../src/run/settings/node.ts'
+import type { Setting, Table } from '../../src/run/settings/setting.ts'
+import { UP_SETTINGS } from '../../src/run/settings/up.ts'
+
+/** docs/reference.md, generated from the tables that the program uses. */
+export function referencePage(): string {
+  const machine: Table = { ...INIT_SETTINGS, ...JOIN_SETTINGS }
+  const of = (isMeant: (name: string) => boolean) => tableOf(machine, isMeant)
+  return `# Flags and keys
+
+This page is generated from the tables that Keelson uses, and a test fails when it is out of date.
+The [etcd reference](etcd-reference.md) has the flags of \`keelson server\`, and
+\`keelson help COMMAND\` those of any command.
+
+## init and join
+
+These flags are no keys of the config file. Only \`init\` has \`--restore\`.
+
+${of((name) => !(name in CONFIG_KEYS))}
+
+Every other flag is also a key of the [config file](machines.md#settings-of-a-machine), without its
+dashes.
+
+### Joining
+
+Only \`join\` has these. Its URL is the key \`server\`.
+
+${of((name) => !(name in INIT_SETTINGS))}
+
+### Settings of the cluster
+
+[\`keelson settings\`](machines.md#settings-of-the-cluster) changes these on all machines.
+
+${of((name) => name in CLUSTER_SETTINGS)}
+
+### Settings of a machine
+
+${of((name) => name in CONFIG_KEYS && name in INIT_SETTINGS && !(name in CLUSTER_SETTINGS))}
+
+${Object.entries<Table>({ up: UP_SETTINGS, agent: AGENT_SETTINGS, doctor: DOCTOR_SETTINGS })
+  .map(([command, table]) => `## ${command}\n\n${tableOf(table, () => true)}`)
+  .join('\n\n')}
+`
+}
+
+function tableOf(table: Table, isMeant: (name: string) => boolean): string {
+  const rows = Object.entries(table)
+    .filter(([name]) => isMeant(name))
+    .flatMap(([name, row]) => rowsOf(name, row))
+  return [['flag', 'default', 'effect'], ['---', '---', '---'], ...rows]
+    .map((cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`)
+    .join('\n')
+}
+
+function rowsOf(name: string, row: Setting): string[][] {
+  const { kind, help, off, formerly, isChosen } = row
+  const code = (text = '') => text && `\`${text.trim()}\``
+  const plain = (text = '') => text.replaceAll(/[*<]/g, '\\$&')
+  const facts = [
+    plain(help),
+    kind.choices && `one of ${kind.choices.map((one) => code(one)).join(', ')}`,
+    formerly && `also ${code(`--${formerly}`)}`,
+  ]
+  const effect = facts.filter(Boolean).join('; ')
+  const own = [code(`--${name} ${kind.form}`), isChosen ? '' : code(row.default), effect]
+  return [...(help === '' ? [] : [own]), ...(off ? [[code(`--no-${name}`), '', plain(off)]] : [])]
+}

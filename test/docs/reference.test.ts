@@ -1,0 +1,13 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { referencePage } from './reference-page.ts'
+
+const PAGE = 'docs/reference.md'
+
+t.test('the reference of flags and keys is up to date', (t) => {
+  const page = referencePage()
+  if (process.env['REWRITE'] === '1') writeFileSync(PAGE, page)
+  t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 regenerates it')
+  t.notMatch(page, /\| {2}\|$/m, 'every flag is described')
+  t.end()
+})
