@@ -69,6 +69,7 @@ export const QUICK = [
   'raft/core/',
   'raft/log/',
   'base/',
+  'run/health',
   'run/settings',
   'run/supervisor',
   'cli/bundle',
@@ -85,6 +86,7 @@ export const SMOKE = [
   'cluster/kube/up-objects',
   'client/connect',
   'cli/bundle',
+  'tidy/quick-loop',
 ]
 
 /** `npm run soak` only: each repeats what CI checks at a greater length, or checks only a test. */

@@ -64,7 +64,7 @@ t.test('what fails: one line that says what to do, status 1', async (t) => {
 
 t.test('help and versions are no errors', async (t) => {
   const [help, versions, server, get, chaos] = await Promise.all([
-    keelson(t, ['--help']),
+    keelson(t, ['help', 'all']),
     keelson(t, ['--version']),
     keelson(t, ['server', '--version']),
     keelson(t, ['get', '--help']),
@@ -82,6 +82,17 @@ t.test('help and versions are no errors', async (t) => {
   const wide = [help, get, chaos].flatMap(({ out }) => out.split('\n').filter((l) => l.length > 80))
   t.same(wide, [], 'it fits a terminal')
   t.notMatch(help.out + get.out, '\u001b', 'no colours without a terminal')
+})
+
+t.test('the first help fits a terminal, and names only commands that exist', async (t) => {
+  const { out, code } = await keelson(t, ['--help'])
+  const all = await keelson(t, ['help', 'all'])
+  t.equal(code, 0)
+  t.ok(linesOnScreen(out, 80) <= 24)
+  const names = out.match(/(?<=^ {2})\S+/gm)?.flatMap((word) => word.split('|')) ?? []
+  t.equal(names[0], 'up')
+  for (const name of names) t.match(all.out, new RegExp(`^ {2}${name} `, 'm'), name)
+  t.match(await keelson(t, []), { code: 2, err: out })
 })
 
 t.test('help may come first', async (t) => {
@@ -115,7 +126,7 @@ t.test('flags of etcdctl may stand before its command', async (t) => {
 
 t.test('what may come next beside the commands of ctl', (t) => {
   const words = (line: string) => completeOwn(line.split(' '))?.map((each) => each.split('\t')[0])
-  t.same(words('s'), ['server', 'sim'])
+  t.same(words('s'), ['status', 'settings', 'server', 'sim'])
   t.same(words('server --data'), ['--data-dir'])
   t.same(words('cluster st'), ['status', 'start', 'stop'])
   t.same(words('up --members '), [], 'a number is not known')

@@ -22,10 +22,12 @@ export function readHelp(main: string): Commands {
   const commands: Record<string, readonly string[]> = {}
   const pending = new Set([''])
   for (const command of pending) {
-    // `options` lists the flags that all of ctl's commands share.
-    const help = outputOf(main, [...wordsOf(command), ...(command === 'options' ? [] : ['--help'])])
+    const help = helpOf(main, command)
     const entries = entriesOf(help)
     commands[command] = entries.flatMap(flagsOf)
+    // A former name stands only in the usage line.
+    const alias = /^Usage: keelson [a-z -]+\|([a-z-]+)/.exec(help)?.[1]
+    if (alias !== undefined) pending.add([...wordsOf(command).slice(0, -1), alias].join(' '))
     for (const entry of entries) {
       const names = /^([a-z][a-z|-]*)(?: [[<]\S+)* {2}/.exec(entry)?.[1]?.split('|') ?? []
       // The word `ctl` is optional.
@@ -34,6 +36,12 @@ export function readHelp(main: string): Commands {
     }
   }
   return commands
+}
+
+function helpOf(main: string, command: string): string {
+  // `options` lists the flags that all of ctl's commands share.
+  const help = outputOf(main, [...wordsOf(command), ...(command === 'options' ? [] : ['--help'])])
+  return command === '' && help.includes('help all') ? outputOf(main, ['help', 'all']) : help
 }
 
 /** The entries of the lists in a help text, each on one line. */

@@ -28,11 +28,13 @@ export function imageCommand(): Command {
     .option('--name <name>', 'the name of the image, in place of those in the archive', imageName)
     .action((file: string, _flags: object, self: Command) => load(file, self.optsWithGlobals()))
   image
-    .command('ls')
+    .command('list')
+    .alias('ls')
     .description('list the images that were loaded, pushed or cached')
     .action((_flags: object, self: Command) => list(self.optsWithGlobals()))
   image
-    .command('rm')
+    .command('remove')
+    .alias('rm')
     .description('remove images and free their space; the nodes of up keep their copies')
     .argument('<names...>', 'image names, such as nginx:1.27')
     .action((names: string[], _flags: object, self: Command) =>

@@ -103,6 +103,9 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   await setHook(old, 'post', `touch ${DATA}/after`)
   await setHook(old, 'pre', `rm -f ${DATA}/after; touch ${DATA}/before`)
   t.match(JSON.parse(await volume(old, 'backup')), { volumes: [{ outcome: 'saved' }] })
+  const whole = JSON.parse(await old.keelson('backup', '--output=json'))
+  t.match(whole, { location: place, hasKeys: true, volumes: [{ outcome: 'saved' }] })
+  t.match(await volume(old, 'list'), whole.name, 'the volumes belong to that backup')
 
   await inPod(old, 'pgbench -U postgres -i postgres 2>&1')
   await inPod(old, 'pgbench -U postgres -c 4 -R 100 -T 300 postgres >/dev/null 2>&1 &')
@@ -133,7 +136,7 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   t.notMatch(readFileSync(join(place, keys), 'latin1'), '-----BEGIN')
   const restore = ['init', `--restore=${place}`]
   await t.rejects(first.keelson(...restore), /keys are encrypted; pass its --backup-password-file/)
-  await install(first, ...restore, withPassword)
+  await install(first, 'restore', 'machine', place, `--password-file=${password}`)
   await install(worker, ...(await first.keelson('token', 'create')).split(' ').slice(1))
 
   await t.rejects(volume(first, 'restore', '--move=old=typo'), /there is no node typo/)
@@ -153,7 +156,10 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
   t.equal(await sql(first, BALANCED), '1', 'no transaction is there in part')
   t.equal(await inPod(first, MODES), modes)
   t.equal(await inPod(first, `ls ${DATA}`), '18\nbefore', 'the copy was made between the hooks')
-  t.match(JSON.parse(await volume(first, 'restore')), { volumes: [{ outcome: 'present' }] })
+  t.match(
+    await first.keelson('restore', 'volumes', place, `--password-file=${password}`),
+    /, worker, present$/,
+  )
 
   await first.kubectl('-n=default create -f -', OVERRUN)
   const overruns = () =>

@@ -165,15 +165,24 @@ void t.test('three machines', { skip }, async (t) => {
     await kubectl('delete pod load')
   })
 
-  await t.test('status, member and machine need no flags on a member', async (t) => {
-    t.equal((await c.keelson('member', 'list')).split('\n').length, 3)
-    t.match(await c.keelson('status', '--cluster'), a.machine.ip)
-    const { machines } = JSON.parse(await c.keelson('machine', 'list', '--output=json'))
-    t.match(
-      machines,
-      ['a', 'b', 'c'].map((name) => ({ name, role: 'member', state: 'ready' })),
-    )
-  })
+  await t.test(
+    'status, kubectl, backup, member and machine need no flags on a member',
+    async (t) => {
+      t.equal((await c.keelson('member', 'list')).split('\n').length, 3)
+      t.match(await c.keelson('status', '--cluster'), a.machine.ip)
+      await soon('status has the whole cluster', async () => {
+        return /loss of 1\nok +nodes +3 of 3[^]*\nok +certificates/.test(await c.keelson('status'))
+      })
+      t.equal(await c.keelson('kubectl', 'get', 'node/a', '-o=name'), 'node/a')
+      const { name } = JSON.parse(await c.keelson('backup', '--output=json'))
+      t.match(await c.keelson('backup', 'list'), name)
+      const { machines } = JSON.parse(await c.keelson('machine', 'list', '--output=json'))
+      t.match(
+        machines,
+        ['a', 'b', 'c'].map((name) => ({ name, role: 'member', state: 'ready' })),
+      )
+    },
+  )
 
   await t.test('a revoked certificate loses its access', (t) => checkRevocation(t, [a, b], desk))
 
@@ -220,6 +229,7 @@ void t.test('three machines', { skip }, async (t) => {
     await soon('kubectl works', () => impatient('annotate cm/settings --overwrite cut=yes'))
     t.comment(`kubectl worked again after ${Math.round(performance.now() - cut)} ms`)
     t.equal((await holderOf(API, [kept, leaving])).length, 1)
+    t.match(await kept.keelsonOutput('status'), `${lost.machine.name} does not answer`)
     await t.rejects(kept.keelson('upgrade'), `the member ${lost.machine.name} does not answer`)
     const waits = new RegExp(`${lost.machine.name}: it (has not answered|is not ready)`)
     await t.rejects(kept.keelson('certificate', 'rotate', '--timeout=1s'), waits)
@@ -271,6 +281,8 @@ void t.test('three machines', { skip }, async (t) => {
     await leaving.keelson('reset', '--yes')
     const [, ...line] = (await kept.keelson('token', 'create')).split(' ')
     t.match(await leaving.keelson(...line, '--install', ...NODE_FLAGS), /is ready/)
+    t.match(await leaving.keelson('status'), /members +not checked[^]*of 2 are ready/)
+    await t.rejects(leaving.keelson('backup'), /only a node/)
   })
 
   await t.test("only a rotation takes a removed member's keys away", async (t) => {

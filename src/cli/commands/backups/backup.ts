@@ -1,12 +1,13 @@
 import { Command } from 'commander'
 import { printable } from '../../../base/index.ts'
+import { realClock, realRandom } from '../../../os/index.ts'
 import type { BackupChoice } from '../../../run/own-cluster/backup.ts'
 import { findOwnCluster, ownCluster } from '../../../run/own-cluster/index.ts'
 import { S3_HELP } from '../../../run/settings/backups.ts'
+import { processIo, runCtl } from '../../ctl/index.ts'
 import { withClusterDir } from '../../flags/machine-dir.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, type Output } from '../../printer.ts'
-import { runCtlHere } from '../ctl.ts'
 import { assertNoneFailed } from './volume.ts'
 
 type Flags = BackupChoice & Output & { readonly dataDir?: string; readonly verify?: boolean }
@@ -60,7 +61,7 @@ async function backUp(flags: Flags): Promise<void> {
 async function listBackups(flags: Flags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
   const { url, s3Endpoint, s3Region } = (await (await load()).chooseTarget(cluster, flags)).location
-  process.exitCode = await runCtlHere([
+  const args = [
     'snapshot',
     'list',
     url,
@@ -68,5 +69,6 @@ async function listBackups(flags: Flags): Promise<void> {
     `--s3-region=${s3Region}`,
     `--verify=${flags.verify ?? false}`,
     `--write-out=${flags.output === 'json' ? 'json' : 'table'}`,
-  ])
+  ]
+  process.exitCode = await runCtl(args, processIo(), { clock: realClock, random: realRandom() })
 }

@@ -38,7 +38,10 @@ export async function removeByName(
       (await store.records.find(storedName(text))) ??
       (await store.records.find(storedName(text.replace(OWN_ADDRESS, ''))))
     if (image === undefined) {
-      throw new ImageError('unknown', `there is no image ${storedName(text)}: see keelson image ls`)
+      throw new ImageError(
+        'unknown',
+        `there is no image ${storedName(text)}: see keelson image list`,
+      )
     }
     if (image.source === 'built-in') {
       throw new ImageError('inUse', `${image.name} is built in, and every pod needs it`)

@@ -1,0 +1,84 @@
+// `status`, `kubectl`, `backup` and `restore` beside a `keelson up`, without flags to find it.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { findProgram } from '../../src/os/index.ts'
+import { startUp } from '../cluster/backups/start-up.ts'
+import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
+import { keelson } from './run-keelson.ts'
+
+const PATIENCE_MS = 90_000
+const skip = findProgram('kubectl') ? false : 'kubectl is not installed'
+
+void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
+  const cwd = temporaryDir(t)
+  const run = (line: string, more: NodeJS.ProcessEnv = {}) => {
+    const env = { ...process.env, HOME: cwd, KUBECONFIG: '', ...more }
+    return keelson(t, line.split(' '), { cwd, env })
+  }
+  const statusShows = (wanted: RegExp) =>
+    until(`${wanted}`, async () => wanted.test((await run('status')).out), PATIENCE_MS)
+  const up = await startUp(t, join(cwd, 'data'), ['--runtime=simulated', '--nodes=2'])
+  const [endpoint = ''] = up.endpoints
+  writeFileSync(join(cwd, 'password'), 'correct horse\n')
+
+  await t.test('status and backup leave a plain store plain', async (t) => {
+    await statusShows(/^ok +quorum +3 of 3 members vote[^]*API has not been used/m)
+    t.match(await run('backup'), { code: 2, err: /no place for backups/ })
+    t.match(await run('backup lst'), { code: 2 })
+    t.match(await run('backup --to=saved --volumes'), { code: 2, err: /needs --password-file/ })
+    t.match(await run('backup --to=password/x'), { code: 1, err: /--to: / })
+    t.match(await run('backup --to=saved'), { code: 0, out: /^saved \/.*\.db\n$/ })
+    const keys = await run(`get --endpoints=${endpoint} --prefix /registry/ --output json`)
+    t.same(Object.keys(JSON.parse(keys.out)), ['header'])
+  })
+
+  await t.test('status keeps what it was as a command of ctl', async (t) => {
+    const own = JSON.parse((await run('-w json status')).out)
+    const ofCtl = JSON.parse((await run(`status --endpoints=${endpoint} -w json`)).out)
+    t.match(own, { ok: true, members: [{ name: 'm1' }, {}, {}], endpoints: [{ endpoint }] })
+    t.same(own.endpoints.map(Object.keys), ofCtl.endpoints.map(Object.keys))
+    t.match((await run('status', { ETCDCTL_ENDPOINTS: endpoint })).out, `${endpoint}, `)
+  })
+
+  await t.test('kubectl and why find the kubeconfig', async (t) => {
+    const created = await run('kubectl -n default create configmap kept --from-literal=a=b', {
+      KUBECONFIG: '/of/another/cluster',
+    })
+    t.match(created, { code: 0, out: 'configmap/kept created' })
+    t.match(await run('kubectl get cm/none -o json'), { code: 1, err: /NotFound/ })
+    t.match(await run('kubectl --data-dir=saved get cm'), { code: 1, err: /no cluster in saved/ })
+    t.match(await run('kubectl get cm', { PATH: cwd }), { code: 1, err: /not on PATH/ })
+    await statusShows(/^ok +nodes +2 of 2 are ready[^]*^ok +certificates/m)
+    t.match(await run('why node/sim-1 -o json'), { code: 0, out: /^\{/ })
+  })
+
+  await t.test('a lost member is a warning, and a lost quorum a failure', async (t) => {
+    await run('cluster kill m1')
+    await statusShows(/m1 does not answer[^]*2 of 3 members vote; the next loss/)
+    t.equal((await run('status --strict')).code, 1)
+    await run('cluster kill m2')
+    t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*nodes +not checked/m })
+  })
+
+  await t.test("the survivor's backup restores the cluster with its keys", async (t) => {
+    const [first = ''] = readdirSync(join(cwd, 'saved'))
+    const unfinished = first.replace(/-r\d+\..*/, '-r0.db.part')
+    writeFileSync(join(cwd, 'saved', unfinished), '')
+    const saved = await run('backup --to=saved --password-file=password --no-volumes -o json')
+    t.match(saved, { code: 0, err: /no quorum/, out: /"hasKeys":true/ })
+    t.ok(readdirSync(join(cwd, 'saved')).includes(unfinished), "a schedule's write may go on")
+    const listed = JSON.parse((await run('backup list saved --verify --output=json')).out)
+    t.match(listed, [{ status: 'ok' }, { status: 'ok', name: JSON.parse(saved.out).name }])
+    await up.program.end('SIGINT')
+    t.match(await run('backup --to=saved'), { code: 1, err: /is stopped/ })
+
+    const restore = 'restore local saved --data-dir=new --members=1 --json --offline'
+    t.match(await run(restore), { code: 1, err: /keys are encrypted/ })
+    const again = startKeelson(t, `${restore} --password-file=password`.split(' '), { cwd })
+    await until('it serves', () => again.stdout.includes('\n'), PATIENCE_MS)
+    t.equal((await run('kubectl --data-dir=new get cm/kept -o=jsonpath={.data.a}')).out, 'b')
+    const caOf = (dir: string) => readFileSync(join(cwd, dir, 'object-keys/ca.crt'), 'utf8')
+    t.equal(caOf('new'), caOf('data'))
+  })
+})

@@ -1,0 +1,52 @@
+// The verdicts of `keelson status`. cli/own-cluster and cluster/machines have real clusters.
+import t from 'tap'
+import type { MemberStatus } from '../../src/client/index.ts'
+import { findingText, type Finding } from '../../src/run/doctor/finding.ts'
+import {
+  judgeBackups,
+  judgeMembers,
+  judgeNodes,
+  judgeQuorum,
+} from '../../src/run/own-cluster/health.ts'
+
+const HOUR = 3_600_000
+const NOW = 1000 * HOUR
+
+const said = (finding: Finding) => `${finding.level}: ${findingText(finding)}`
+const down = { name: 'm', endpoint: 'https://m', isLearner: false }
+const up = (more: Partial<MemberStatus> = {}) => {
+  return { ...down, status: { leader: 1n, errors: [], ...more } as MemberStatus }
+}
+
+void t.test('neither a learner nor a member that is cut off is a spare vote', async (t) => {
+  t.match(said(judgeQuorum([up(), up(), up()], true)), /^ok: .*loss of 1$/)
+  for (const third of [down, up({ leader: 0n }), { ...up(), isLearner: true }]) {
+    t.match(said(judgeQuorum([up(), up(), third], true)), /^warning: 2 of .*next loss/)
+  }
+  t.match(said(judgeQuorum([up(), up(), up()], false)), /^failure/, 'the read decides')
+})
+
+void t.test('an alarm is a failure', async (t) => {
+  t.match(judgeMembers([up({ errors: ['alarm:NOSPACE'] })]).map(said), [/^failure: .*NOSPACE/])
+})
+
+void t.test('a node that is Ready but silent does not count', async (t) => {
+  const alive = { name: 'a', isReady: true, renewedAt: NOW - 9000 }
+  const dead = { name: 'b', isReady: true, renewedAt: NOW - 30_000 }
+  t.equal(said(judgeNodes([alive], NOW)), 'ok: 1 of 1 are ready')
+  t.match(said(judgeNodes([alive, dead], NOW)), /^warning: 1 of 2 .*b has not reported for 30s/)
+  const many = Array.from({ length: 500 }, () => ({ ...alive, isReady: false }))
+  t.match(said(judgeNodes(many, NOW)), /^failure: 0 of 500 .{0,120}and 495 more/)
+})
+
+void t.test('backups are good only if they are recent, whole and elsewhere', async (t) => {
+  const good = { newestAt: NOW - HOUR, intervalMs: HOUR, failures: 0 }
+  const judge = (facts: (typeof good)[], areOnOwnDisk = false) =>
+    said(judgeBackups(facts, { isMachine: true, areOnOwnDisk }, NOW))
+  t.match(judge([good, { ...good, newestAt: 0 }]), /^ok: .* 60m old$/, 'one has never led')
+  t.match(judge([]), /^warning: none are scheduled/)
+  t.match(judge([{ ...good, newestAt: 0 }]), /^warning: no scheduled backup has succeeded/)
+  t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^warning: .*is missing/)
+  t.match(judge([{ ...good, failures: 2 }]), /^warning: .*failed attempts/)
+  t.match(judge([good], true), /^warning: .*own disk/)
+})
