@@ -7,8 +7,8 @@ const LEVEL_WIDTH = 9
 const CHECK_WIDTH = 14
 
 /** Prints the findings of `doctor` or `status`, and sets the exit status. JSON gets all fields. */
-export async function showFindings<Report extends { readonly findings: readonly Finding[] }>(
-  report: Report,
+export async function showFindings(
+  report: { readonly findings: readonly Finding[] },
   { output, strict }: Output & { readonly strict?: boolean },
 ): Promise<void> {
   const { findings } = report

@@ -24,7 +24,7 @@ export function serveParent<Calls extends CallTable<Calls>>(
     const { id, name, argument } = request
     // A release before 0.4.0 has started this child, and would wait for its answer for ever.
     if (id === undefined) {
-      console.error("keelson: the program's files were replaced while it ran; restart it")
+      process.stderr.write("keelson: the program's files were replaced while it ran; restart it\n")
       process.exit(1)
     }
     try {
