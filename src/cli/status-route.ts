@@ -1,4 +1,4 @@
-import { findOwnCluster } from '../run/own-cluster/index.ts'
+import { findOwnCluster, isUpRunning } from '../run/own-cluster/index.ts'
 
 /** Only the view of health has these. */
 const OWN_FLAG = /^(--data-dir(=.*)?|--strict|--help|-h)$/s
@@ -17,7 +17,5 @@ export async function asksForHealth(args: readonly string[]): Promise<boolean> {
   const cluster = await findOwnCluster()
   if (cluster?.kind !== 'up') return cluster !== undefined
   // Beside the directory of a stopped `up`, the user means what serves etcd's port.
-  const { LocalMembers } = await import('../run/up/control/local-members.ts')
-  const local = await LocalMembers.open(cluster.dir).catch(() => undefined)
-  return local?.members.some(({ state }) => state !== 'stopped') ?? false
+  return isUpRunning(cluster.dir)
 }

@@ -1,5 +1,5 @@
 // `status`, `kubectl`, `backup` and `restore` beside a `keelson up`, without flags to find it.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chownSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../../src/os/index.ts'
@@ -29,6 +29,7 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(await run('backup --to=saved --volumes'), { code: 2, err: /needs --password-file/ })
     t.match(await run('backup --to=password/x'), { code: 1, err: /--to: / })
     t.match(await run('backup --to=saved'), { code: 0, out: /^saved \/.*\.db\n$/ })
+    t.equal(readdirSync(join(cwd, 'saved')).length, 1, 'no keys are saved without a password')
     const keys = await run(`get --endpoints=${endpoint} --prefix /registry/ --output json`)
     t.same(Object.keys(JSON.parse(keys.out)), ['header'])
   })
@@ -51,6 +52,14 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(await run('kubectl get cm', { PATH: cwd }), { code: 1, err: /not on PATH/ })
     await statusShows(/^ok +nodes +2 of 2 are ready[^]*^ok +certificates/m)
     t.match(await run('why node/sim-1 -o json'), { code: 0, out: /^\{/ })
+  })
+
+  const needsRoot = { skip: process.geteuid?.() === 0 ? false : 'only root gives a folder away' }
+  await t.test("another user's ./data is used only if it is named", needsRoot, async (t) => {
+    chownSync(join(cwd, 'data'), 12_345, 12_345)
+    t.match(await run('kubectl get cm/kept'), { code: 1, err: /there is no cluster/ })
+    t.match(await run('kubectl --data-dir=data get cm/kept'), { code: 0 })
+    chownSync(join(cwd, 'data'), 0, 0)
   })
 
   await t.test('a lost member is a warning, and a lost quorum a failure', async (t) => {

@@ -69,12 +69,13 @@ export async function withMember(
   }
   const { [RANGE_FLAGS.pods]: _, [RANGE_FLAGS.services]: __, ...ofNode } = flags.given
   const asked = valuesIn(CLUSTER_SETTINGS, { ...ofNode, ...given })
+  const remembered = valuesIn(CLUSTER_SETTINGS, earlier.member.given)
   const known = flags.isJoining
-    ? withJoining(machine.settings, asked)
+    ? withJoining(machine.settings, asked, remembered)
     : withAsked(machine.settings, asked, flags.typed ?? [])
   const changed = withSettings(
     { ...earlier, member: { ...member, given: { ...earlier.member.given, ...given } } },
-    withOwnBackups(known, valuesIn(CLUSTER_SETTINGS, earlier.member.given)),
+    withOwnBackups(known, remembered),
   )
   const after = rangesOf(changed.member.given)
   if (!isDeepStrictEqual(after, before)) await assertFree(after)

@@ -1,6 +1,6 @@
 // `keelson backup`: saves the store, the keys and the volumes now, as the schedule does.
 import { existsSync } from 'node:fs'
-import { addBackup, backupName, isS3Url, listBackups } from '../../backup/archive/index.ts'
+import { addBackup, backupName, listBackups } from '../../backup/archive/index.ts'
 import { openPlace, type Location, type Origin, type Place } from '../../backup/archive/index.ts'
 import { errorText, sleep, UsageError } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -14,6 +14,10 @@ import { adoptKeys, serviceVariablesIfInstalled } from '../machine/life/service-
 import { backupSettingsOf } from './backup-settings.ts'
 import { adminClient, storeAccess, withStore, type StoreAccess } from './clients.ts'
 import type { OwnCluster } from './find.ts'
+
+const NO_KEYS =
+  "warning: the Kubernetes API's keys are not saved, so a restore ends all kubeconfigs; " +
+  'pass --password-file, or --keys'
 
 /** What the user has chosen. The cluster's settings supply the rest. */
 export interface BackupChoice {
@@ -64,9 +68,8 @@ export async function chooseTarget(
     backupS3Region: choice.s3Region ?? settings.backupS3Region,
   })
   const isAsScheduled = location.url === settings.backupTo && choice.passwordFile === undefined
-  // Plain keys make their reader an administrator, so they leave this host only on request.
-  const areKeysSafe = passwordFile !== '' || !isS3Url(to)
-  const hasKeys = choice.keys ?? (isAsScheduled ? settings.backupKeys : areKeysSafe)
+  // Plain keys make their reader an administrator, so they are saved only on request.
+  const hasKeys = choice.keys ?? (isAsScheduled ? settings.backupKeys : !!passwordFile)
   const hasVolumes = choice.volumes ?? (isAsScheduled ? settings.backupVolumes : !!passwordFile)
   if (hasVolumes && !passwordFile) throw new UsageError('--volumes needs --password-file')
   return { location, passwordFile, hasKeys, hasVolumes }
@@ -95,7 +98,7 @@ export async function backUp(
     tell(`saving the store${hasKeys ? ' and its keys' : ''} in ${location.url}`)
     const order = { origin, passwordFile, keysDir: hasKeys ? cluster.keysDir : undefined }
     const { name, bytes } = await addBackup(place, order, bytesOf(store, signal), signal)
-    if (hasApi && !hasKeys) tell("warning: the Kubernetes API's keys are not saved; see --keys")
+    if (hasApi && !hasKeys) tell(NO_KEYS)
     if (hasKeys && !passwordFile) tell('warning: the keys are not encrypted; see --password-file')
     const file = place.locate(name)
     const taken = { name, location: file, size: bytes, revision: origin.revision, hasKeys }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { installedDir, UP_DIR, UP_FILES } from '../machine/installed-dir.ts'
 import { MEMBER_FILES } from '../machine/machine.ts'
@@ -21,10 +21,20 @@ const MARKS = [
   ['node', 'node-client.pem'],
 ] as const
 
-/** The cluster in a directory. Without one: that of `up` in `./data`, or else this host's. */
+/** The cluster in a directory. Without one: a running `up` in `./data`, or the machine's. */
 export async function findOwnCluster(dir?: string): Promise<OwnCluster | undefined> {
   if (dir !== undefined) return clusterIn(dir)
-  return clusterIn(UP_DIR) ?? clusterIn(await installedDir())
+  const local = isCallers(UP_DIR) ? clusterIn(UP_DIR) : undefined
+  const machine = clusterIn(await installedDir())
+  if (local === undefined || machine === undefined) return local ?? machine
+  return (await isUpRunning(local.dir)) ? local : machine
+}
+
+/** Whether a member of `keelson up` has a process. */
+export async function isUpRunning(dir: string): Promise<boolean> {
+  const { LocalMembers } = await import('../up/control/local-members.ts')
+  const local = await LocalMembers.open(dir).catch(() => undefined)
+  return local?.members.some(({ state }) => state !== 'stopped') ?? false
 }
 
 /** As {@link findOwnCluster}, but rejects if there is none. */
@@ -34,6 +44,12 @@ export async function ownCluster(dir?: string): Promise<OwnCluster> {
   const where = dir ?? `./${UP_DIR} or ${await installedDir()}`
   const advice = 'pass --data-dir, and on a machine of init or join run this as root'
   throw new Error(`there is no cluster in ${where}; ${advice}`)
+}
+
+/** A kubeconfig can run a program, so another user's directory must be named to be used. */
+function isCallers(dir: string): boolean {
+  const callers = [process.geteuid?.(), Number(process.env['SUDO_UID'])]
+  return existsSync(dir) && callers.includes(lstatSync(dir).uid)
 }
 
 function clusterIn(given: string): OwnCluster | undefined {

@@ -98,7 +98,8 @@ export function judgeBackups(
   now: number,
 ): Finding {
   const { ok, warning } = verdictsOf('backups')
-  const choosePlace = 'run keelson settings set backup-to=PLACE backup-keys=true'
+  const choosePlace =
+    'run keelson settings set backup-to=PLACE backup-keys=true backup-password-file=FILE'
   if (facts.length === 0) {
     return isMachine ? warning('none are scheduled', choosePlace) : ok('none are scheduled')
   }

@@ -11,6 +11,7 @@ import { verdictsOf, type Finding } from '../doctor/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from '../doctor/joined.ts'
 import { nameOf } from '../machine/cluster/list.ts'
 import { FILES, readNodeRecord } from '../machine/machine-dir.ts'
+import { reportOf } from '../machine/settings/stored.ts'
 import { readMetrics } from '../read-metrics.ts'
 import { backupSettingsOf } from './backup-settings.ts'
 import { adminClient, storeAccess, withStore, type StoreAccess } from './clients.ts'
@@ -123,11 +124,21 @@ async function checkNodes(
       const renewedAt = Date.parse(renewals.get(name) ?? '') || undefined
       return { name, isReady: isReady(node), renewedAt }
     })
-    return { findings: [judgeNodes(nodes, realClock.wallTime())], nodes }
+    return { findings: [judgeNodes(nodes, realClock.wallTime()), ...checkSettings(items)], nodes }
   } catch (error) {
     const message = `the Kubernetes API does not list them: ${errorText(error)}`
     return { findings: [failure(message, 'run keelson doctor')], nodes: [] }
   }
+}
+
+/** A follower that cannot take backups shows nowhere else until it leads. */
+function checkSettings(nodes: readonly Node[]): Finding[] {
+  const { warning } = verdictsOf('settings')
+  return nodes.flatMap((node) => {
+    const problem = reportOf(node)?.problem
+    const remedy = 'mend that machine, or change the setting with keelson settings'
+    return problem ? warning(`${node.metadata.name}: ${problem}`, remedy) : []
+  })
 }
 
 async function checkBackups(

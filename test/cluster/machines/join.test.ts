@@ -245,8 +245,9 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     // Whether the others have answered by the end of the command depends on the load.
     await set('backup-password-file=/var/lib/password').catch(() => undefined)
     await soon('a member that lacks the password says so', async () => {
-      const text = await output(second, 'settings', 'list', '--output=json')
-      return /"third","reason":"it cannot take backups: --backup-password-file/.test(text)
+      return /^warning +settings +third: it cannot take backups/m.test(
+        await output(second, 'status'),
+      )
     })
   })
 })

@@ -82,6 +82,8 @@ void t.test(
     const member = memberOf('--backup-keep=0', '--backup-keys', '--addons=none')
     const { settings } = await withMember(machineOf(known), member, flagsOf('--backup-to=/all'))
     t.same(settings.pending, { 'backup-to': '/all', 'backup-keep': '0' })
+    const other = await withMember(machineOf(known), member, flagsOf('--backup-schedule=6h'))
+    t.same(other.settings.pending, { 'backup-schedule': '6h' }, 'nor the retention without a place')
   },
 )
 
@@ -92,6 +94,9 @@ void t.test("a joining member's flags replace no value of the cluster", async (t
   t.same(inForce(joined.settings), { 'backup-keep': '365', addons: 'none' })
   const restarted = await withMember(joined, joined.member, { ...flags, typed: [] })
   t.same(restarted.member.given['backup-keep'], ['365'], 'nor at the start of its service')
+  const inviter = memberOf('--backup-keep=365')
+  const late = await withMember(machineOf(NO_SETTINGS), inviter, { ...flags, isJoining: true })
+  t.same(late.settings.pending, { addons: 'none' }, "nor an upgraded member's own")
 })
 
 void t.test("the Services' range keeps its first address", async (t) => {

@@ -15,8 +15,8 @@ type Flags = BackupChoice & Output & { readonly dataDir?: string; readonly verif
 const PLACE = "a folder, or s3://BUCKET/PREFIX (default: the schedule's)"
 const HELP = `
 At the place of the schedule, a backup holds what the scheduled ones hold.
-Elsewhere, or with --password-file, it holds all that it can: volumes need a
-password, and so do keys that go to S3. For a schedule, see keelson settings.`
+With --password-file it holds the keys and the volumes. Elsewhere without a
+password, it holds only the store. For a schedule, see keelson settings.`
 
 // Imported late, because every command loads this file.
 const load = () => import('../../../run/own-cluster/backup.ts')
@@ -34,7 +34,7 @@ export function backupCommand(): Command {
     .description('save the store, its keys and the volumes now')
     .option('--to <place>', PLACE, directory)
     .option('--password-file <file>', 'its first line encrypts the keys and the volumes')
-    .option('--keys', "save the Kubernetes API's private keys")
+    .option('--keys', "save the Kubernetes API's keys, even unencrypted")
     .option('--no-keys', 'leave them out')
     .option('--volumes', 'save the local volumes; pauses their pods for the copy')
     .option('--no-volumes', 'leave them out')

@@ -3,6 +3,7 @@ import { BACKUP_SETTINGS } from '../../../run/settings/backups.ts'
 import { INIT_SETTINGS } from '../../../run/settings/machine.ts'
 import { readSettings, without, type Given, type Table } from '../../../run/settings/setting.ts'
 import { UP_SETTINGS } from '../../../run/settings/up.ts'
+import { withClusterDir } from '../../flags/machine-dir.ts'
 import { withSettings } from '../../flags/setting-options.ts'
 import type { Output } from '../../printer.ts'
 import { init } from '../join.ts'
@@ -40,7 +41,7 @@ export function restoreCommand(): Command {
     .description('bring a cluster or its volumes back from a backup')
     .addCommand(machine)
     .addCommand(local)
-    .addCommand(restoreVolumesCommand('volumes'))
+    .addCommand(restoreVolumesCommand('volumes', withClusterDir))
     .addHelpText('after', HELP)
 }
 

@@ -32,11 +32,12 @@ export function volumeCommand(): Command {
 }
 
 /** `keelson restore volumes`, and `keelson volume restore`. */
-export function restoreVolumesCommand(name: string): Command {
-  return subcommand(name, 'bring back lost local volumes', async (place, flags) => {
+export function restoreVolumesCommand(name: string, withDir = withMachineDir): Command {
+  const restore = async (place: string, flags: Flags): Promise<void> => {
     const choice = { backup: flags.backup, moves: flags.move ?? new Map() }
     await showReports(await (await load()).restore(place, flags, choice), flags)
-  })
+  }
+  return subcommand(name, 'bring back lost local volumes', restore, withDir)
     .option('--backup <name>', 'the backup to restore (default: the newest complete one)')
     .option('--move <old=new>', 'put the volumes of a lost node on another; repeatable', readMove)
 }
@@ -45,8 +46,9 @@ function subcommand(
   name: string,
   description: string,
   run: (place: string, flags: Flags) => Promise<void>,
+  withDir = withMachineDir,
 ): Command {
-  return withMachineDir(new Command(name).description(description))
+  return withDir(new Command(name).description(description))
     .argument('<place>', 'the folder of the backups, or s3://BUCKET/PREFIX')
     .requiredOption('--password-file <file>', "the file with the backups' password")
     .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")

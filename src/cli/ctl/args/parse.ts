@@ -135,7 +135,7 @@ export function findFlag(
   letter = '',
 ): readonly [string, Flag] | undefined {
   const known = path.toReversed().flatMap(({ flags }) => Object.entries(flags))
-  // `--output json` and `-o json` work on all of Keelson's commands.
+  // `--output` and `-o` are the spellings of Keelson's own commands.
   const meant = long === 'output' || letter === 'o' ? 'write-out' : long
   return known.find(([name, { short }]) => {
     return meant === undefined ? short === letter : flagName(name) === meant

@@ -1,12 +1,12 @@
 // `keelson volume`.
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
+import { isS3Url } from '../../../backup/archive/index.ts'
 import { listSaved, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
 import { realClock } from '../../../os/index.ts'
 import { abortOnSignals } from '../../control-plane/remote-world.ts'
 import { commandClient } from '../../machine/discovery.ts'
-import { MEMBER_FILES } from '../../machine/machine.ts'
+import { adoptKeys, serviceVariablesIfInstalled } from '../../machine/life/service-environment.ts'
+import { findOwnCluster } from '../../own-cluster/index.ts'
 import { locationOf } from '../backup-plan.ts'
 import { localVolumes, type Report, type Session } from './cluster.ts'
 import { repositoryAt } from './repository.ts'
@@ -15,7 +15,7 @@ import { saveVolumes } from './save.ts'
 
 /** The flags that all its subcommands have. */
 export interface VolumeFlags {
-  readonly dataDir: string
+  readonly dataDir?: string
   readonly kubeconfig?: string
   readonly passwordFile: string
   readonly s3Endpoint?: string
@@ -44,14 +44,15 @@ export async function list(place: string, flags: VolumeFlags): Promise<readonly 
   return listSaved(await repositoryOf(place, flags))
 }
 
-function repositoryOf(place: string, flags: VolumeFlags): Promise<Session['repository']> {
+async function repositoryOf(place: string, flags: VolumeFlags): Promise<Session['repository']> {
+  if (isS3Url(place)) adoptKeys((await serviceVariablesIfInstalled()) ?? {})
   const s3 = { backupS3Endpoint: flags.s3Endpoint ?? '', backupS3Region: flags.s3Region ?? '' }
   return repositoryAt(locationOf(place, s3), flags.passwordFile)
 }
 
 async function open(place: string, flags: VolumeFlags): Promise<Session> {
-  const own = join(flags.dataDir, MEMBER_FILES.kubeconfig)
-  const file = flags.kubeconfig ?? (existsSync(own) ? own : undefined)
+  const own = await findOwnCluster(flags.dataDir)
+  const file = flags.kubeconfig ?? (own?.kind === 'node' ? undefined : own?.kubeconfig)
   const repository = await repositoryOf(place, flags)
   const client = commandClient(await loadKubeconfig({ file, env: process.env }))
   return { client, repository, signal: abortOnSignals(), tell: console.error }

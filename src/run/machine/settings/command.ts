@@ -1,5 +1,5 @@
 // `keelson settings`: shows and changes what all machines of a cluster follow.
-import { errorText, sleep, unlessThrown, UsageError } from '../../../base/index.ts'
+import { errorText, sleep, UsageError } from '../../../base/index.ts'
 import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
 import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
@@ -16,7 +16,7 @@ import type { MemberRecord } from '../machine.ts'
 import { checkMemberHere, memberSetup, rangesOf } from '../member-flags.ts'
 import { assertFree, familiesOf, RANGE_FLAGS, unfitRanges } from '../ranges.ts'
 import { serviceVariablesIfInstalled } from '../life/service-environment.ts'
-import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
+import { publishSettings, reportOf, settingsIn } from './stored.ts'
 import { isOfBackups, newest, NO_SETTINGS, overruled, valuesIn, withOwnBackups } from './values.ts'
 import type { ClusterSettings, KnownSettings, Values } from './values.ts'
 
@@ -114,6 +114,9 @@ export async function changeSettings(
   const known = withOwnBackups({ ...current, pending: changes }, valuesIn(TABLE, own.member.given))
   const check = (wanted: ClusterSettings): Promise<void> => checkChange(own, wanted, changes)
   const { changedAt, values } = await publishSettings(own.client, { ...own, known }, check)
+  for (const [name, text] of Object.entries(known.pending)) {
+    if (!(name in changes)) tell(`this member's ${name}=${text} now counts for all members too`)
+  }
   if (changes['backup-to'] && !values['backup-keys']) {
     tell("warning: without backup-keys=true, these backups lack the Kubernetes API's keys")
   }
@@ -182,8 +185,7 @@ async function checkChange(
 async function laggards(client: KubeClient, changedAt: number): Promise<readonly Laggard[]> {
   return (await client.list(Node)).items.flatMap((node): Laggard[] => {
     const { name, annotations = {} } = node.metadata
-    const text = annotations[SETTINGS_REPORT] ?? ''
-    const report = unlessThrown(() => JSON.parse(text) as SettingsReport | null)
+    const report = reportOf(node)
     if ((report?.changedAt ?? 0) >= changedAt) {
       return report?.problem ? [{ name, reason: report.problem, hasRefused: true }] : []
     }

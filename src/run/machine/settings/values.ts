@@ -66,20 +66,24 @@ export function withAsked(
 }
 
 /**
- * Adds a member's own backup flags that the cluster lacks to a change of any of them. After an
+ * Adds a member's own backup flags that the cluster lacks to a change of the place. After an
  * upgrade the others would else get its place without its `backup-keep`, and delete its history.
  */
 export function withOwnBackups(known: KnownSettings, own: Values): KnownSettings {
-  if (!Object.keys(known.pending).some(isOfBackups)) return known
+  if (!known.pending['backup-to']) return known
   const lacking = Object.entries(own).filter(
     ([name]) => isOfBackups(name) && !(name in known.values),
   )
   return { ...known, pending: { ...Object.fromEntries(lacking), ...known.pending } }
 }
 
-/** A joining member's flags may be those of an old template, so they only fill the gaps. */
-export function withJoining(known: KnownSettings, asked: Values): KnownSettings {
-  const gaps = Object.entries(asked).filter(([name]) => !(name in known.values))
+/**
+ * A joining member's flags may be those of an old template. So they count for all only where
+ * neither the cluster has a value, nor the member from which it has `inherited` its flags.
+ */
+export function withJoining(known: KnownSettings, asked: Values, inherited: Values): KnownSettings {
+  const chosen = { ...inherited, ...known.values }
+  const gaps = Object.entries(asked).filter(([name]) => !(name in chosen))
   return { ...known, asked, pending: Object.fromEntries(gaps) }
 }
 
