@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
-import { promisify } from 'node:util'
+import { runProgram } from '../../os/index.ts'
 import { stateInStat } from './control/member-pid.ts'
 
 /** Process states that mean running, waiting for a CPU, or waiting for the disk (U on macOS). */
@@ -35,8 +34,7 @@ export async function untilStalled(
 /** Of all threads, because LevelDB recovers in the thread pool while the main thread sleeps. */
 async function threadStates(pid: number): Promise<readonly string[]> {
   if (process.platform !== 'linux') {
-    const { stdout } = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)])
-    return [stdout.trim()]
+    return [(await runProgram(['ps', '-o', 'stat=', '-p', String(pid)])).trim()]
   }
   const states = (await readdir(`/proc/${pid}/task`)).map(async (thread) =>
     stateInStat(await readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8')),

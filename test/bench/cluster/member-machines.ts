@@ -11,7 +11,7 @@ import { textOrEmpty } from '../../../src/os/index.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
-import type { Machine } from '../../../src/run/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { splice } from '../../../src/run/up/lan/relay.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
 import { keelsonCommand } from '../contender.ts'
@@ -33,9 +33,9 @@ const FLAGS = [
 
 /** A temporary cluster of machines in namespaces, each a member and a node. It has no way out. */
 export interface MemberMachines {
-  readonly machines: readonly Machine[]
+  readonly machines: readonly LanMachine[]
   /** An administrator's client of the API server on one machine. */
-  readonly worldAt: (machine: Machine) => KubeWorld
+  readonly worldAt: (machine: LanMachine) => KubeWorld
   readonly stop: () => Promise<void>
 }
 
@@ -46,7 +46,7 @@ export async function startMembers(count: number): Promise<MemberMachines> {
   const dir = mkdtempSync(join(tmpdir(), 'keelson-members-'))
   const lan = await Lan.start({ dir, isOffline: true })
   const ending = new AbortController()
-  const worlds = new Map<Machine, KubeWorld>()
+  const worlds = new Map<LanMachine, KubeWorld>()
   const stop = async (): Promise<void> => {
     ending.abort()
     await lan.stop()
@@ -74,25 +74,25 @@ export async function startMembers(count: number): Promise<MemberMachines> {
 }
 
 /** Resolves when the API server of a machine shows its own node as ready. */
-export function untilServing({ client }: KubeWorld, machine: Machine): Promise<void> {
+export function untilServing({ client }: KubeWorld, machine: LanMachine): Promise<void> {
   return untilTrue(machine, async () => {
     const node = await client.get(Node, { name: machine.name })
     return node !== undefined && isReady(node)
   })
 }
 
-async function untilTrue(machine: Machine, check: () => Promise<boolean>): Promise<void> {
+async function untilTrue(machine: LanMachine, check: () => Promise<boolean>): Promise<void> {
   for (const end = performance.now() + READY_MS; performance.now() < end; await wait(POLL_MS)) {
     if (await check().catch(() => false)) return
   }
   throw new Error(`${machine.name} is not ready: ${logOf(machine).trim().split('\n').at(-1)}`)
 }
 
-function logOf({ dir }: Machine): string {
+function logOf({ dir }: LanMachine): string {
   return textOrEmpty(join(dir, `${SERVICE}.log`))
 }
 
-async function connectAt(lan: Lan, machine: Machine, signal: AbortSignal): Promise<KubeWorld> {
+async function connectAt(lan: Lan, machine: LanMachine, signal: AbortSignal): Promise<KubeWorld> {
   const relay = createServer((near) => {
     near.on('error', () => {})
     lan.connect(machine.ip, API_PORT).then(

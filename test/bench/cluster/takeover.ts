@@ -6,7 +6,7 @@ import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { MANAGER_LEASE } from '../../../src/kube/controllers/manager.ts'
 import { textOrEmpty } from '../../../src/os/index.ts'
 import { CONTROL_PLANE_COMMAND } from '../../../src/run/control-plane/messages.ts'
-import type { Machine } from '../../../src/run/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import type { Progress } from '../compare.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
@@ -22,9 +22,9 @@ const WEB = { namespace: 'default', name: 'web' }
 /** Each `strike` resolves when the holder is gone. */
 const FAULTS = [
   { name: 'kill -9 of the control plane', seconds: 2, strike: killControlPlane },
-  { name: 'kill -9 of the member', seconds: 2, strike: (one: Machine) => one.kill(SERVICE) },
+  { name: 'kill -9 of the member', seconds: 2, strike: (one: LanMachine) => one.kill(SERVICE) },
   // Killed processes would close their connections, so the cable goes first.
-  { name: 'power cut', seconds: 5, strike: (one: Machine) => one.isolate() },
+  { name: 'power cut', seconds: 5, strike: (one: LanMachine) => one.isolate() },
 ] as const
 
 /** `npm run bench -- --takeover`. */
@@ -48,7 +48,7 @@ async function measure(rounds: number, progress: Progress): Promise<readonly Fig
       spec: { containers: [{ name: 'main', image: 'web' }], terminationGracePeriodSeconds: 0 },
     }
     const spec = { replicas: 0, selector: { matchLabels: labels }, template }
-    const { client } = worldAt(machines[0] as Machine)
+    const { client } = worldAt(machines[0] as LanMachine)
     await client.create(Deployment, { metadata: WEB, spec })
     const figures: Figures[] = []
     for (const { name, strike } of FAULTS) {
@@ -86,7 +86,7 @@ async function timeScaling(world: KubeWorld): Promise<number> {
   return seconds
 }
 
-async function killControlPlane(machine: Machine): Promise<void> {
+async function killControlPlane(machine: LanMachine): Promise<void> {
   const pid = (await machine.pids()).find((one) =>
     textOrEmpty(`/proc/${one}/cmdline`).split('\0').includes(CONTROL_PLANE_COMMAND),
   )

@@ -4,7 +4,7 @@ import { quote } from '../../../src/base/index.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { machineIp } from '../../../src/run/up/lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
-import type { MachineSpec } from '../../../src/run/up/lan/machine.ts'
+import type { LanMachineSpec } from '../../../src/run/up/lan/machine.ts'
 
 const DNS_IP = '169.254.20.10'
 /** The kubelet insists on these machine-wide values. It is shown read-only files that have them. */
@@ -44,7 +44,7 @@ export function podCidrOf(index: number): string {
 export async function upstreamNode(
   place: NodePlace,
   { nodes, hasCoreDns }: { readonly nodes: number; readonly hasCoreDns?: boolean },
-): Promise<Pick<MachineSpec, 'services' | 'prepare'>> {
+): Promise<Pick<LanMachineSpec, 'services' | 'prepare'>> {
   const { index, address, dir, kubeconfig } = place
   const { ca = '', credentials } = await loadKubeconfig({ file: kubeconfig, env: {} })
   const { cert = '', key = '' } = (await credentials?.get()) ?? {}

@@ -7,7 +7,7 @@ import { quote } from '../../../src/base/index.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
-import type { Machine } from '../../../src/run/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { IMAGE, kubectlWith, type Kubectl } from '../../promises/contents.ts'
 import { MAIN, temporaryDir } from '../processes.ts'
 
@@ -63,7 +63,7 @@ mkdir -p /run/systemd/system /etc/systemd/system`
 
 export interface Host {
   readonly lan: Lan
-  readonly machine: Machine
+  readonly machine: LanMachine
   readonly kubectl: Kubectl
   /** The first folder on Keelson's PATH. */
   readonly bin: string

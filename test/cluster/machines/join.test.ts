@@ -23,7 +23,7 @@ import { findProgram, textOrEmpty } from '../../../src/os/index.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
-import type { Machine } from '../../../src/run/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { splice } from '../../../src/run/up/lan/relay.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
 import { MAIN, Program, temporaryDir, until } from '../processes.ts'
@@ -36,17 +36,17 @@ const namespace = 'default'
 t.setTimeout(600_000)
 
 /** Runs `keelson` in a machine. It ends with the machine. */
-function keelson(machine: Machine, args: readonly string[]): Program {
+function keelson(machine: LanMachine, args: readonly string[]): Program {
   const [program = '', ...rest] = [...machine.enter(), process.execPath, MAIN, ...args]
   return new Program(program, rest, { cwd: '/' })
 }
 
-async function output(machine: Machine, ...args: string[]): Promise<string> {
+async function output(machine: LanMachine, ...args: string[]): Promise<string> {
   return (await machine.run([process.execPath, MAIN, ...args])).trim()
 }
 
 /** The image is also the sandbox's, and so it sleeps by default. */
-async function loadImage(t: Test, machine: Machine): Promise<void> {
+async function loadImage(t: Test, machine: LanMachine): Promise<void> {
   const rootDir = join(temporaryDir(t), 'root')
   mkdirSync(join(rootDir, 'bin'), { recursive: true })
   copyFileSync(findProgram('busybox') ?? '', join(rootDir, 'bin/busybox'))
@@ -59,7 +59,7 @@ async function loadImage(t: Test, machine: Machine): Promise<void> {
 }
 
 /** The administrator's access to a member's API server, through a port of this process. */
-async function accessTo(t: Test, lan: Lan, machine: Machine): Promise<ApiAccess> {
+async function accessTo(t: Test, lan: Lan, machine: LanMachine): Promise<ApiAccess> {
   const relay = createServer((near) => {
     near.on('error', () => {})
     lan.connect(machine.ip, 6443).then(
@@ -113,7 +113,7 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
   const dir = join(temporaryDir(t), 'lan')
   const lan = await Lan.start({ dir, isOffline: true })
   t.teardown(() => lan.stop().then(() => removeLanDir(dir)))
-  const add = (name: string, index: number): Promise<Machine> =>
+  const add = (name: string, index: number): Promise<LanMachine> =>
     lan.addMachine({ name, index, sandboxImage: IMAGE, services: {} })
   const [first, second, third, worker] = await Promise.all([
     add('first', 1),
@@ -156,7 +156,7 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     return textOrEmpty(known).trim().split('\n').length === 3
   })
 
-  const doctor = async (machine: Machine): Promise<string> => {
+  const doctor = async (machine: LanMachine): Promise<string> => {
     const program = keelson(machine, ['doctor'])
     await program.exited
     return program.stdout
@@ -209,7 +209,7 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
       ),
     )
     t.match(behind[0], { name: 'first', reason: /not ready/, hasRefused: false })
-    const hasTunnel = (machine: Machine) => machine.run(['ip', 'link', 'show', 'keelson-vxlan'])
+    const hasTunnel = (machine: LanMachine) => machine.run(['ip', 'link', 'show', 'keelson-vxlan'])
     for (const machine of [second, third, worker]) {
       await soon(`${machine.name} has a tunnel`, () => hasTunnel(machine))
     }

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { Machine } from '../lan/machine.ts'
+import type { LanMachine } from '../lan/machine.ts'
 import type { LocalCluster } from '../../local-cluster/index.ts'
 import type { ConsoleLink } from '../../console/links.ts'
 import { serveJson } from '../../json-socket.ts'
@@ -27,7 +27,7 @@ export type NodeAction = (typeof NODE_ACTIONS)[number]
 export interface ControlledNodes {
   views(): readonly NodeView[]
   /** Rejects if the node does not exist or has not started. */
-  machine(name: string): Promise<Machine>
+  machine(name: string): Promise<LanMachine>
 }
 
 interface Request {

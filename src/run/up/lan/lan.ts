@@ -11,7 +11,7 @@ import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, GATEWAYS, LAN_CIDRS, macOf } from '.
 import { delegateControllers, makeCgroup, planCgroups, removalScript } from './cgroups.ts'
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
-import { Machine, type MachineHost, type MachineSpec } from './machine.ts'
+import { LanMachine, type LanMachineHost, type LanMachineSpec } from './machine.ts'
 import { openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
@@ -57,14 +57,14 @@ export class Lan {
   readonly hasCgroups: boolean
   /** The start of a command line that runs a program in the LAN's network. */
   readonly enter: readonly string[]
-  readonly machines: Machine[] = []
+  readonly machines: LanMachine[] = []
   readonly #dir: string
-  readonly #host: MachineHost
+  readonly #host: LanMachineHost
   readonly #sockets: SocketMaker
   readonly #closers: (() => unknown)[] = []
   #stopped: Promise<void> | undefined
 
-  private constructor(dir: string, host: MachineHost, outside: Script | undefined) {
+  private constructor(dir: string, host: LanMachineHost, outside: Script | undefined) {
     this.egressSocket = join(dir, EGRESS_SOCKET)
     this.ids = host.namespaces.ids
     this.hasCgroups = host.cgroups.obstacle === undefined
@@ -115,9 +115,9 @@ export class Lan {
   }
 
   /** Starts a machine. Resolves when its services have been started, not when they serve. */
-  async addMachine(spec: MachineSpec): Promise<Machine> {
+  async addMachine(spec: LanMachineSpec): Promise<LanMachine> {
     if (this.#stopped !== undefined) throw new Error('the LAN has stopped')
-    const machine = new Machine(spec, this.dirOf(spec.name), this.#host)
+    const machine = new LanMachine(spec, this.dirOf(spec.name), this.#host)
     this.machines.push(machine)
     await machine.start()
     return machine

@@ -22,7 +22,7 @@ import { Script, withProgramDirs } from './script.ts'
 const NAMESPACES = ['--net', '--mount', '--uts', '--ipc', '--cgroup', '--pid']
 
 /** Describes a machine. */
-export interface MachineSpec {
+export interface LanMachineSpec {
   readonly name: string
   /** Counts from 1, and decides the address. */
   readonly index: number
@@ -39,7 +39,7 @@ export interface MachineSpec {
 }
 
 /** What a machine takes from its LAN. */
-export interface MachineHost {
+export interface LanMachineHost {
   readonly namespaces: Namespaces
   readonly cgroups: CgroupPlan
   readonly cniBinDir: string
@@ -57,23 +57,23 @@ interface Boot {
 }
 
 /** A set of namespaces on the LAN that runs containerd and other services, as a computer would. */
-export class Machine {
+export class LanMachine {
   readonly name: string
   readonly ip: string
   /** Holds the logs and the machine's /var/lib. It has the same path inside. */
   readonly dir: string
   /** The name of its port on the LAN's bridge. */
   readonly link: string
-  readonly #spec: MachineSpec
-  readonly #host: MachineHost
+  readonly #spec: LanMachineSpec
+  readonly #host: LanMachineHost
   readonly #cgroups: readonly string[]
-  readonly #services: MachineSpec['services']
+  readonly #services: LanMachineSpec['services']
   #boot: Boot | undefined
   #isPaused = false
   #isIsolated = false
   #lastChange: Promise<unknown> = Promise.resolve()
 
-  constructor(spec: MachineSpec, dir: string, host: MachineHost) {
+  constructor(spec: LanMachineSpec, dir: string, host: LanMachineHost) {
     this.name = spec.name
     this.ip = machineIp(spec.index)
     this.dir = dir

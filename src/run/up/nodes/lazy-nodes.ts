@@ -1,7 +1,7 @@
 import { createConnection, type Socket } from 'node:net'
 import { errorText, sleep } from '../../../base/index.ts'
 import { connect } from '../../../client/index.ts'
-import type { Machine } from '../lan/machine.ts'
+import type { LanMachine } from '../lan/machine.ts'
 import { realClock } from '../../../os/index.ts'
 import { sniff } from '../../../rpc/index.ts'
 import { untilApiIsUsed } from '../../control-plane/api-in-use.ts'
@@ -61,7 +61,7 @@ export class LazyNodes {
     return this.#real?.views() ?? []
   }
 
-  async machine(name: string): Promise<Machine> {
+  async machine(name: string): Promise<LanMachine> {
     if (this.#options.isSimulated) throw new Error('no node of this cluster runs containers')
     if (this.#startingReal !== undefined) return (await this.#startingReal).machine(name)
     throw new Error('the nodes start when the Kubernetes API is first used: run kubectl get nodes')

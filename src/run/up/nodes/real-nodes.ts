@@ -12,7 +12,7 @@ import { familiesOf, primaryFamily, type Ranges } from '../../machine/ranges.ts'
 import { GATEWAY_IP, GATEWAYS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
 import { Lan } from '../lan/lan.ts'
-import type { Machine } from '../lan/machine.ts'
+import type { LanMachine } from '../lan/machine.ts'
 import { replaceFile } from '../../../os/index.ts'
 import { MACHINES_DIR, NODE_COUNT_FILE, OWN_LABEL, type NodeView } from './node-names.ts'
 import { publishNodePorts } from './node-ports.ts'
@@ -108,7 +108,7 @@ export class RealNodes {
   }
 
   /** Throws if there is no such node. */
-  machine(name: string): Machine {
+  machine(name: string): LanMachine {
     const found = this.#lan.machines.find((machine) => machine.name === name)
     if (found !== undefined) return found
     throw new Error(`there is no node ${name}; the nodes are ${this.#options.names.join(', ')}`)

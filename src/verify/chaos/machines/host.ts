@@ -7,7 +7,7 @@ import { CONTROL_PLANE_COMMAND } from '../../../run/control-plane/messages.ts'
 import { NODE_COMMAND } from '../../../run/machine/machine.ts'
 import { MAIN } from '../../../run/program-path.ts'
 import type { Lan } from '../../../run/up/lan/lan.ts'
-import type { Machine } from '../../../run/up/lan/machine.ts'
+import type { LanMachine } from '../../../run/up/lan/machine.ts'
 import { CLOCK_FILE } from '../faults/clock-file.ts'
 import { ENVIRONMENT_FILE, OWN_ETC, SYSTEMCTL } from './service-manager.ts'
 
@@ -45,9 +45,9 @@ export interface Process {
 /** A machine in namespaces with a disk and a clock of its own, on which `--install` works. */
 export class Host {
   readonly name: string
-  readonly machine: Machine
+  readonly machine: LanMachine
 
-  private constructor(machine: Machine) {
+  private constructor(machine: LanMachine) {
     this.name = machine.name
     this.machine = machine
   }
