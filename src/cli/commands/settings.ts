@@ -35,7 +35,10 @@ export function settingsCommand(): Command {
 async function listSettings({ dataDir, output }: Flags): Promise<void> {
   const json = await (await code()).listSettings(dataDir)
   const rows = json.settings.map(({ name, value, source }) => [name, printable(value), source])
-  await show({ json, head: ['name', 'value', 'source'], rows }, output)
+  await show(
+    { json, head: ['name', 'value', 'source'], rows },
+    output === 'json' ? output : 'table',
+  )
   warnOf(json.behind)
 }
 

@@ -47,7 +47,7 @@ export async function connect(flags: ClusterFlags): Promise<Connection> {
     direct(request).catch((error: NodeJS.ErrnoException) => {
       if (!UNREACHABLE.has(error.code ?? '')) throw error
       throw new Error(
-        `the cluster at ${access.url} does not answer (${error.code}); check --kubeconfig and --context`,
+        `the cluster at ${access.url} does not answer (${error.code}); check --kubeconfig and --context, or run keelson status`,
       )
     })
   const client = new KubeClient(new ApiClient({ transport, clock: realClock, name: 'keelson' }))

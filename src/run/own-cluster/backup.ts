@@ -91,7 +91,8 @@ export async function backUp(
   return withStore({ ...access, endpoints: [endpoint] }, async (store) => {
     // The read returns once the member has applied all that was acknowledged.
     const hasQuorum = await store.members().then(Boolean, () => false)
-    if (!hasQuorum) tell('warning: no quorum answers, so the last writes may be missing')
+    if (!hasQuorum)
+      tell('warning: no quorum answers, so this lacks the volumes, and perhaps the last writes')
     const origin = await unusedOrigin(store, endpoint, place)
     const hasApi = existsSync(cluster.keysDir)
     const hasKeys = hasApi && target.hasKeys

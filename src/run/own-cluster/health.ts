@@ -40,7 +40,7 @@ export function judgeMembers(members: readonly MemberFact[]): Finding[] {
     if (status === undefined) {
       return warning(
         `${name} does not answer at ${endpoint || 'any address'}`,
-        'start it, or remove it if it is lost',
+        'start it; while a quorum remains, a lost one can be removed',
       )
     }
     if (status.leader === 0n) {
@@ -63,7 +63,8 @@ export function judgeQuorum(members: readonly MemberFact[], hasQuorum: boolean):
   if (!hasQuorum) {
     return failure(
       `the store takes no writes: it needs ${majority} of its ${voters.length} voting members`,
-      "bring them back; if they are lost, first save this member's data with keelson backup",
+      'bring them back; if they are lost, save this member with keelson backup --no-volumes, ' +
+        'and then see keelson help restore',
     )
   }
   const working = voters.filter(({ status }) => status !== undefined && status.leader !== 0n)
@@ -106,7 +107,7 @@ export function judgeBackups(
   const readLog = "the leader's log has the cause; keelson backup takes one now"
   const newestAt = Math.max(...facts.map((fact) => fact.newestAt))
   if (newestAt === 0) return warning('no scheduled backup has succeeded yet', readLog)
-  const age = `the newest scheduled one is ${durationText(now - newestAt)} old`
+  const age = `the newest that the schedule knows is ${durationText(now - newestAt)} old`
   // The same rule as the alert KeelsonBackupTooOld.
   if (facts.every(({ intervalMs }) => now - newestAt > 2 * intervalMs)) {
     return warning(`${age}, so at least one is missing`, readLog)

@@ -7,6 +7,7 @@ import { Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
+import { localVolumes } from '../backups/volumes/cluster.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from '../doctor/joined.ts'
 import { nameOf } from '../machine/cluster/list.ts'
@@ -105,7 +106,7 @@ function askMember(store: Client, member: MemberInfo): Promise<MemberFact> {
 }
 
 async function checkNodes(
-  { kind }: OwnCluster,
+  cluster: OwnCluster,
   open: () => Promise<KubeClient | undefined>,
 ): Promise<NodeHealth> {
   const { ok, failure } = verdictsOf('nodes')
@@ -117,14 +118,23 @@ async function checkNodes(
     const { items } = await client.list(Node)
     // A node may not list them.
     const leases =
-      kind === 'node' ? [] : (await client.list(Lease, { namespace: 'kube-node-lease' })).items
+      cluster.kind === 'node'
+        ? []
+        : (await client.list(Lease, { namespace: 'kube-node-lease' })).items
     const renewals = new Map(leases.map(({ metadata, spec }) => [metadata.name, spec.renewTime]))
     const nodes = items.map((node): NodeFact => {
       const { name } = node.metadata
       const renewedAt = Date.parse(renewals.get(name) ?? '') || undefined
       return { name, isReady: isReady(node), renewedAt }
     })
-    return { findings: [judgeNodes(nodes, realClock.wallTime()), ...checkSettings(items)], nodes }
+    return {
+      findings: [
+        judgeNodes(nodes, realClock.wallTime()),
+        ...checkSettings(items),
+        ...(await checkVolumes(cluster, client)),
+      ],
+      nodes,
+    }
   } catch (error) {
     const message = `the Kubernetes API does not list them: ${errorText(error)}`
     return { findings: [failure(message, 'run keelson doctor')], nodes: [] }
@@ -139,6 +149,14 @@ function checkSettings(nodes: readonly Node[]): Finding[] {
     const remedy = 'mend that machine, or change the setting with keelson settings'
     return problem ? warning(`${node.metadata.name}: ${problem}`, remedy) : []
   })
+}
+
+async function checkVolumes(cluster: OwnCluster, client: KubeClient): Promise<Finding[]> {
+  if (cluster.kind !== 'member' || (await backupSettingsOf(cluster)).backupVolumes) return []
+  const { length } = await localVolumes(client)
+  if (length === 0) return []
+  const remedy = 'run keelson settings set backup-volumes=true; each backup then pauses their pods'
+  return [verdictsOf('volumes').warning(`no schedule saves the local volumes (${length})`, remedy)]
 }
 
 async function checkBackups(

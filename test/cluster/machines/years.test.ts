@@ -253,6 +253,7 @@ void t.test('three machines', { skip }, async (t) => {
     await kubectl('create -f -', DATABASE)
     await kubectl(`wait statefulset/db --for=jsonpath={.status.readyReplicas}=1 ${WAIT}`)
     await kubectl(`uncordon ${kept.machine.name}`)
+    t.match(await kept.keelsonOutput('status'), /^warning +volumes +no schedule saves/m)
     const asNode = (): Promise<string> => {
       const pair = join(leaving.machine.dir, 'lib/keelson/machine/node-client.pem')
       const ca = join(leaving.machine.dir, 'lib/keelson/machine/ca.crt')

@@ -11,11 +11,15 @@ import { up } from '../up.ts'
 import { restoreVolumesCommand } from './volume.ts'
 
 const HELP = `
-After the loss of all machines, in this order:
+After the loss of all members or their majority, turn the old machines off.
+Then, on a new machine or after keelson reset, with the backup kept elsewhere:
   $ keelson restore machine PLACE --install --password-file FILE
   $ keelson token create --control-plane    # then join the other machines
   $ keelson restore volumes PLACE --password-file FILE --move OLD=NEW
   $ keelson machine remove OLD --force      # for each machine that stays lost
+
+Add the old --api-address to the first line, and schedule the backups again
+with keelson settings: a drill must not disturb its original.
 
 A restore never overwrites data. To undo a change or a deletion in a running
 cluster, use keelson rewind. For members of keelson server, use keelson recover

@@ -66,9 +66,11 @@ export async function openRestore(
       await rm(dataDir, { recursive: true, force: true })
       await backup.restoreMembers([{ name, dataDir, peer: urlOf(ip, 'peer') }])
       tell(
-        'volumes and images are not restored yet: run keelson volume restore if they were saved, ' +
+        'volumes and images are not restored yet: if they were saved, ' +
+          'run keelson restore volumes with --move OLD=NEW, ' +
           'and only then keelson machine remove for each lost machine',
       )
+      tell('--api-address and the settings of backups are not restored; give them again')
     },
   }
 }
