@@ -17,6 +17,8 @@ export interface Place {
 
 /** High enough that upstream's clients never wait for their own rate limit. */
 const UNLIMITED = ['--kube-api-qps=10000', '--kube-api-burst=10000']
+/** Each runs alone, and would exit if a busy machine held a renewal up for 10 s. */
+const LONG_LEASE = ['--leader-elect-lease-duration=150s', '--leader-elect-renew-deadline=120s']
 /** kube-apiserver refuses to advertise loopback. This range is reserved, and nothing dials it. */
 const ADVERTISED = '203.0.113.1'
 
@@ -88,7 +90,7 @@ export function controllerCommands({
   keysDir,
   kubeconfig,
 }: Place): readonly (readonly string[])[] {
-  const common = [`--kubeconfig=${kubeconfig}`, '--secure-port=0', ...UNLIMITED]
+  const common = [`--kubeconfig=${kubeconfig}`, '--secure-port=0', ...UNLIMITED, ...LONG_LEASE]
   const manager = [
     `--root-ca-file=${keysDir}/ca.crt`,
     `--flex-volume-plugin-dir=${dir}/flex`,

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { ServiceAccount } from '../../../src/kube/api/generated/core.ts'
@@ -118,6 +119,7 @@ export class Stack {
     }
     const { client } = await this.connect('stack')
     await this.#until('the API serves', () => client.api.call('GET', '/api/v1/namespaces/default'))
+    if (upstreamApiOn !== undefined) await this.#untilHealthy()
     if (controllers === 'none') return
     if (controllers === 'upstream') {
       for (const command of controllerCommands(this.place)) this.#launch(command)
@@ -129,6 +131,16 @@ export class Stack {
     await onServing?.(this)
     const account = { namespace: 'default', name: 'default' }
     await this.#until('the controllers work', () => client.get(ServiceAccount, account))
+  }
+
+  /** kube-apiserver serves before it has its roles. Its controller manager waits only 10 s. */
+  async #untilHealthy(): Promise<void> {
+    const { signal } = this.#ending
+    const { transport } = await connectTo(this.place.kubeconfig, 'stack', signal)
+    await this.#until('the API is healthy', async () => {
+      const { body } = await transport({ method: 'GET', path: '/healthz', headers: {}, signal })
+      return (await text(body)) === 'ok' || undefined
+    })
   }
 
   #launch(command: readonly string[]): void {
