@@ -318,6 +318,6 @@ void t.test('a backup reaches further back than the history', async (t) => {
 void t.test('--keep-history reaches the members', async (t) => {
   const line = readFileSync(`/proc/${up.record.members[0]?.pid}/cmdline`, 'utf8').split('\0')
   t.ok(line.includes('--auto-compaction-retention=3h'), line.join(' '))
-  t.ok(line.includes('--auto-compaction-near-quota'))
+  t.ok(line.includes('--auto-compaction-near-quota=true'))
   t.match(await run(t, 'up --keep-history=5s'), { err: 'at least 1m', code: 2 })
 })
