@@ -126,7 +126,7 @@ t.test('flags of etcdctl may stand before its command', async (t) => {
 
 t.test('what may come next beside the commands of ctl', (t) => {
   const words = (line: string) => completeOwn(line.split(' '))?.map((each) => each.split('\t')[0])
-  t.same(words('s'), ['status', 'settings', 'server', 'sim'])
+  t.same(words('s'), ['settings', 'server', 'sim'])
   t.same(words('server --data'), ['--data-dir'])
   t.same(words('cluster st'), ['status', 'start', 'stop'])
   t.same(words('up --members '), [], 'a number is not known')

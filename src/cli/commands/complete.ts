@@ -20,10 +20,10 @@ export function completeOwn(words: readonly string[]): readonly string[] | undef
   return found.filter((line) => line.startsWith(begun))
 }
 
-function commandsOf({ commands }: Command): readonly string[] {
-  return commands.map(
-    (command) => `${command.name()}\t${command.summary() || command.description()}`,
-  )
+function commandsOf({ commands, parent }: Command): readonly string[] {
+  // ctl offers `status` too.
+  const own = commands.filter((command) => parent !== null || command.name() !== 'status')
+  return own.map((command) => `${command.name()}\t${command.summary() || command.description()}`)
 }
 
 function flagsOf(command: Command): readonly string[] {

@@ -114,14 +114,13 @@ export function widens(now: string, before: string): boolean {
  * addresses, and the API's certificate names the first address of the Services' range.
  */
 export function unfitRanges(now: Ranges, before: Ranges): readonly (keyof Ranges)[] {
-  const [first, former] = [now, before].map(({ services }) => subnetsIn(services)[0])
+  const outers = subnetsIn(now.services)
+  const inners = subnetsIn(before.services)
   const fits = {
     pods: widens(now.pods, before.pods),
     services:
-      first?.first === former?.first &&
-      subnetsIn(before.services).every((inner) =>
-        subnetsIn(now.services).some((outer) => contains(outer, inner)),
-      ),
+      outers[0]?.first === inners[0]?.first &&
+      inners.every((inner) => outers.some((outer) => contains(outer, inner))),
   }
   return (['pods', 'services'] as const).filter((kind) => !fits[kind])
 }

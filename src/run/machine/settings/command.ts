@@ -167,7 +167,8 @@ async function checkChange(
   changes: Values,
 ): Promise<void> {
   const given = overruled(MEMBER_MACHINE_SETTINGS, member.given, values)
-  const [before, after] = [rangesOf(member.given), rangesOf(given)]
+  const before = rangesOf(member.given)
+  const after = rangesOf(given)
   const [unfit] = unfitRanges(after, before)
   if (unfit !== undefined) {
     const rule = `${RANGE_FLAGS[unfit]} must ${unfit === 'pods' ? 'hold' : 'begin with'} ${before[unfit]}`
