@@ -10,6 +10,7 @@ import type { Test } from 'tap'
 /** Of the program `keelson`. */
 export const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 const POLL_MS = 20
+const PAUSE_MS_MAX = 500
 const STOP_GRACE_MS = 10_000
 
 // What is left to do when the test process ends without its teardowns: a crash, or a signal.
@@ -177,6 +178,11 @@ export function isAlive(pid: number): boolean {
   }
 }
 
+/** Pauses as long as a check took. One that runs kubectl would else keep a core busy. */
+function pauseAfter(began: number): Promise<void> {
+  return wait(Math.max(POLL_MS, Math.min(performance.now() - began, PAUSE_MS_MAX)))
+}
+
 /** Resolves once `condition` holds; rejects after `timeoutMs` with what was waited for. */
 export async function until(
   what: string,
@@ -184,9 +190,9 @@ export async function until(
   timeoutMs = 30_000,
 ): Promise<void> {
   const end = performance.now() + timeoutMs
-  while (!(await condition())) {
+  for (let began = performance.now(); !(await condition()); began = performance.now()) {
     if (performance.now() > end) throw new Error(`not within ${timeoutMs} ms: ${what}`)
-    await wait(POLL_MS)
+    await pauseAfter(began)
   }
 }
 
