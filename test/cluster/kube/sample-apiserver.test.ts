@@ -9,7 +9,6 @@ import { startProgram, temporaryDir, type Program } from '../processes.ts'
 
 // Kubernetes' own example of a server that has a part of the API, with a member as its store. Go
 // takes minutes to build it the first time.
-t.setTimeout(900_000)
 
 const skip = findProgram('go') === undefined && 'NOT TRIED: there is no go: run .ci/tools'
 
@@ -82,6 +81,15 @@ function gone(what: string): Step {
   return step(`until kubectl get ${what} 2>&1 | grep NotFound; do sleep 0.2; done`, /NotFound/)
 }
 
+/** Each part waits for the one before, since kubectl writes a row in several pieces. */
+const LABEL_WHILE_WATCHING = `sh -c 'echo $$; exec kubectl get flunders -w --show-labels' | {
+  read -r watcher; read -r heading
+  read -r row; echo "$row"
+  kubectl label flunder one x=y
+  read -r row; echo "$row"
+  kill "$watcher"
+}`
+
 /** What its users do with its objects; each step builds on those before it. */
 const steps: readonly Step[] = [
   step('kubectl api-resources --api-group=wardle.example.com', /^flunders +.*true +Flunder$/m),
@@ -91,11 +99,7 @@ const steps: readonly Step[] = [
   step(flunder('one', 'two'), /one configured$/m),
   step('kubectl get flunders.v1beta1.wardle.example.com one -o yaml', /flunderReference: two/),
   step('kubectl patch flunder one --type=merge -p \'{"spec":{"reference":"three"}}\'', /patched/),
-  step(
-    'timeout 4 kubectl get flunders -w --show-labels & sleep 2; ' +
-      'kubectl label flunder one x=y; wait',
-    /^one .* <none>\n[^]*^one .* x=y$/m,
-  ),
+  step(LABEL_WHILE_WATCHING, /^one .* <none>\n.* labeled\none .* x=y$/m),
   refused(flunder('one').replace('apply', 'create'), /flunders.wardle.example.com "one" already/),
   step('kubectl delete flunder one', /"one" deleted/),
   refused('kubectl get flunder one', /NotFound.*flunders.wardle.example.com "one" not found/),
