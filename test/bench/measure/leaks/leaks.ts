@@ -1,7 +1,9 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { sleep } from '../../../../src/base/index.ts'
+import type { Client } from '../../../../src/client/index.ts'
 import { findProgram, realClock } from '../../../../src/os/index.ts'
+import { method } from '../../../../src/proto/index.ts'
 import { Site, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import type { Measurement } from '../measurement.ts'
 import { churn } from './churn.ts'
@@ -10,6 +12,7 @@ import { passLeases, passStore } from './leadership.ts'
 import { leakPage } from './page.ts'
 import { findingsOf, PLANTED, showGrowth, trendsOf } from './trends.ts'
 
+const DEFRAGMENT = method('etcdserverpb.Maintenance', 'Defragment')
 const PROBE = new URL('probe.js', import.meta.url).href
 /** What is kept for a time depends on the rate of churn, so the rate has a limit. */
 const ROUND_MS = 15_000
@@ -49,7 +52,7 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
       const turn = samples.length % site.members.length
       await passStore(stores, turn)
       await passLeases(api, site.members[turn]?.name ?? '')
-      samples.push(await runRound(site, samples.length))
+      samples.push(await runRound(site, stores, samples.length))
       ms = realClock.now() - began
       await mkdir(dirname(page), { recursive: true })
       await writeFile(page, leakPage(trendsOf(samples), samples.length, ms))
@@ -73,9 +76,15 @@ export async function measureLeaks(options: LeakOptions): Promise<Measurement> {
   }
 }
 
-async function runRound({ members, hosts }: Site, round: number): Promise<Gauges> {
+async function runRound(
+  { members, hosts }: Site,
+  stores: readonly Client[],
+  round: number,
+): Promise<Gauges> {
   const member = members[round % members.length]
   if (member !== undefined) await churn(member, round)
+  // LevelDB frees deleted data in steps that can be longer than half a run.
+  for (const store of stores) await store.call(DEFRAGMENT, {}, { timeoutMs: 60_000 })
   const all: Gauges[] = []
   for (const host of hosts) all.push(await gaugesOf(host))
   return Object.fromEntries(all.flatMap((gauges) => Object.entries(gauges)))
