@@ -4,6 +4,9 @@ import { readFile } from 'node:fs/promises'
 import { register } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 
+// The limit of test/run.mjs. tap's own is 30 seconds.
+process.env.TAP_TIMEOUT ??= '900'
+
 // Node 22.18 and later strip types themselves. Older ones load this file again as a hook.
 if (isMainThread && !process.features.typescript) {
   process.setSourceMapsEnabled(true)

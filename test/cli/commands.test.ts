@@ -18,7 +18,6 @@ import { ctlTool } from './ctl/tools.ts'
 import { keelson } from './run-keelson.ts'
 
 // The commands and the client over a real socket, against one member.
-t.setTimeout(240_000)
 
 const dir = temporaryDir(t)
 const dataDir = join(dir, 'm')

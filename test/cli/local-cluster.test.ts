@@ -9,7 +9,6 @@ import { isAlive, startKeelson, startProgram, temporaryDir, until } from '../clu
 import { keelson } from './run-keelson.ts'
 
 // `keelson cluster` on what `keelson up` runs: every fault is made, seen and mended.
-t.setTimeout(240_000)
 
 const STATUS_SCRIPT = fileURLToPath(new URL('../../../cluster-scripts/status.sh', import.meta.url))
 

@@ -9,8 +9,6 @@ import { type MemberView } from '../../src/run/up/cluster-watcher.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
 
-t.setTimeout(120_000)
-
 /** Arguments that are not understood, and what the one line about it must say. */
 const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['bogus', /unknown command 'bogus'/],

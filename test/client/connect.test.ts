@@ -11,8 +11,6 @@ import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
 import { makeCertificates } from '../rpc/certificates.ts'
 import { fakeWorld } from './fake-members.ts'
 
-t.setTimeout(120_000)
-
 const MIB = 1024 * 1024
 
 function clientOf(t: Test, options: ClientOptions): Client {

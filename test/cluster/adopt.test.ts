@@ -12,7 +12,6 @@ import { temporaryDir } from './processes.ts'
 import { fill, restoreFlags, storyOf } from './store-story.ts'
 
 // Keelson starts on data directories that the etcd on the PATH has written.
-t.setTimeout(240_000)
 
 const missing = etcdMissing()
 if (missing !== undefined) console.error(`NO DIRECTORY OF A REAL ETCD IS ADOPTED: ${missing}`)

@@ -20,7 +20,6 @@ import { bytes, startCluster } from './test-cluster.ts'
 
 // Who may do what, asked of real members: at each of them, after a restart, and by one that got its
 // state from another.
-t.setTimeout(180_000)
 
 const SECRET = 'a-password-that-is-nowhere'
 const { READ, READWRITE, WRITE } = PermissionType

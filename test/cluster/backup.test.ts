@@ -13,7 +13,6 @@ import { startKeelson, temporaryDir, until } from './processes.ts'
 import { fill, restoreFlags, storyOf } from './store-story.ts'
 
 // Backups between Keelson and Debian's etcd, both ways: what one saves the other serves.
-t.setTimeout(180_000)
 
 const put = method('etcdserverpb.KV', 'Put')
 const snapshot = method('etcdserverpb.Maintenance', 'Snapshot')

@@ -9,7 +9,6 @@ import { frame, RawConnection, sendBytes, type RawAnswer } from './raw-grpc.ts'
 import { bytes, startCluster } from './test-cluster.ts'
 
 // Whatever comes in over its sockets, a member answers clearly, goes on, and loses nothing.
-t.setTimeout(120_000)
 
 const SEED = freshSeed()
 const random = seededRandom(SEED)

@@ -20,7 +20,6 @@ import { MAIN, startProgram, temporaryDir, until, type Program } from './process
 import { bytes, startCluster } from './test-cluster.ts'
 
 // `keelson server` where an etcd stood: started by its name, its file, its supervisor.
-t.setTimeout(120_000)
 
 const READY = 'ready to serve client requests'
 

@@ -8,7 +8,6 @@ import { until } from './processes.ts'
 import { startCluster } from './test-cluster.ts'
 
 // Clients that nobody here wrote, each against each member. What is expected is what etcd gives.
-t.setTimeout(180_000)
 
 const { processes } = await startCluster(t, 3)
 const urls = processes.members.map(({ spec }) => spec.client)

@@ -9,8 +9,6 @@ import { startProgram, until } from './processes.ts'
 import { freePlace, serve } from './lone-member.ts'
 import { bytes, persistently, startCluster, text } from './test-cluster.ts'
 
-t.setTimeout(300_000)
-
 const PUT = method('etcdserverpb.KV', 'Put')
 const RANGE = method('etcdserverpb.KV', 'Range')
 const DELETE = method('etcdserverpb.KV', 'DeleteRange')

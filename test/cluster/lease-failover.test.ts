@@ -5,8 +5,6 @@ import { method } from '../../src/proto/index.ts'
 import { until } from './processes.ts'
 import { persistently, startCluster, text, type TestCluster } from './test-cluster.ts'
 
-t.setTimeout(300_000)
-
 const leaseGrant = method('etcdserverpb.Lease', 'LeaseGrant')
 const leaseTimeToLive = method('etcdserverpb.Lease', 'LeaseTimeToLive')
 const leaseRevoke = method('etcdserverpb.Lease', 'LeaseRevoke')

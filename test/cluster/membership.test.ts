@@ -11,7 +11,6 @@ import { freePlaces, serve } from './lone-member.ts'
 import { startKeelson, temporaryDir, until, type Ending } from './processes.ts'
 
 // Members that come and go, as real processes.
-t.setTimeout(300_000)
 
 /** The strict check wants connections of five seconds before each change; the simulator has it. */
 const LAX = '--strict-reconfig-check=false'

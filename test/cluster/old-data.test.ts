@@ -10,8 +10,6 @@ import { freePlace, serve, type Served } from './lone-member.ts'
 import { temporaryDir } from './processes.ts'
 import { bytes } from './test-cluster.ts'
 
-t.setTimeout(180_000)
-
 // `test/fixtures/member-0.1.0.tar.gz` was written by that release: 40 puts, a lease, a put anew, a
 // delete, a compaction at 30 and one more put; then it was killed.
 const FIXTURE = 'test/fixtures/member-0.1.0.tar.gz'

@@ -6,7 +6,6 @@ import { startObjects } from './kube/object-client.ts'
 import { temporaryDir } from './processes.ts'
 
 // With the Python that PYTHON names, else the one on PATH.
-t.setTimeout(400_000)
 
 const PYTHON = process.env['PYTHON'] ?? 'python3'
 const library = temporaryDir(t)

@@ -5,7 +5,6 @@ import { GrowingCluster } from './growing-cluster.ts'
 import { startKeelson, until } from './processes.ts'
 
 // Members whose disk is gone, wholly or in part, as real processes.
-t.setTimeout(300_000)
 
 const READY = 'ready to serve client requests'
 

@@ -16,7 +16,6 @@ import { temporaryDir, until } from './processes.ts'
 import { startCluster } from './test-cluster.ts'
 
 // What docs/security.md promises of a member that runs, tried on one.
-t.setTimeout(120_000)
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8)
 

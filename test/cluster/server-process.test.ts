@@ -18,7 +18,6 @@ import {
 import { bytes, persistently, startCluster, text, type TestCluster } from './test-cluster.ts'
 
 // What a program that starts etcd relies on, of `keelson server` in its place.
-t.setTimeout(300_000)
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 const READY = 'ready to serve client requests'

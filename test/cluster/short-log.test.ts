@@ -6,8 +6,6 @@ import { freePlace, serve } from './lone-member.ts'
 import { startKeelson, temporaryDir } from './processes.ts'
 import { persistently, present, startCluster } from './test-cluster.ts'
 
-t.setTimeout(300_000)
-
 /** Leaves some bytes more of the log. The state is not synced, and need not tell of more. */
 type Truncate = (bytesLeft: number, keepsState?: boolean) => void
 

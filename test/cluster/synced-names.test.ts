@@ -13,7 +13,6 @@ import { MAIN, startProgram, temporaryDir, type Program } from './processes.ts'
 import { callsIn, judgeNames, STRACE_FLAGS } from './synced-names.ts'
 
 // No kill loses a name, only a power cut does: so the calls to the system are judged.
-t.setTimeout(180_000)
 
 const put = method('etcdserverpb.KV', 'Put')
 const skip = missing(['strace', '--version'], 'strace') ?? refusal()

@@ -13,7 +13,6 @@ import { startKeelson, startProgram, temporaryDir, until, type Program } from '.
 import { bytes, persistently, text } from './test-cluster.ts'
 
 // Members that speak TLS with their clients and with each other.
-t.setTimeout(120_000)
 
 const READY = 'ready to serve client requests'
 const env = { PATH: process.env['PATH'] }

@@ -21,7 +21,6 @@ import {
 import { bytes, text } from './test-cluster.ts'
 
 // What a person and a script see of `keelson up`.
-t.setTimeout(120_000)
 
 const put = method('etcdserverpb.KV', 'Put')
 const range = method('etcdserverpb.KV', 'Range')

@@ -5,7 +5,6 @@ import t from 'tap'
 import { needsNodes } from '../cluster/pods/set-up.ts'
 import { checkHost } from './scenario.ts'
 
-t.setTimeout(600_000)
 t.jobs = 2
 
 const SUITE = process.env['DEBIAN'] ?? 'trixie'

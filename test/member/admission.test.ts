@@ -4,7 +4,6 @@ import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 // Founding members that are new, and such as only seem to be since they have lost their disk.
-t.setTimeout(300_000)
 
 const REFUSED = /has run before, but its data is not here/
 

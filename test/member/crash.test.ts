@@ -6,8 +6,6 @@ import { rangeOf } from '../state/mvcc/requests.ts'
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 /** So small that the log is truncated again and again. */
 const SMALL_LOG = { snapshotCount: 20, snapshotCatchupEntries: 5 }
 const FOREVER = new AbortController().signal

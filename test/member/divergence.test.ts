@@ -10,8 +10,6 @@ import { divergenceReports } from '../../src/verify/sim/index.ts'
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 const MENDS = { settings: { mendsDisk: true } }
 const LEASE = 7n
 const SETUP: readonly ProposedRequest[] = [

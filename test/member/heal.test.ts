@@ -16,8 +16,6 @@ import { shownAlarms } from '../../src/server/services/shown-alarms.ts'
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 const MENDS = { settings: { mendsDisk: true } }
 /** So small that the log is truncated again and again. */
 const SMALL_LOG = { snapshotCount: 20, snapshotCatchupEntries: 5 }

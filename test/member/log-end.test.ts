@@ -7,8 +7,6 @@ import type { MemberClusterOptions, MemoryDisk } from '../../src/verify/sim/inde
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 const MENDS = { settings: { mendsDisk: true } }
 
 type Records = readonly (readonly [Uint8Array, Uint8Array])[]

@@ -7,8 +7,6 @@ import type { MemberClusterOptions } from '../../src/verify/sim/index.ts'
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 /** Etcd's strict check wants connections of five seconds. */
 const STEADY_MS = 5_500
 /** So small that whoever joins needs a snapshot. */

@@ -4,8 +4,6 @@ import { readChecksummed } from '../../src/member/disk/checksummed-file.ts'
 import { readVoteFile } from '../../src/member/disk/vote-file.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 /** The log is so small that whoever was away for a moment is sent a state. */
 const OPTIONS = { settings: { mendsDisk: true }, snapshotCount: 20, snapshotCatchupEntries: 5 }
 const FILES = ['member.json', 'member.json.copy', 'CURRENT', 'CURRENT.copy', 'promises']

@@ -11,8 +11,6 @@ import { createWorld, type World } from '../../src/verify/sim/index.ts'
 import { seedsOf } from '../base/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(300_000)
-
 /** So small that whoever was away for a moment needs a snapshot. */
 const SMALL_LOG = { snapshotCount: 20, snapshotCatchupEntries: 5 }
 const FOREVER = new AbortController().signal

@@ -11,8 +11,6 @@ import { makeCurrent } from '../../src/member/disk/state.ts'
 import { openStateStore } from '../../src/member/disk/summed-store.ts'
 import { MemberRig } from './member-rig.ts'
 
-t.setTimeout(100_000)
-
 /** So small that the state cannot be made anew of it. */
 const SMALL_LOG = { snapshotCount: 20, snapshotCatchupEntries: 5 }
 

@@ -7,8 +7,6 @@ import { startProgram, until } from '../cluster/processes.ts'
 import { FOLDER, needs, QUERIES, RULES } from './files.ts'
 import { rollOut, startMonitored } from './loaded-cluster.ts'
 
-t.setTimeout(600_000)
-
 interface Sample {
   readonly metric: Readonly<Record<string, string>>
   readonly value: readonly [time: number, value: string]

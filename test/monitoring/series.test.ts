@@ -7,8 +7,6 @@ import { startKeelson, until } from '../cluster/processes.ts'
 import { needs, QUERIES, RULES } from './files.ts'
 import { CONTAINERS, create, PODS, rollOut, startMonitored, targetsOf } from './loaded-cluster.ts'
 
-t.setTimeout(120_000)
-
 interface Series {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>

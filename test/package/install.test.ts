@@ -20,7 +20,6 @@ import { checkNodeExample } from '../testing/node-example.ts'
 
 // Installs the package as a user does, on a PATH without a C compiler, and uses it.
 // `npm run soak -- package` also installs from a git URL, and starts 20 clusters from each.
-t.setTimeout(900_000)
 
 const FROM_GIT = process.env['PACKAGE_FROM'] === 'git'
 const STARTS = Number(process.env['PACKAGE_STARTS'] ?? 1)

@@ -16,7 +16,6 @@ import type { RunningUp } from '../console/running-up.ts'
 // Builds a release, and uses it on a PATH without Node.
 const lacking = ['micromamba', 'dpkg'].find((name) => findProgram(name) === undefined)
 const skip = lacking === undefined ? false : `${lacking} is not on PATH`
-t.setTimeout(900_000)
 
 const dir = temporaryDir(t)
 const out = join(dir, 'out')

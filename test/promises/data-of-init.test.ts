@@ -22,8 +22,6 @@ import {
 } from './contents.ts'
 import { mainOf, needsRelease } from './releases.ts'
 
-t.setTimeout(600_000)
-
 const FLAGS = [
   `--cni-conf-dir=${CNI_CONF_DIR}`,
   '--eviction-hard=memory.available<10Mi',

@@ -17,8 +17,6 @@ import {
 } from './contents.ts'
 import { mainOf, needsRelease } from './releases.ts'
 
-t.setTimeout(600_000)
-
 const CONFIG = '/etc/keelson/config.yaml'
 const skip = needsRelease('0.3.0').skip || (await needsNodes('restic')).skip
 

@@ -20,8 +20,6 @@ import {
 } from './contents.ts'
 import { mainOf, needsRelease } from './releases.ts'
 
-t.setTimeout(600_000)
-
 interface Up {
   readonly program: Program
   /** What `--json` has printed. */

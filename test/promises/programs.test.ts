@@ -7,8 +7,6 @@ import { startProgram, temporaryDir } from '../cluster/processes.ts'
 import { checkNodeExample } from '../testing/node-example.ts'
 import { compile, needsRelease, newProject, RELEASES, rootOf, type Release } from './releases.ts'
 
-t.setTimeout(300_000)
-
 /** The snippets of a release's docs/client.md, which follow one another. */
 function snippetsOf(release: Release, endpoint: string): readonly string[] {
   const page = readFileSync(join(rootOf(release), 'docs/client.md'), 'utf8')

@@ -7,8 +7,6 @@ import { outputOf, readHelp, wordsOf } from './read-help.ts'
 import { RELEASED_FILE, type Released } from './released.ts'
 import { compile, newProject } from './releases.ts'
 
-t.setTimeout(600_000)
-
 const released = JSON.parse(readFileSync(RELEASED_FILE, 'utf8')) as Released
 
 /** A flag that has gained an optional value still takes the old spellings. */

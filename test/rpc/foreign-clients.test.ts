@@ -9,7 +9,6 @@ import { plainOptions, testServices, until } from './test-services.ts'
 
 // The engine before the clients that others wrote: Go's grpc and Python's grpcio (gRPC's C core),
 // plain and over TLS. Each is skipped, loudly, where it cannot be had.
-t.setTimeout(400_000)
 // They spend most of their time waiting for a ping.
 t.jobs = 4
 

@@ -4,8 +4,6 @@ import type { RunningMember } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const FOREVER = new AbortController().signal
 const SMALL_LOG = { snapshotCount: 20, snapshotCatchupEntries: 5 }
 

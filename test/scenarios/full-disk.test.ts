@@ -4,8 +4,6 @@ import type { MemberError } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const MENDS = { settings: { mendsDisk: true } }
 
 /** What a delete comes to, which no alarm forbids. */

@@ -7,8 +7,6 @@ import { MemberRig } from '../member/member-rig.ts'
 import { rangeOf } from '../state/mvcc/requests.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const FOREVER = new AbortController().signal
 const LEASE = 7n
 const ELECTION_MS = 1_000

@@ -6,8 +6,6 @@ import {
   type SeedReport,
 } from '../../src/verify/sim/index.ts'
 
-t.setTimeout(600_000)
-
 // Scenarios that are a kind of fault: members, clients and watches live with nothing but that for a
 // while, and all judges look at what came of it.
 

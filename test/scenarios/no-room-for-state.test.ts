@@ -4,8 +4,6 @@ import type { MemberError } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const MIB = 1024 * 1024
 const OPTIONS = { settings: { mendsDisk: true }, snapshotCount: 20, snapshotCatchupEntries: 5 }
 

@@ -2,8 +2,6 @@ import t from 'tap'
 import { findMutant, passesSound } from '../verify/mutants/find-mutant.ts'
 import { MUTANTS } from '../verify/mutants/mutants.ts'
 
-t.setTimeout(600_000)
-
 // Scenarios that are a meeting of events, which few lives have. So etcd's bug is planted, and the
 // first seed that shows it is the scenario: the code as it is must live through that one.
 

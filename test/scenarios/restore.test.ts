@@ -21,8 +21,6 @@ import { openBackup } from '../backup/memory-backup.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const LOAD = { clients: 3, thinkMs: 60, workloads: [], compactEveryMs: 0, replaceEveryMs: 0 }
 const BUMP = 1_000_000
 /** Members agree by then, and watches and observers have heard of it. */

@@ -4,8 +4,6 @@ import type { ProposedRequest } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../base/seeds.ts'
 
-t.setTimeout(300_000)
-
 const FOREVER = new AbortController().signal
 const key = latin1ToBytes('k')
 

@@ -9,8 +9,6 @@ import * as kube from '../../src/kube/sdk/index.ts'
 import { startCluster, type ClusterOptions, type TestCluster } from '../../src/testing/index.ts'
 import { isAlive, MAIN, temporaryDir, until } from '../cluster/processes.ts'
 
-t.setTimeout(120_000)
-
 const CRDS = 'examples/testing/crds'
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap' }
 

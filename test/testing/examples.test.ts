@@ -6,8 +6,6 @@ import { keelson } from '../cli/run-keelson.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { checkNodeExample } from './node-example.ts'
 
-t.setTimeout(600_000)
-
 t.test('the example for node:test passes', async (t) => {
   const project = temporaryDir(t)
   mkdirSync(join(project, 'node_modules'))

@@ -5,8 +5,6 @@ import { ConfigMap, connectKube, Deployment } from '../../src/kube/sdk/index.ts'
 import { startCluster, type TestCluster } from '../../src/testing/index.ts'
 import { isAlive, temporaryDir, until } from '../cluster/processes.ts'
 
-t.setTimeout(600_000)
-
 const CLUSTERS = 20
 const OWN = { namespace: 'default', name: 'own' }
 

@@ -10,7 +10,6 @@ import {
 } from '../cluster/processes.ts'
 
 // `keelson run`, and what a cluster leaves behind when the process that started it ends.
-t.setTimeout(120_000)
 
 const TESTING = new URL('../../src/testing/index.js', import.meta.url).href
 const RUN = ['run', '--no-controllers']

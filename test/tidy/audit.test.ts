@@ -6,8 +6,6 @@ import { temporaryDir } from '../cluster/processes.ts'
 
 // No package that a running Keelson uses has a known vulnerability which is high or critical.
 
-t.setTimeout(120_000)
-
 interface Report {
   readonly auditReportVersion?: number
   readonly message?: string

@@ -3,8 +3,6 @@ import { freePlace, serve } from '../../cluster/lone-member.ts'
 import { startKeelson, temporaryDir } from '../../cluster/processes.ts'
 import { ctlTool } from './tools.ts'
 
-t.setTimeout(60_000)
-
 t.test('a job under a lock is run once a member answers', async (t) => {
   const place = await freePlace()
   // With the comma that scripts leave behind.

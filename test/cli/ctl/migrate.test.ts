@@ -15,7 +15,6 @@ import { freePlace, serve, type Served } from '../../cluster/lone-member.ts'
 import { startKeelson, temporaryDir, until } from '../../cluster/processes.ts'
 
 // A running etcd moves into Keelson and back, while everything is killed in between.
-t.setTimeout(180_000)
 
 const missing = etcdMissing()
 const other = missing === undefined ? 'etcd' : 'keelson'

@@ -7,7 +7,6 @@ import { plainOptions } from '../../rpc/test-services.ts'
 import { ctlTool, type Ran } from './tools.ts'
 
 // `member rejoin` before a leader that refuses as it is told to.
-t.setTimeout(300_000)
 
 const UNHEALTHY = new RpcError('Unavailable', 'etcdserver: unhealthy cluster')
 const PEER_URL = 'http://m2.test:2380'

@@ -10,7 +10,6 @@ import { readTranscript, replay, writeTranscript } from './transcript.ts'
 // What etcdctl 3.7 said to etcd 3.7, command by command, is what `keelson ctl` says to Keelson.
 //
 // ETCD=PROGRAM runs that server instead. REWRITE=1 with ETCDCTL=PROGRAM too records anew.
-t.setTimeout(120_000)
 
 const { ETCD: server = 'keelson', ETCDCTL: client, REWRITE } = process.env
 const folder = fileURLToPath(new URL('../../../../test/transcripts/ctl/', import.meta.url))

@@ -17,7 +17,6 @@ import { clusterFor, control, needsNodes } from '../pods/set-up.ts'
 import { expectNoRefusals } from '../workloads/refusals.ts'
 
 // The first build of the driver and the registrar takes Go minutes.
-t.setTimeout(900_000)
 
 const DRIVER = 'folders.example.com'
 const SOURCE = 'test/cluster/addons/folder-driver'

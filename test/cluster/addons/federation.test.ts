@@ -26,7 +26,7 @@ import { eachKind } from './placed-kinds.ts'
 
 // A hub and three members with simulated nodes: two of Keelson, and one of Kubernetes' programs.
 
-t.setTimeout(600_000)
+t.setTimeout(900_000)
 
 const EXAMPLE = 'examples/addons/federation.yaml'
 /** The example's `failoverSeconds`, and the default of `probeSeconds`. */

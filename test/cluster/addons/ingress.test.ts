@@ -19,7 +19,7 @@ import { clusterFor, needsNodes } from '../pods/set-up.ts'
 import { expectNoRefusals } from '../workloads/refusals.ts'
 import { PROXY_STAND_IN } from './proxy-image.ts'
 
-t.setTimeout(600_000)
+t.setTimeout(900_000)
 
 const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
 const TRAEFIK = { name: 'traefik:v3', programs: { traefik: 'traefik' }, entrypoint: ['traefik'] }

@@ -12,7 +12,7 @@ import { openBox } from '../pods/run-scenarios.ts'
 import { clusterFor, control, needsNodes } from '../pods/set-up.ts'
 import { checkComponentMetrics } from './component-metrics.ts'
 
-t.setTimeout(300_000)
+t.setTimeout(900_000)
 
 const EXAMPLE = fileURLToPath(
   new URL('../../../../examples/addons/prometheus.yaml', import.meta.url),

@@ -10,8 +10,6 @@ import { checkLoadBalancers } from './load-balancers.ts'
 
 const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
 
-t.setTimeout(600_000)
-
 void t.test('load balancers and autoscalers on real nodes', await needsNodes(), async (t) => {
   const images = [TOOLS_IMAGE, { name: 'busybox:stable' }]
   const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images })

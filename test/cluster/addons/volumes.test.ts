@@ -25,8 +25,6 @@ const BALANCED = `select count(distinct total) from (
   select sum(bbalance) from pgbench_branches union all
   select sum(delta) from pgbench_history) as totals`
 
-t.setTimeout(600_000)
-
 void t.test('the local driver passes csi-sanity', await needsNodes('csi-sanity'), async (t) => {
   const dir = temporaryDir(t)
   await startProgram(t, 'unshare', ['--mount', process.execPath, SERVER, dir]).says('serving')

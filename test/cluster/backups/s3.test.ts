@@ -19,8 +19,6 @@ import { startProgram, temporaryDir, until } from '../processes.ts'
 import { present } from '../test-cluster.ts'
 import { startUp } from './start-up.ts'
 
-t.setTimeout(120_000)
-
 const MIB = 1024 * 1024
 const skip = findProgram('rclone') === undefined && 'NOT TRIED: there is no rclone: run .ci/tools'
 

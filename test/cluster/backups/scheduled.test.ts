@@ -10,8 +10,6 @@ import { temporaryDir, until } from '../processes.ts'
 import { present, startCluster, text } from '../test-cluster.ts'
 import { startUp } from './start-up.ts'
 
-t.setTimeout(600_000)
-
 const dir = temporaryDir(t)
 const folder = join(dir, 'backups')
 const copy = join(dir, 'under-load.db')

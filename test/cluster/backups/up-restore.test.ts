@@ -18,8 +18,6 @@ import { temporaryDir, until } from '../processes.ts'
 import { present } from '../test-cluster.ts'
 import { startUp } from './start-up.ts'
 
-t.setTimeout(120_000)
-
 const DEFAULT = '/api/v1/namespaces/default'
 const dir = temporaryDir(t)
 const data = join(dir, 'data')

@@ -16,7 +16,6 @@ import { startObjects } from './object-client.ts'
 import { until } from '../processes.ts'
 
 // The official client for JavaScript, as its own examples use it.
-t.setTimeout(120_000)
 
 const namespace = 'default'
 

@@ -14,8 +14,6 @@ import { startCluster } from '../test-cluster.ts'
 import { ask, placeOf } from './object-client.ts'
 import { ObjectClient } from './unsecured-objects.ts'
 
-t.setTimeout(240_000)
-
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const ENDED = 'the control plane ended; restarting it'
 

@@ -8,7 +8,6 @@ import { ask, startObjects, type ObjectPlace } from './object-client.ts'
 import { startKeelson } from '../processes.ts'
 
 // What Helm's users do, with the Helm that HELM names, else the one on PATH.
-t.setTimeout(300_000)
 
 const HOME = '/api/v1/namespaces/default'
 const DEPLOYMENT = '/apis/apps/v1/namespaces/default/deployments/one-plain'

@@ -7,7 +7,6 @@ import { findKubectls, type Kubectl } from './kubectls.ts'
 import { temporaryDir } from '../processes.ts'
 
 // What kubectl's users see, of every kubectl there is: those that KUBECTLS names and that on PATH.
-t.setTimeout(900_000)
 
 const PAGE = new URL('../../../../docs/kubernetes.md', import.meta.url)
 const CLAIM = /kubectl 1\.(\d+)[\d., and]+ get kube-apiserver's answers in all (\d+) groups/

@@ -4,7 +4,6 @@ import type { JsonObject } from '../../../src/proto/index.ts'
 import { ask, startObjects, type ObjectPlace, type Reply } from './object-client.ts'
 
 // What clients see beside the plain verbs.
-t.setTimeout(180_000)
 
 const HOME = '/api/v1/namespaces/default'
 const PODS = `${HOME}/pods`

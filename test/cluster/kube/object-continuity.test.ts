@@ -7,8 +7,6 @@ import { nextEvent, ObjectClient } from './unsecured-objects.ts'
 import { until } from '../processes.ts'
 import { startCluster } from '../test-cluster.ts'
 
-t.setTimeout(180_000)
-
 const MANAGER_LEASE =
   '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager'
 const MAPS = '/api/v1/namespaces/default/configmaps'

@@ -6,8 +6,6 @@ import { freePlace, serve } from '../lone-member.ts'
 import { ObjectClient } from './unsecured-objects.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
 
-t.setTimeout(240_000)
-
 const SPACE = '/api/v1/namespaces/default'
 const MAPS = `${SPACE}/configmaps`
 

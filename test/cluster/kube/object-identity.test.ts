@@ -6,8 +6,6 @@ import { ApiAuthority } from '../../../src/kube/pki/authority.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { ask, startObjects, type ObjectPlace, type Reply } from './object-client.ts'
 
-t.setTimeout(120_000)
-
 const PODS = '/api/v1/namespaces/default/pods'
 const ACCOUNT = '/api/v1/namespaces/default/serviceaccounts/robot'
 

@@ -6,7 +6,6 @@ import { startKeelson, temporaryDir, until, type Program } from '../processes.ts
 import { ObjectClient } from './unsecured-objects.ts'
 
 // All that an API server knows is in its stores: another one goes on from there.
-t.setTimeout(240_000)
 
 const HOME = '/api/v1/namespaces/default'
 const MAPS = `${HOME}/configmaps`

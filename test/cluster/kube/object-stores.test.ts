@@ -9,8 +9,6 @@ import { freePlace, serve } from '../lone-member.ts'
 import { nextEvent, ObjectClient } from './unsecured-objects.ts'
 import { startKeelson, temporaryDir, until, type Program } from '../processes.ts'
 
-t.setTimeout(240_000)
-
 /** What the API may stand on: Debian's etcd, a member of ours, and the member that serves it. */
 const STORES = ['etcd', 'keelson', 'embedded']
 

@@ -5,8 +5,6 @@ import { freePlace, serve } from '../lone-member.ts'
 import { temporaryDir } from '../processes.ts'
 import { nextEvent, ObjectClient } from './unsecured-objects.ts'
 
-t.setTimeout(120_000)
-
 /** A member's object API, without TLS: what is asked here is not who may. */
 async function startApi(t: Test): Promise<ObjectClient> {
   const [port] = await freePorts(1)

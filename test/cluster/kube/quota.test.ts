@@ -5,8 +5,6 @@ import { until } from '../processes.ts'
 import { present, startCluster } from '../test-cluster.ts'
 import { ObjectClient } from './unsecured-objects.ts'
 
-t.setTimeout(120_000)
-
 const CREATES = 100
 const LIMIT = 10
 const SPEC = { containers: [{ name: 'c', image: 'i' }] }

@@ -9,8 +9,6 @@ import { httpClient } from '../../kube/client/http-client.ts'
 import { readLog } from '../log-lines.ts'
 import { endWith, isAlive, startKeelson, temporaryDir, until } from '../processes.ts'
 
-t.setTimeout(900_000)
-
 const RUN_MS = 20
 const STOP_MS = 180
 const REPLICAS = 50

@@ -11,7 +11,6 @@ import { startKeelson, temporaryDir, until } from '../processes.ts'
 import { httpClient } from '../../kube/client/http-client.ts'
 
 // The object API as `keelson up` has it: one address, a server behind it in each member.
-t.setTimeout(180_000)
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const MEMBERS = ['m1', 'm2', 'm3']

@@ -8,7 +8,6 @@ import { readLog } from '../log-lines.ts'
 import { startKeelson, startProgram, temporaryDir, until, type Program } from '../processes.ts'
 
 // What a user does after `keelson up`, with the real kubectl and Helm.
-t.setTimeout(600_000)
 
 const KILL_LEADER = fileURLToPath(
   new URL('../../../../cluster-scripts/kill-leader.sh', import.meta.url),

@@ -5,8 +5,6 @@ import { needsNodes } from '../pods/set-up.ts'
 import { until } from '../processes.ts'
 import { NODE_FLAGS, startHosts } from './installed.ts'
 
-t.setTimeout(600_000)
-
 const PODS = 'fd00:10:244::/56'
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const STATE = `ip -brief link; ip -oneline address; ip -6 route show table all | grep -v anycast

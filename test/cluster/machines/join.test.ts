@@ -33,8 +33,6 @@ const IMAGE = 'example.test/busybox:1'
 const PATIENCE_MS = 90_000
 const namespace = 'default'
 
-t.setTimeout(600_000)
-
 /** Runs `keelson` in a machine. It ends with the machine. */
 function keelson(machine: LanMachine, args: readonly string[]): Program {
   const [program = '', ...rest] = [...machine.enter(), process.execPath, MAIN, ...args]

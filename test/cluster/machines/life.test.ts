@@ -5,8 +5,6 @@ import { needsNodes } from '../pods/set-up.ts'
 import { MAIN, until } from '../processes.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
-t.setTimeout(600_000)
-
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const ports = [{ containerPort: 80, hostPort: 8080 }]
 const command = ['sh', '-c', 'trap exit TERM; sleep 999 & wait']

@@ -16,8 +16,6 @@ import { needsNodes } from '../pods/set-up.ts'
 import { temporaryDir, until } from '../processes.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
-t.setTimeout(300_000)
-
 const MIRROR = `${GATEWAY_IP}:5001`
 const PRIVATE = `${GATEWAY_IP}:5002`
 /** No resolver knows this name, so only the proxy reaches it. */

@@ -10,8 +10,6 @@ import { freePlaces, launch, type Place } from '../lone-member.ts'
 import { temporaryDir, until, type Program } from '../processes.ts'
 import { bytes } from '../test-cluster.ts'
 
-t.setTimeout(600_000)
-
 const OLD = '.cache/bin/keelson-030991b'
 const skip = existsSync(OLD) ? false : `${OLD} is needed: .ci/tools releases builds it`
 /** A member that misses one round of puts needs a snapshot. */

@@ -4,8 +4,6 @@ import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
 import { needsNodes } from '../pods/set-up.ts'
 import { NODE_FLAGS, startHosts } from './installed.ts'
 
-t.setTimeout(600_000)
-
 const container = {
   name: 'main',
   image: IMAGE,

@@ -10,8 +10,6 @@ import { needsNodes } from '../pods/set-up.ts'
 import { temporaryDir, until } from '../processes.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
-t.setTimeout(600_000)
-
 const EXAMPLE = new URL('../../../../examples/addons/postgres.yaml', import.meta.url)
 const DATA = '/var/lib/postgresql'
 const HISTORY = 'select count(*) from pgbench_history'

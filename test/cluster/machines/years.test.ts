@@ -20,8 +20,6 @@ import { Program, temporaryDir, until } from '../processes.ts'
 import { asRemoved, checkRevocation, checkRotation, kubeconfigFor } from './certificates.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
 
-t.setTimeout(900_000)
-
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const DIR = '/var/lib/keelson/machine'
 const OLD_FLAGS = [

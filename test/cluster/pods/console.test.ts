@@ -7,8 +7,6 @@ import { SCENARIO_IMAGES } from './images.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
 
-t.setTimeout(600_000)
-
 void t.test("the console's terminal and faults on a real node", await needsNodes(), async (t) => {
   const cluster = await clusterFor(t, { agents: 'keelson', nodes: 1, images: SCENARIO_IMAGES })
   const box = await openBox(t, 'console', cluster)

@@ -8,7 +8,6 @@ import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
 
 // The first build of the operator takes Go about five minutes of CPU.
-t.setTimeout(900_000)
 
 const SOURCE = 'test/cluster/pods/operator'
 

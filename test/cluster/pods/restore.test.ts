@@ -11,8 +11,6 @@ import { ask, PodBox } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
 
-t.setTimeout(600_000)
-
 void t.test('real pods run again after keelson up --restore', await needsNodes(), async (t) => {
   const folder = temporaryDir(t)
   const dir = temporaryDir(t)

@@ -8,8 +8,6 @@ import { ask, IDLE, listening, shell } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
 
-t.setTimeout(600_000)
-
 const SERVE = `${listening('TCP-LISTEN:8080,fork,reuseaddr', "SYSTEM:'cat /db/password /data/orders'")} ${IDLE}`
 
 void t.test(

@@ -8,7 +8,6 @@ import { SESSION_SCENARIOS } from './session.ts'
 import { STORE_SCENARIOS } from './store.ts'
 
 // The console in Chromium. `SCENARIO=PATTERN` runs only the scenarios whose title matches.
-t.setTimeout(900_000)
 
 const SCENARIOS: readonly Scenarios[] = [
   // One file's scenarios per line.

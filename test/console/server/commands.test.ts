@@ -15,7 +15,6 @@ import { startUp } from '../running-up.ts'
 import { byLink, ConsoleClient } from './console-client.ts'
 
 // The three commands that serve a console: `up`, `console` and `server`.
-t.setTimeout(600_000)
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const ROOT: Credentials = { type: 'storePassword', name: 'root', password: 'pass' }

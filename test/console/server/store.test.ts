@@ -20,7 +20,6 @@ import { temporaryDir } from '../../cluster/processes.ts'
 import { entriesOf } from '../folder-model.ts'
 
 // The store's calls, against Keelson and against etcd. The stores mostly wait, so they run at once.
-t.setTimeout(120_000)
 t.jobs = 3
 
 type Name = keyof StoreCalls

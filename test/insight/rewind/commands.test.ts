@@ -19,8 +19,6 @@ import { keelson, type Ran } from '../../cli/run-keelson.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
 import { startUp } from '../../console/running-up.ts'
 
-t.setTimeout(300_000)
-
 const PASSWORD = 'hunter2'
 const SHOWS_PASSWORD = new RegExp(`${PASSWORD}|${btoa(PASSWORD)}`)
 const dir = temporaryDir(t)

@@ -20,8 +20,6 @@ import { keelson, type Ran } from '../../cli/run-keelson.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
 import { startUp } from '../../console/running-up.ts'
 
-t.setTimeout(300_000)
-
 const up = await startUp(t, ['--members=1', '--no-console'])
 const { kube } = up
 const Vm = await define('Vm', true)

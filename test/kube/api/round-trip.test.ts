@@ -13,8 +13,6 @@ import { fullObject } from './sample-object.ts'
 
 const YAML = { encoding: 'yaml', as: 'object', version: '' } as const
 
-t.setTimeout(120_000)
-
 t.test('an object of every kind is the same after JSON, YAML and protobuf', (t) => {
   for (const { kind, apiVersion, schema } of builtInKinds()) {
     const what = `${apiVersion} ${kind}`

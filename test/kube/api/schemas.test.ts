@@ -5,7 +5,6 @@ import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from '../apiserver/api-rig.ts'
 
 // What each word of a definition's schema does to its objects.
-t.setTimeout(120_000)
 
 const DEFINITION = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/shops.example.com'
 const SHOPS = '/apis/example.com/v1/shops'

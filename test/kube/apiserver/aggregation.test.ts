@@ -13,8 +13,6 @@ import { ForeignServer, GROUP, VERSION } from './foreign-server.ts'
 import { httpClient } from '../client/http-client.ts'
 import { runEach, worldOf } from '../client/world-rig.ts'
 
-t.setTimeout(60_000)
-
 const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices'
 const SERVICE = `${SERVICES}/v1alpha1.${GROUP}`
 const FLUNDERS = `${VERSION}/namespaces/default/flunders`

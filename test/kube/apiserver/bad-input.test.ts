@@ -2,8 +2,6 @@ import t, { type Test } from 'tap'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
 
-t.setTimeout(120_000)
-
 const PLACE = '/api/v1/namespaces/default/configmaps'
 const MIB = 1 << 20
 

@@ -9,8 +9,6 @@ import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
 import { leastObject, SIGNING_REQUEST } from '../api/sample-object.ts'
 import { CA_A } from '../differential/cases/core/anchors.ts'
 
-t.setTimeout(300_000)
-
 const labels = { a: 'b' }
 const containers = [{ name: 'c', image: 'i' }]
 const template = { metadata: { labels }, spec: { containers } }

@@ -4,7 +4,6 @@ import { partOf, textIn } from '../../../src/kube/api/json.ts'
 import { startApi, startUnloaded } from './api-rig.ts'
 
 // What clients count on when they read, though no schema tells of it.
-t.setTimeout(120_000)
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const metadata = { name: 'a' }

@@ -14,7 +14,6 @@ import { httpClient } from '../client/http-client.ts'
 import { worldOf } from '../client/world-rig.ts'
 
 // No hidden mechanism: whatever our controllers do, anybody else's can do as well.
-t.setTimeout(60_000)
 
 const SPACE = '/api/v1/namespaces/default'
 const MAPS = `${SPACE}/configmaps`

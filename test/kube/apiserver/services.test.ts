@@ -10,8 +10,6 @@ import { startUnloaded, type ApiCaller, type Reply } from './api-rig.ts'
 import { httpClient } from '../client/http-client.ts'
 import { runEach, worldOf } from '../client/world-rig.ts'
 
-t.setTimeout(60_000)
-
 const SPACE = '/api/v1/namespaces/default/services'
 const ADDRESSES = '/apis/networking.k8s.io/v1/ipaddresses'
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'

@@ -8,8 +8,6 @@ import { Deadline } from '../../../src/kube/apiserver/flow/deadline.ts'
 import { BodyReader } from '../../../src/kube/apiserver/http/body-reader.ts'
 import { startApi } from './api-rig.ts'
 
-t.setTimeout(120_000)
-
 const MAPS = '/api/v1/namespaces/default/configmaps'
 
 void t.test('a body that does not end is answered, and its connection closed', async (t) => {

@@ -2,8 +2,6 @@ import t from 'tap'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi } from './api-rig.ts'
 
-t.setTimeout(120_000)
-
 const SCALERS = 'namespaces/default/horizontalpodautoscalers'
 
 function usage(name: string, averageUtilization: number): JsonObject {

@@ -4,7 +4,6 @@ import { startApi } from './api-rig.ts'
 import { SIGNING_REQUEST } from '../api/sample-object.ts'
 
 // What clients count on when they write, though no schema tells of it.
-t.setTimeout(120_000)
 
 const HOME = '/api/v1/namespaces/default'
 const MAPS = `${HOME}/configmaps`

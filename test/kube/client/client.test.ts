@@ -22,8 +22,6 @@ import { freePort, realClock, realRandom } from '../../../src/os/index.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
 import { httpClient } from './http-client.ts'
 
-t.setTimeout(60_000)
-
 async function listen(t: Test, server: Server, port = 0): Promise<string> {
   await once(server.listen(port, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())

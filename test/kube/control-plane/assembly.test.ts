@@ -47,8 +47,6 @@ import {
   type AsAddon,
 } from './addon-rights.ts'
 
-t.setTimeout(120_000)
-
 const OWN = 'keelson-controllers'
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()

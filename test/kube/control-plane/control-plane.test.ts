@@ -21,8 +21,6 @@ import { temporaryDir, until } from '../../cluster/processes.ts'
 import { startUnloaded } from '../apiserver/api-rig.ts'
 import { httpClient } from '../client/http-client.ts'
 
-t.setTimeout(120_000)
-
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const HOUR_MS = 3_600_000
 const NEEDS_OPENSSL = {

@@ -139,7 +139,6 @@ async function checkWithoutIpv6(t: Test): Promise<void> {
 const PROGRAMS = ['nft', 'ip', 'bridge', 'conntrack', 'socat', join(CNI_DIR, 'bridge')]
 
 if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
-  t.setTimeout(120_000)
   await startLan()
   void t.test('a node goes on following its router', checkRouter)
   void t.test('dual stack with routes', (t) => checkPaths(t, 'routes', 21))

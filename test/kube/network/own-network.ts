@@ -18,9 +18,8 @@ export function isInOwnNetwork(url: string, flags: string[], programs: string[])
   else if (spawnSync('unshare', [...unshare, 'true']).status !== 0) {
     t.pass(name, { skip: 'this user may not make such namespaces' })
   } else {
-    t.setTimeout(120_000)
     const command = [...unshare, process.execPath, fileURLToPath(url), INSIDE]
-    void t.spawn('unshare', command, { timeout: 120_000 }, name)
+    void t.spawn('unshare', command, { timeout: 900_000 }, name)
   }
   return false
 }

@@ -239,10 +239,9 @@ async function checkNeighbourLoopback(t: Test, { one, a, b }: Cluster): Promise<
 const PROGRAMS = ['nft', 'ip', 'bridge', 'conntrack', join(CNI_DIR, 'bridge')]
 
 if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
-  t.setTimeout(120_000)
   await startLan()
 
-  void t.test('with routes', { timeout: 60_000 }, async (t) => {
+  void t.test('with routes', async (t) => {
     const cluster = await startCluster(t, 'routes', 10)
     await t.test('pods, nodes and Services reach each other', (t) => checkPaths(t, cluster))
     await t.test('traffic follows the endpoints', (t) => checkEndpoints(t, cluster))
@@ -258,7 +257,7 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     await t.test("nor its neighbour's", (t) => checkNeighbourLoopback(t, cluster))
   })
 
-  void t.test('with vxlan, and without br_netfilter', { timeout: 60_000 }, async (t) => {
+  void t.test('with vxlan, and without br_netfilter', async (t) => {
     const cluster = await startCluster(t, 'vxlan', 20)
     t.match(await cluster.a.call('run', ['ip', 'link', 'show', 'eth0']), 'mtu 1450')
     await checkPaths(t, cluster)

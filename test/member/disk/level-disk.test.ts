@@ -25,8 +25,6 @@ const seed = freshSeed()
 const ADVICE = /delete the data directory of this member/
 const SYNC = { sync: true }
 const LOG_OPTIONS = { path: 'log', snapshot: () => undefined }
-// Hundreds of stores are opened, each with its syncs: on a disk that others use that takes long.
-t.setTimeout(300_000)
 
 t.test(
   'a write-ahead file cut at any byte is read as its whole batches and a torn end',

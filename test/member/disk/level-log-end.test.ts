@@ -13,8 +13,6 @@ import { HEAD_KEY } from '../../../src/raft/log/log-key.ts'
 import { until } from '../../cluster/processes.ts'
 import { newFolder } from './disk-kinds.ts'
 
-t.setTimeout(300_000)
-
 const hardState = { term: 3, vote: 1n, commit: 0 }
 const noteOf = (folder: string): string => join(folder, 'log', 'END')
 

@@ -23,8 +23,6 @@ import { startKeelson, temporaryDir } from '../../cluster/processes.ts'
 import { eventually, startWorld, worldOf } from '../../kube/client/world-rig.ts'
 import { startSecure } from '../../kube/control-plane/secure-rig.ts'
 
-t.setTimeout(120_000)
-
 const DAY_MS = 86_400_000
 const first = temporaryDir(t)
 const rig = await startSecure(t, [], join(first, 'keys'))

@@ -3,8 +3,6 @@ import { Pod } from '../../../src/kube/api/generated/core.ts'
 import { PodCalls } from '../../bench/api/pod-calls.ts'
 import { connectTo, Stack } from '../../bench/index.ts'
 
-t.setTimeout(120_000)
-
 t.test('the measured requests succeed, and a refusal fails the measurement', async (t) => {
   const stack = await Stack.start({ controllers: 'keelson' })
   const ending = new AbortController()

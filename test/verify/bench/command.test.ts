@@ -9,8 +9,6 @@ import { CASES, title } from '../../bench/index.ts'
 // Not behind the door: only the command needs them.
 import { markAgainst, putCpu, ratio, reached } from '../../bench/marks.ts'
 
-t.setTimeout(600_000)
-
 const MAIN = fileURLToPath(new URL('../../bench/main.js', import.meta.url))
 
 /** With nothing on PATH there is no etcd to compare with, whatever the machine has. */

@@ -22,8 +22,6 @@ import { resultJson, showResult } from '../../bench/report.ts'
 import { stallWhile } from '../../bench/stall.ts'
 import { startUp } from '../../bench/start-up.ts'
 
-t.setTimeout(300_000)
-
 const times = { rounds: 1, warmMs: 100, measureMs: 300 }
 const one = { members: 1, keys: 1000, quick: true, marks: {} }
 

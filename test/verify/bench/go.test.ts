@@ -3,8 +3,6 @@ import { GO_CASES } from '../../bench/go/cases.ts'
 import { parseReport } from '../../bench/go/tool.ts'
 import { compare, keelson } from '../../bench/index.ts'
 
-t.setTimeout(120_000)
-
 const REPORT = `
 Summary:
   Total:\t2 secs.

@@ -12,8 +12,6 @@ import { freePorts } from '../../../src/os/index.ts'
 import { startKeelson, temporaryDir, until } from '../../cluster/processes.ts'
 import { MemberRig } from '../../member/member-rig.ts'
 
-t.setTimeout(120_000)
-
 const FOREVER = { aborted: false }
 /** At the edges that a simulated member does not have. */
 const OUTSIDE = /Send$|^before(?:SendWatch|SyncWatch|Move|Progress)/

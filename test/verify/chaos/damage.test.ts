@@ -5,7 +5,6 @@ import { showTable } from '../../bench/measure/measurement.ts'
 import { seedsOf } from '../../base/seeds.ts'
 
 // The whole, every block of every file, is `npm run measure -- damage`.
-t.setTimeout(300_000)
 
 const ALL = { at: 1, of: 1 }
 

@@ -7,7 +7,6 @@ import { temporaryDir } from '../../cluster/processes.ts'
 const program = process.env['ETCD'] ?? 'etcd'
 const skip = etcdMissing() ?? false
 if (skip !== false) console.error(`JUDGES NOT TRIED ON ETCD: ${skip}`)
-t.setTimeout(120_000)
 
 t.test('the judges can be tried on an etcd', { skip }, async (t) => {
   const { judged, problems, watchedEvents } = await runChaos({

@@ -2,7 +2,6 @@ import t from 'tap'
 import { measureOverload } from '../../bench/measure/overload/overload.ts'
 
 // A share of `npm run measure -- overload`, small enough for a machine that is busy otherwise.
-t.setTimeout(180_000)
 
 void t.test(
   'twice what can be done, with a crowd around: all is bounded, nothing lost',

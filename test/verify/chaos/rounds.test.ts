@@ -7,8 +7,6 @@ import type { ChaosResult } from '../../../src/verify/chaos/index.ts'
 import { decodeRecords } from '../../../src/verify/judge/index.ts'
 import { runningCommands, startKeelson, until } from '../../cluster/processes.ts'
 
-t.setTimeout(120_000)
-
 t.test('a long run is rounds that can each be replayed, and are told together', async (t) => {
   const dir = t.testdir()
   const rounds: ChaosResult[] = []

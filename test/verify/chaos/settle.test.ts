@@ -5,8 +5,6 @@ import { judgeRecovery } from '../../../src/verify/judge/index.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { temporaryDir } from '../../cluster/processes.ts'
 
-t.setTimeout(120_000)
-
 t.test('recovery lasts until the last member is back', async (t) => {
   const cluster = await ChaosCluster.start(temporaryDir(t), { members: 3 }, false)
   t.teardown(() => cluster.close())

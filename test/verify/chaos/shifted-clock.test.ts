@@ -30,7 +30,7 @@ t.test('a process whose clock is set while it runs', async (t) => {
   }
 })
 
-t.test('the clock of a member is shifted once', { timeout: 120_000 }, async (t) => {
+t.test('the clock of a member is shifted once', async (t) => {
   const cluster = await ChaosCluster.start(temporaryDir(t), { members: 1 }, false)
   const [member] = cluster.processes.members
   try {

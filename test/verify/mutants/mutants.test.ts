@@ -3,8 +3,6 @@ import { freshSeed } from '../../base/seeds.ts'
 import { findMutant, passesSound } from './find-mutant.ts'
 import { MUTANTS } from './mutants.ts'
 
-t.setTimeout(600_000)
-
 /** `npm run mutants` runs them all; here every run has its share, so that all get their turn. */
 const SHARES = 30
 

@@ -3,8 +3,6 @@ import t from 'tap'
 import { drawClusterRun, runClusterSeed } from '../../../src/verify/sim/cluster/index.ts'
 import { ACTIVITIES } from '../../../src/verify/workloads/cluster/index.ts'
 
-t.setTimeout(300_000)
-
 t.test('a run with every activity passes, and judges each kind of workload', async (t) => {
   const users = { activities: ACTIVITIES, thinkMs: 3000 }
   const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs: 5000, losesNode: false }

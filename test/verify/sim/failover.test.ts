@@ -14,8 +14,6 @@ import { createWorld } from '../../../src/verify/sim/world.ts'
 import { followStore, holderOf } from '../../../src/verify/workloads/cluster/index.ts'
 import { present } from '../../cluster/test-cluster.ts'
 
-t.setTimeout(120_000)
-
 const SHAPE = { members: 1, controlPlanes: 2, nodes: 3, storesEvents: false, isFenced: true }
 const WEB = { namespace: 'default', name: 'web' }
 const labels = { app: 'web' }

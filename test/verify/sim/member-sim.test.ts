@@ -11,8 +11,6 @@ import {
 } from '../../../src/verify/sim/index.ts'
 import type { Minute } from './minute.ts'
 
-t.setTimeout(600_000)
-
 // Whole members, clients and watches on the simulated world, judged by the judges of chaos runs.
 
 const QUIET: MemberRunOptions = {

@@ -30,8 +30,6 @@ import {
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
-t.setTimeout(120_000)
-
 const world = { clock: realClock, log: SILENT_LOG }
 const isRunning = async (): Promise<boolean> => true
 

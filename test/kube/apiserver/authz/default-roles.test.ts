@@ -20,8 +20,6 @@ import { readRecording } from '../../differential/recording.ts'
 import { startUnloaded } from '../api-rig.ts'
 import { DEFAULTS, policyObjects } from './default-objects.ts'
 
-t.setTimeout(120_000)
-
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 const RECORDED = readRecording<object>(DEFAULTS)

@@ -10,8 +10,6 @@ import { readRecording } from '../../differential/recording.ts'
 import { startApi } from '../api-rig.ts'
 import { MATRIX, runMatrix, SEED, type Line } from './matrix.ts'
 
-t.setTimeout(120_000)
-
 const recorded = readRecording<Line>(MATRIX)
 
 void t.test('the recorded matrix has a good share of each outcome', async (t) => {

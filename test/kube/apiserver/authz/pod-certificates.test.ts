@@ -12,7 +12,7 @@ import { startApi } from '../api-rig.ts'
 
 const KEY_TYPES = ['RSA3072', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']
 
-void t.test('PodCertificateRequests', { timeout: 120_000 }, async (t) => {
+void t.test('PodCertificateRequests', async (t) => {
   const api = await startApi(t)
   const world = worldOf(t, api.client())
   const { client: admin } = world

@@ -8,8 +8,6 @@ import { startApi } from '../api-rig.ts'
 import { ask, RECORDING, type Outcome } from './ask.ts'
 import { probes } from './probes.ts'
 
-t.setTimeout(120_000)
-
 const all = probes()
 const recorded = readRecording<Outcome>(RECORDING)
 

@@ -8,8 +8,6 @@ import type { JsonObject, JsonValue } from '../../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from '../api-rig.ts'
 import { exactText, parseExact } from '../../../../src/kube/api/numbers/exact-json.ts'
 
-t.setTimeout(60_000)
-
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const place = (version: string, name = ''): string =>
   `/apis/example.com/${version}/namespaces/default/shops${name === '' ? '' : `/${name}`}`

@@ -10,8 +10,6 @@ import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storag
 import type { JsonObject, JsonValue } from '../../../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from '../api-rig.ts'
 
-t.setTimeout(120_000)
-
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const PLACE = '/apis/example.com/v1/namespaces/default/shops'
 

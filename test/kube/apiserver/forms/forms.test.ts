@@ -14,8 +14,6 @@ import type { JsonObject } from '../../../../src/proto/index.ts'
 import { fullObject } from '../../api/sample-object.ts'
 import { startUnloaded } from '../api-rig.ts'
 
-t.setTimeout(120_000)
-
 const NOW = Date.parse('2026-01-02T03:05:00Z')
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const FORMS = (['json', 'protobuf'] as const).flatMap((encoding): Form[] => [

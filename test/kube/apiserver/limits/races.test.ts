@@ -13,7 +13,6 @@ import { labelsOf } from './pod-security-script.ts'
 import { pod } from './script.ts'
 
 // What no recording can show: stale caches, failed writes, audit annotations and passing time.
-t.setTimeout(60_000)
 
 const HOME = '/api/v1/namespaces/default'
 const QUOTAS = `${HOME}/resourcequotas`

@@ -9,8 +9,6 @@ import { podSecurityScript } from './pod-security-script.ts'
 import { defineWidgets, quotaScript } from './quota-script.ts'
 import { Run, type Script } from './script.ts'
 
-t.setTimeout(120_000)
-
 async function replay(t: Test, name: string, script: Script): Promise<void> {
   const api = await startApi(t)
   const run = new Run(new Caller(inMemoryTransport(api.server, ADMIN)), name)

@@ -14,7 +14,6 @@ import { objectOf, widgetDefinition } from '../../differential/cases/policy/widg
 import { edited, stepsFor } from '../../differential/steps.ts'
 
 // kube-apiserver and Keelson serve one etcd, with the same files for audit, encryption and OIDC.
-t.setTimeout(180_000)
 
 const CORE = '/api/v1/namespaces/default'
 const CIPHERS = { secrets: 'aesgcm', configmaps: 'aescbc', podtemplates: 'secretbox' }

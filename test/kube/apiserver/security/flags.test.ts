@@ -13,8 +13,6 @@ import { startKeelson, temporaryDir, until } from '../../../cluster/processes.ts
 import { auditPolicy, encryptionConfig, provider, securityOf, yamlFile } from './files.ts'
 import { startIssuer } from './issuer.ts'
 
-t.setTimeout(120_000)
-
 void t.test('bad flags and audit policies are refused with their cause', async (t) => {
   const dir = temporaryDir(t)
   const audited = (...rules: readonly object[]) => ({

@@ -24,8 +24,6 @@ import { realClock } from '../../../../src/os/index.ts'
 import { temporaryDir, until } from '../../../cluster/processes.ts'
 import { startApi } from '../api-rig.ts'
 
-t.setTimeout(120_000)
-
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
 const ADMIN = { name: 'ann', groups: [MASTERS] }

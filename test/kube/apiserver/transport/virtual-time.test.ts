@@ -16,8 +16,6 @@ import { startLoneMember } from '../api-rig.ts'
 
 // Everything here runs in the simulator, which fails a test that waits for real I/O or real time.
 
-t.setTimeout(120_000)
-
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
 const FLOW = '/apis/flowcontrol.apiserver.k8s.io/v1'

@@ -15,8 +15,6 @@ import { AUDIT_POLICY, namespaceFor, RECORDING, rule, Scene } from './scene.ts'
 import type { Observation, Stage } from './scene.ts'
 import { Section } from '../../../../src/kube/client/config-section.ts'
 
-t.setTimeout(60_000)
-
 async function startStage(t: Test, ...[onAnswer, options]: RigArguments): Promise<Stage> {
   const events = new Map<string, JsonObject>()
   const write = (line: string): void => {

@@ -27,8 +27,6 @@ import { eventually } from '../../client/world-rig.ts'
 import { startSecure } from '../../control-plane/secure-rig.ts'
 import { actionsOf, ago, NOW, planOf, stored } from '../plan-rig.ts'
 
-t.setTimeout(120_000)
-
 type Csr = certificates.CertificateSigningRequest
 const Csr = certificates.CertificateSigningRequest
 

@@ -14,7 +14,6 @@ import { startApi } from '../../apiserver/api-rig.ts'
 import { eventually, runEach, worldOf } from '../../client/world-rig.ts'
 
 // The controllers that delete, on a real API server, with watches that lag and requests that fail.
-t.setTimeout(120_000)
 
 const SPACES = '/api/v1/namespaces'
 const SPACE = `${SPACES}/default`

@@ -9,8 +9,6 @@ import { binding, definition, policy } from '../../apiserver/webhooks/objects.ts
 import { BINDINGS, POLICIES, rule } from '../../apiserver/webhooks/scene.ts'
 import { eventually } from '../../client/world-rig.ts'
 
-t.setTimeout(120_000)
-
 const POTS = '/apis/example.com/v1/namespaces/default/pots'
 
 void t.test('a migration stores every object anew, with the rights of its role', async (t) => {

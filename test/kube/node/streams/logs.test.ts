@@ -8,8 +8,6 @@ import { tailLog } from '../../../../src/kube/node/streams/log-file.ts'
 import { temporaryDir, until } from '../../../cluster/processes.ts'
 import { NODE_IP, PODS, runOf, startStreams } from './streams-rig.ts'
 
-t.setTimeout(120_000)
-
 const TIME = '2020-01-01T00:00:00.5Z'
 const LOG = `${PODS}/web/log`
 const line = (text: string, time = TIME, tag = 'F') => `${time} stdout ${tag} ${text}\n`

@@ -12,8 +12,6 @@ import type { JsonObject } from '../../../../src/proto/index.ts'
 import { until } from '../../../cluster/processes.ts'
 import { listen, POD_IP, PODS, runOf, startStreams } from './streams-rig.ts'
 
-t.setTimeout(120_000)
-
 const V5 = ['v5.channel.k8s.io']
 const EXEC = `${PODS}/web/exec?command=a+b&command=c&stdin=true&stdout=true`
 const SERVICES = '/api/v1/namespaces/default/services'

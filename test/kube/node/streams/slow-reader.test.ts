@@ -11,8 +11,6 @@ import { acceptWebSocket } from '../../../../src/kube/apiserver/connect/websocke
 import type { ApiRequest } from '../../../../src/kube/apiserver/http/message.ts'
 import { listen, PODS, runOf, startStreams } from './streams-rig.ts'
 
-t.setTimeout(120_000)
-
 const PING = Buffer.from('800300060000000400000001', 'hex')
 const UPGRADE = { connection: 'Upgrade', upgrade: 'SPDY/3.1' }
 /** More than the sockets between the runtime and the client take at once. */

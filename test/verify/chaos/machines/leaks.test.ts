@@ -7,8 +7,6 @@ import { findingsOf, PLANTED, trendsOf } from '../../../bench/measure/leaks/tren
 import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
-t.setTimeout(600_000)
-
 const skip = (await siteObstacle()) ?? false
 
 void t.test('steady growth counts, and no warm-up, cycle or spike does', async (t) => {

@@ -4,8 +4,6 @@ import { runMachineChaos } from '../../../../src/verify/chaos/machines/run.ts'
 import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
-t.setTimeout(900_000)
-
 const skip = (await siteObstacle()) ?? false
 
 /** The users of this seed roll the StatefulSet with the volumes out three times. */

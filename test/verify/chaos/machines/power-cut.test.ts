@@ -5,8 +5,6 @@ import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
 import { Site, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { until } from '../../../cluster/processes.ts'
 
-t.setTimeout(600_000)
-
 const skip = (await siteObstacle()) ?? false
 
 void t.test('an image that was just pulled survives a power cut', { skip }, async (t) => {
