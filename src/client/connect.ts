@@ -51,8 +51,8 @@ export function connect(options: ClientOptions): Client {
   const { tls, login, clock = realClock, random = realRandom(), log = SILENT_LOG } = options
   checkOptions(options)
   const openChannel = options.openChannel ?? http2Channels(tls)
-  const world = { openChannel, clock, random, log }
-  const endpoints = new Endpoints(options.endpoints, world, tls === undefined ? 'http' : 'https')
+  const deps = { openChannel, clock, random, log }
+  const endpoints = new Endpoints(options.endpoints, deps, tls === undefined ? 'http' : 'https')
   const defaults = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
     attemptTimeoutMs: options.attemptTimeoutMs ?? ATTEMPT_TIMEOUT_MS,

@@ -11,7 +11,7 @@ export type OpenChannel = (url: string) => Channel
 type Scheme = 'http' | 'https'
 
 /** The dependencies of endpoint selection. */
-export interface EndpointWorld {
+export interface EndpointDeps {
   readonly openChannel: OpenChannel
   readonly clock: Clock
   readonly random: Random
@@ -58,25 +58,25 @@ export interface Choice {
  */
 export class Endpoints {
   readonly all: readonly Endpoint[]
-  readonly #world: EndpointWorld
+  readonly #deps: EndpointDeps
   readonly #scheme: Scheme
   #current: number
 
   /** Throws ClientError `badEndpoint`. */
-  constructor(urls: readonly string[], world: EndpointWorld, scheme: Scheme) {
+  constructor(urls: readonly string[], deps: EndpointDeps, scheme: Scheme) {
     if (urls.length === 0) throw new ClientError('badEndpoint', 'the list of endpoints is empty')
-    this.#world = world
+    this.#deps = deps
     this.#scheme = scheme
     const distinct = new Set(urls.map((url) => toUrl(url, scheme)))
-    this.all = [...distinct].map((url) => new Endpoint(url, world.openChannel))
-    this.#current = world.random.below(this.all.length)
+    this.all = [...distinct].map((url) => new Endpoint(url, deps.openChannel))
+    this.#current = deps.random.below(this.all.length)
   }
 
   /** The endpoint for `url`, which need not be one of the configured ones. */
   at(url: string): Endpoint {
     const full = toUrl(url, this.#scheme)
     const known = this.all.find((endpoint) => endpoint.url === full)
-    return known ?? new Endpoint(full, this.#world.openChannel)
+    return known ?? new Endpoint(full, this.#deps.openChannel)
   }
 
   get several(): boolean {
@@ -87,7 +87,7 @@ export class Endpoints {
   choose(): Choice {
     const current = this.all[this.#current]
     if (current?.failures === 0) return { endpoint: current, waitMs: 0 }
-    const now = this.#world.clock.now()
+    const now = this.#deps.clock.now()
     const turn = [...this.all.slice(this.#current), ...this.all.slice(0, this.#current)]
     const free = turn.filter(({ restUntil }) => restUntil <= now)
     const fewest = leastOf(free, ({ failures }) => failures)
@@ -99,7 +99,7 @@ export class Endpoints {
 
   /** Records a call that got no reply. Calls that fail together count once. */
   failed(endpoint: Endpoint, error: unknown): void {
-    const { clock, random, log } = this.#world
+    const { clock, random, log } = this.#deps
     const now = clock.now()
     if (endpoint.restUntil > now) return
     endpoint.failures += 1

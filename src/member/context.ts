@@ -1,11 +1,11 @@
 import type { PeerTransport } from '../raft/transport/index.ts'
 import type { MemberIdentity } from './api.ts'
 import type { MemberStorage } from './disk/storage.ts'
-import type { MemberOptions, World } from './options.ts'
+import type { MemberOptions, MemberDeps } from './options.ts'
 
 /** The environment, settings and open resources that all parts of a running member share. */
 export interface MemberContext {
-  readonly world: World
+  readonly deps: MemberDeps
   readonly options: MemberOptions
   readonly identity: MemberIdentity
   readonly storage: MemberStorage

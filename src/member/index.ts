@@ -19,7 +19,7 @@
  * - A failed log write stops the member. If the disk is full, it first serves reads for a while.
  *
  * The simulator runs this code too, so it must reach time, randomness, files and sockets only
- * through `World`. The exceptions are disk/level, disk/member-lock.ts and the debug socket.
+ * through `MemberDeps`. The exceptions are disk/level, disk/member-lock.ts and the debug socket.
  */
 // Programs import these from this released path.
 export { createFile, makeFolder, replaceFile, syncFolder } from '../os/index.ts'
@@ -39,7 +39,14 @@ export { noteCut } from './repair/log-cut.ts'
 export { logLine } from './debug/log-lines.ts'
 export { isMemberLocked } from './disk/member-lock.ts'
 export { isMendable } from './lifecycle/open-member.ts'
-export { MEMBER_DEFAULTS, type MemberOptions, type PrefixQuota, type World } from './options.ts'
+export {
+  MEMBER_DEFAULTS,
+  type MemberOptions,
+  type PrefixQuota,
+  type MemberDeps,
+} from './options.ts'
+// The name under which 0.3.0 exported it.
+export type { MemberDeps as World } from './options.ts'
 export { parseRoutes, routed } from './debug/routed-network.ts'
 export { restoreMember, type RestoredCluster } from './lifecycle/restore-member.ts'
 export {

@@ -1,7 +1,7 @@
 import type { Clock, Disk, Log, Network, Random } from '../base/index.ts'
 
 /** A member's environment: Node's, or the simulator's. */
-export interface World {
+export interface MemberDeps {
   readonly clock: Clock
   /** Rooted at the member's own directory. */
   readonly disk: Disk

@@ -35,7 +35,7 @@ import { WatchPump } from './upkeep/watch-pump.ts'
  */
 export class RunningMember implements Member {
   readonly identity: MemberIdentity
-  readonly world: MemberContext['world']
+  readonly deps: MemberContext['deps']
   readonly options: MemberContext['options']
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
@@ -55,7 +55,7 @@ export class RunningMember implements Member {
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
   constructor(context: MemberContext, raft: Raft, onFatal: (error: Error) => void) {
     this.identity = context.identity
-    this.world = context.world
+    this.deps = context.deps
     this.options = context.options
     this.#context = context
     this.#storage = context.storage
@@ -64,7 +64,7 @@ export class RunningMember implements Member {
     const replication = new Replication(context, raft, this.#runState, this.#replicationEvents())
     const leaderCalls = new LeaderCalls(context, replication, () => this.leading)
     this.#replication = replication
-    this.#watches = new WatchPump(context.world.clock, this.store, (error) =>
+    this.#watches = new WatchPump(context.deps.clock, this.store, (error) =>
       replication.fatal(error),
     )
     this.#keeper = new Housekeeper(context, replication)

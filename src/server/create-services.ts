@@ -26,7 +26,7 @@ const PROGRESS_NOTIFY_MS = 600_000
 
 /** The member's own settings, and etcd's defaults for the rest. */
 function defaultsFor(member: RunningMember): ServiceOptions {
-  const { clock, random, log } = member.world
+  const { clock, random, log } = member.deps
   const { heartbeatMs, electionMs, maxRequestBytes } = member.options
   return {
     clock,

@@ -22,7 +22,7 @@ t.test('the reference is up to date', (t) => {
 })
 
 t.test('every method is served', (t) => {
-  const parts = { world: { clock: new ManualClock() }, options: {} }
+  const parts = { deps: { clock: new ManualClock() }, options: {} }
   const member = Object.assign(new FakeMember(), parts) as unknown as RunningMember
   const services = createServices(member) as Readonly<Record<string, object | undefined>>
   for (const path of etcd.methods) {

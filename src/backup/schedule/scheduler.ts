@@ -39,13 +39,13 @@ export class BackupScheduler {
     schedule: Schedule,
     jobs: BackupJobs,
     last: LastBackup,
-    world: { readonly clock: Clock; readonly log: Log },
+    deps: { readonly clock: Clock; readonly log: Log },
   ) {
     this.#schedule = schedule
     this.#jobs = jobs
     this.last = last
-    this.#clock = world.clock
-    this.#log = world.log
+    this.#clock = deps.clock
+    this.#log = deps.log
   }
 
   /** Starts or stops the work. A backup in progress is given up; the next leader takes it. */

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { KubeconfigFlags } from '../../run/control-plane/remote-world.ts'
+import type { KubeconfigFlags } from '../../run/control-plane/remote-deps.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../run/settings/control-plane.ts'
 import { readAddress, readNodeName, want } from '../../run/settings/kinds.ts'
 import { OBJECT_SERVE_SETTINGS } from '../../run/settings/object-serve.ts'

@@ -36,7 +36,7 @@ type TlsFlags = Pick<
 >
 
 /** The client's clock, random source and log. */
-export interface World {
+export interface CtlDeps {
   readonly clock: Clock
   readonly random: Random
   readonly log?: Log
@@ -53,7 +53,7 @@ export interface Connection {
 export async function openConnection(
   target: Target,
   login: Login | undefined,
-  { clock, random, log = SILENT_LOG }: World,
+  { clock, random, log = SILENT_LOG }: CtlDeps,
 ): Promise<Connection> {
   const tls = await readTls(target)
   const urlOf = (endpoint: string): string => toUrl(endpoint, tls !== undefined)

@@ -6,10 +6,10 @@ import type { Session } from './session.ts'
  * warning if the call takes longer than `--command-timeout`.
  */
 export async function withoutDeadline<T>(
-  { globals, io, world }: Session,
+  { globals, io, deps }: Session,
   call: (options: RequestOptions) => Promise<T>,
 ): Promise<T> {
-  const late = world.clock.after(globals.commandTimeout, () =>
+  const late = deps.clock.after(globals.commandTimeout, () =>
     io.warn('no member has responded yet; still waiting\n'),
   )
   try {

@@ -33,5 +33,5 @@ export async function openOther(
     insecureTransport: flags.destInsecureTransport,
     insecureSkipTlsVerify: false,
   }
-  return (await openConnection(target, login, ctl.world)).client
+  return (await openConnection(target, login, ctl.deps)).client
 }

@@ -1,7 +1,7 @@
 import type { Log } from '../../base/index.ts'
 import { ClientError } from '../../client/index.ts'
 import type { CtlCommand, Program } from './command.ts'
-import type { World } from './connection.ts'
+import type { CtlDeps } from './connection.ts'
 import { CtlError } from './ctl-error.ts'
 import { failureText, faultText } from './failure.ts'
 import { withEnvironment, type Globals } from './args/globals.ts'
@@ -11,11 +11,11 @@ import { parse, type Parsed } from './args/parse.ts'
 import { Session } from './session.ts'
 
 /** Runs one command to its end and resolves with etcdctl's exit code for it. Never rejects. */
-export async function runCtl(args: readonly string[], streams: Io, world: World): Promise<number> {
+export async function runCtl(args: readonly string[], streams: Io, deps: CtlDeps): Promise<number> {
   const io = withEscapedWarnings(streams)
   try {
     const root = await loadProgram(args)
-    await run(root, parse(root, args), io, world)
+    await run(root, parse(root, args), io, deps)
     return 0
   } catch (error) {
     const text = error instanceof ClientError ? failureText(error) : faultText(error)
@@ -24,7 +24,7 @@ export async function runCtl(args: readonly string[], streams: Io, world: World)
   }
 }
 
-async function run(root: CtlCommand, parsed: Parsed, io: Io, world: World): Promise<void> {
+async function run(root: CtlCommand, parsed: Parsed, io: Io, deps: CtlDeps): Promise<void> {
   const { path, args, afterDashes, flags, given, help } = parsed
   const command = path.at(-1)
   if (path.length === 1 && args.length > 0) {
@@ -37,9 +37,9 @@ async function run(root: CtlCommand, parsed: Parsed, io: Io, world: World): Prom
     return io.write(helpText(path))
   }
   const readGlobals = (log: Log): Globals => withEnvironment(flags, given, io.env, log)
-  const ctl = new Session(io, readGlobals, world)
+  const ctl = new Session(io, readGlobals, deps)
   try {
-    const program: Program = { root, run: (words, from) => runCtl(words, from, world) }
+    const program: Program = { root, run: (words, from) => runCtl(words, from, deps) }
     await command.run({ args, afterDashes, flags, given, ctl, program })
   } finally {
     await ctl.close()

@@ -4,7 +4,7 @@ import type { Encodable, Method } from '../../proto/index.ts'
 import { RpcError } from '../../rpc/index.ts'
 import { askPassword } from './ask-password.ts'
 import { clientLog } from './client-log.ts'
-import { discover, openConnection, type Connection, type World } from './connection.ts'
+import { discover, openConnection, type Connection, type CtlDeps } from './connection.ts'
 import { CtlError, type Failure } from './ctl-error.ts'
 import { callFailure, statusText } from './failure.ts'
 import { globalsText, type Globals } from './args/globals.ts'
@@ -25,18 +25,18 @@ export interface CallSettings extends WireCallOptions {
 /** A command's context: the global flags, the connection to the cluster, and the output. */
 export class Session {
   readonly io: Io
-  readonly world: World
+  readonly deps: CtlDeps
   readonly #log: Log
   readonly #readGlobals: () => Globals
   #globals: Globals | undefined
   #connection: Promise<Connection> | undefined
   #login: Promise<Login | undefined> | undefined
 
-  constructor(io: Io, readGlobals: (log: Log) => Globals, world: World) {
+  constructor(io: Io, readGlobals: (log: Log) => Globals, deps: CtlDeps) {
     this.io = io
-    this.#log = clientLog(io, world.clock)
+    this.#log = clientLog(io, deps.clock)
     this.#readGlobals = () => readGlobals(this.#log)
-    this.world = world
+    this.deps = deps
   }
 
   /** The global flags. Read lazily, so that offline commands do not warn of bad variables. */
@@ -58,7 +58,7 @@ export class Session {
     const { debug } = this.globals
     if (debug) this.io.warn(globalsText(this.globals))
     return openConnection(target, await this.#login, {
-      ...this.world,
+      ...this.deps,
       ...(debug && { log: this.#log }),
     })
   }

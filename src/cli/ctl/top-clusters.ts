@@ -49,7 +49,7 @@ export class TopClusters {
   /** Refreshes the member lists. Throws if no endpoint has ever responded. */
   async #listMembers(): Promise<void> {
     this.#endpoints ??= await this.#ctl.endpoints()
-    const { clock } = this.#ctl.world
+    const { clock } = this.#ctl.deps
     const begin = clock.now()
     let fastestMs = this.#timeoutMs
     const results = await Promise.allSettled(
@@ -81,7 +81,7 @@ export class TopClusters {
   }
 
   async #lookAt(history: ClusterHistory): Promise<readonly string[]> {
-    const atMs = this.#ctl.world.clock.now()
+    const atMs = this.#ctl.deps.clock.now()
     const members = history.members.toSorted((one, other) => one.name.localeCompare(other.name))
     const now = { atMs, members: await Promise.all(members.map((each) => this.#ask(each))) }
     const { before, writes } = history
@@ -92,7 +92,7 @@ export class TopClusters {
   }
 
   async #ask({ clientURLs, name }: Member): Promise<MemberSample> {
-    const { clock } = this.#ctl.world
+    const { clock } = this.#ctl.deps
     const [url = ''] = clientURLs
     const begin = clock.now()
     const { status } = await askStatus(this.#ctl, url, { timeoutMs: this.#timeoutMs })

@@ -7,7 +7,7 @@ import type { KubeObject, ObjectName } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { account, parseRules } from '../api/rbac/default-roles/notation.ts'
 import { RBAC_GROUP } from '../api/rbac/rules.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { hasStatus, type KubeClient } from '../client/kube-client.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import type { Addon, DefaultObject } from './addon.ts'
@@ -24,19 +24,19 @@ export type RunAs = (account: string, controllers: readonly Controller[]) => voi
 
 /**
  * Installs an add-on's objects, waits until the cluster uses it, and then grants its rights and
- * runs its controllers. The world's client must be an administrator's. It retries every failure.
+ * runs its controllers. The client must be an administrator's. It retries every failure.
  */
-export async function startAddon(world: KubeWorld, addon: Addon, runAs: RunAs): Promise<void> {
-  const { client } = world
-  const own = { ...world, log: world.log.with({ addon: addon.name }) }
+export async function startAddon(deps: KubeDeps, addon: Addon, runAs: RunAs): Promise<void> {
+  const { client } = deps
+  const own = { ...deps, log: deps.log.with({ addon: addon.name }) }
   await untilDone(own, async () => {
     const objects = (await addon.objects?.(client)) ?? []
     // All CRDs are established at once, or each would lengthen the back-off.
     for (const one of objects.filter(isCrd)) await createIfMissing(client, one)
     for (const one of objects) await install(client, one)
   })
-  if (world.signal.aborted) return
-  await firstUse(world, addon)
+  if (deps.signal.aborted) return
+  await firstUse(deps, addon)
   await untilDone(own, async () => {
     const name = `keelson-${addon.name}`
     await grant(client, name, addon.rules, undefined)
@@ -51,7 +51,7 @@ export async function startAddon(world: KubeWorld, addon: Addon, runAs: RunAs): 
  * In an older cluster only the CRDs count, because its operator may have deleted a class.
  */
 export async function untilInstalled(
-  { client, clock, signal }: KubeWorld,
+  { client, clock, signal }: KubeDeps,
   addons: readonly Addon[],
   startedAt: number,
 ): Promise<void> {
@@ -72,8 +72,8 @@ export async function untilInstalled(
   }
 }
 
-async function untilDone(world: KubeWorld, attempt: () => Promise<void>): Promise<void> {
-  const { clock, random, log, signal } = world
+async function untilDone(deps: KubeDeps, attempt: () => Promise<void>): Promise<void> {
+  const { clock, random, log, signal } = deps
   const warnings = new ThrottledLog(clock, log)
   for (let failures = 1; !signal.aborted; failures++) {
     try {
@@ -122,7 +122,7 @@ async function createIfMissing(client: KubeClient, one: DefaultObject): Promise<
   })
 }
 
-async function firstUse({ informers }: KubeWorld, { usedBy }: Addon): Promise<void> {
+async function firstUse({ informers }: KubeDeps, { usedBy }: Addon): Promise<void> {
   const used = deferred<void>()
   const subscriptions = usedBy.map(({ resource, matches }) =>
     informers.of(resource).subscribe((now) => {

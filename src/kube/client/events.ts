@@ -3,7 +3,7 @@ import { Event } from '../api/generated/core.ts'
 import type { KubeObject } from '../api/objects/resource.ts'
 import { timeText } from '../api/times.ts'
 import { hasStatus, isOutcomeUnknown } from './kube-client.ts'
-import type { ClientWorld } from './world.ts'
+import type { ClientDeps } from './deps.ts'
 
 /** What an Event tells the user. */
 export interface EventDraft {
@@ -63,7 +63,7 @@ const MESSAGE_LENGTH_MAX = 4096
 
 /** Writes Events in the background. Repeated and similar ones raise the count of one object. */
 export class EventRecorder {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #source: Event['source']
   readonly #recent = new Map<string, Similar>()
   readonly #waiting = new Set<Series>()
@@ -72,14 +72,14 @@ export class EventRecorder {
   #named = { millis: -1n, nanos: 0n }
 
   /** `source` names the reporter, such as `{ component: 'kubelet', host: 'node-1' }`. */
-  constructor(world: ClientWorld, source: Event['source']) {
-    this.#world = world
+  constructor(deps: ClientDeps, source: Event['source']) {
+    this.#deps = deps
     this.#source = source
   }
 
   /** Never throws and never waits. */
   record(about: KubeObject, event: EventDraft): void {
-    const now = this.#world.clock.wallTime()
+    const now = this.#deps.clock.wallTime()
     const similar = this.#similarTo(about, event, now)
     const isCombined = similar.series.size >= MESSAGES_MAX && !similar.series.has(event.message)
     const key = isCombined ? '\0combined' : event.message
@@ -93,7 +93,7 @@ export class EventRecorder {
     if (this.#waiting.has(series) || this.#waiting.size >= WAITING_MAX || similar.budget < 1) return
     similar.budget--
     this.#waiting.add(series)
-    this.#world.clock.defer(() => this.#sendWaiting())
+    this.#deps.clock.defer(() => this.#sendWaiting())
   }
 
   #similarTo({ metadata }: KubeObject, { reason, fieldPath }: EventDraft, now: number): Similar {
@@ -116,7 +116,7 @@ export class EventRecorder {
   #newSeries(about: KubeObject, event: EventDraft, now: number): Series {
     // kubectl lists Events by name, so the name sorts by time. The rest keeps reporters apart.
     const millis = BigInt(Math.floor(now))
-    const drawn = millis * 1_000_000n + BigInt(this.#world.random.below(1_000_000))
+    const drawn = millis * 1_000_000n + BigInt(this.#deps.random.below(1_000_000))
     // Events of one millisecond keep their order.
     const nanos = millis === this.#named.millis ? this.#named.nanos + 1n : drawn
     this.#named = { millis, nanos }
@@ -127,7 +127,7 @@ export class EventRecorder {
 
   #sendWaiting(): void {
     for (const series of this.#waiting) {
-      if (this.#sending.size >= SENDERS_MAX || this.#world.signal.aborted) return
+      if (this.#sending.size >= SENDERS_MAX || this.#deps.signal.aborted) return
       if (this.#sending.has(series)) continue
       this.#waiting.delete(series)
       this.#sending.add(series)
@@ -139,7 +139,7 @@ export class EventRecorder {
   }
 
   async #send(series: Series): Promise<void> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal } = this.#deps
     for (let attempt = 1; attempt <= ATTEMPTS_MAX && !signal.aborted; attempt++) {
       try {
         return await this.#write(series)
@@ -154,8 +154,8 @@ export class EventRecorder {
   }
 
   async #write(series: Series): Promise<void> {
-    const isFresh = this.#world.clock.wallTime() - series.lastAt < FRESH_MS
-    const client = isFresh ? this.#world.client.inBackground() : this.#world.client
+    const isFresh = this.#deps.clock.wallTime() - series.lastAt < FRESH_MS
+    const client = isFresh ? this.#deps.client.inBackground() : this.#deps.client
     const { about, event, message, count } = series
     const { type, reason, fieldPath } = event
     const { namespace, name, uid, resourceVersion } = about.metadata

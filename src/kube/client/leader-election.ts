@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { errorText, sleep, type Clock, type Timer } from '../../base/index.ts'
-import type { KubeWorld } from './cache/informers.ts'
+import type { KubeDeps } from './cache/informers.ts'
 import { LeaderLease, type Candidacy } from './leader-lease.ts'
 import type { LeaseTerm } from './transport.ts'
 
@@ -22,16 +22,16 @@ export type Work = (leading: AbortSignal, term: LeaseTerm) => Promise<void>
 /**
  * Runs `work` while this process holds a Lease in kube-system, as Kubernetes' components do. The
  * signal passed to `work` aborts when the Lease is lost, and the process then competes for it again
- * with its caches intact. Resolves, with the Lease released, when the world's signal aborts.
+ * with its caches intact. Resolves, with the Lease released, when the signal aborts.
  */
 export async function whileLeading(
-  world: KubeWorld,
+  deps: KubeDeps,
   candidacy: Candidacy,
   work: Work,
 ): Promise<void> {
-  const { clock, random, informers, signal } = world
-  const log = world.log.with({ lease: candidacy.name })
-  const lease = new LeaderLease(world, candidacy)
+  const { clock, random, informers, signal } = deps
+  const log = deps.log.with({ lease: candidacy.name })
+  const lease = new LeaderLease(deps, candidacy)
   let isFailing = false
   let isWaiting = false
   let lostAt = -Infinity
@@ -58,7 +58,7 @@ export async function whileLeading(
       continue
     }
     const term = outcome
-    await lead({ ...world, log }, lease, term, askedAt, async (leading) => {
+    await lead({ ...deps, log }, lease, term, askedAt, async (leading) => {
       const { hasSeenAnother } = lease
       lease.hasSeenAnother = false
       // The caches may not show the last writes of the previous leader yet.
@@ -74,7 +74,7 @@ export async function whileLeading(
 
 /** One term of leadership. `heldAt` is when the request that acquired the Lease was sent. */
 async function lead(
-  { clock, log, signal }: KubeWorld,
+  { clock, log, signal }: KubeDeps,
   lease: LeaderLease,
   term: LeaseTerm,
   heldAt: number,

@@ -2,7 +2,7 @@ import { Lease } from '../api/generated/coordination.ts'
 import { microTimeText } from '../api/times.ts'
 import { hasStatus } from './kube-client.ts'
 import type { LeaseTerm } from './transport.ts'
-import type { ClientWorld } from './world.ts'
+import type { ClientDeps } from './deps.ts'
 
 const DURATION_S = 15
 
@@ -22,7 +22,7 @@ export interface Standby {
 
 /** One candidate's view of a Lease, compatible with client-go's leader election. */
 export class LeaderLease {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #candidacy: Candidacy
   /** The Lease as this candidate last wrote it, while that is believed to be current. */
   #held: Lease | undefined
@@ -34,8 +34,8 @@ export class LeaderLease {
   /** The holders that need not be waited for. It lasts until an attempt has an outcome. */
   isGone: ((holder: string) => boolean) | undefined
 
-  constructor(world: ClientWorld, candidacy: Candidacy) {
-    this.#world = world
+  constructor(deps: ClientDeps, candidacy: Candidacy) {
+    this.#deps = deps
     this.#candidacy = candidacy
   }
 
@@ -44,7 +44,7 @@ export class LeaderLease {
    * is unknown.
    */
   async hold(term?: LeaseTerm, isRepeat = false): Promise<LeaseTerm | false> {
-    const { client, clock } = this.#world
+    const { client, clock } = this.#deps
     const { name, holder } = this.#candidacy
     const { isGone } = this
     const metadata = { namespace: 'kube-system', name }
@@ -77,12 +77,12 @@ export class LeaderLease {
   async release(): Promise<void> {
     if (this.#held === undefined) return
     const spec = { ...this.#held.spec, holderIdentity: '', leaseDurationSeconds: 1 }
-    await this.#world.client.update(Lease, { ...this.#held, spec })
+    await this.#deps.client.update(Lease, { ...this.#held, spec })
   }
 
   /** The age counts from when this candidate saw the renewal: either clock may be wrong. */
   #isFree({ spec }: Lease, isGone: LeaderLease['isGone']): boolean {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = DURATION_S } = spec
     const renewal = `${holderIdentity} ${renewTime}`
     if (renewal !== this.#renewal) {

@@ -1,13 +1,13 @@
 import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
 import { ConfigMap } from '../api/generated/core.ts'
 import { hasStatus } from './kube-client.ts'
-import type { ClientWorld } from './world.ts'
+import type { ClientDeps } from './deps.ts'
 
 const RETRY_MS = 500
 
 /** Merges data into a ConfigMap, which it creates if need be. Retries until the signal aborts. */
 export async function recordData(
-  { client, clock, log, signal }: ClientWorld,
+  { client, clock, log, signal }: ClientDeps,
   what: string,
   metadata: { readonly namespace: string; readonly name: string },
   data: Readonly<Record<string, string>>,

@@ -1,6 +1,6 @@
 import { backoffMs, sleep } from '../../base/index.ts'
 import { ApiRefusal } from './api-client.ts'
-import type { ClientWorld } from './world.ts'
+import type { ClientDeps } from './deps.ts'
 
 const RETRY = { firstMs: 250, maxMs: 5000 }
 
@@ -22,7 +22,7 @@ const NETWORK_CODES = new Set([
  * certificate. `attempt` must be idempotent.
  */
 export async function retryWhileUnavailable(
-  { clock, random, log, signal }: Omit<ClientWorld, 'client'>,
+  { clock, random, log, signal }: Omit<ClientDeps, 'client'>,
   attempt: () => Promise<void>,
 ): Promise<void> {
   for (let failures = 1; !signal.aborted; failures++) {

@@ -1,6 +1,6 @@
 import { replaceFile } from '../../os/index.ts'
 import { MASTERS } from '../apiserver/authn/user.ts'
-import { keepRenewed, type RenewalWorld } from '../pki/renewal.ts'
+import { keepRenewed, type RenewalDeps } from '../pki/renewal.ts'
 import { kubeconfigText } from './kubeconfig-text.ts'
 
 /** Where an administrator's kubeconfig goes, and which API it is for. */
@@ -19,10 +19,10 @@ export interface AdminKubeconfig {
  */
 export async function maintainAdminKubeconfig(
   kubeconfig: AdminKubeconfig,
-  world: RenewalWorld,
+  deps: RenewalDeps,
 ): Promise<void> {
   await writeAdminKubeconfig(kubeconfig)
-  void keepRenewed('admin kubeconfig', () => writeAdminKubeconfig(kubeconfig), world)
+  void keepRenewed('admin kubeconfig', () => writeAdminKubeconfig(kubeconfig), deps)
 }
 
 /** Writes it once, with a new certificate. */

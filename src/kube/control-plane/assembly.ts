@@ -12,7 +12,7 @@ import {
   API_SERVER_USER,
   Components,
   type ComponentOptions,
-  type ComponentWorld,
+  type ComponentDeps,
 } from './components.ts'
 import { FirstUse } from './first-use.ts'
 
@@ -41,7 +41,7 @@ export interface Assembly extends ApiServer {
 export function assembleControlPlane(options: AssemblyOptions): Assembly {
   const { clock, random, log } = options
   const closing = new AbortController()
-  const world = { clock, random, log, signal: closing.signal }
+  const deps = { clock, random, log, signal: closing.signal }
   const server = createApiServer({
     servesMetrics: options.components?.addons?.includes(metrics),
     ...options,
@@ -65,9 +65,9 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
     metrics: () => [...(components?.metrics() ?? []), ...(options.metrics?.() ?? [])],
   })
   const components: Components | undefined =
-    options.components && new Components(server, options.components, world)
+    options.components && new Components(server, options.components, deps)
   const firstUse = components && new FirstUse(server.main.registry, clock, () => components.start())
-  const ready = Promise.all(server.places.map((place) => loadObjects(place, world))).then(() => {
+  const ready = Promise.all(server.places.map((place) => loadObjects(place, deps))).then(() => {
     if (closing.signal.aborted) return false
     log.info('objects are ready')
     firstUse?.startOnceObjectsExist(closing.signal)
@@ -85,8 +85,8 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
 }
 
 /** Retries until the store answers: a member that has just started has no leader yet. */
-async function loadObjects({ registry }: ObjectStorage, world: ComponentWorld): Promise<void> {
-  const { clock, log, signal } = world
+async function loadObjects({ registry }: ObjectStorage, deps: ComponentDeps): Promise<void> {
+  const { clock, log, signal } = deps
   const warnings = new ThrottledLog(clock, log)
   while (!signal.aborted) {
     try {

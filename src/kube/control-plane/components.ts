@@ -5,12 +5,12 @@ import { NODE_FAILOVER_AT } from '../api/objects/node-failover.ts'
 import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
 import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
 import { ApiClient } from '../client/api-client.ts'
-import { Informers, type KubeWorld } from '../client/cache/informers.ts'
+import { Informers, type KubeDeps } from '../client/cache/informers.ts'
 import { KubeClient } from '../client/kube-client.ts'
 import { recordData } from '../client/record-data.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import type { Transport } from '../client/transport.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import { announceServer } from '../controllers/apiserver/identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
 import { controllerUser, MANAGER_USER } from '../controllers/accounts.ts'
@@ -58,13 +58,13 @@ export interface ComponentOptions {
 }
 
 /** The clock, randomness and log of the components. The signal stops them. */
-export type ComponentWorld = Omit<ClientWorld, 'client'>
+export type ComponentDeps = Omit<ClientDeps, 'client'>
 
 /** The built-in clients of an API server: bootstrap, controllers and scheduler. */
 export class Components {
   readonly #server: ApiServer
   readonly #options: ComponentOptions
-  readonly #world: ComponentWorld
+  readonly #deps: ComponentDeps
   readonly #informers: Informers
   /** By the name of their Lease. */
   readonly #managers = new Map<string, ControllerManager>()
@@ -72,18 +72,18 @@ export class Components {
   #startedAt = Infinity
   #installed: Promise<void> | undefined
 
-  constructor(server: ApiServer, options: ComponentOptions, world: ComponentWorld) {
+  constructor(server: ApiServer, options: ComponentOptions, deps: ComponentDeps) {
     this.#server = server
     this.#options = options
-    this.#world = world
+    this.#deps = deps
     const client = new KubeClient(this.#clientOf(MANAGER_USER))
-    this.#informers = new Informers({ ...world, client })
+    this.#informers = new Informers({ ...deps, client })
   }
 
   /** Resolves when the cluster is bootstrapped and the components compete for their Leases. */
   async start(): Promise<void> {
     const { holder, controllers, runsScheduler, addresses, authorities } = this.#options
-    const own = this.#worldOf(API_SERVER_USER)
+    const own = this.#depsOf(API_SERVER_USER)
     this.#startedAt = own.clock.now()
     await bootstrapCluster(own, addresses, await seedRoles(this.#server, own, API_SERVER_USER))
     if (own.signal.aborted) return
@@ -98,7 +98,7 @@ export class Components {
     const signing = withTokenSigner(controllers, (account, secret) => {
       return this.#server.tokens.issueForSecret(account.namespace, account, secret)
     })
-    const manager = runControllerManager(this.#worldOf(MANAGER_USER), {
+    const manager = runControllerManager(this.#depsOf(MANAGER_USER), {
       holder,
       standby,
       controllers: withRootCa(signing, authorities),
@@ -106,18 +106,18 @@ export class Components {
     })
     if (controllers.length > 0) this.#managers.set(MANAGER_LEASE, manager)
     if (runsScheduler) {
-      this.#scheduler = runScheduler(this.#worldOf('system:kube-scheduler'), { holder, standby })
+      this.#scheduler = runScheduler(this.#depsOf('system:kube-scheduler'), { holder, standby })
     }
     // Last, because it shares the caches that are running by then.
     if (controllers.some(({ name }) => name === garbageCollector.name)) {
-      Inventory.of(this.#worldOf(MANAGER_USER))
+      Inventory.of(this.#depsOf(MANAGER_USER))
     }
   }
 
   /** After `start`, resolves when the add-ons' CRDs and classes are there, or should be. */
   addonObjects(): Promise<void> {
     const { addons = [] } = this.#options
-    const own = this.#worldOf(API_SERVER_USER)
+    const own = this.#depsOf(API_SERVER_USER)
     this.#installed ??= untilInstalled(own, addons, this.#startedAt).catch(() => {})
     return this.#installed
   }
@@ -136,22 +136,22 @@ export class Components {
     ]
   }
 
-  /** After the world's signal has aborted, resolves when the Leases are released. */
+  /** After the signal has aborted, resolves when the Leases are released. */
   async stopped(): Promise<void> {
     const managers = [...this.#managers.values()].map(({ stopped }) => stopped)
     await Promise.all([...managers, this.#scheduler?.stopped])
   }
 
-  #startAddons(world: KubeWorld, add: AddControllers): void {
+  #startAddons(deps: KubeDeps, add: AddControllers): void {
     const runAs: RunAs = (account, controllers) => {
       add(controllers, new KubeClient(this.#clientOf(controllerUser(account), account)))
     }
-    for (const addon of this.#options.addons ?? []) void startAddon(world, addon, runAs)
+    for (const addon of this.#options.addons ?? []) void startAddon(deps, addon, runAs)
   }
 
-  #worldOf(user: string): KubeWorld & { readonly api: ApiClient } {
+  #depsOf(user: string): KubeDeps & { readonly api: ApiClient } {
     const api = this.#clientOf(user)
-    return { ...this.#world, api, client: new KubeClient(api), informers: this.#informers }
+    return { ...this.#deps, api, client: new KubeClient(api), informers: this.#informers }
   }
 
   /** `program` without `system:` is the user agent, and so the field manager, as upstream's is. */
@@ -159,7 +159,7 @@ export class Components {
     const direct = inMemoryTransport(this.#server.api, { name: user, groups: groupsOf(user) })
     const transport = this.#options.wrapTransport?.(direct, user) ?? direct
     const name = program.replace(/^system:/, '')
-    return new ApiClient({ transport, clock: this.#world.clock, name })
+    return new ApiClient({ transport, clock: this.#deps.clock, name })
   }
 }
 

@@ -14,7 +14,7 @@ import {
   type ServiceRanges,
 } from '../apiserver/index.ts'
 import { ApiAuthority, type ApiKeys } from '../pki/authority.ts'
-import { keepRenewed, type RenewalWorld } from '../pki/renewal.ts'
+import { keepRenewed, type RenewalDeps } from '../pki/renewal.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { withInformers } from '../client/cache/informers.ts'
 import { KubeClient } from '../client/kube-client.ts'
@@ -69,7 +69,7 @@ export async function startControlPlane(
   const { listeners, keys, components, ranges, compactionMs = 0 } = options
   const { advertiseAddress, egressSocket } = options
   const closing = new AbortController()
-  const world = { clock, log, signal: closing.signal }
+  const deps = { clock, log, signal: closing.signal }
   const urls = listeners.flatMap(({ url, boundUrl }) => [url, boundUrl])
   const hosts = [...urls.flatMap((url) => servingHosts(url, ranges)), ...options.tlsSans]
   if (advertiseAddress !== undefined) hosts.push(advertiseAddress)
@@ -119,10 +119,10 @@ export async function startControlPlane(
   }
   let renewed = Promise.resolve()
   const renew = (): Promise<void> => (renewed = renewed.then(renewOnce, renewOnce))
-  if (typeof keys === 'string') followKeys(keys, firstKeys, renew, world)
-  void keepRenewed('Kubernetes API server', renew, world)
+  if (typeof keys === 'string') followKeys(keys, firstKeys, renew, deps)
+  void keepRenewed('Kubernetes API server', renew, deps)
   if (compactionMs > 0) {
-    for (const { client } of places) void compactHistory(client, compactionMs, world)
+    for (const { client } of places) void compactHistory(client, compactionMs, deps)
   }
   const { manifests } = options
   const following =
@@ -134,7 +134,7 @@ export async function startControlPlane(
       const { followManifests, MANIFESTS_USER: name } = await import('./manifests/index.ts')
       const transport = inMemoryTransport(api, { name, groups: [MASTERS] })
       const client = new KubeClient(new ApiClient({ transport, clock, name }))
-      const own = withInformers({ ...world, client, random: realRandom() })
+      const own = withInformers({ ...deps, client, random: realRandom() })
       await followManifests(own, manifests, components.holder)
     })
   return {
@@ -153,7 +153,7 @@ function followKeys(
   folder: string,
   first: ApiKeys,
   renew: () => Promise<void>,
-  { log, signal }: RenewalWorld,
+  { log, signal }: RenewalDeps,
 ): void {
   const file = join(folder, 'sa.key')
   let known = first.tokenKey

@@ -1,6 +1,6 @@
 import { availability } from '../apiserver/aggregation/availability.ts'
 import { CLAIM_REPAIRS } from '../apiserver/allocation/repair-claims.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import type { Standby } from '../client/leader-lease.ts'
 import { apiServerControllers, type Authorities } from '../controllers/apiserver/index.ts'
 import {
@@ -18,14 +18,14 @@ export const OWN_LEASE = 'keelson-controllers'
  * them through `onFirstLead`.
  */
 export function runControllers(
-  world: KubeWorld,
+  deps: KubeDeps,
   holder: string,
   authorities: Authorities,
   onFirstLead?: (add: AddControllers) => void,
   standby?: Standby,
 ): ControllerManager {
   const controllers = [...apiServerControllers(authorities), availability, ...CLAIM_REPAIRS]
-  return runControllerManager(world, {
+  return runControllerManager(deps, {
     holder,
     standby,
     controllers,

@@ -16,11 +16,11 @@ export function withRootCa(
     if (!PUBLISHERS.has(one.name) || resource === undefined) return one
     return {
       ...one,
-      source: (world, wake) => {
+      source: (deps, wake) => {
         authorities.onChange?.(() => {
-          for (const key of keysOf(world.informers.of(resource).cache.list())) wake(key)
+          for (const key of keysOf(deps.informers.of(resource).cache.list())) wake(key)
         })
-        return one.source?.(world, wake)
+        return one.source?.(deps, wake)
       },
       plan: (key, context) => one.plan(key, { ...context, rootCa: authorities.clients }),
     }

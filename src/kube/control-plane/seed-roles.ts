@@ -6,7 +6,7 @@ import {
   type DefaultObject,
 } from '../api/rbac/default-roles/default-policy.ts'
 import { seedObjects, type ApiServer } from '../apiserver/index.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 
 /**
  * Stores the default ClusterRoles and their bindings in one step, if the cluster is new. One by one
@@ -14,7 +14,7 @@ import type { ClientWorld } from '../client/world.ts'
  */
 export async function seedRoles(
   { main, places }: ApiServer,
-  { clock, random, log }: Omit<ClientWorld, 'client'>,
+  { clock, random, log }: Omit<ClientDeps, 'client'>,
   fieldManager: string,
 ): Promise<readonly DefaultObject[]> {
   const all = defaultPolicy()

@@ -1,4 +1,4 @@
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import type { KubeClient } from '../client/kube-client.ts'
 import { whileLeading, type Work } from '../client/leader-election.ts'
 import type { Standby } from '../client/leader-lease.ts'
@@ -23,7 +23,7 @@ export interface ControllerManagerOptions {
   readonly lease?: string
   /** The CA of the API server, as PEM, which is published to every namespace. */
   readonly rootCa?: string | undefined
-  /** The client of a controller with this name. By default all use the world's. */
+  /** The client of a controller with this name. By default all use `deps.client`. */
   readonly clientOf?: (controller: string) => KubeClient
   /** Is called when this process first leads, with a function that adds controllers at any time. */
   readonly onFirstLead?: ((add: AddControllers) => void) | undefined
@@ -31,7 +31,7 @@ export interface ControllerManagerOptions {
 
 /** A running set of controllers. */
 export interface ControllerManager {
-  /** Resolves after the world's signal has aborted and the Lease is released. */
+  /** Resolves after the signal has aborted and the Lease is released. */
   readonly stopped: Promise<void>
   /** Whether this process holds the Lease and runs the controllers. */
   isLeading(): boolean
@@ -41,7 +41,7 @@ export interface ControllerManager {
 
 /** Runs controllers whenever this process holds the Lease. */
 export function runControllerManager(
-  world: KubeWorld,
+  deps: KubeDeps,
   options: ControllerManagerOptions,
 ): ControllerManager {
   const { holder, standby, controllers, lease = MANAGER_LEASE, rootCa, clientOf } = options
@@ -50,14 +50,14 @@ export function runControllerManager(
   const isLeading = (): boolean => last?.leading.aborted === false
   const add: AddControllers = (added, client) => {
     for (const controller of added) {
-      const runner = new Runner(controller, { ...world, client }, rootCa)
+      const runner = new Runner(controller, { ...deps, client }, rootCa)
       runners.push(runner)
       if (last !== undefined) void runner.run(last.leading, last.term)
     }
   }
   const lead: Work = async (leading, term) => {
     if (last === undefined) {
-      for (const one of controllers) add([one], clientOf?.(one.name) ?? world.client)
+      for (const one of controllers) add([one], clientOf?.(one.name) ?? deps.client)
       options.onFirstLead?.(add)
     }
     last = { leading, term }
@@ -65,14 +65,14 @@ export function runControllerManager(
   }
   if (standby !== undefined) {
     for (const { resource } of controllers.flatMap((one) => one.watches))
-      world.informers.of(resource)
+      deps.informers.of(resource)
   }
   return {
     // Without controllers the Lease stays free for another controller manager.
     stopped:
       controllers.length === 0
         ? Promise.resolve()
-        : whileLeading(world, { name: lease, holder, standby }, lead),
+        : whileLeading(deps, { name: lease, holder, standby }, lead),
     isLeading,
     metrics: () => {
       const all = runners.map((runner) => runner.metrics())

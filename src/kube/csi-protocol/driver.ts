@@ -4,7 +4,7 @@
  */
 import { errorText, KeelsonError } from '../../base/index.ts'
 import type { StatusName } from '../../rpc/index.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import type { Methods, NodeGetInfoResponse } from './generated/messages.ts'
 
 /** The methods of CSI's three services and of plugin registration. */
@@ -32,7 +32,7 @@ export type CsiHandlers = {
 export interface DriverPlace {
   readonly nodeName: string
   readonly dir: string
-  readonly world: ClientWorld
+  readonly deps: ClientDeps
 }
 
 /** A driver inside the agent's process. It is registered at once, and loaded on its first call. */

@@ -1,5 +1,5 @@
 import { backoffMs, errorText, sleep, type Backoff } from '../../base/index.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 
 const RETRY: Backoff = { firstMs: 50, maxMs: 30_000 }
 
@@ -8,7 +8,7 @@ const RETRY: Backoff = { firstMs: 50, maxMs: 30_000 }
  * made during a run share the next one. A failed run is repeated after a back-off or a new request.
  */
 export function syncOnDemand(
-  { clock, random, log, signal }: Omit<ClientWorld, 'client'>,
+  { clock, random, log, signal }: Omit<ClientDeps, 'client'>,
   subject: string,
   sync: () => Promise<void>,
 ): () => void {

@@ -20,7 +20,7 @@ import type { Labels } from '../api/objects/selectors.ts'
 import { formatQuantity, parseQuantity } from '../api/quantity.ts'
 import { kubeletVersion } from '../api/version.ts'
 import { Informer, type OnChange } from '../client/cache/informer.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import { KUBELET_ANNOTATIONS, NodeKeeper, registerNode } from './node-keeper.ts'
 import type { NodeHealth } from './node-health.ts'
 import { NodePods, type NodePodsOptions } from './node-pods.ts'
@@ -60,24 +60,24 @@ export interface NodeAgentOptions extends NodePodsOptions {
 }
 
 /** Runs one node until the signal aborts, and leaves its containers running. Waits for the API. */
-export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions): Promise<void> {
+export async function runNodeAgent(outer: ClientDeps, options: NodeAgentOptions): Promise<void> {
   const { name, health } = options
-  const world = { ...outer, log: outer.log.with({ node: name }) }
-  setMaxListeners(0, world.signal)
+  const deps = { ...outer, log: outer.log.with({ node: name }) }
+  setMaxListeners(0, deps.signal)
   const profile = profileOf(options)
-  const pods = new NodePods(world, draftOf(profile, world.clock.wallTime()), options)
+  const pods = new NodePods(deps, draftOf(profile, deps.clock.wallTime()), options)
   pods.onNetwork(health?.current.networkProblem)
   health?.subscribe(() => pods.onNetwork(health.current.networkProblem))
   options.onPods?.(pods)
   pods.runStaticPods()
-  const registered = await register(world, profile)
+  const registered = await register(deps, profile)
   if (registered === undefined) return
   pods.onNode(registered)
   const feeds = options.feeds ?? {
-    pods: new Informer(Pod, world, { fieldSelector: `spec.nodeName=${name}` }),
-    node: new Informer(Node, world, { fieldSelector: `metadata.name=${name}` }),
+    pods: new Informer(Pod, deps, { fieldSelector: `spec.nodeName=${name}` }),
+    node: new Informer(Node, deps, { fieldSelector: `metadata.name=${name}` }),
   }
-  const keeper = new NodeKeeper(world, profile, registered)
+  const keeper = new NodeKeeper(deps, profile, registered)
   health?.subscribe(() => keeper.onHealth())
   options.onRegistered?.(pods)
   const keeping = keeper.run()
@@ -87,9 +87,9 @@ export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions
     options.onNode?.()
   })
   await feeds.pods.synced
-  if (!world.signal.aborted) {
+  if (!deps.signal.aborted) {
     const { staticPods } = options
-    const mirrors = staticPods && new MirrorPods(world, staticPods, () => pods.node)
+    const mirrors = staticPods && new MirrorPods(deps, staticPods, () => pods.node)
     await pods.start(() => feeds.pods.subscribe(distributing(pods, mirrors)))
     mirrors?.run()
   }
@@ -114,12 +114,12 @@ function draftOf(profile: NodeProfile, now: number): Node {
 }
 
 /** Undefined if the signal aborts first. */
-async function register(world: ClientWorld, profile: NodeProfile): Promise<Node | undefined> {
-  const { clock, random, log, signal } = world
+async function register(deps: ClientDeps, profile: NodeProfile): Promise<Node | undefined> {
+  const { clock, random, log, signal } = deps
   let logged: string | undefined
   for (let attempt = 1; !signal.aborted; attempt++) {
     try {
-      return await registerNode(world, profile)
+      return await registerNode(deps, profile)
     } catch (thrown) {
       const error = errorText(thrown)
       if (error !== logged && !signal.aborted) log.warn('cannot register; retrying', { error })

@@ -7,7 +7,7 @@ import { Informer } from '../client/cache/informer.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import { retryWhileUnavailable } from '../client/retry.ts'
 import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import { nextFakeStatus } from './fake-status.ts'
 import { NodeKeeper, registerNode } from './node-keeper.ts'
 
@@ -18,46 +18,46 @@ const CONCURRENCY = 8
  * Runs a node without containers, like KWOK's. Unlike a simulated node, it binds every unscheduled
  * pod to itself and admits it, so it needs no scheduler. It waits for an unavailable API server.
  */
-export async function runFakeNode(world: ClientWorld, name: string): Promise<void> {
+export async function runFakeNode(deps: ClientDeps, name: string): Promise<void> {
   const labels = { 'kubernetes.io/hostname': name, 'keelson.dev/fake': 'true' }
   const profile = { name, labels, capacity: CAPACITY }
   let keeper: NodeKeeper | undefined
-  await retryWhileUnavailable(world, async () => {
-    keeper = new NodeKeeper(world, profile, await registerNode(world, profile))
+  await retryWhileUnavailable(deps, async () => {
+    keeper = new NodeKeeper(deps, profile, await registerNode(deps, profile))
   })
-  const nodes = new Informer(Node, world, { fieldSelector: `metadata.name=${name}` })
+  const nodes = new Informer(Node, deps, { fieldSelector: `metadata.name=${name}` })
   nodes.subscribe((node) => keeper?.onNode(node))
-  drivePods(world, name)
+  drivePods(deps, name)
   await keeper?.run()
 }
 
 /** Moves each pod that is unscheduled or on this node one step, whose event triggers the next. */
-function drivePods(world: ClientWorld, node: string): void {
-  const own = new Informer(Pod, world, { fieldSelector: `spec.nodeName=${node}` })
-  const unbound = new Informer(Pod, world, { fieldSelector: 'spec.nodeName=' })
+function drivePods(deps: ClientDeps, node: string): void {
+  const own = new Informer(Pod, deps, { fieldSelector: `spec.nodeName=${node}` })
+  const unbound = new Informer(Pod, deps, { fieldSelector: 'spec.nodeName=' })
   const work = async (key: string): Promise<Turn> => {
     const pod = own.cache.get(key) ?? unbound.cache.get(key)
     try {
-      if (pod !== undefined) await advance(world, pod, node)
+      if (pod !== undefined) await advance(deps, pod, node)
     } catch (error) {
       // Another client bound or deleted the pod, and that change has its own event.
-      if (hasStatus(error, 404, 409) || world.signal.aborted) return { hasFailed: false }
-      world.log.warn('cannot advance a pod; retrying', { pod: key, error: errorText(error) })
+      if (hasStatus(error, 404, 409) || deps.signal.aborted) return { hasFailed: false }
+      deps.log.warn('cannot advance a pod; retrying', { pod: key, error: errorText(error) })
       return { hasFailed: true }
     }
     return { hasFailed: false }
   }
-  const queue = new WorkQueue(work, world, CONCURRENCY)
+  const queue = new WorkQueue(work, deps, CONCURRENCY)
   for (const informer of [own, unbound]) {
     informer.subscribe((now, before) => {
       const pod = now ?? before
       if (pod !== undefined) queue.add(keyOf(pod.metadata))
     })
   }
-  queue.run(world.signal)
+  queue.run(deps.signal)
 }
 
-async function advance({ client, clock }: ClientWorld, pod: Pod, node: string): Promise<void> {
+async function advance({ client, clock }: ClientDeps, pod: Pod, node: string): Promise<void> {
   const { metadata } = pod
   const { name, uid } = metadata
   if (pod.spec.nodeName === undefined) {

@@ -5,7 +5,7 @@ import { isSame } from '../api/objects/same.ts'
 import { hasLabels } from '../api/objects/selectors.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import { keepLease } from './node-lease.ts'
 import { nodeStatus, type NodeProfile } from './node-status.ts'
 
@@ -17,8 +17,8 @@ export const KUBELET_ANNOTATIONS = {
 }
 
 /** Creates the Node, or takes over the one that has its name, and reports its status. */
-export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
-  const { client, clock } = world
+export async function registerNode(deps: ClientDeps, profile: NodeProfile): Promise<Node> {
+  const { client, clock } = deps
   const { name, labels, machine } = profile
   const providedIp = machine?.hasProvider === true ? machine.ips.join() : undefined
   try {
@@ -37,17 +37,17 @@ export async function registerNode(world: ClientWorld, profile: NodeProfile): Pr
     const annotations = { ...profile.annotations, [PROVIDED_NODE_IP]: providedIp ?? null }
     const metadata = { labels, annotations }
     const node = isCurrent ? found : await client.patch(Node, { name }, { metadata })
-    return await reportStatus(world, profile, node)
+    return await reportStatus(deps, profile, node)
   } catch (error) {
     if (!hasStatus(error, 409)) throw error
-    return registerNode(world, profile)
+    return registerNode(deps, profile)
   }
 }
 
-async function reportStatus(world: ClientWorld, profile: NodeProfile, node: Node): Promise<Node> {
-  const status = nodeStatus(profile, node.status, world.clock.wallTime()) as Node['status']
+async function reportStatus(deps: ClientDeps, profile: NodeProfile, node: Node): Promise<Node> {
+  const status = nodeStatus(profile, node.status, deps.clock.wallTime()) as Node['status']
   if (isSame(status, node.status)) return node
-  return world.client.update(Node, { ...node, status }, 'status')
+  return deps.client.update(Node, { ...node, status }, 'status')
 }
 
 /**
@@ -55,27 +55,27 @@ async function reportStatus(world: ClientWorld, profile: NodeProfile, node: Node
  * one differs. As with a kubelet, a Node that is deleted stays deleted until the agent restarts.
  */
 export class NodeKeeper {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #profile: NodeProfile
   readonly #queue: WorkQueue
   #node: Node | undefined
 
-  constructor(world: ClientWorld, profile: NodeProfile, registered: Node) {
-    this.#world = world
+  constructor(deps: ClientDeps, profile: NodeProfile, registered: Node) {
+    this.#deps = deps
     this.#profile = profile
     this.#node = registered
-    this.#queue = new WorkQueue(() => this.#report(), world)
+    this.#queue = new WorkQueue(() => this.#report(), deps)
   }
 
-  /** Resolves when the world's signal aborts. */
+  /** Resolves when the signal aborts. */
   run(): Promise<void> {
     this.#queue.add(this.#profile.name)
-    this.#queue.run(this.#world.signal)
-    return keepLease(this.#world, () => this.#node)
+    this.#queue.run(this.#deps.signal)
+    return keepLease(this.#deps, () => this.#node)
   }
 
   onNode(node: Node | undefined): void {
-    if (node === undefined) this.#world.log.warn('the Node was deleted; a restart registers it')
+    if (node === undefined) this.#deps.log.warn('the Node was deleted; a restart registers it')
     this.#node = node
     this.#queue.add(this.#profile.name)
   }
@@ -87,11 +87,11 @@ export class NodeKeeper {
 
   async #report(): Promise<Turn> {
     try {
-      if (this.#node !== undefined) await reportStatus(this.#world, this.#profile, this.#node)
+      if (this.#node !== undefined) await reportStatus(this.#deps, this.#profile, this.#node)
       return { hasFailed: false }
     } catch (error) {
       const level = hasStatus(error, 400, 401, 403, 422) ? 'warn' : 'debug'
-      this.#world.log[level]('cannot write the node status; retrying', { error: errorText(error) })
+      this.#deps.log[level]('cannot write the node status; retrying', { error: errorText(error) })
       return { hasFailed: true, againInMs: level === 'debug' ? RETRY_MAX_MS : Infinity }
     }
   }

@@ -3,21 +3,18 @@ import { Lease } from '../api/generated/coordination.ts'
 import type { Node } from '../api/generated/core.ts'
 import { microTimeText } from '../api/times.ts'
 import { hasStatus } from '../client/kube-client.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 
 const RENEW_MS = 10_000
 const DURATION_SECONDS = 40
 
 /** Renews a node's Lease, while `current` returns the Node, until the signal aborts. */
-export async function keepLease(
-  world: ClientWorld,
-  current: () => Node | undefined,
-): Promise<void> {
-  const { clock, random, log, signal } = world
+export async function keepLease(deps: ClientDeps, current: () => Node | undefined): Promise<void> {
+  const { clock, random, log, signal } = deps
   let isFailing = false
   const attempt = async (node: Node): Promise<void> => {
     try {
-      await renew(world, node)
+      await renew(deps, node)
       isFailing = false
     } catch (error) {
       // A conflict means that an overlapping renewal has created the Lease.
@@ -35,7 +32,7 @@ export async function keepLease(
   }
 }
 
-async function renew({ client, clock }: ClientWorld, node: Node): Promise<void> {
+async function renew({ client, clock }: ClientDeps, node: Node): Promise<void> {
   const { name, uid } = node.metadata
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }]
   const metadata = { namespace: 'kube-node-lease', name, ownerReferences }

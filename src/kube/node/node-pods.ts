@@ -6,7 +6,7 @@ import { isSame } from '../api/objects/same.ts'
 import { EventRecorder } from '../client/events.ts'
 import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
 import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import { cleanUp } from './perform.ts'
 import { PodWorker, type WorkerHost } from './pod-worker.ts'
 import { isCritical, rejectionOf, resizeProblemOf } from './pods/admission.ts'
@@ -39,7 +39,7 @@ export interface NodePodsOptions extends Pick<WorkerHost, 'runtime' | 'statusDel
  * that containers are still restarted and probed while the API server does not answer.
  */
 export class NodePods {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: NodePodsOptions
   readonly #host: WorkerHost
   readonly #workers = new Map<string, PodWorker>()
@@ -53,15 +53,15 @@ export class NodePods {
   /** Whether all pods of the node are known, so that what else the runtime has may be removed. */
   #isComplete = false
 
-  constructor(world: ClientWorld, node: Node, options: NodePodsOptions) {
+  constructor(deps: ClientDeps, node: Node, options: NodePodsOptions) {
     const { runtime, statusDelayMs } = options
-    const { clock, log, signal } = world
-    const events = new EventRecorder(world, { component: 'kubelet', host: node.metadata.name })
-    this.#world = world
+    const { clock, log, signal } = deps
+    const events = new EventRecorder(deps, { component: 'kubelet', host: node.metadata.name })
+    this.#deps = deps
     this.#options = options
     this.#node = node
-    this.#syncs = new WorkQueue((uid) => this.#turn(uid, this.#sync(uid)), world, Infinity)
-    this.#reports = new WorkQueue((uid) => this.#turn(uid, this.#report(uid)), world, REPORTERS)
+    this.#syncs = new WorkQueue((uid) => this.#turn(uid, this.#sync(uid)), deps, Infinity)
+    this.#reports = new WorkQueue((uid) => this.#turn(uid, this.#report(uid)), deps, REPORTERS)
     this.#host = {
       runtime,
       statusDelayMs,
@@ -223,11 +223,11 @@ export class NodePods {
     try {
       return { hasFailed: false, againInMs: (await work) ?? Infinity }
     } catch (error) {
-      if (this.#world.signal.aborted) return DONE
+      if (this.#deps.signal.aborted) return DONE
       if (error instanceof RuntimeDownError) return { hasFailed: true, againInMs: RUNTIME_RETRY_MS }
       const isExpected = isOutcomeUnknown(error) || hasStatus(error, 404, 409, 429)
       const fields = { pod: this.#workers.get(uid)?.pod.metadata.name, error: errorText(error) }
-      this.#world.log[isExpected ? 'debug' : 'warn']('cannot sync a pod; retrying', fields)
+      this.#deps.log[isExpected ? 'debug' : 'warn']('cannot sync a pod; retrying', fields)
       return { hasFailed: true, againInMs: isExpected ? RETRY_MAX_MS : Infinity }
     }
   }
@@ -249,7 +249,7 @@ export class NodePods {
     const isJudged = !isTerminal(pod) && !isDeleting(pod) && staticPods?.has(pod) !== true
     let rejection = isJudged ? on(this.#node) : undefined
     if (rejection !== undefined) {
-      rejection = on((await this.#world.client.get(Node, this.#node.metadata)) ?? this.#node)
+      rejection = on((await this.#deps.client.get(Node, this.#node.metadata)) ?? this.#node)
     }
     worker.admission = { rejection }
   }
@@ -272,7 +272,7 @@ export class NodePods {
 
   /** Writes the status, and deletes a terminating pod once nothing of it is left on the node. */
   async #report(uid: string): Promise<void> {
-    const { client } = this.#world
+    const { client } = this.#deps
     const worker = this.#workers.get(uid)
     if (worker?.planned === undefined || worker.planned.pod !== worker.pod) return
     const { pod, status } = worker.planned

@@ -1,7 +1,7 @@
 import { Node, Pod } from '../api/generated/core.ts'
 import type { KubeObject } from '../api/objects/resource.ts'
 import type { Informer, OnChange } from '../client/cache/informer.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { runNodeAgent, type Feed, type NodeAgentOptions } from './agent.ts'
 import { SimulatedRuntime } from './runtime/simulated-runtime.ts'
 
@@ -12,16 +12,16 @@ export interface SimulatedNodesOptions extends Pick<NodeAgentOptions, 'capacity'
 
 /** Runs simulated nodes on one watch of pods and one of nodes, until the signal aborts. */
 export async function runSimulatedNodes(
-  world: KubeWorld,
+  deps: KubeDeps,
   { names, capacity, labels }: SimulatedNodesOptions,
 ): Promise<void> {
   if (names.length === 0) return
-  const podsOf = splitByNode(world.informers.of(Pod), ({ spec }) => [spec.nodeName ?? ''])
-  const nodeOf = splitByNode(world.informers.of(Node), ({ metadata }) => [metadata.name])
+  const podsOf = splitByNode(deps.informers.of(Pod), ({ spec }) => [spec.nodeName ?? ''])
+  const nodeOf = splitByNode(deps.informers.of(Node), ({ metadata }) => [metadata.name])
   const run = async (name: string): Promise<void> => {
-    const runtime = new SimulatedRuntime(world.clock, name)
+    const runtime = new SimulatedRuntime(deps.clock, name)
     const feeds = { pods: podsOf(name), node: nodeOf(name) }
-    await runNodeAgent(world, { name, runtime, capacity, labels, feeds })
+    await runNodeAgent(deps, { name, runtime, capacity, labels, feeds })
     runtime.close()
   }
   await Promise.all(names.map(run))

@@ -5,7 +5,7 @@ import { CLAIM_FINALIZER } from '../api/objects/devices.ts'
 import { keyOf } from '../api/objects/resource.ts'
 import { timeText } from '../api/times.ts'
 import { CLAIMS_BY_DEVICE, RESOURCE_CLAIMS } from '../client/cache/devices.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import { finalizerPatch, hasFinalizer } from '../client/runner/finalizers.ts'
 import type { ClaimChange, DeviceChoice } from './core/devices/device-rules.ts'
@@ -22,15 +22,15 @@ const QUIET_FAILURES = 5
 export class DeviceWriter {
   /** The devices that are promised to each claim, by its uid, until the cache shows the outcome. */
   readonly allocating: Map<string, readonly string[]> = new Map()
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
 
-  constructor(world: KubeWorld) {
-    this.#world = world
+  constructor(deps: KubeDeps) {
+    this.#deps = deps
   }
 
   /** Voids an earlier leader's allocations in flight, and waits until the cache has the rest. */
   async fence(): Promise<void> {
-    const { client } = this.#world
+    const { client } = this.#deps
     const claims = await this.#untilDone('list the claims of devices', async () => {
       // A server without this API has no allocations either.
       const { items } = await client.list(RESOURCE_CLAIMS).catch((error: unknown) => {
@@ -67,7 +67,7 @@ export class DeviceWriter {
     const held = hasFinalizer(stored, CLAIM_FINALIZER)
       ? stored
       : await this.#finalizer(stored, 'add')
-    const allocationTimestamp = timeText(this.#world.clock.wallTime())
+    const allocationTimestamp = timeText(this.#deps.clock.wallTime())
     const allocation = status.allocation && { ...status.allocation, allocationTimestamp }
     try {
       await this.#store({ ...held, status: { ...status, allocation } })
@@ -79,7 +79,7 @@ export class DeviceWriter {
 
   /** Resolves when no allocation of the claim is in flight, and the cache shows any stored one. */
   async #settle({ metadata }: ResourceClaim, known?: ResourceClaim): Promise<void> {
-    const { client, informers } = this.#world
+    const { client, informers } = this.#deps
     let guess = known
     const settled = await this.#untilDone(`settle the claim ${keyOf(metadata)}`, async () => {
       const claim = guess ?? (await client.get(RESOURCE_CLAIMS, metadata))
@@ -92,24 +92,24 @@ export class DeviceWriter {
   }
 
   async #createClaim(pod: Pod, { claim, requestMappings }: ExtendedClaim): Promise<void> {
-    const { client, informers, signal } = this.#world
+    const { client, informers, signal } = this.#deps
     signal.throwIfAborted()
     const created = await client.create(RESOURCE_CLAIMS, claim).catch((error: unknown) => {
       if (!hasStatus(error, 409)) throw error
     })
     if (created) await informers.of(RESOURCE_CLAIMS).reached(created.metadata.resourceVersion)
     const extendedResourceClaimStatus = { resourceClaimName: claim.metadata.name, requestMappings }
-    await writeStatus(this.#world, pod, { extendedResourceClaimStatus })
+    await writeStatus(this.#deps, pod, { extendedResourceClaimStatus })
   }
 
   #finalizer(claim: ResourceClaim, change: 'add' | 'remove'): Promise<ResourceClaim> {
-    this.#world.signal.throwIfAborted()
+    this.#deps.signal.throwIfAborted()
     const metadata = finalizerPatch(claim, change, CLAIM_FINALIZER)
-    return this.#world.client.patch(RESOURCE_CLAIMS, claim.metadata, { metadata })
+    return this.#deps.client.patch(RESOURCE_CLAIMS, claim.metadata, { metadata })
   }
 
   async #store(claim: ResourceClaim): Promise<void> {
-    const { client, informers, signal } = this.#world
+    const { client, informers, signal } = this.#deps
     signal.throwIfAborted()
     const stored = await client.update(RESOURCE_CLAIMS, claim, 'status')
     await informers.of(RESOURCE_CLAIMS).reached(stored.metadata.resourceVersion)
@@ -120,7 +120,7 @@ export class DeviceWriter {
     what: string,
     attempt: () => Promise<Result>,
   ): Promise<Result | undefined> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal } = this.#deps
     for (let failures = 1; !signal.aborted; failures++) {
       try {
         return await attempt()

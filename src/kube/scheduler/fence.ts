@@ -4,7 +4,7 @@ import { conditionOf, withCondition } from '../api/objects/conditions.ts'
 import { lackingResources } from '../api/objects/requests.ts'
 import { keyOf } from '../api/objects/resource.ts'
 import { timeText } from '../api/times.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
 import type { Cluster } from './core/cluster.ts'
 import { writeStatus } from './pod-writes.ts'
@@ -20,15 +20,15 @@ const REQUEST_MS_MAX = 60_000
  * voids it. Resolves when the cache shows each pod as bound or with a later version.
  */
 export async function fence(
-  world: KubeWorld,
+  deps: KubeDeps,
   cluster: Cluster,
   pending: readonly Pod[],
 ): Promise<void> {
-  const deadline = world.clock.now() + REQUEST_MS_MAX
+  const deadline = deps.clock.now() + REQUEST_MS_MAX
   const left = pending.filter((pod) => mayHaveBinding(cluster, pod))
   const work = async (): Promise<void> => {
     for (let pod = left.pop(); pod !== undefined; pod = left.pop()) {
-      await outdate(world, pod, deadline)
+      await outdate(deps, pod, deadline)
     }
   }
   await Promise.all(Array.from({ length: CONCURRENCY }, work))
@@ -47,13 +47,13 @@ function mayHaveBinding(cluster: Cluster, pod: Pod): boolean {
   }
 }
 
-async function outdate(world: KubeWorld, pod: Pod, deadline: number): Promise<void> {
-  const { clock, random, informers, log, signal } = world
+async function outdate(deps: KubeDeps, pod: Pod, deadline: number): Promise<void> {
+  const { clock, random, informers, log, signal } = deps
   const key = keyOf(pod.metadata)
   const isCurrent = (): boolean => informers.of(Pod).cache.get(key) === pod
   for (let failures = 1; isCurrent() && !signal.aborted; failures++) {
     try {
-      return await writeStatus(world, pod, probed(pod, clock.wallTime()))
+      return await writeStatus(deps, pod, probed(pod, clock.wallTime()))
     } catch (error) {
       const isStale = hasStatus(error, 404, 409)
       const mayPass = isOutcomeUnknown(error) || hasStatus(error, 429)

@@ -1,6 +1,6 @@
 import { Pod, type PodCondition, type PodStatus } from '../api/generated/core.ts'
 import { conditionOf, withCondition } from '../api/objects/conditions.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import { PREEMPTION_REASON } from './core/preemption.ts'
 
@@ -12,7 +12,7 @@ export interface Verdict {
 }
 
 /** Binds a pod to a node, unless the pod has changed since it was cached. */
-export function bind({ client, signal }: KubeWorld, pod: Pod, nodeName: string): Promise<void> {
+export function bind({ client, signal }: KubeDeps, pod: Pod, nodeName: string): Promise<void> {
   signal.throwIfAborted()
   const { namespace, name, uid, resourceVersion } = pod.metadata
   return client.post(Pod, pod.metadata, 'binding', {
@@ -24,24 +24,24 @@ export function bind({ client, signal }: KubeWorld, pod: Pod, nodeName: string):
 }
 
 /** Sets `PodScheduled` to false. Resolves with false, and writes nothing, if the pod says so. */
-export async function writeVerdict(world: KubeWorld, pod: Pod, verdict: Verdict): Promise<boolean> {
+export async function writeVerdict(deps: KubeDeps, pod: Pod, verdict: Verdict): Promise<boolean> {
   const { reason, message, nominatedNode } = verdict
   const old = conditionOf(pod.status.conditions, 'PodScheduled')
   const isSaid = old?.reason === reason && old.message === message
   if (isSaid && pod.status.nominatedNodeName === nominatedNode) return false
-  const conditions = conditionsWith(world, pod, {
+  const conditions = conditionsWith(deps, pod, {
     type: 'PodScheduled',
     status: 'False',
     reason,
     message,
   })
-  await writeStatus(world, pod, { conditions, nominatedNodeName: nominatedNode })
+  await writeStatus(deps, pod, { conditions, nominatedNodeName: nominatedNode })
   return true
 }
 
 /** Changes fields of the status unless the pod has changed, and waits until the cache shows it. */
-export async function writeStatus(world: KubeWorld, pod: Pod, fields: PodStatus): Promise<void> {
-  const { client, informers, signal } = world
+export async function writeStatus(deps: KubeDeps, pod: Pod, fields: PodStatus): Promise<void> {
+  const { client, informers, signal } = deps
   signal.throwIfAborted()
   const stored = await client.update(
     Pod,
@@ -52,13 +52,13 @@ export async function writeStatus(world: KubeWorld, pod: Pod, fields: PodStatus)
 }
 
 /** Marks a pod as preempted, deletes it, and waits until the cache shows that. */
-export async function evict(world: KubeWorld, victim: Pod, schedulerName: string): Promise<void> {
-  const { client, informers, signal } = world
+export async function evict(deps: KubeDeps, victim: Pod, schedulerName: string): Promise<void> {
+  const { client, informers, signal } = deps
   const { metadata } = victim
   const { uid } = metadata
   const type = 'DisruptionTarget'
   const message = `${schedulerName}: preempting to accommodate a higher priority pod`
-  const all = conditionsWith(world, victim, {
+  const all = conditionsWith(deps, victim, {
     type,
     status: 'True',
     reason: PREEMPTION_REASON,
@@ -80,7 +80,7 @@ export async function evict(world: KubeWorld, victim: Pod, schedulerName: string
 }
 
 function conditionsWith(
-  { clock }: KubeWorld,
+  { clock }: KubeDeps,
   pod: Pod,
   condition: PodCondition,
 ): readonly PodCondition[] {

@@ -7,7 +7,7 @@ import {
   type Timer,
 } from '../../base/index.ts'
 import type { Pod } from '../api/generated/core.ts'
-import type { ClientWorld } from '../client/world.ts'
+import type { ClientDeps } from '../client/deps.ts'
 import type { Change } from './core/attempt.ts'
 
 /** The pod of one attempt. */
@@ -39,9 +39,9 @@ const RETRY: Backoff = { firstMs: 50, maxMs: 10_000 }
 /** How many pods may have writes in flight. */
 export const CONCURRENCY = 64
 
-/** The pods that need a node. It hands them out by priority, until the world's signal aborts. */
+/** The pods that need a node. It hands them out by priority, until the signal aborts. */
 export class SchedulingQueue {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #handle: Handle
   readonly #turns: Turns
   readonly #entries = new Map<string, Entry>()
@@ -52,11 +52,11 @@ export class SchedulingQueue {
   #isStarted = false
   #isDraining = false
 
-  constructor(world: ClientWorld, handle: Handle) {
-    this.#world = world
+  constructor(deps: ClientDeps, handle: Handle) {
+    this.#deps = deps
     this.#handle = handle
-    this.#turns = new Turns(world.clock)
-    world.signal.addEventListener('abort', () => {
+    this.#turns = new Turns(deps.clock)
+    deps.signal.addEventListener('abort', () => {
       for (const { retry } of this.#entries.values()) retry?.cancel()
     })
   }
@@ -132,19 +132,19 @@ export class SchedulingQueue {
       const end = await this.#turns.next()
       for (let entry = this.#next(); entry !== undefined; entry = this.#next()) {
         void this.#attempt(entry)
-        if (this.#world.clock.now() >= end) break
+        if (this.#deps.clock.now() >= end) break
       }
     }
     this.#isDraining = false
   }
 
   #next(): Entry | undefined {
-    const mayStart = this.#isStarted && this.#busy < CONCURRENCY && !this.#world.signal.aborted
+    const mayStart = this.#isStarted && this.#busy < CONCURRENCY && !this.#deps.signal.aborted
     return mayStart ? this.#due.peek() : undefined
   }
 
   async #attempt(entry: Entry): Promise<void> {
-    const { clock, random, signal } = this.#world
+    const { clock, random, signal } = this.#deps
     const { pod, failures } = entry
     const waitFor = (changes: readonly Change[]): void => {
       for (const change of changes) {

@@ -23,7 +23,7 @@ import {
   RESOURCE_SLICES,
   TAINT_RULES,
 } from '../client/cache/devices.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { EventRecorder } from '../client/events.ts'
 import { whileLeading } from '../client/leader-election.ts'
 import type { Standby } from '../client/leader-lease.ts'
@@ -43,7 +43,7 @@ export interface SchedulerOptions {
 
 /** A running scheduler. */
 export interface Scheduler {
-  /** Resolves after the world's signal has aborted and the Lease is released. */
+  /** Resolves after the signal has aborted and the Lease is released. */
   readonly stopped: Promise<void>
   readonly attempts: Readonly<AttemptCounts>
   /** Undefined unless this process holds the Lease. */
@@ -75,38 +75,38 @@ const READS: readonly Resource[] = [
 ]
 
 /**
- * Schedules pods whenever this process holds the Lease, until the world's signal aborts. One with
+ * Schedules pods whenever this process holds the Lease, until the signal aborts. One with
  * another name holds a Lease of that name, so that it can run beside the default one.
  */
 export function runScheduler(
-  world: KubeWorld,
+  deps: KubeDeps,
   { holder, standby, schedulerName = DEFAULT_NAME }: SchedulerOptions,
 ): Scheduler {
   const name = schedulerName === DEFAULT_NAME ? SCHEDULER_LEASE : schedulerName
   let latest: LeaseTerm | undefined
   const events = new EventRecorder(
-    { ...world, client: world.client.during(() => latest) },
+    { ...deps, client: deps.client.during(() => latest) },
     { component: schedulerName },
   )
-  const log = world.log.with({ scheduler: schedulerName })
+  const log = deps.log.with({ scheduler: schedulerName })
   const attempts = { scheduled: 0, unschedulable: 0, error: 0 }
   let term: Term | undefined
-  if (standby !== undefined) for (const resource of READS) world.informers.of(resource)
-  const stopped = whileLeading(world, { name, holder, standby }, async (leading, held) => {
-    await Promise.all(READS.map((resource) => world.informers.of(resource).synced))
+  if (standby !== undefined) for (const resource of READS) deps.informers.of(resource)
+  const stopped = whileLeading(deps, { name, holder, standby }, async (leading, held) => {
+    await Promise.all(READS.map((resource) => deps.informers.of(resource).synced))
     if (leading.aborted) return
     latest = held
-    const client = world.client.during(() => held)
-    term = new Term({ ...world, client, log, signal: leading }, schedulerName, events, attempts)
+    const client = deps.client.during(() => held)
+    term = new Term({ ...deps, client, log, signal: leading }, schedulerName, events, attempts)
     await term.start()
   })
   return { stopped, attempts, pending: () => term?.pending() }
 }
 
 /** Schedules without a Lease, for a cluster that can have no other scheduler. */
-export async function scheduleAlone(world: KubeWorld): Promise<void> {
-  await Promise.all(READS.map((resource) => world.informers.of(resource).synced))
-  const events = new EventRecorder(world, { component: DEFAULT_NAME })
+export async function scheduleAlone(deps: KubeDeps): Promise<void> {
+  await Promise.all(READS.map((resource) => deps.informers.of(resource).synced))
+  const events = new EventRecorder(deps, { component: DEFAULT_NAME })
   const attempts = { scheduled: 0, unschedulable: 0, error: 0 }
-  await new Term(world, DEFAULT_NAME, events, attempts).start()
+  await new Term(deps, DEFAULT_NAME, events, attempts).start()
 }

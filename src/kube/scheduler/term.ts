@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import { Pod } from '../api/generated/core.ts'
 import { isDeleting, keyOf } from '../api/objects/resource.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import { viewOf, type View } from '../client/cache/view.ts'
 import { normal, warning, type EventRecorder } from '../client/events.ts'
 import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
@@ -20,9 +20,9 @@ import { VolumeWriter } from './volume-writes.ts'
 /** Counts of attempts by kube-scheduler's results. They outlast a term. */
 export type AttemptCounts = Record<'scheduled' | 'unschedulable' | 'error', number>
 
-/** Carries out decisions for one term of leadership, which ends with the world's signal. */
+/** Carries out decisions for one term of leadership, which ends with the signal. */
 export class Term {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #schedulerName: string
   readonly #events: EventRecorder
   readonly #attempts: AttemptCounts
@@ -33,19 +33,19 @@ export class Term {
   readonly #devices: DeviceWriter
 
   constructor(
-    world: KubeWorld,
+    deps: KubeDeps,
     schedulerName: string,
     events: EventRecorder,
     attempts: AttemptCounts,
   ) {
-    this.#world = world
+    this.#deps = deps
     this.#schedulerName = schedulerName
     this.#events = events
     this.#attempts = attempts
-    this.#view = viewOf((resource) => world.informers.of(resource).cache)
-    this.#queue = new SchedulingQueue(world, (ticket) => this.#handle(ticket))
-    this.#volumes = new VolumeWriter(world)
-    this.#devices = new DeviceWriter(world)
+    this.#view = viewOf((resource) => deps.informers.of(resource).cache)
+    this.#queue = new SchedulingQueue(deps, (ticket) => this.#handle(ticket))
+    this.#volumes = new VolumeWriter(deps)
+    this.#devices = new DeviceWriter(deps)
     this.#tracker = new Tracker(this.#queue, schedulerName, (pod, nodeName) => {
       const message = `Successfully assigned ${keyOf(pod.metadata)} to ${nodeName}`
       events.record(pod, normal('Scheduled', message))
@@ -54,9 +54,9 @@ export class Term {
 
   /** The informers must have synced. */
   async start(): Promise<void> {
-    this.#tracker.follow(this.#world.informers, this.#world.signal)
+    this.#tracker.follow(this.#deps.informers, this.#deps.signal)
     await Promise.all([
-      fence(this.#world, this.#tracker.cluster, this.#queue.pods()),
+      fence(this.#deps, this.#tracker.cluster, this.#queue.pods()),
       this.#devices.fence(),
     ])
     this.#queue.start()
@@ -64,7 +64,7 @@ export class Term {
 
   /** Undefined once the term has ended. */
   pending(): PendingPods | undefined {
-    return this.#world.signal.aborted ? undefined : this.#queue.pending()
+    return this.#deps.signal.aborted ? undefined : this.#queue.pending()
   }
 
   async #handle(ticket: Ticket): Promise<boolean> {
@@ -81,7 +81,7 @@ export class Term {
       return true
     } catch (error) {
       this.#attempts.error++
-      if (!isTransientError(error) && !this.#world.signal.aborted) await this.#report(ticket, error)
+      if (!isTransientError(error) && !this.#deps.signal.aborted) await this.#report(ticket, error)
       return false
     }
   }
@@ -96,7 +96,7 @@ export class Term {
     // A pod that waits for its volumes must not be in its own way.
     if (placement !== undefined) cluster.nominate(pod, placement)
     const attempt = this.#attemptFor(pod, expectedNode)
-    const decision = decide(attempt, this.#world.random)
+    const decision = decide(attempt, this.#deps.random)
     if ('message' in decision) {
       this.#tracker.nominate(pod, decision.nominatedNode)
       waitFor(['nodes', ...decision.waitsFor])
@@ -150,7 +150,7 @@ export class Term {
     const isRepeat = unsettled.has(uid)
     unsettled.add(uid)
     try {
-      await bind(this.#world, pod, nodeName)
+      await bind(this.#deps, pod, nodeName)
       this.#attempts.scheduled++
     } catch (error) {
       // After a conflict the cache is behind, and the pod may well be on this node.
@@ -168,7 +168,7 @@ export class Term {
   ): Promise<void> {
     if (stranded !== undefined) await this.#devices.deallocate(stranded)
     const verdict = { reason: 'Unschedulable', message, nominatedNode } as const
-    const isNew = await writeVerdict(this.#world, pod, verdict)
+    const isNew = await writeVerdict(this.#deps, pod, verdict)
     this.#attempts.unschedulable++
     if (isNew) this.#events.record(pod, warning('FailedScheduling', message))
     if (nominatedNode === undefined || victims.length === 0) return
@@ -182,7 +182,7 @@ export class Term {
     )
     const evictions = victims.map(async ({ pod: victim }) => {
       if (isDeleting(victim)) return
-      await evict(this.#world, victim, this.#schedulerName)
+      await evict(this.#deps, victim, this.#schedulerName)
       this.#events.record(victim, notice)
     })
     await Promise.all(evictions)
@@ -192,11 +192,11 @@ export class Term {
     const message = errorText(error)
     const fields = { pod: keyOf(pod.metadata), error: message }
     const level = failures === 0 ? 'warn' : 'debug'
-    this.#world.log[level]('cannot schedule a pod; retrying with back-off', fields)
+    this.#deps.log[level]('cannot schedule a pod; retrying with back-off', fields)
     this.#events.record(pod, warning('FailedScheduling', message))
     const nominatedNode = pod.status.nominatedNodeName
     const verdict = { reason: 'SchedulerError', message, nominatedNode } as const
     // The retry reports the error again if this write fails too.
-    await writeVerdict(this.#world, pod, verdict).catch(() => undefined)
+    await writeVerdict(this.#deps, pod, verdict).catch(() => undefined)
   }
 }

@@ -1,17 +1,17 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../api/generated/core.ts'
 import type { KubeObject, Resource } from '../api/objects/resource.ts'
 import { annotated, reservedFor, SELECTED_NODE } from '../api/objects/volumes.ts'
-import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeDeps } from '../client/cache/informers.ts'
 import type { VolumeChoice } from './core/volume-rules.ts'
 
 /** Stores the choices of volumes, which the binder or a provisioner then completes. */
 export class VolumeWriter {
   /** The uid of the claim that each volume was chosen for, until the cache shows the choice. */
   readonly reservations: Map<string, string> = new Map()
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
 
-  constructor(world: KubeWorld) {
-    this.#world = world
+  constructor(deps: KubeDeps) {
+    this.#deps = deps
   }
 
   /** Resolves when the caches show the choices. One that is stored already is not written again. */
@@ -36,7 +36,7 @@ export class VolumeWriter {
   }
 
   async #update<Type extends KubeObject>(resource: Resource<Type>, object: Type): Promise<void> {
-    const { client, informers, signal } = this.#world
+    const { client, informers, signal } = this.#deps
     signal.throwIfAborted()
     const stored = await client.update(resource, object)
     await informers.of(resource).reached(stored.metadata.resourceVersion)

@@ -42,13 +42,13 @@ export async function startControllers(
 
   const stopping = new AbortController()
   const { signal } = stopping
-  const world = withInformers({ client, clock: realClock, random: realRandom(), log, signal })
-  const runners = controllers.map((controller) => new Runner(controller, world))
+  const deps = withInformers({ client, clock: realClock, random: realRandom(), log, signal })
+  const runners = controllers.map((controller) => new Runner(controller, deps))
   const run = async (leading: AbortSignal): Promise<void> => {
     await Promise.all(runners.map((runner) => runner.run(leading)))
   }
   const holder = `${hostname()}_${randomUUID()}`
-  const stopped = lease ? whileLeading(world, { name: lease, holder }, run) : await run(signal)
+  const stopped = lease ? whileLeading(deps, { name: lease, holder }, run) : await run(signal)
   const stop = async (): Promise<void> => {
     stopping.abort()
     await stopped

@@ -1,5 +1,5 @@
 import { DiskError, type Disk } from '../../base/index.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 
 const MIB = 1024 * 1024
 /** The reserve: 16 MiB in three files, so that a nearly full disk can still keep a part. */
@@ -68,7 +68,10 @@ export class DiskSpace {
 }
 
 /** The devices that a member writes to; each has its own reserve. */
-export function devicesOf({ disk, logDevice }: Pick<World, 'disk' | 'logDevice'>): readonly Disk[] {
+export function devicesOf({
+  disk,
+  logDevice,
+}: Pick<MemberDeps, 'disk' | 'logDevice'>): readonly Disk[] {
   return logDevice === undefined ? [disk] : [disk, logDevice]
 }
 

@@ -13,7 +13,7 @@ import { MemberError } from '../api.ts'
 import { writeBootstrapRecord, type BootstrapRecord } from './bootstrap-record.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from './join-cluster.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 
 /** The peer method by which a bootstrapping member asks whether the others are new too. */
 const ASK = 'member/new'
@@ -38,7 +38,7 @@ export interface Founders {
 }
 
 export interface BootstrapGateParts {
-  readonly world: World
+  readonly deps: MemberDeps
   readonly identity: DataDirIdentity
   /** Undefined if this member is not bootstrapping, or passed the gate on an earlier start. */
   readonly founders: Founders | undefined
@@ -87,11 +87,11 @@ export class BootstrapGate {
    * `isOver` comes first. Throws `startedBefore` if the member has lost its data.
    */
   async admit(isOver: () => boolean): Promise<boolean> {
-    const { founders, transport, world } = this.#parts
+    const { founders, transport, deps } = this.#parts
     if (founders === undefined) return true
     const { others } = founders
-    const warnings = new ThrottledLog(world.clock, world.log)
-    const begun = world.clock.now()
+    const warnings = new ThrottledLog(deps.clock, deps.log)
+    const begun = deps.clock.now()
     transport.setPeers(others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs })))
     while (!isOver()) {
       this.#news = new AbortController()
@@ -103,17 +103,17 @@ export class BootstrapGate {
       const who = standings.includes('runs')
         ? 'this member has no data, but others have: waiting for a quorum of them'
         : 'waiting for a quorum of the founding members'
-      if (world.clock.now() - begun >= PATIENCE_MS) {
+      if (deps.clock.now() - begun >= PATIENCE_MS) {
         warnings.warn(who, { members: others.map(({ name }) => name).join() })
       }
-      await sleep(world.clock, RETRY_MS, this.#news.signal).catch(() => {})
+      await sleep(deps.clock, RETRY_MS, this.#news.signal).catch(() => {})
     }
     return false
   }
 
   /** Repeats until the record is stable: every peer that was told "new" must be remembered. */
   async #open(): Promise<void> {
-    const { disk } = this.#parts.world
+    const { disk } = this.#parts.deps
     let written: BootstrapRecord | undefined
     while (written !== this.#birth) {
       written = this.#birth
@@ -131,16 +131,16 @@ export class BootstrapGate {
     if (standings.includes('founded')) return true
     if (!standings.includes('runs')) return this.#birth.others.size + 1 > (others.length + 1) / 2
     const urls = others.flatMap(({ peerURLs }) => peerURLs)
-    const found = await findCluster(this.#parts.world, urls, true, QUORUM_MS)
+    const found = await findCluster(this.#parts.deps, urls, true, QUORUM_MS)
     if (found !== undefined) refuseReturn(found.members, own)
     return found !== undefined
   }
 
   /** Returns undefined if the peer does not answer or belongs to another cluster. */
   async #ask(peer: MemberId): Promise<Standing | undefined> {
-    const { transport, world } = this.#parts
+    const { transport, deps } = this.#parts
     const limit = new AbortController()
-    const timer = world.clock.after(ANSWER_MS, () => limit.abort())
+    const timer = deps.clock.after(ANSWER_MS, () => limit.abort())
     try {
       const question = latin1ToBytes(this.#birth.own)
       const answer = await transport.call(peer, ASK, question, limit.signal)

@@ -13,7 +13,7 @@ import type { RaftLog } from '../../raft/log/index.ts'
 import type { Founders } from './bootstrap-gate.ts'
 import type { DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster, joinCluster } from './join-cluster.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 
 /**
  * How long a bootstrapping member checks whether the cluster already runs. A refused connection is
@@ -32,7 +32,7 @@ export interface Newcomer {
 
 /** Starts an initial member's log with one entry per member, identical on all, as etcd does. */
 export async function bootstrapCluster(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   raftLog: RaftLog,
 ): Promise<Newcomer> {
@@ -40,16 +40,16 @@ export async function bootstrapCluster(
   const own = checkOwnMember(initial, options.name, options.initialAdvertisePeerUrls)
   const others = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const { initialClusterToken: token } = options
-  const cluster = newCluster(initial, token, world.sha1)
-  const running = await findCluster(world, others, false, ASK_MS)
-  const id = memberIdOf(own.peerURLs, token, world.sha1)
+  const cluster = newCluster(initial, token, deps.sha1)
+  const running = await findCluster(deps, others, false, ASK_MS)
+  const id = memberIdOf(own.peerURLs, token, deps.sha1)
   if (running !== undefined) {
     const { header, members } = running
     if (isSameCluster(cluster, header?.clusterId ?? 0n, members)) {
       refuseReturn(members, own)
       // An initial member that lost its data and was added again still has its old flags.
       const there = findMember(members, own)
-      if (there !== undefined && there.ID !== id) return joinCluster(world, options, raftLog)
+      if (there !== undefined && there.ID !== id) return joinCluster(deps, options, raftLog)
     }
   }
   const entries = cluster.members.map((member, at): Entry => {

@@ -6,7 +6,7 @@ import { isAheadOfLog } from './finish-install.ts'
 import { findCluster } from './join-cluster.ts'
 import { forgetCut } from '../repair/log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { stateMeta, type State } from '../disk/state.ts'
 
 /** How long the member checks whether any other member is running. */
@@ -20,19 +20,19 @@ const FORCED = 'forced'
  * power cut. It is also ignored while another member is running.
  */
 export async function forceNewCluster(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   raftLog: RaftLog,
   state: State,
   self: bigint,
 ): Promise<void> {
-  const { disk, log } = world
+  const { disk, log } = deps
   if (options.forceNewCluster) {
     const others = [...membersAtEnd(raftLog, state.machine).members.values()]
     const urls = others.flatMap(({ ID, peerURLs }) => (ID === self ? [] : peerURLs))
     if (await disk.exists(FORCED)) {
       log.warn('--force-new-cluster is ignored, since the last start had it too: leave it out')
-    } else if ((await findCluster(world, urls, false, ASK_MS)) !== undefined) {
+    } else if ((await findCluster(deps, urls, false, ASK_MS)) !== undefined) {
       const text = '--force-new-cluster is ignored, since another member runs: leave it out'
       log.warn(`${text}, or stop the others and use keelson recover`)
     } else {

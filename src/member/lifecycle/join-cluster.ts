@@ -11,7 +11,7 @@ import { NOBODY } from '../../raft/core/index.ts'
 import type { RaftLog } from '../../raft/log/index.ts'
 import { askCluster } from '../../raft/transport/index.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 
 /** How long an added member tries to reach its cluster. */
 const JOIN_MS = 30_000
@@ -27,14 +27,14 @@ const listCodec = codec('etcdserverpb.MemberListResponse')
  * the cluster and member ids. The log and the state come from the leader later.
  */
 export async function joinCluster(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   raftLog: RaftLog,
 ): Promise<{ readonly identity: DataDirIdentity }> {
   const initial = parseInitialCluster(options.initialCluster)
   const own = checkOwnMember(initial, options.name, options.initialAdvertisePeerUrls)
   const peerUrls = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
-  const found = await findCluster(world, peerUrls, true, JOIN_MS)
+  const found = await findCluster(deps, peerUrls, true, JOIN_MS)
   if (found === undefined) {
     const where = peerUrls.length === 0 ? 'the initial cluster names no other' : peerUrls.join(', ')
     const text = `no member of the cluster answers (${where}): start one, or give it in`
@@ -46,13 +46,13 @@ export async function joinCluster(
   // An initialised log needs a term. This term already has a leader, so no vote is recorded.
   const hardState = { term: header?.raftTerm ?? 1, vote: NOBODY, commit: 0 }
   await raftLog.append([{ entries: [], hardState, snapshot: undefined, replies: [] }])
-  await writeIdentity(world.disk, identity)
+  await writeIdentity(deps.disk, identity)
   return { identity }
 }
 
 /** Whether the cluster has a quorum without `self`. A rebuilding member does not count. */
 export async function hasQuorumWithout(
-  world: World,
+  deps: MemberDeps,
   { cluster, confState: { voters } }: StateMachine,
   self: bigint,
 ): Promise<boolean> {
@@ -60,7 +60,7 @@ export async function hasQuorumWithout(
   const answers = await Promise.all(
     others.map(({ peerURLs }) =>
       // An invalid answer counts as none.
-      findCluster(world, peerURLs, false, REACH_MS).catch(() => undefined),
+      findCluster(deps, peerURLs, false, REACH_MS).catch(() => undefined),
     ),
   )
   return 2 * answers.filter((answer) => answer !== undefined).length > voters.length
@@ -71,7 +71,7 @@ export async function hasQuorumWithout(
  * none is running. With `linearizable` it retries until a member with a quorum answers.
  */
 export async function findCluster(
-  { clock, network }: World,
+  { clock, network }: MemberDeps,
   urls: readonly string[],
   linearizable: boolean,
   limitMs: number,

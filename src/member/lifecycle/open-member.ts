@@ -4,7 +4,7 @@ import { DAMAGE_ADVICE, damageText, openRaftLog, type RaftLog } from '../../raft
 import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { finishInstall } from './finish-install.ts'
 import { isNoSpace } from '../disk/disk-space.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { endOf, isNewer, type VoteRecord } from '../disk/vote-file.ts'
 import { freeStatePath, loadState, makeCurrent, openState, type State } from '../disk/state.ts'
 
@@ -23,7 +23,7 @@ export interface OpenedMember {
  * nothing is left open.
  */
 export async function openMember(
-  { disk, log, onDamage }: Pick<World, 'disk' | 'log' | 'onDamage'>,
+  { disk, log, onDamage }: Pick<MemberDeps, 'disk' | 'log' | 'onDamage'>,
   voteRecord: VoteRecord | undefined,
   snapshot: () => SnapshotMeta | undefined,
   { mendsDisk: mends, prefixQuotas }: Pick<MemberOptions, 'mendsDisk' | 'prefixQuotas'>,

@@ -82,7 +82,7 @@ export class OwnMembership {
     // etcd's words.
     const text = 'the member has been permanently removed from the cluster'
     const error = new MembershipError('removed', text)
-    this.#host.world.clock.after(LEAVE_MS, () => {
+    this.#host.deps.clock.after(LEAVE_MS, () => {
       // A leader hands over first, which saves the others an election timeout.
       void this.#host.replication.handover.run().then(() => this.#host.replication.fatal(error))
     })
@@ -114,8 +114,8 @@ export class OwnMembership {
 
   /** Resolves with true once this member has finished joining, or false if it stops first. */
   async joined(): Promise<boolean> {
-    const { options, world } = this.#host
-    while (!this.stopped && this.#isJoining()) await sleep(world.clock, options.heartbeatMs)
+    const { options, deps } = this.#host
+    while (!this.stopped && this.#isJoining()) await sleep(deps.clock, options.heartbeatMs)
     return !this.stopped
   }
 

@@ -26,11 +26,11 @@ export class Promoter {
 
   /** Called once per heartbeat interval. */
   ticked(): void {
-    const { loop, options, world } = this.#host
+    const { loop, options, deps } = this.#host
     const { commit, conf, progress, role, term } = loop.status
     if (role !== 'leader' || conf.learners.length === 0 || this.#busy) return
     const mark = this.#mark
-    const now = world.clock.now()
+    const now = deps.clock.now()
     if (mark.term !== term || now - mark.at >= options.electionMs) {
       this.#mark = { term, at: now, commit }
     }
@@ -52,7 +52,7 @@ export class Promoter {
   }
 
   async #promote(id: bigint): Promise<void> {
-    const { log } = this.#host.world
+    const { log } = this.#host.deps
     const fields = { id: id.toString(16) }
     this.#busy = true
     try {

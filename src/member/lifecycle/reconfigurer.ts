@@ -13,7 +13,7 @@ import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
 import { MemberError, type MembersChanged, type MembershipRequest } from '../api.ts'
 import type { LeaderCalls, LeaderQuestion } from '../loop/leader-calls.ts'
 import type { MemberContext } from '../context.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 import type { Replication } from '../loop/replication.ts'
 
 const contextCodec = codec('keelson.membership.ChangeContext')
@@ -53,7 +53,7 @@ export class Reconfigurer {
 
   /** Resolves once the change is made, and seen here. Rejects with the leader's refusal. */
   async change(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged> {
-    const change = changeOf(request, this.#host.world)
+    const change = changeOf(request, this.#host.deps)
     const { id } = change.step
     const { members } = await this.#ask(change, signal)
     // A removed member learns nothing more. The change is made even if this read fails.
@@ -117,9 +117,9 @@ export class Reconfigurer {
   }
 
   #rules(): ReconfigurationRules {
-    const { identity, options, replication, transport, world } = this.#host
+    const { identity, options, replication, transport, deps } = this.#host
     const self = identity.id
-    const now = world.clock.now()
+    const now = deps.clock.now()
     const upSince = new Map(transport.peers().map((peer) => [peer.id, peer.upSince]))
     const health = replication.loop.status.progress.map(({ id, matched }) => {
       const since = id === self ? -Infinity : upSince.get(id)
@@ -146,7 +146,7 @@ export class Reconfigurer {
   }
 }
 
-function changeOf(request: MembershipRequest, { clock, sha1 }: World): Change {
+function changeOf(request: MembershipRequest, { clock, sha1 }: MemberDeps): Change {
   switch (request.type) {
     case 'add': {
       const id = addedMemberId(request.peerURLs, clock.wallTime() / 1000, sha1)

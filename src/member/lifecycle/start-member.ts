@@ -14,7 +14,7 @@ import { LIMITS } from '../limits.ts'
 import { lossOfLoneMember, readCut } from '../repair/log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { readVoteFile } from '../disk/vote-file.ts'
 import { rebuildMember } from '../repair/rebuild-member.ts'
 import { MemberStorage } from '../disk/storage.ts'
@@ -24,7 +24,7 @@ import { forceNewCluster, noteForced } from './force-new-cluster.ts'
 import { readMember } from './upgrade-data.ts'
 
 /**
- * Opens the member on `world.disk`, or bootstraps or joins a cluster, and starts it. Lost data is
+ * Opens the member on `deps.disk`, or bootstraps or joins a cluster, and starts it. Lost data is
  * first rebuilt from the peers, however long they need for a quorum. Resolves once the member is
  * listening for peers, before it has a leader.
  *
@@ -35,25 +35,25 @@ import { readMember } from './upgrade-data.ts'
  * leaves nothing open.
  */
 export async function startMember(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   onFatal: (error: Error) => void,
 ): Promise<RunningMember> {
   if (options.mendsDisk) {
-    for (const device of devicesOf(world)) await useReserve(device)
-    await reportFlawedFiles(world)
+    for (const device of devicesOf(deps)) await useReserve(device)
+    await reportFlawedFiles(deps)
   }
-  const known = await readMember(world.disk)
-  const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
+  const known = await readMember(deps.disk)
+  const newcomer = known === undefined ? await initialise(deps, options) : { identity: known }
   const running: { member?: RunningMember } = {}
   const snapshot = (): SnapshotMeta | undefined => running.member?.snapshotMeta()
-  const opened = await openOrRebuild(world, options, newcomer.identity, snapshot)
+  const opened = await openOrRebuild(deps, options, newcomer.identity, snapshot)
   try {
     if (known !== undefined) {
-      if (options.mendsDisk) await reportMissingVoteFile(world.disk, world.log, opened.raftLog)
-      await forceNewCluster(world, options, opened.raftLog, opened.state, known.memberId)
+      if (options.mendsDisk) await reportMissingVoteFile(deps.disk, deps.log, opened.raftLog)
+      await forceNewCluster(deps, options, opened.raftLog, opened.state, known.memberId)
     }
-    running.member = await assemble(world, options, newcomer, opened, onFatal)
+    running.member = await assemble(deps, options, newcomer, opened, onFatal)
     return running.member
   } catch (error) {
     // Closing may fail for the same reason.
@@ -63,69 +63,69 @@ export async function startMember(
 }
 
 /** Begins a member in an empty directory. */
-async function initialise(world: World, options: MemberOptions): Promise<Newcomer> {
-  await clearUnfinished(world.disk)
+async function initialise(deps: MemberDeps, options: MemberOptions): Promise<Newcomer> {
+  await clearUnfinished(deps.disk)
   // Record the flag now, so that one given from the first start on never takes effect.
-  await noteForced(world.disk, options)
+  await noteForced(deps.disk, options)
   const begin = options.initialClusterState === 'existing' ? joinCluster : bootstrapCluster
-  const store = await world.disk.open('log')
+  const store = await deps.disk.open('log')
   try {
     const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
-    return await begin(world, options, raftLog)
+    return await begin(deps, options, raftLog)
   } finally {
     await store.close()
   }
 }
 
 async function openOrRebuild(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   identity: DataDirIdentity,
   snapshot: () => SnapshotMeta | undefined,
 ): Promise<OpenedMember> {
-  const voteRecord = await readVoteFile(world.disk)
-  let fault: Error | undefined = await readRebuildMarker(world.disk)
+  const voteRecord = await readVoteFile(deps.disk)
+  let fault: Error | undefined = await readRebuildMarker(deps.disk)
   try {
-    if (fault === undefined) return await openMember(world, voteRecord, snapshot, options)
+    if (fault === undefined) return await openMember(deps, voteRecord, snapshot, options)
   } catch (error) {
     if (!isDamage(error) || !options.mendsDisk) throw error
     fault = error
   }
-  world.onDamage?.()
+  deps.onDamage?.()
   // `openMember` may just have written the marker.
-  const keepsLog = (await readRebuildMarker(world.disk)) === undefined
-  await rebuildMember(world, options, identity, voteRecord, { fault, keepsLog })
-  await removeRebuildMarker(world.disk)
-  return openMember(world, voteRecord, snapshot, { ...options, mendsDisk: true })
+  const keepsLog = (await readRebuildMarker(deps.disk)) === undefined
+  await rebuildMember(deps, options, identity, voteRecord, { fault, keepsLog })
+  await removeRebuildMarker(deps.disk)
+  return openMember(deps, voteRecord, snapshot, { ...options, mendsDisk: true })
 }
 
 async function assemble(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   { founders, identity }: Newcomer,
   { raftLog, state }: OpenedMember,
   onFatal: (error: Error) => void,
 ): Promise<RunningMember> {
   const { appliedIndex: applied, confState: conf } = state.machine
-  const config = raftConfig(world, options, identity.memberId)
+  const config = raftConfig(deps, options, identity.memberId)
   // A member that may have confirmed a read lease before it stopped must not campaign during it.
   const free = options.preVote && options.readMode !== 'lease'
   const advance = options.initialElectionTickAdvance && free
   const electionElapsed = advance ? config.electionTicks - 1 : 0
-  const cut = await readCut(world.disk)
+  const cut = await readCut(deps.disk)
   const isCut = cut !== undefined
   if (cut?.loss !== undefined) {
     if (isOnlyVoter(identity.memberId, { raftLog, state })) throw lossOfLoneMember(cut.loss)
-    world.log.warn(`${cut.loss}: check the disk`)
-    world.onDamage?.()
+    deps.log.warn(`${cut.loss}: check the disk`)
+    deps.onDamage?.()
   }
-  if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
+  if (isCut) await checkVoteKnown(deps.disk, { raftLog, state })
   const start = { ...raftLog.start({ applied, conf }), electionElapsed, isCut }
   const raft = createRaft(config, raftLog, start)
   const transport = createPeerTransport({
-    network: world.network,
-    clock: world.clock,
-    log: world.log,
+    network: deps.network,
+    clock: deps.clock,
+    log: deps.log,
     self: identity.memberId,
     clusterId: identity.clusterId,
     // A getter, because the member needs the transport first. It exists before any peer connects.
@@ -134,19 +134,19 @@ async function assemble(
     },
   })
   const context = {
-    world,
+    deps,
     options,
     identity: { id: identity.memberId, clusterId: identity.clusterId, name: options.name },
-    storage: new MemberStorage(world.disk, raftLog, state),
+    storage: new MemberStorage(deps.disk, raftLog, state),
     transport,
   }
   const member: RunningMember = new RunningMember(context, raft, onFatal)
-  const birth = await readBootstrapRecord(world.disk, world.random)
-  const gate = new BootstrapGate({ world, identity, founders, birth, transport })
+  const birth = await readBootstrapRecord(deps.disk, deps.random)
+  const gate = new BootstrapGate({ deps, identity, founders, birth, transport })
   const handlers = gate.guard(member.peerEvents)
   try {
     // The peers remember this token, so it must survive a crash.
-    if (founders !== undefined) await writeBootstrapRecord(world.disk, birth)
+    if (founders !== undefined) await writeBootstrapRecord(deps.disk, birth)
     await transport.serve(options.listenPeerUrls)
     const isOver = (): boolean => member.membership.stopped
     const started = gate.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
@@ -173,7 +173,7 @@ async function checkVoteKnown(disk: Disk, { raftLog, state }: OpenedMember): Pro
   throw new DiskError('damaged', `${what}; ${DAMAGE_ADVICE}`)
 }
 
-function raftConfig(world: World, options: MemberOptions, id: bigint): RaftConfig {
+function raftConfig(deps: MemberDeps, options: MemberOptions, id: bigint): RaftConfig {
   return {
     id,
     electionTicks: Math.max(2, Math.floor(options.electionMs / options.heartbeatMs)),
@@ -186,6 +186,6 @@ function raftConfig(world: World, options: MemberOptions, id: bigint): RaftConfi
     inflightBytesMax: LIMITS.inflightBytes,
     uncommittedBytesMax: LIMITS.uncommittedBytes,
     committedBytesMax: LIMITS.committedBytes,
-    random: world.random,
+    random: deps.random,
   }
 }

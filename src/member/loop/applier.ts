@@ -4,7 +4,7 @@ import { codec, type InternalRaftRequest } from '../../proto/index.ts'
 import type { Entry } from '../../raft/core/index.ts'
 import { ApplyTimes, type OperationTimes } from '../metrics/apply-times.ts'
 import { LIMITS } from '../limits.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 
 const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 
@@ -45,7 +45,7 @@ export class Applier {
   #scheduled = false
   #stopped = false
 
-  constructor({ clock, log }: Pick<World, 'clock' | 'log'>, host: ApplierHost) {
+  constructor({ clock, log }: Pick<MemberDeps, 'clock' | 'log'>, host: ApplierHost) {
     this.#clock = clock
     this.#log = log
     this.#host = host

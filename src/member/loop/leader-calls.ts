@@ -55,7 +55,7 @@ export class LeaderCalls {
     this.#isLeading = isLeading
     this.#transport = context.transport
     this.#replication = replication
-    this.#clock = context.world.clock
+    this.#clock = context.deps.clock
     this.#electionMs = context.options.electionMs
   }
 

@@ -39,8 +39,8 @@ export class LeaderHandover {
 
   /** Checks for stalled writes. Called once per heartbeat interval. */
   ticked(): void {
-    const { world, options, loop } = this.#parts
-    const now = world.clock.now()
+    const { deps, options, loop } = this.#parts
+    const now = deps.clock.now()
     const isLeader = loop.status.role === 'leader'
     if (!isLeader) this.#ledSince = now
     this.#logStall.sample(now, loop.writer.stalledMs)
@@ -52,7 +52,7 @@ export class LeaderHandover {
     const limitMs = isLogStalled ? options.electionMs : STATE_WRITE_MS
     if (stall.waitedMs < limitMs || now - this.#triedAt < options.electionMs) return
     this.#triedAt = now
-    world.log.warn(STALL_WARNINGS[stallCause(stall, limitMs)], {
+    deps.log.warn(STALL_WARNINGS[stallCause(stall, limitMs)], {
       write: isLogStalled ? 'log' : 'state',
       'waited-ms': Math.round(stall.waitedMs),
       'event-loop-delay-ms': Math.round(stall.loopDelayMs),
@@ -62,7 +62,7 @@ export class LeaderHandover {
 
   /** Resolves when another member leads or all candidates have failed. A no-op on a follower. */
   async run(): Promise<void> {
-    const { identity, transport, world, loop } = this.#parts
+    const { identity, transport, deps, loop } = this.#parts
     const { role, progress } = loop.status
     if (role !== 'leader') return
     const candidates = progress
@@ -73,11 +73,11 @@ export class LeaderHandover {
       // When the whole cluster is stopping, candidates disconnect during this loop.
       if (transport.peers().find((peer) => peer.id === id)?.upSince === undefined) continue
       if (await this.#to(id)) {
-        world.log.info('handed leadership over', { to: id.toString(16) })
+        deps.log.info('handed leadership over', { to: id.toString(16) })
         return
       }
     }
-    if (candidates.length > 0) world.log.warn('no member accepted the leadership transfer')
+    if (candidates.length > 0) deps.log.warn('no member accepted the leadership transfer')
   }
 
   /** Transfers leadership to `to` and resolves once it leads; see `Member.moveLeader`. */
@@ -101,9 +101,9 @@ export class LeaderHandover {
 
   /** Returns whether another member became leader. Raft gives up after an election timeout. */
   async #to(id: bigint): Promise<boolean> {
-    const { identity, world, options, loop } = this.#parts
+    const { identity, deps, options, loop } = this.#parts
     const limit = new AbortController()
-    const timer = world.clock.after(options.electionMs, () => limit.abort())
+    const timer = deps.clock.after(options.electionMs, () => limit.abort())
     this.#transferee = { id, lost: () => limit.abort() }
     try {
       loop.tell((raft) => raft.transferLeader(id))

@@ -83,13 +83,13 @@ export class RaftLoop {
     this.#events = events
     this.#status = parts.raft.status()
     this.#appliedTerm = parts.storage.machine.appliedTerm
-    this.writer = new LogWriter(parts.world.clock, {
+    this.writer = new LogWriter(parts.deps.clock, {
       append: (writes) => parts.storage.voteFile.append(writes),
       installSnapshot: (write) => parts.snapshots.install(write),
       persisted: (writes) => this.#persisted(writes),
       fatal: (error) => events.fatal(error),
     })
-    this.applier = new Applier(parts.world, {
+    this.applier = new Applier(parts.deps, {
       slowMs: parts.options.warningApplyMs,
       applyNormal: (entry, request) =>
         parts.storage.machine.applyNormal(entry.index, entry.term, request),
@@ -126,7 +126,7 @@ export class RaftLoop {
 
   start(): void {
     this.#runs = true
-    this.#begun = this.#parts.world.clock.now()
+    this.#begun = this.#parts.deps.clock.now()
     this.#tick()
     this.schedule()
   }
@@ -147,7 +147,7 @@ export class RaftLoop {
   schedule(): void {
     if (this.#turnDue || !this.#runs) return
     this.#turnDue = true
-    this.#parts.world.clock.defer(() => {
+    this.#parts.deps.clock.defer(() => {
       this.#turnDue = false
       this.#turn()
     })
@@ -232,7 +232,7 @@ export class RaftLoop {
   }
 
   #tick(): void {
-    const { clock } = this.#parts.world
+    const { clock } = this.#parts.deps
     const { electionMs, heartbeatMs } = this.#parts.options
     const isSlow = this.#mayTickSlowly()
     this.#ticksSlowly = isSlow
@@ -300,9 +300,9 @@ export class RaftLoop {
 
   /** The read lease is measured in real time: a delayed or paused process has missed ticks. */
   #tellTime(): void {
-    const { options, raft, world } = this.#parts
+    const { options, raft, deps } = this.#parts
     if (options.readMode !== 'lease') return
-    raft.passed(Math.floor((world.clock.now() - this.#begun) / options.heartbeatMs))
+    raft.passed(Math.floor((deps.clock.now() - this.#begun) / options.heartbeatMs))
   }
 
   #propose(): void {
@@ -367,7 +367,7 @@ export class RaftLoop {
     if (leader === NOBODY && isOnlyVoter(this.#status)) this.tell((raft) => raft.campaign())
     if (leader === before.leader) return
     this.#forwardingPaused = false
-    const { log } = this.#parts.world
+    const { log } = this.#parts.deps
     if (leader === NOBODY) log.info('there is no leader', { term })
     else log.info('the leader changed', { leader: leader.toString(16), term })
     for (const listener of this.#leaderListeners) listener(leader)
@@ -384,7 +384,7 @@ export class RaftLoop {
   }
 
   #applyConf(entry: ConfEntry): void {
-    const { proposals, raft, world } = this.#parts
+    const { proposals, raft, deps } = this.#parts
     const context = entry.data.length === 0 ? undefined : contextCodec.decode(entry.data)
     const change = { steps: entry.change.steps, record: context }
     const { machine } = this.#parts.storage
@@ -392,7 +392,7 @@ export class RaftLoop {
       raft.applyConf(accepted ? entry.change : undefined),
     )
     if (outcome !== undefined && 'refusal' in outcome) {
-      world.log.warn('refused a membership change', { error: errorText(outcome.refusal) })
+      deps.log.warn('refused a membership change', { error: errorText(outcome.refusal) })
     }
     this.#events.membersChanged()
     if (outcome !== undefined) proposals.settle(context?.requestId ?? 0n, outcome)

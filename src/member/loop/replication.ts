@@ -38,16 +38,16 @@ export class Replication {
   readonly #events: ReplicationEvents
 
   constructor(context: MemberContext, raft: Raft, runState: RunState, events: ReplicationEvents) {
-    const { options, storage, transport, world } = context
+    const { options, storage, transport, deps } = context
     const timeoutMs = requestTimeoutMs(options)
     this.#runState = runState
     this.#events = events
-    this.proposals = new Proposals(world.clock, world.random, {
+    this.proposals = new Proposals(deps.clock, deps.random, {
       timeoutMs,
       queueBytesMax: LIMITS.proposalQueueBytes,
       waitMs: LIMITS.proposalWaitMs,
     })
-    this.reads = new ReadQueue(world.clock, world.random, timeoutMs, {
+    this.reads = new ReadQueue(deps.clock, deps.random, timeoutMs, {
       readIndex: (readId) => raft.readIndex(readId),
       askSoon: () => this.loop.schedule(),
       applied: () => storage.machine.appliedIndex,
@@ -65,7 +65,7 @@ export class Replication {
       { ...events, ticked: () => this.#ticked(), fatal: (error) => this.fatal(error) },
     )
     this.handover = new LeaderHandover({ ...context, loop: this.loop })
-    this.fullDisk = new FullDisk(world, {
+    this.fullDisk = new FullDisk(deps, {
       loop: this.loop,
       proposals,
       end: (error) => runState.abort(error),

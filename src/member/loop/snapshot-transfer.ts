@@ -6,7 +6,7 @@ import { SNAPSHOT_BUCKETS } from '../metrics/buckets.ts'
 import { isNoSpace } from '../disk/disk-space.ts'
 import type { MemberContext } from '../context.ts'
 import type { MemberStorage } from '../disk/storage.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 import type { PeerCounts } from '../metrics/peer-counts.ts'
 import { SnapshotBackoff } from './snapshot-backoff.ts'
 import { packRecords } from './snapshot-chunks.ts'
@@ -34,7 +34,7 @@ export interface SnapshotTransferHost {
 export class SnapshotTransfer {
   /** The time to receive, store and load each snapshot. */
   readonly received = new Durations(SNAPSHOT_BUCKETS)
-  readonly #world: World
+  readonly #deps: MemberDeps
   readonly #storage: MemberStorage
   readonly #transport: PeerTransport
   readonly #counts: PeerCounts
@@ -52,7 +52,7 @@ export class SnapshotTransfer {
   #rewritten: Promise<unknown> = Promise.resolve()
 
   constructor(context: MemberContext, counts: PeerCounts, host: SnapshotTransferHost) {
-    this.#world = context.world
+    this.#deps = context.deps
     this.#storage = context.storage
     this.#transport = context.transport
     this.#counts = counts
@@ -120,11 +120,11 @@ export class SnapshotTransfer {
     const old = this.#storage.state
     await old.backend.flush(false)
     await this.#rewritten
-    await makeCurrent(this.#world.disk, next)
+    await makeCurrent(this.#deps.disk, next)
     this.#host.swapped(next)
     this.#received = undefined
     this.#installing = false
-    this.#world.log.info('applied snapshot', { 'snapshot-index': next.machine.appliedIndex })
+    this.#deps.log.info('applied snapshot', { 'snapshot-index': next.machine.appliedIndex })
     // This member is a follower now, and any send in progress still reads the old state.
     await this.#endSends()
     await this.#discard(old)
@@ -136,7 +136,7 @@ export class SnapshotTransfer {
    */
   async rewriteCurrent(): Promise<void> {
     if (this.#installing) return
-    const written = makeCurrent(this.#world.disk, this.#storage.state)
+    const written = makeCurrent(this.#deps.disk, this.#storage.state)
     this.#rewritten = Promise.allSettled([written])
     await written
   }
@@ -182,7 +182,7 @@ export class SnapshotTransfer {
 
   async #sendCounted(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
     const { to } = message
-    const { clock, log } = this.#world
+    const { clock, log } = this.#deps
     const counts = this.#counts.sent(to)
     counts.inFlight += 1
     const begun = clock.now()
@@ -208,12 +208,12 @@ export class SnapshotTransfer {
     const pinned = await this.#storage.state.backend.snapshot()
     try {
       const snapshot = readStateMeta((key) => pinned.get(key))
-      this.#world.log.info('sending database snapshot', {
+      this.#deps.log.info('sending database snapshot', {
         to: message.to.toString(16),
         'snapshot-index': snapshot.index,
       })
       await this.#transport.sendSnapshot({ ...message, snapshot }, packRecords(pinned), signal)
-      this.#world.log.info('sent database snapshot', { to: message.to.toString(16) })
+      this.#deps.log.info('sent database snapshot', { to: message.to.toString(16) })
     } finally {
       await pinned.close()
     }
@@ -222,12 +222,12 @@ export class SnapshotTransfer {
   async #storeCounted(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<State> {
     const counts = this.#counts.received(message.from)
     counts.inFlight += 1
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const begun = clock.now()
     try {
       const { machine, path } = this.#storage.state
       const prefixes = machine.store.prefixUsages.map(({ prefix }) => prefix)
-      const { disk } = this.#world
+      const { disk } = this.#deps
       const next = nextStatePath(path)
       const state = await receiveState(disk, next, message.snapshot, chunks, prefixes)
       counts.succeeded += 1
@@ -246,12 +246,12 @@ export class SnapshotTransfer {
 
   #noteUnstored(index: number, { message: error }: DiskError): void {
     const text = "not enough disk space for the leader's snapshot: free some on this member's disk"
-    if (!this.lacksSpace) this.#world.log.error(text, { error })
+    if (!this.lacksSpace) this.#deps.log.error(text, { error })
     this.#unstored = Math.max(this.#unstored, index)
   }
 
   #discard(state: State): Promise<void> {
-    return discardState(this.#world.disk, state)
+    return discardState(this.#deps.disk, state)
   }
 }
 

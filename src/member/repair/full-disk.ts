@@ -2,7 +2,7 @@ import { errorText, sleep, type Disk, type DiskError } from '../../base/index.ts
 import { MemberError } from '../api.ts'
 import { devicesOf, useReserve } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 import type { Proposals } from '../loop/proposals.ts'
 import type { RaftLoop } from '../loop/raft-loop.ts'
 
@@ -25,12 +25,12 @@ export interface FullDiskHost {
 export class FullDisk {
   /** The error of the first failed write. */
   error: DiskError | undefined
-  readonly #world: World
+  readonly #deps: MemberDeps
   readonly #host: FullDiskHost
   #isHalted = false
 
-  constructor(world: World, host: FullDiskHost) {
-    this.#world = world
+  constructor(deps: MemberDeps, host: FullDiskHost) {
+    this.#deps = deps
     this.#host = host
   }
 
@@ -42,7 +42,7 @@ export class FullDisk {
     if (this.error !== undefined) return
     this.error = error
     const text = 'the disk is full: this member is read-only until space is freed'
-    this.#world.log.error(text, { error: error.message })
+    this.#deps.log.error(text, { error: error.message })
     void this.#outlast().then(() => this.#host.end(error))
   }
 
@@ -60,16 +60,16 @@ export class FullDisk {
       if ((hasRoom && hadRoom) || applied === stuckAt) return
       hadRoom = hasRoom
       stuckAt = commit > applied ? applied : -1
-      await sleep(this.#world.clock, LIMITS.upkeepMs)
+      await sleep(this.#deps.clock, LIMITS.upkeepMs)
     }
   }
 
   async #hasRoom(): Promise<boolean> {
     try {
-      const rooms = await Promise.all(devicesOf(this.#world).map(roomOn))
+      const rooms = await Promise.all(devicesOf(this.#deps).map(roomOn))
       return rooms.every((room) => room >= START_BYTES)
     } catch (error) {
-      this.#world.log.debug('failed to free disk space', { error: errorText(error) })
+      this.#deps.log.debug('failed to free disk space', { error: errorText(error) })
       return false
     }
   }

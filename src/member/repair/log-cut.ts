@@ -1,7 +1,7 @@
 import { DiskError, type Disk } from '../../base/index.ts'
 import { NOBODY, type RaftStatus } from '../../raft/core/index.ts'
 import { readChecksummed, checksummedLine } from '../disk/checksummed-file.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 
 const CUT = 'cut'
 /** The content of the marker file when the extent of the loss is unknown. */
@@ -43,19 +43,19 @@ export function forgetCut(disk: Disk): Promise<void> {
 
 /** Tracks a member that started with a cut log, until a leader has repaired the log. */
 export class CutLog {
-  readonly #world: World
+  readonly #deps: MemberDeps
   #explainedAt: number
   #isMended = false
 
-  constructor(world: World) {
-    this.#world = world
-    this.#explainedAt = world.clock.now()
+  constructor(deps: MemberDeps) {
+    this.#deps = deps
+    this.#explainedAt = deps.clock.now()
   }
 
   /** Returns true once, when the marker can be removed. Applied entries are durable in the log. */
   isJustMended({ cutTerm, leader }: RaftStatus, appliedTerm: number): boolean {
     if (cutTerm === 0 || this.#isMended) return false
-    const { clock, log } = this.#world
+    const { clock, log } = this.#deps
     this.#isMended = appliedTerm > cutTerm
     if (this.#isMended) log.info('the log that was cut has caught up with a new leader')
     else if (leader === NOBODY && clock.now() - this.#explainedAt >= EXPLAIN_MS) {

@@ -21,7 +21,7 @@ import type { DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from '../lifecycle/join-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from './log-cut.ts'
 import { isDamage, reconcileWithVoteFile, LOG_PATH, openMember } from '../lifecycle/open-member.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import type { OwnMembership } from '../lifecycle/own-membership.ts'
 import { endOf, isNewer, type VoteRecord } from '../disk/vote-file.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
@@ -70,13 +70,13 @@ interface Wanted {
  * Throws `fault`, which describes the loss, if there is no peer to ask.
  */
 export async function rebuildMember(
-  world: World,
+  deps: MemberDeps,
   options: MemberOptions,
   identity: DataDirIdentity,
   voteRecord: VoteRecord | undefined,
   { fault, keepsLog }: Loss,
 ): Promise<void> {
-  const { disk, log, network } = world
+  const { disk, log, network } = deps
   const { clusterId, memberId: self } = identity
   const urls = peerUrlsOf(options, voteRecord)
   const raftLog = keepsLog ? await openWholeLog(disk, voteRecord) : undefined
@@ -88,25 +88,25 @@ export async function rebuildMember(
   log.warn('found damage that cannot be repaired locally: rebuilding from peers', {
     error: damageText(fault),
   })
-  const inbox = new Inbox(world, options, self, wanted)
+  const inbox = new Inbox(deps, options, self, wanted)
   const transport = createPeerTransport({
     network,
     self,
     clusterId,
     log,
-    clock: world.clock,
+    clock: deps.clock,
     handlers: inbox,
   })
   inbox.transport = transport
   try {
     await transport.serve(options.listenPeerUrls)
-    const state = await askAll(world, transport, inbox, identity, urls, wanted)
+    const state = await askAll(deps, transport, inbox, identity, urls, wanted)
     const { appliedIndex: index, appliedTerm: term, confState: conf } = state.machine
     await state.backend.close()
     await makeCurrent(disk, state)
     const snapshot = { index, term, conf }
     if (raftLog === undefined && voteRecord !== undefined) {
-      if (!keepsLog || !(await isLogWhole(world, voteRecord)))
+      if (!keepsLog || !(await isLogWhole(deps, voteRecord)))
         await replaceLog(disk, snapshot, voteRecord)
       await forgetCut(disk)
     }
@@ -127,17 +127,17 @@ function peerUrlsOf(options: MemberOptions, voteRecord: VoteRecord | undefined):
 
 /** Asks the peers in turn until one sends an acceptable state. */
 async function askAll(
-  world: World,
+  deps: MemberDeps,
   transport: PeerTransport,
   inbox: Inbox,
   { clusterId, memberId: self }: DataDirIdentity,
   urls: readonly string[],
   { method }: Wanted,
 ): Promise<State> {
-  const { clock, log } = world
+  const { clock, log } = deps
   const needsQuorum = method === RENEW
   for (;;) {
-    const found = await findCluster(world, urls, needsQuorum, ASK_MS)
+    const found = await findCluster(deps, urls, needsQuorum, ASK_MS)
     if (found === undefined) {
       const who = needsQuorum ? 'no quorum of the other members' : 'no other member'
       log.warn(`${who} answers yet: waiting for it; ${NOBODY_LEFT}`, { urls: urls.join() })
@@ -208,9 +208,9 @@ function stateBefore(raftLog: RaftLog): Wanted {
 }
 
 /** Whether the log can be used with the new state. */
-async function isLogWhole(world: World, voteRecord: VoteRecord): Promise<boolean> {
+async function isLogWhole(deps: MemberDeps, voteRecord: VoteRecord): Promise<boolean> {
   try {
-    const { raftLog, state } = await openMember(world, voteRecord, () => undefined, {
+    const { raftLog, state } = await openMember(deps, voteRecord, () => undefined, {
       mendsDisk: true,
       prefixQuotas: [],
     })
@@ -242,7 +242,7 @@ async function replaceLog(
 /** Handles peer traffic while the member is rebuilding. */
 class Inbox implements PeerHandlers {
   transport: PeerTransport | undefined
-  readonly #world: World
+  readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #self: MemberId
   readonly #wanted: Wanted
@@ -253,8 +253,8 @@ class Inbox implements PeerHandlers {
   #storing = false
   #removed = false
 
-  constructor(world: World, options: MemberOptions, self: MemberId, wanted: Wanted) {
-    this.#world = world
+  constructor(deps: MemberDeps, options: MemberOptions, self: MemberId, wanted: Wanted) {
+    this.#deps = deps
     this.#options = options
     this.#self = self
     this.#wanted = wanted
@@ -344,7 +344,7 @@ class Inbox implements PeerHandlers {
     if (!this.#wanted.takes(message.snapshot)) {
       throw new SnapshotRefused('stale', 'the snapshot is older than what this member knows')
     }
-    const { disk } = this.#world
+    const { disk } = this.#deps
     this.#storing = true
     const path = await freeStatePath(disk)
     const state = await receiveState(disk, path, message.snapshot, chunks).finally(() => {

@@ -12,7 +12,7 @@ import {
 import { damageText, type RaftLog } from '../../raft/log/index.ts'
 import { flawsOf } from '../disk/checksummed-file.ts'
 import { isDamage } from '../lifecycle/open-member.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 import type { SmallFile } from './small-files.ts'
 import type { State } from '../disk/state.ts'
 
@@ -48,15 +48,15 @@ export interface ScrubberHost {
  * needed for quorum logs the damage and keeps running.
  */
 export class Scrubber {
-  readonly #clock: World['clock']
+  readonly #clock: MemberDeps['clock']
   readonly #disk: Disk
   readonly #log: Log
-  readonly #onDamage: World['onDamage']
+  readonly #onDamage: MemberDeps['onDamage']
   readonly #host: ScrubberHost
   readonly #stop = new AbortController()
   #work: Promise<void> | undefined
 
-  constructor({ clock, disk, log, onDamage }: World, host: ScrubberHost) {
+  constructor({ clock, disk, log, onDamage }: MemberDeps, host: ScrubberHost) {
     this.#clock = clock
     this.#disk = disk
     this.#log = log

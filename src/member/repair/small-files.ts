@@ -4,7 +4,7 @@ import type { MemberContext } from '../context.ts'
 import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
 import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
 import { endOf, VOTE_FILE } from '../disk/vote-file.ts'
-import type { World } from '../options.ts'
+import type { MemberDeps } from '../options.ts'
 import { CURRENT, FIRST_STATE } from '../disk/state.ts'
 
 /** A metadata file that a running member can rewrite from memory. */
@@ -18,7 +18,7 @@ export interface SmallFile {
 
 /** The metadata files that the next start needs. The log is the vote file's second copy. */
 export function smallFiles(
-  { identity, storage, world }: MemberContext,
+  { identity, storage, deps }: MemberContext,
   rewriteCurrent: () => Promise<void>,
 ): readonly SmallFile[] {
   const { clusterId, id: memberId } = identity
@@ -26,7 +26,7 @@ export function smallFiles(
     {
       copies: copiesOf(IDENTITY),
       isWritten: () => true,
-      rewrite: () => writeIdentity(world.disk, { memberId, clusterId }),
+      rewrite: () => writeIdentity(deps.disk, { memberId, clusterId }),
     },
     {
       copies: copiesOf(CURRENT),
@@ -38,7 +38,7 @@ export function smallFiles(
 }
 
 /** Logs damaged copies before startup repairs them. A file with no copy may not be written yet. */
-export async function reportFlawedFiles({ disk, log, onDamage }: World): Promise<void> {
+export async function reportFlawedFiles({ disk, log, onDamage }: MemberDeps): Promise<void> {
   for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [VOTE_FILE]]) {
     const flaws = await flawsOf(disk, copies)
     if (flaws.filter(({ isMissing }) => isMissing).length === copies.length) continue

@@ -11,7 +11,7 @@ import { hasQuorumWithout } from '../lifecycle/join-cluster.ts'
 import type { MemberContext } from '../context.ts'
 import type { MemberStorage } from '../disk/storage.ts'
 import type { Replication } from '../loop/replication.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { warmUp } from './warm-up.ts'
 import { Scrubber } from '../repair/scrubber.ts'
 import { smallFiles } from '../repair/small-files.ts'
@@ -55,7 +55,7 @@ export class Housekeeper {
   /** The durations of synced flushes before a log truncation, where etcd saves a snapshot. */
   readonly #snapshots = new Durations(DISK_BUCKETS)
   readonly #compactions: CompactionTimes
-  readonly #world: World
+  readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #storage: MemberStorage
   readonly #replication: Replication
@@ -75,19 +75,19 @@ export class Housekeeper {
   #stopped = false
 
   constructor(context: MemberContext, replication: Replication) {
-    const { identity, options, storage, transport, world } = context
-    this.#world = world
-    this.#compactions = new CompactionTimes(world.clock)
-    this.#cut = new CutLog(world)
+    const { identity, options, storage, transport, deps } = context
+    this.#deps = deps
+    this.#compactions = new CompactionTimes(deps.clock)
+    this.#cut = new CutLog(deps)
     this.#options = options
     this.#storage = storage
     this.#replication = replication
     this.#retention = new LogRetention(transport)
-    this.#scrubber = new Scrubber(world, {
+    this.#scrubber = new Scrubber(deps, {
       raftLog: storage.raftLog,
       smallFiles: smallFiles(context, () => replication.snapshots.rewriteCurrent()),
       state: () => storage.state,
-      isSpare: () => hasQuorumWithout(world, storage.machine, identity.id),
+      isSpare: () => hasQuorumWithout(deps, storage.machine, identity.id),
       fatal: (error) => replication.fatal(error),
       forgetLog: (to) => this.#forgetLog(to),
     })
@@ -106,13 +106,13 @@ export class Housekeeper {
     if (this.#options.mendsDisk) this.#scrubber.start()
     const { appliedTerm, auth, lessor } = this.#storage.machine
     if (this.#cut.isJustMended(this.#replication.loop.status, appliedTerm)) {
-      this.#run(() => forgetCut(this.#world.disk))
+      this.#run(() => forgetCut(this.#deps.disk))
     }
     if (!this.#warmedUp && lessor.keysMost >= WARM_UP_FROM_KEYS) {
       this.#warmedUp = true
-      void warmUp(this.#world.clock)
+      void warmUp(this.#deps.clock)
     }
-    auth.logins.pass(this.#world.clock.now(), this.#options.authTokenTtlMs)
+    auth.logins.pass(this.#deps.clock.now(), this.#options.authTokenTtlMs)
   }
 
   /** Queues a synced flush of everything applied so far. */
@@ -130,7 +130,7 @@ export class Housekeeper {
   }
 
   sizes(): { dbSize: number; dbSizeInUse: number } {
-    const now = this.#world.clock.now()
+    const now = this.#deps.clock.now()
     if (now - this.#dbSizeAt > SIZE_REFRESH_MS) {
       this.#dbSizeAt = now
       this.#run(() => this.measure())
@@ -226,7 +226,7 @@ export class Housekeeper {
     const { backend } = this.#storage.state
     if (backend.pendingBytes >= FLUSH_BYTES && !backend.flushing) return this.#flushSoon()
     if (this.#flushTimer !== undefined || this.#stopped) return
-    this.#flushTimer = this.#world.clock.after(LIMITS.flushMs, () => {
+    this.#flushTimer = this.#deps.clock.after(LIMITS.flushMs, () => {
       this.#flushTimer = undefined
       this.#flush()
     })
@@ -236,7 +236,7 @@ export class Housekeeper {
   #flushSoon(): void {
     if (this.#flushingSoon) return
     this.#flushingSoon = true
-    this.#world.clock.after(FLUSH_PAUSE_MS, () => {
+    this.#deps.clock.after(FLUSH_PAUSE_MS, () => {
       this.#flushingSoon = false
       this.#flush()
     })
@@ -247,7 +247,7 @@ export class Housekeeper {
   }
 
   async #commit(sync: boolean): Promise<void> {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const { backend } = this.#storage.state
     const started = clock.now()
     try {
@@ -281,7 +281,7 @@ export class Housekeeper {
     if (spare < firstIndex + snapshotCount - 1 && !isLarge) return
     this.#truncating = true
     this.#run(async () => {
-      const { clock } = this.#world
+      const { clock } = this.#deps
       const began = clock.now()
       try {
         await this.#commit(true)
@@ -290,7 +290,7 @@ export class Housekeeper {
         const last = isLarge ? Math.max(spare, raftLog.firstWithin(bytesMax / 2) - 1) : spare
         const to = Math.min(last, index, raftLog.hardState().commit)
         if (to >= raftLog.firstIndex()) raftLog.truncate(to, index)
-        this.#world.log.info('saved snapshot', {
+        this.#deps.log.info('saved snapshot', {
           'snapshot-index': index,
           'log-first': raftLog.firstIndex(),
         })
@@ -315,7 +315,7 @@ export class Housekeeper {
   #applyLateDeletes(pauseMs = LATE_DELETE_AFTER_MS): void {
     if (this.#isApplyingDeletes || this.#storage.machine.store.applyLateDeletes(0)) return
     this.#isApplyingDeletes = true
-    this.#world.clock.after(pauseMs, () => {
+    this.#deps.clock.after(pauseMs, () => {
       this.#isApplyingDeletes = false
       this.#guard(() => {
         this.#storage.machine.store.applyLateDeletes(LATE_DELETE_STEP_KEYS)
@@ -333,7 +333,7 @@ export class Housekeeper {
   #compactSlice(): void {
     const { backend, machine } = this.#storage.state
     const { store } = machine
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const since = clock.now()
     const ofIndex = store.compactingIndex
     const mayGoOn = (): boolean =>
@@ -350,7 +350,7 @@ export class Housekeeper {
     }
     this.#compacting = false
     const { compactRevision } = store
-    this.#world.log.info('finished scheduled compaction', { 'compact-revision': compactRevision })
+    this.#deps.log.info('finished scheduled compaction', { 'compact-revision': compactRevision })
     for (const waiter of this.#compactionWaiters) {
       if (waiter.revision <= compactRevision) waiter.done()
     }

@@ -51,12 +51,12 @@ export class Leases {
   }
 
   constructor(context: MemberContext, member: LeasesHost, leaderCalls: LeaderCalls) {
-    const { options, storage, world } = context
+    const { options, storage, deps } = context
     this.#context = context
     this.#member = member
     this.#leaderCalls = leaderCalls
-    this.#turns = new Turns(world.clock)
-    this.expiry = new LeaseExpiry(world.clock, world.log, {
+    this.#turns = new Turns(deps.clock)
+    this.expiry = new LeaseExpiry(deps.clock, deps.log, {
       lessor: () => storage.machine.lessor,
       revoke: async (ID, signal) => {
         await member.propose({ leaseRevoke: { ID } }, new RootCall(signal, storage.machine.auth))
@@ -96,9 +96,9 @@ export class Leases {
   #answerRenewal(
     ID: bigint,
   ): Encodable<LeaseKeepAliveResponse> | Later<Encodable<LeaseKeepAliveResponse>> {
-    const { storage, world } = this.#context
+    const { storage, deps } = this.#context
     const term = this.#member.term()
-    const { checkpointed, ttl: TTL } = storage.machine.lessor.renew(ID, world.clock.now())
+    const { checkpointed, ttl: TTL } = storage.machine.lessor.renew(ID, deps.clock.now())
     if (!checkpointed) return { ID, TTL }
     // Clear the checkpoint, or the next leader would expire the lease at its old deadline.
     return this.#checkpoint([{ ID, remainingTTL: 0 }], BACKGROUND_CALLER).map(() => {
@@ -112,11 +112,11 @@ export class Leases {
     ID,
     keys,
   }: LeaseTimeToLiveRequest): Promise<Encodable<LeaseTimeToLiveResponse>> {
-    const { storage, world } = this.#context
+    const { storage, deps } = this.#context
     const { lessor } = storage.machine
     const grantedTTL = lessor.grantedTtl(ID)
     if (grantedTTL === undefined) return { ID, TTL: -1 }
-    const answer = { ID, TTL: lessor.remaining(ID, world.clock.now()), grantedTTL }
+    const answer = { ID, TTL: lessor.remaining(ID, deps.clock.now()), grantedTTL }
     if (!keys) return answer
     const attached: Uint8Array[] = []
     for (const key of lessor.keysNow(ID)) {

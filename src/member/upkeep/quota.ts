@@ -3,7 +3,7 @@ import { errorText, Later, ThrottledLog, type Clock, type Log } from '../../base
 import { AlarmAction, AlarmType } from '../../proto/index.ts'
 import { MemberError, type ProposedRequest } from '../api.ts'
 import { LIMITS } from '../limits.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { exceededQuota } from './prefix-quotas.ts'
 
 /**
@@ -68,7 +68,7 @@ export class Quota {
   /** The lowest usage since the last compaction near the quota. */
   #leastBytes = 0
 
-  constructor(options: MemberOptions, self: bigint, { clock, log }: World, host: QuotaHost) {
+  constructor(options: MemberOptions, self: bigint, { clock, log }: MemberDeps, host: QuotaHost) {
     const { maxRequestBytes, prefixQuotas, quotaBackendBytes } = options
     this.bytes = quotaBackendBytes === 0 ? LIMITS.quotaDefault : quotaBackendBytes
     this.#limit = this.bytes < 0 ? Infinity : this.bytes

@@ -19,7 +19,7 @@ import type { Housekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
 import type { MemberContext } from '../context.ts'
 import { BACKGROUND_CALLER } from '../loop/root-call.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberOptions, MemberDeps } from '../options.ts'
 import { PeriodicTask } from './periodic-task.ts'
 import { Quota } from './quota.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
@@ -52,7 +52,7 @@ const WORTH_FREEING_BYTES = 4 * 1024 * 1024
  */
 export class Upkeep implements MemberMaintenance {
   readonly quota: Quota
-  readonly #world: World
+  readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #member: UpkeepMember
   readonly #context: MemberContext
@@ -73,17 +73,17 @@ export class Upkeep implements MemberMaintenance {
   #stopped = false
 
   constructor(context: MemberContext, member: UpkeepMember, keeper: Housekeeper) {
-    const { identity, options, transport, world } = context
-    const { clock, log } = world
-    this.#world = world
+    const { identity, options, transport, deps } = context
+    const { clock, log } = deps
+    this.#deps = deps
     this.#options = options
     this.#member = member
     this.#context = context
     this.#keeper = keeper
     const self = identity.id
     const propose = (request: ProposedRequest) => member.propose(request, BACKGROUND_CALLER)
-    this.#spaces = devicesOf(world).map((device) => new DiskSpace(device))
-    this.quota = new Quota(options, self, world, {
+    this.#spaces = devicesOf(deps).map((device) => new DiskSpace(device))
+    this.quota = new Quota(options, self, deps, {
       machine: () => this.#machine,
       leading: () => member.leading,
       diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
@@ -137,7 +137,7 @@ export class Upkeep implements MemberMaintenance {
    */
   async publish(): Promise<boolean> {
     const { advertiseClientUrls: clientUrls, clusterVersion, heartbeatMs, name } = this.#options
-    const { clock, log } = this.#world
+    const { clock, log } = this.#deps
     const memberID = this.#context.identity.id
     const attributes = { memberID, memberAttributes: { name, clientUrls } }
     const propose = (request: ProposedRequest) => this.#member.propose(request, BACKGROUND_CALLER)
@@ -186,7 +186,7 @@ export class Upkeep implements MemberMaintenance {
 
   hashHistory(revision: number, caller: Caller): Promise<HistoryHash> {
     const store = () => (this.#stopped ? undefined : this.#machine.store)
-    return hashHistory(this.#world.clock, store, revision, caller)
+    return hashHistory(this.#deps.clock, store, revision, caller)
   }
 
   hashState(): Promise<number> {
@@ -220,7 +220,7 @@ export class Upkeep implements MemberMaintenance {
   #every(milliseconds: number, work: () => Promise<void>, idleMs = milliseconds): void {
     if (milliseconds === 0 || this.#stopped) return
     const pauseMs = (): number => (this.#isIdle ? idleMs : milliseconds)
-    this.#tasks.push(new PeriodicTask(this.#world.clock, pauseMs, () => this.#attempt(work)))
+    this.#tasks.push(new PeriodicTask(this.#deps.clock, pauseMs, () => this.#attempt(work)))
   }
 
   async #look(): Promise<void> {
@@ -244,7 +244,7 @@ export class Upkeep implements MemberMaintenance {
     try {
       await work()
     } catch (error) {
-      if (!this.#stopped) this.#world.log.warn('upkeep failed', { error: errorText(error) })
+      if (!this.#stopped) this.#deps.log.warn('upkeep failed', { error: errorText(error) })
     }
   }
 
@@ -254,7 +254,7 @@ export class Upkeep implements MemberMaintenance {
     const ver = cluster.downgrade ?? this.#options.clusterVersion
     if (!this.#member.leading || cluster.version === ver) return
     await this.#member.propose({ clusterVersionSet: { ver } }, BACKGROUND_CALLER)
-    this.#world.log.info('updated the cluster version', { 'cluster-version': ver })
+    this.#deps.log.info('updated the cluster version', { 'cluster-version': ver })
   }
 
   async #compareTrails(): Promise<void> {
@@ -264,7 +264,7 @@ export class Upkeep implements MemberMaintenance {
   async #compareNewest(): Promise<void> {
     if (!this.#mayCompare()) return
     const peers = await this.#check.run(0)
-    this.#world.log.info('finished peer corruption check', { 'number-of-peers-checked': peers })
+    this.#deps.log.info('finished peer corruption check', { 'number-of-peers-checked': peers })
   }
 
   async #compareCompacted(): Promise<void> {
@@ -276,12 +276,12 @@ export class Upkeep implements MemberMaintenance {
       if (peers === this.#context.transport.peers().length) this.#checkedRevision = compactRevision
     }
     const fields = { 'number-of-hashes-checked': due ? 1 : 0 }
-    this.#world.log.info('finished compaction hash check', fields)
+    this.#deps.log.info('finished compaction hash check', fields)
   }
 
   /** Marks the data for a rebuild from the peers, then stops the member so that it restarts. */
   async #requestRebuild(why: string): Promise<void> {
-    const { clock, disk } = this.#world
+    const { clock, disk } = this.#deps
     await writeRebuildMarker(disk, why)
     // The delay lets the reply reach the member that found the divergence.
     clock.after(STEP_ASIDE_MS, () => {
@@ -316,11 +316,11 @@ export class Upkeep implements MemberMaintenance {
     const { dbSize, dbSizeInUse } = this.#keeper.sizes()
     if (dbSize - dbSizeInUse >= threshold) return this.defragment()
     // etcd's exact message, which tools search for.
-    this.#world.log.info('Skipping defragmentation', { dbSize, dbSizeInUse, threshold })
+    this.#deps.log.info('Skipping defragmentation', { dbSize, dbSizeInUse, threshold })
   }
 
   async #defragment(): Promise<void> {
-    const { clock, log } = this.#world
+    const { clock, log } = this.#deps
     const started = clock.now()
     log.info('starting defragment')
     await this.#context.storage.state.backend.compact()

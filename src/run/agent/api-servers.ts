@@ -4,45 +4,46 @@ import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'
 import { Failover } from '../../kube/client/http/failover.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import { realClock, realRandom, replaceFile, textOrEmpty } from '../../os/index.ts'
 import {
   abortOnSignals,
   kubeLog,
-  remoteWorld,
-  type RemoteWorld,
-} from '../control-plane/remote-world.ts'
+  remoteDeps,
+  type RemoteDeps,
+} from '../control-plane/remote-deps.ts'
 
 const FILE = 'api-servers'
 const SLICES = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }
 
 /**
- * The world of an agent, which SIGINT and SIGTERM stop. It fails over between the endpoints of the
- * Service `kubernetes`, and remembers them in `dir` for a start at which its own server is down.
+ * The dependencies of an agent, which SIGINT and SIGTERM stop. Its client fails over between the
+ * endpoints of the Service `kubernetes`, and remembers them in `dir` for a start at which its own
+ * server is down.
  */
-export function failoverWorld(access: ApiAccess, dir: string): RemoteWorld {
+export function failoverDeps(access: ApiAccess, dir: string): RemoteDeps {
   const basics = { log: kubeLog(), signal: abortOnSignals() }
   basics.log.info('connecting', { server: access.url })
   // Only the cluster's CA can tell whether an endpoint may be trusted.
   if (!access.url.startsWith('https:') || access.ca === undefined || access.skipsVerification) {
-    return remoteWorld(access, 'kubelet', basics)
+    return remoteDeps(access, 'kubelet', basics)
   }
   const failover = new Failover(access, { ...basics, clock: realClock, random: realRandom() })
-  const world = remoteWorld(access, 'kubelet', basics, failover.transport)
-  followApiServers(world, join(dir, FILE), (origins) => failover.setServers(origins))
-  return world
+  const deps = remoteDeps(access, 'kubelet', basics, failover.transport)
+  followApiServers(deps, join(dir, FILE), (origins) => failover.setServers(origins))
+  return deps
 }
 
 /** Reports the origins that `file` holds, and then each new list, which it also writes there. */
 export function followApiServers(
-  world: ClientWorld,
+  deps: ClientDeps,
   file: string,
   onServers: (origins: readonly string[]) => void,
 ): void {
   let known = readOrigins(file)
   let saved = Promise.resolve()
   onServers(known)
-  const slices = new Informer(EndpointSlice, world, SLICES)
+  const slices = new Informer(EndpointSlice, deps, SLICES)
   const update = (): void => {
     const origins = [...new Set(slices.cache.list().flatMap(originsOf))].toSorted()
     if (origins.length === 0 || origins.join() === known.join()) return
@@ -51,7 +52,7 @@ export function followApiServers(
     saved = saved
       .then(() => replaceFile(file, Buffer.from(`${origins.join('\n')}\n`)))
       .catch((error: unknown) => {
-        world.log.warn('cannot save the list of API servers', { error: errorText(error) })
+        deps.log.warn('cannot save the list of API servers', { error: errorText(error) })
       })
   }
   void slices.synced.then(() => slices.subscribe(update))

@@ -7,7 +7,7 @@ import { createSecureContext } from 'node:tls'
 import { errorText, sleep, UsageError } from '../../base/index.ts'
 import { addAmounts, amountsOf } from '../../kube/api/objects/requests.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import { ifExists } from '../../os/index.ts'
 import { CNI_CONFIG_FILE } from '../../kube/network/pod-network/pod-network.ts'
 import type { NodeAgentOptions } from '../../kube/node/agent.ts'
@@ -29,7 +29,7 @@ const EVICTED_FOR = [
 
 /** Throws if containerd's socket does not appear soon. */
 export async function awaitSocket(
-  { clock, signal }: Pick<ClientWorld, 'clock' | 'signal'>,
+  { clock, signal }: Pick<ClientDeps, 'clock' | 'signal'>,
   path: string,
 ): Promise<void> {
   for (const deadline = clock.now() + SOCKET_WAIT_MS; !existsSync(path);) {

@@ -5,7 +5,7 @@ import { LOCAL_DRIVER, OWED_HOOKS_FILE } from '../../kube/addons/local-volumes/n
 import { watchSizes } from '../../kube/addons/local-volumes/built-in.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
-import type { NetworkWorld } from '../../kube/network/host/host-watch.ts'
+import type { NetworkDeps } from '../../kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
 import { GATEWAY_DNS } from '../../kube/api/objects/cluster-dns.ts'
 import { runNodeAgent } from '../../kube/node/agent.ts'
@@ -58,7 +58,7 @@ type AddressedSetup = NodeSetup & { readonly ips: readonly string[] }
 
 /** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
 export class RealNode {
-  readonly #world: NetworkWorld
+  readonly #deps: NetworkDeps
   readonly #setup: AddressedSetup
   readonly #networkSysctls: NetworkSysctls
   readonly #cri: CriClient
@@ -71,25 +71,25 @@ export class RealNode {
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
 
-  constructor(world: NetworkWorld, setup: AddressedSetup, networkSysctls: NetworkSysctls) {
+  constructor(deps: NetworkDeps, setup: AddressedSetup, networkSysctls: NetworkSysctls) {
     const { runtimeEndpoint, rootDir } = setup.flags
-    this.#world = world
+    this.#deps = deps
     this.#setup = setup
     this.#networkSysctls = networkSysctls
     this.#cri = new CriClient(runtimeEndpoint)
-    this.#sources = new PodSources(world)
+    this.#sources = new PodSources(deps)
     const place = { rootDir, node: () => this.#node() }
-    this.#csi = new NodeCsi(world, {
+    this.#csi = new NodeCsi(deps, {
       ...place,
       nodeName: setup.name,
       builtIn: BUILT_IN_DRIVERS,
       setInUse: (volumesInUse) => this.#health.update({ volumesInUse }),
     })
     this.#volumes = new PodVolumes(
-      { ...world, podTokens: setup.podTokens },
+      { ...deps, podTokens: setup.podTokens },
       { ...place, sources: this.#sources, csi: this.#csi },
     )
-    this.#devices = new NodeDevices(world, {
+    this.#devices = new NodeDevices(deps, {
       nodeName: setup.name,
       rootDir,
       pods: () => this.#pods?.pods() ?? [],
@@ -97,15 +97,15 @@ export class RealNode {
     })
   }
 
-  /** Resolves when the world's signal aborts. */
+  /** Resolves when the signal aborts. */
   async run(): Promise<void> {
     const { flags, name, ips } = this.#setup
     const runtime = await this.#openRuntime()
     const port = await this.#serve(runtime)
-    this.#check = new RuntimeCheck(this.#world, () => runtime.problem(), this.#health)
+    this.#check = new RuntimeCheck(this.#deps, () => runtime.problem(), this.#health)
     runtime.onConnection(() => void this.#check?.check())
     await Promise.all([this.#check.check(), this.#devices.start()])
-    await runNodeAgent(this.#world, {
+    await runNodeAgent(this.#deps, {
       name,
       runtime,
       labels: flags.label,
@@ -122,9 +122,9 @@ export class RealNode {
       },
       onRegistered: (pods) => {
         this.#csi.start(this.#devices.kinds)
-        serveShutdown(this.#world.log, () => this.#shutDown(pods))
+        serveShutdown(this.#deps.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
-        const place = { world: this.#world, nodeName: name, rootDir: flags.rootDir }
+        const place = { deps: this.#deps, nodeName: name, rootDir: flags.rootDir }
         void watchSizes(place, () => pods.pods())
       },
       onNode: () => this.#csi.onChange(),
@@ -142,16 +142,16 @@ export class RealNode {
       flags: { podManifestPath: dir },
       name: nodeName,
     } = this.#setup
-    const pods = new StaticPods(this.#world.clock)
+    const pods = new StaticPods(this.#deps.clock)
     if (dir === undefined) return pods
     const { followStaticPods } = await import('./static-manifests.ts')
-    await followStaticPods(this.#world, { dir, nodeName }, (found) => pods.declare(found))
+    await followStaticPods(this.#deps, { dir, nodeName }, (found) => pods.declare(found))
     await stopPredecessors(this.#cri, runtime, pods)
     return pods
   }
 
   async #shutDown(pods: NodePods): Promise<void> {
-    this.#world.log.info('the machine shuts down; ending the pods')
+    this.#deps.log.info('the machine shuts down; ending the pods')
     this.#health.update({ isShuttingDown: true })
     await pods.shutDown()
   }
@@ -174,7 +174,7 @@ export class RealNode {
       cgroups,
     }
     const clusterDns = flags.dns ? nodeDnsAddress(flags) : flags.clusterDns
-    const config = new PodConfigurer(this.#world, {
+    const config = new PodConfigurer(this.#deps, {
       ...shared,
       rootDir,
       clusterDns,
@@ -183,8 +183,8 @@ export class RealNode {
       networkSysctls: this.#networkSysctls,
       allowedSysctls: flags.allowedUnsafeSysctls,
     })
-    await awaitSocket(this.#world, this.#cri.socketPath)
-    return CriRuntime.open(this.#world, {
+    await awaitSocket(this.#deps, this.#cri.socketPath)
+    return CriRuntime.open(this.#deps, {
       ...shared,
       cri: this.#cri,
       config,
@@ -201,7 +201,7 @@ export class RealNode {
   #enforcePolicies(): Pick<CriRuntimeOptions, 'admit' | 'onDetached'> {
     const { flags, name: nodeName } = this.#setup
     if (flags.podNetwork === 'none') return {}
-    const enforcer = new PolicyEnforcer(this.#world, {
+    const enforcer = new PolicyEnforcer(this.#deps, {
       nodeName,
       stateDir: flags.rootDir,
       dnsAddress: flags.dns ? nodeDnsAddress(flags) : undefined,
@@ -215,14 +215,14 @@ export class RealNode {
   #serve(runtime: CriRuntime): Promise<number> {
     const { flags, name: nodeName, ip: address, tls, onCertificate } = this.#setup
     const pods: AgentApiOptions['pods'] = () => this.#pods?.pods() ?? []
-    return serveAgentApi(this.#world, {
+    return serveAgentApi(this.#deps, {
       nodeName,
       address,
       port: flags.port,
       tls,
       onCertificate,
       onRevocations: (listener) => {
-        this.#world.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
+        this.#deps.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
       },
       callDriver: (steps, request) => this.#csi.serve(steps, request),
       volumeBackups: this.#backupsOnFirstUse(runtime, pods),
@@ -246,7 +246,7 @@ export class RealNode {
 
   #backupsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): BackupHandler {
     const { flags, name: nodeName } = this.#setup
-    const parts = { world: this.#world, nodeName, rootDir: flags.rootDir, runtime, pods }
+    const parts = { deps: this.#deps, nodeName, rootDir: flags.rootDir, runtime, pods }
     let handler: Promise<BackupHandler> | undefined
     const load = (): Promise<BackupHandler> => {
       handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
@@ -265,7 +265,7 @@ export class RealNode {
   #statsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): StatsReader {
     const { flags, name: nodeName } = this.#setup
     const parts = {
-      clock: this.#world.clock,
+      clock: this.#deps.clock,
       nodeName,
       cri: this.#cri,
       runtime,
@@ -285,7 +285,7 @@ export class RealNode {
   #upkeep(runtime: CriRuntime, pods: NodePods): Upkeep {
     const { flags } = this.#setup
     return new Upkeep({
-      ...this.#world,
+      ...this.#deps,
       cri: this.#cri,
       runtime,
       pods,

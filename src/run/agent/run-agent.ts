@@ -2,10 +2,10 @@ import { resolve } from 'node:path'
 import { aborted, UsageError } from '../../base/index.ts'
 import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
-import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
-import { withHostWatch, type NetworkWorld } from '../../kube/network/host/host-watch.ts'
+import { withHostWatch, type NetworkDeps } from '../../kube/network/host/host-watch.ts'
 import { keepLanBalancers } from '../../kube/network/host/lan-balancers.ts'
 import {
   keepLoopbackBalancers,
@@ -18,7 +18,7 @@ import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
 import { tuneEngineForAgent } from '../supervisor/tune-engine.ts'
-import { failoverWorld } from './api-servers.ts'
+import { failoverDeps } from './api-servers.ts'
 import type { AgentSettings, NodeSettings } from '../settings/node.ts'
 import { nodeAddresses, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } from './host.ts'
@@ -37,7 +37,7 @@ export async function runAgent(given: AgentSettings): Promise<void> {
     tls: await servingKeys(flags, access),
   }
   await prepareMachine(flags)
-  await runNode(failoverWorld(access, flags.rootDir), setup)
+  await runNode(failoverDeps(access, flags.rootDir), setup)
 }
 
 /** The flags with absolute directories. Throws if they contradict each other. */
@@ -52,40 +52,40 @@ export function checkedFlags<Flags extends NodeSettings>(given: Flags): Flags {
   return { ...given, rootDir: resolve(given.rootDir), podLogsDir: resolve(given.podLogsDir) }
 }
 
-/** Runs a node until the world's signal aborts. Its containers, routes and rules stay in place. */
-export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void> {
+/** Runs a node until the signal aborts. Its containers, routes and rules stay in place. */
+export async function runNode(deps: KubeDeps, setup: NodeSetup): Promise<void> {
   tuneEngineForAgent()
-  world.log.info('starting the agent', { node: setup.name, ip: setup.ip })
+  deps.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
-    const watched = withHostWatch(world, setup.name, setup.flags.rootDir)
-    await Promise.race([runParts(watched, setup), aborted(world.signal)])
+    const watched = withHostWatch(deps, setup.name, setup.flags.rootDir)
+    await Promise.race([runParts(watched, setup), aborted(deps.signal)])
   } catch (error) {
-    if (!world.signal.aborted) throw error
+    if (!deps.signal.aborted) throw error
   } finally {
     // Calls of the runtime, such as a pull or a long grace period, would keep the process alive.
-    world.clock.after(0, () => process.exit())
+    deps.clock.after(0, () => process.exit())
   }
 }
 
-async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
+async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
   const { flags, name: nodeName } = setup
   const nodeIps = nodeAddresses(setup.ip, flags)
   const ipv4 = nodeIps.find((ip) => familyOf(ip) === 'IPv4')
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
-  await thawLeftPods(world.clock, flags.rootDir)
+  await thawLeftPods(deps.clock, flags.rootDir)
   const hasLoopbackBalancers =
     flags.loopbackLoadBalancers &&
     backend !== 'none' &&
     ipv4 !== undefined &&
     podFamilies(flags).includes('IPv4') &&
-    (await prepareLoopbackBalancers(ipv4, world.log))
-  if (hasLoopbackBalancers) keepLoopbackBalancers(world, ipv4)
+    (await prepareLoopbackBalancers(ipv4, deps.log))
+  if (hasLoopbackBalancers) keepLoopbackBalancers(deps, ipv4)
   const dnsAddress = flags.dns ? nodeDnsAddress(flags) : undefined
-  if (dnsAddress !== undefined) keepDnsAddress(world, dnsAddress)
+  if (dnsAddress !== undefined) keepDnsAddress(deps, dnsAddress)
   const dnsPort = backend === 'none' ? 53 : DNS_LISTEN_PORT
   const dns = dnsAddress === undefined ? undefined : { address: dnsAddress, port: dnsPort }
   const node = new RealNode(
-    world,
+    deps,
     { ...setup, ips: nodeIps },
     hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined,
   )
@@ -93,12 +93,12 @@ async function runParts(world: NetworkWorld, setup: NodeSetup): Promise<void> {
   await Promise.all([
     node.run(),
     backend !== 'none' &&
-      runPodNetwork(world, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
+      runPodNetwork(deps, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
     flags.serviceProxy &&
-      runServiceProxy(world, { nodeName, clusterCidr, dns, metricsAddress: setup.ip }),
-    flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(world, { nodeName, nodeIp: ipv4 }),
+      runServiceProxy(deps, { nodeName, clusterCidr, dns, metricsAddress: setup.ip }),
+    flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(deps, { nodeName, nodeIp: ipv4 }),
     dns &&
-      runClusterDns(world, {
+      runClusterDns(deps, {
         ...dns,
         domain: flags.clusterDomain,
         upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,

@@ -15,7 +15,7 @@ import { keyOf } from '../../kube/api/objects/resource.ts'
 import { referencedResource } from '../../kube/apiserver/admission/node-restriction/pods.ts'
 import { newPod } from '../../kube/apiserver/registry/new-pod.ts'
 import { validate } from '../../kube/apiserver/validation/validate.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
 import type { JsonValue } from '../../proto/index.ts'
 
@@ -74,13 +74,13 @@ export function staticPodOf(document: JsonValue, nodeName: string, time: string)
   return { ...pod, spec: { ...pod.spec, tolerations, priority: CRITICAL_PRIORITY } }
 }
 
-/** Reports the directory's pods now, and after each change until the world's signal aborts. */
+/** Reports the directory's pods now, and after each change until the signal aborts. */
 export async function followStaticPods(
-  world: Omit<ClientWorld, 'client'>,
+  deps: Omit<ClientDeps, 'client'>,
   { dir, nodeName }: { readonly dir: string; readonly nodeName: string },
   declare: (pods: readonly Pod[]) => void,
 ): Promise<void> {
-  const { clock, log, signal } = world
+  const { clock, log, signal } = deps
   let known = new Map<string, Manifest>()
   const read = async (): Promise<void> => {
     const next = new Map<string, Manifest>()
@@ -108,7 +108,7 @@ export async function followStaticPods(
     declare([...pods.values()])
   }
   await mkdir(dir, { recursive: true, mode: 0o700 })
-  const requestRead = syncOnDemand(world, 'the static pods', read)
+  const requestRead = syncOnDemand(deps, 'the static pods', read)
   let timer = clock.after(REREAD_MS, () => readIn(0))
   const readIn = (delayMs: number): void => {
     timer.cancel()

@@ -5,7 +5,7 @@ import type { Order } from '../../kube/addons/local-volumes/backups/orders.ts'
 import { LOCAL_DRIVER } from '../../kube/addons/local-volumes/names.ts'
 import { sharedStorage } from '../../kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../kube/api/generated/core.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import type { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import { readMessage } from '../../kube/node/csi/relay.ts'
 import type { Run } from '../../kube/node/runtime/runtime.ts'
@@ -13,7 +13,7 @@ import { HttpError } from '../../kube/node/streams/agent-api.ts'
 
 /** The parts of an agent that its backups use. */
 export interface BackupParts {
-  readonly world: ClientWorld
+  readonly deps: ClientDeps
   readonly nodeName: string
   readonly rootDir: string
   readonly runtime: CriRuntime
@@ -24,15 +24,15 @@ export interface BackupParts {
 export async function volumeBackups(
   parts: BackupParts,
 ): Promise<(request: IncomingMessage) => Promise<object>> {
-  const { world, nodeName, rootDir, runtime, pods } = parts
+  const { deps, nodeName, rootDir, runtime, pods } = parts
   const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
   const runOf = async (podUid: string, container: string): Promise<Run | undefined> => {
     const { runs } = await runtime.podState(podUid)
     return runs.find(({ name, state }) => name === container && state === 'running')
   }
   const jobs = new BackupJobs({
-    storage: await sharedStorage({ nodeName, dir, world }),
-    signal: world.signal,
+    storage: await sharedStorage({ nodeName, dir, deps }),
+    signal: deps.signal,
     pods,
     isRunning: async (podUid, container) => (await runOf(podUid, container)) !== undefined,
     async runHook(podUid, { container, command, timeoutMs }, signal) {

@@ -1,7 +1,7 @@
 import { ConsoleServer, type StoreTarget } from '../../console/server/index.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { ENDING_SIGNALS, realClock, stderrLog } from '../../os/index.ts'
-import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
+import type { KubeconfigFlags } from '../control-plane/remote-deps.ts'
 import { Links, type ConsoleLink } from './links.ts'
 import { listenOnDefaultPort, listenOnLoopback } from './loopback.ts'
 

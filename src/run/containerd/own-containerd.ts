@@ -67,7 +67,7 @@ export function snapshotterIn(dir: string): string | undefined {
 export function keepContainerd(
   dir: string,
   { httpsProxy, proxyBypass = [] }: Partial<RuntimeSettings>,
-  world: { readonly log: Log; readonly signal: AbortSignal },
+  deps: { readonly log: Log; readonly signal: AbortSignal },
 ): Promise<void> {
   const bypass = ['localhost', '127.0.0.0/8', ...proxyBypass].join()
   const proxy = httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy, NO_PROXY: bypass }
@@ -77,13 +77,13 @@ export function keepContainerd(
     const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), '--log-level=warn']
     const child = spawn('setpriv', args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
     try {
-      const [code, signal] = await once(child, 'exit', { signal: world.signal })
+      const [code, signal] = await once(child, 'exit', { signal: deps.signal })
       return `${signal ?? code}`
     } finally {
       child.kill()
     }
   }
-  return keepRunning({ name: 'containerd', run }, world)
+  return keepRunning({ name: 'containerd', run }, deps)
 }
 
 /** Resolves once the machine's own containerd answers, and rejects when the signal aborts. */

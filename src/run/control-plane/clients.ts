@@ -1,7 +1,7 @@
 import { stderrLog } from '../../os/index.ts'
 import { nodeNames } from '../up/nodes/node-names.ts'
 import { checkChoices } from './check-settings.ts'
-import { kubeLog, openComponent, openKubeconfig, type KubeconfigFlags } from './remote-world.ts'
+import { kubeLog, openComponent, openKubeconfig, type KubeconfigFlags } from './remote-deps.ts'
 
 // The parts of the cluster as clients of any Kubernetes. Each runs until SIGINT or SIGTERM, and
 // imports only its own code.
@@ -16,14 +16,14 @@ export async function runControllersAlone(
   const controllers = selectControllers(entries)
   if (controllers.length === 0) throw new Error('--controllers chooses no controller')
   const { runControllerManager } = await import('../../kube/controllers/index.ts')
-  const { world, holder, access } = await openComponent(flags, 'kube-controller-manager')
-  await runControllerManager(world, { holder, controllers, rootCa: access.ca }).stopped
+  const { deps, holder, access } = await openComponent(flags, 'kube-controller-manager')
+  await runControllerManager(deps, { holder, controllers, rootCa: access.ca }).stopped
 }
 
 export async function runSchedulerAlone(flags: KubeconfigFlags): Promise<void> {
   const { runScheduler } = await import('../../kube/scheduler/scheduler.ts')
-  const { world, holder } = await openComponent(flags, 'kube-scheduler')
-  await runScheduler(world, { holder }).stopped
+  const { deps, holder } = await openComponent(flags, 'kube-scheduler')
+  await runScheduler(deps, { holder }).stopped
 }
 
 export async function runNodesAlone(
@@ -33,9 +33,9 @@ export async function runNodesAlone(
 ): Promise<void> {
   const { runSimulatedNodes } = await import('../../kube/node/simulated-nodes.ts')
   const log = kubeLog()
-  const { world, access } = await openKubeconfig(flags, 'kubelet', log)
+  const { deps, access } = await openKubeconfig(flags, 'kubelet', log)
   log.info('starting simulated nodes; nothing executes', { count, server: access.url })
-  await runSimulatedNodes(world, { names: nodeNames(prefix, count) })
+  await runSimulatedNodes(deps, { names: nodeNames(prefix, count) })
 }
 
 /** `onStart` gets the URL of the API. */
@@ -46,7 +46,7 @@ export async function runFakeNodeAlone(
 ): Promise<void> {
   const { runFakeNode } = await import('../../kube/node/fake-node.ts')
   const log = stderrLog('keelson object fake-node')
-  const { world, access } = await openKubeconfig(flags, 'fake-node', log)
+  const { deps, access } = await openKubeconfig(flags, 'fake-node', log)
   onStart(access.url)
-  await runFakeNode(world, name)
+  await runFakeNode(deps, name)
 }

@@ -16,7 +16,7 @@ import { notifyReady } from '../supervisor/notify-ready.ts'
 import { tuneEngineForObjects } from '../supervisor/tune-engine.ts'
 import { checkChoices } from './check-settings.ts'
 import { controlPlaneOptions } from './options.ts'
-import { abortOnSignals, kubeLog, uniqueHolder } from './remote-world.ts'
+import { abortOnSignals, kubeLog, uniqueHolder } from './remote-deps.ts'
 
 /** The timeout of a call to the store, with its retries. It outlasts an election. */
 const TIMEOUT_MS = 10_000

@@ -6,7 +6,7 @@ import { nodeRestriction } from '../../kube/apiserver/admission/node-restriction
 import type { AdmissionPlugin } from '../../kube/apiserver/admission/plugin.ts'
 import { ADMISSION_PLUGINS } from '../../kube/apiserver/admission/plugins.ts'
 import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
-import { kubeLog } from '../control-plane/remote-world.ts'
+import { kubeLog } from '../control-plane/remote-deps.ts'
 import { serveAlone } from '../control-plane/serve-alone.ts'
 import { SHARED_SETTINGS, type KubeApiserverSettings } from '../settings/kube-apiserver.ts'
 import { OBJECT_SERVE_SETTINGS } from '../settings/object-serve.ts'

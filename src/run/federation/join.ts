@@ -11,7 +11,7 @@ import { isDeleting } from '../../kube/api/objects/resource.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
+import type { KubeconfigFlags } from '../control-plane/remote-deps.ts'
 import { accountName, createAccount, JOIN_MANAGER } from './account.ts'
 import {
   clientOf,

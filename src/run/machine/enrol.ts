@@ -6,7 +6,7 @@ import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
 import { realClock, realRandom, replaceFile } from '../../os/index.ts'
-import { kubeLog } from '../control-plane/remote-world.ts'
+import { kubeLog } from '../control-plane/remote-deps.ts'
 import { commandClient, withToken, type Invitation } from './discovery.ts'
 import type { Machine } from './machine.ts'
 import { FILES, writePair } from './machine-dir.ts'
@@ -44,14 +44,14 @@ export async function assertStillEnrolled(url: string, ca: string, pair: KeyPair
 }
 
 async function firstCertificate(access: ApiAccess, name: string): Promise<KeyPair> {
-  const world = {
+  const deps = {
     client: commandClient(access),
     clock: realClock,
     random: realRandom(),
     log: kubeLog(),
     signal: AbortSignal.timeout(APPROVAL_MS),
   }
-  return requestCertificate(world, name, []).catch((error: unknown) => {
+  return requestCertificate(deps, name, []).catch((error: unknown) => {
     throw error instanceof SigningRefusal && error.code === 'NodeExists' ? nameTaken(name) : error
   })
 }

@@ -8,9 +8,9 @@ import {
   NODES_GROUP,
 } from '../../kube/api/objects/signing-requests.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import { serveParent, tellParent } from '../../os/index.ts'
-import { failoverWorld } from '../agent/api-servers.ts'
+import { failoverDeps } from '../agent/api-servers.ts'
 import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
 import { awaitContainerd } from '../containerd/own-containerd.ts'
@@ -42,26 +42,26 @@ async function runJoinedNode(machine: Machine, url: string): Promise<void> {
   let client = stored
   const rotation = new RotationFollower(machine, ca)
   const credentials = { get: async () => ({ ...client, ca: rotation.ca }) }
-  const world = failoverWorld({ url, ca, credentials }, flags.rootDir)
-  const serving = await servingCertificate(world, machine, rotation)
+  const deps = failoverDeps({ url, ca, credentials }, flags.rootDir)
+  const serving = await servingCertificate(deps, machine, rotation)
   const run = async (): Promise<void> => {
     const hasOwnRuntime = machine.containerdDir !== undefined
-    if (hasOwnRuntime) await awaitContainerd(world.signal)
+    if (hasOwnRuntime) await awaitContainerd(deps.signal)
     const { podTokens } = rotation
     const { onCertificate } = serving
-    await runNode(world, { flags, name, ip, hasOwnRuntime, podTokens, tls: { ca }, onCertificate })
+    await runNode(deps, { flags, name, ip, hasOwnRuntime, podTokens, tls: { ca }, onCertificate })
   }
   await Promise.all([
-    keepCertificate(world, {
+    keepCertificate(deps, {
       file,
       current: client,
-      obtain: () => obtain(world, machine, []),
+      obtain: () => obtain(deps, machine, []),
       use: (pair) => (client = pair),
       rotation,
     }),
-    keepCertificate(world, serving),
-    rotation.run(world),
-    followSettings(world, machine, rotation, tellParent),
+    keepCertificate(deps, serving),
+    rotation.run(deps),
+    followSettings(deps, machine, rotation, tellParent),
     run(),
   ])
 }
@@ -76,7 +76,7 @@ export async function ensureOwnCertificate(machine: Machine): Promise<void> {
 
 /** The node runs without a serving certificate while that waits for approval, as a kubelet does. */
 async function servingCertificate(
-  world: ClientWorld,
+  deps: ClientDeps,
   machine: Machine,
   rotation: RotationFollower,
 ): Promise<Renewable & Required<Pick<NodeSetup, 'onCertificate'>>> {
@@ -91,7 +91,7 @@ async function servingCertificate(
   return {
     file,
     current,
-    obtain: () => obtain(world, machine, [machine.name, machine.ip]),
+    obtain: () => obtain(deps, machine, [machine.name, machine.ip]),
     use: (pair) => {
       current = pair
       announce()
@@ -106,13 +106,13 @@ async function servingCertificate(
 
 /** A member signs for itself: it has the CA, and its address would never be approved. */
 async function obtain(
-  world: ClientWorld,
+  deps: ClientDeps,
   machine: Machine,
   hosts: readonly string[],
 ): Promise<KeyPair> {
   if (machine.member !== undefined) return issue(machine, hosts)
   const { requestCertificate } = await import('./signing-request.ts')
-  return requestCertificate(world, machine.name, hosts)
+  return requestCertificate(deps, machine.name, hosts)
 }
 
 async function issue({ dir, name }: Machine, hosts: readonly string[]): Promise<KeyPair> {

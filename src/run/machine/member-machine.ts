@@ -78,12 +78,12 @@ async function announce(
   stopping: AbortSignal,
 ): Promise<void> {
   const { dir } = machine.value
-  const world = { log, signal: stopping }
+  const deps = { log, signal: stopping }
   // The member's own server, since the cluster's address may be with a member that is down.
   const url = urlOf(record.ip, 'api')
   if (record.isLearner) {
     const anonymous = commandClient({ url, ca: await readCa(dir) })
-    await retried('the member cannot vote yet', world, () => promote(dir, record, anonymous))
+    await retried('the member cannot vote yet', deps, () => promote(dir, record, anonymous))
     const voter = { ...machine.value, member: { ...record, isLearner: false } }
     await writeMachine(voter)
     log.info('the member votes from now on')
@@ -96,8 +96,8 @@ async function announce(
   const client = await connect()
   const ranges = ({ member = record }: Machine): Ranges => rangesOf(member.given)
   await Promise.all([
-    retried("cannot check the member's address", world, () => publishAddress(dir, record, log)),
-    retried("cannot set the node's role", world, () => publishRole(client, record)),
+    retried("cannot check the member's address", deps, () => publishAddress(dir, record, log)),
+    retried("cannot set the node's role", deps, () => publishRole(client, record)),
     machine.follow(ranges, stopping, (now, signal) => {
       // The kubeconfig may have been renewed since the start.
       let current: KubeClient | undefined

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { backoffMs, errorText, nap, type Backoff } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 import { writePair } from './machine-dir.ts'
 
 /** Timers stand still while a machine is suspended, so the wall clock is read this often. */
@@ -30,7 +30,7 @@ export interface Renewable {
  * back-off. Resolves when the signal aborts.
  */
 export async function keepCertificate(
-  { clock, random, log, signal }: Omit<ClientWorld, 'client'>,
+  { clock, random, log, signal }: Omit<ClientDeps, 'client'>,
   { file, current, obtain, use, rotation }: Renewable,
 ): Promise<void> {
   let wake = (): void => {}

@@ -2,7 +2,7 @@
 import { deferred } from '../../base/index.ts'
 import { Child } from '../../os/index.ts'
 import { configureContainerd, keepContainerd } from '../containerd/own-containerd.ts'
-import { kubeLog } from '../control-plane/remote-world.ts'
+import { kubeLog } from '../control-plane/remote-deps.ts'
 import { MAIN } from '../program-path.ts'
 import { untilSignalled, type Ending } from '../supervisor/ending.ts'
 import { keepRunning, Live, Supervisor, task } from '../supervisor/index.ts'

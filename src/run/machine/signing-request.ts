@@ -12,7 +12,7 @@ import {
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import { algorithm, alternativeName, keyText, newKeys } from '../../kube/pki/certificates.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'
-import type { ClientWorld } from '../../kube/client/world.ts'
+import type { ClientDeps } from '../../kube/client/deps.ts'
 
 /** A wait that lasts this long is logged. */
 const NOTICE_MS = 10_000
@@ -25,7 +25,7 @@ export class SigningRefusal extends KeelsonError {}
  * `hosts`, or without any a client certificate. Waits for the approval until the signal aborts.
  */
 export async function requestCertificate(
-  world: ClientWorld,
+  deps: ClientDeps,
   node: string,
   hosts: readonly string[],
 ): Promise<KeyPair> {
@@ -41,7 +41,7 @@ export async function requestCertificate(
   )
   const pem = request.toString('pem')
   const name = `node-csr-${createHash('sha256').update(pem).digest('hex').slice(0, 16)}`
-  await world.client.create(CertificateSigningRequest, {
+  await deps.client.create(CertificateSigningRequest, {
     metadata: { name },
     spec: {
       request: Buffer.from(pem).toString('base64'),
@@ -49,13 +49,13 @@ export async function requestCertificate(
       usages: ['digital signature', isServing ? 'server auth' : 'client auth'],
     },
   })
-  const pair = { cert: await awaitCertificate(world, name), key: await keyText(keys) }
+  const pair = { cert: await awaitCertificate(deps, name), key: await keyText(keys) }
   if (new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key))) return pair
   throw new Error(`the certificate of the signing request ${name} is for another key`)
 }
 
-async function awaitCertificate(world: ClientWorld, name: string): Promise<string> {
-  const { clock, log, signal } = world
+async function awaitCertificate(deps: ClientDeps, name: string): Promise<string> {
+  const { clock, log, signal } = deps
   const watching = new AbortController()
   const stop = (): void => watching.abort()
   const notice = clock.after(NOTICE_MS, () => {
@@ -63,7 +63,7 @@ async function awaitCertificate(world: ClientWorld, name: string): Promise<strin
   })
   signal.throwIfAborted()
   signal.addEventListener('abort', stop)
-  const own = { ...world, signal: watching.signal }
+  const own = { ...deps, signal: watching.signal }
   const informer = new Informer(CertificateSigningRequest, own, {
     fieldSelector: `metadata.name=${name}`,
   })

@@ -77,7 +77,7 @@ export async function startComponents(
   const acceptor = await acceptorOptions(flags, 'client', dataDir, log)
   const network = switchable(await peerNetwork(flags, engine, dataDir, log))
   const crashPoints = await crashPointWrappers(process.env)
-  const world = {
+  const deps = {
     clock: realClock,
     disk: crashPoints.disk(createLevelDisk(folder, log, { neverSync: flags.unsafeNoFsync })),
     logDevice: await logDeviceOf(folder, log),
@@ -87,10 +87,10 @@ export async function startComponents(
     onDamage: () => void (damagedAt = realClock.wallTime() / 1000),
     sha1,
   }
-  const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
+  const options = { ...memberOptions(flags), ...(await foundCluster(flags, deps.disk, log)) }
   const member = await supervisor.start({
     name: 'the member',
-    start: () => startMember(world, options, onFatal),
+    start: () => startMember(deps, options, onFatal),
     ready: async (started): Promise<boolean> => (await published) && started.membership.joined(),
     stop: (started) => started.stop(),
   })
@@ -103,10 +103,10 @@ export async function startComponents(
     stop: close,
   })
 
-  const workTimes = flags.metrics === 'extensive' ? new WorkTimes(world.clock) : undefined
+  const workTimes = flags.metrics === 'extensive' ? new WorkTimes(deps.clock) : undefined
   const services = createServices(member, {
-    clock: world.clock,
-    random: world.random,
+    clock: deps.clock,
+    random: deps.random,
     log,
     workTimes,
     ...callLimits(flags),

@@ -10,7 +10,7 @@ import { MASTERS } from '../../kube/apiserver/authn/user.ts'
 import { inMemoryTransport, readRanges, type ObjectApi } from '../../kube/apiserver/index.ts'
 import type { ApiKeys } from '../../kube/pki/authority.ts'
 import { ApiClient } from '../../kube/client/api-client.ts'
-import { withInformers, type KubeWorld } from '../../kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../kube/client/cache/informers.ts'
 import { KubeClient } from '../../kube/client/kube-client.ts'
 import { startControlPlane } from '../../kube/control-plane/control-plane.ts'
 import { kubeconfigText } from '../../kube/control-plane/kubeconfig-text.ts'
@@ -61,23 +61,23 @@ export async function startKubernetes(options: KubernetesOptions, log: Log): Pro
   writeFileSync(options.kubeconfig, kubeconfig, { mode: 0o600 })
   await ready
   await Promise.all([
-    controllers && untilControllersWork(worldOf(api, 'keelson-testing', log)),
-    options.nodes > 0 && startNodes(worldOf(api, 'kubelet', log), options.nodes),
+    controllers && untilControllersWork(depsOf(api, 'keelson-testing', log)),
+    options.nodes > 0 && startNodes(depsOf(api, 'kubelet', log), options.nodes),
   ])
   return clientOf(api, 'keelson-testing')
 }
 
-function untilControllersWork(world: KubeWorld): Promise<void> {
-  return until(world, ServiceAccount, 'the controllers have not started', ({ metadata }) => {
+function untilControllersWork(deps: KubeDeps): Promise<void> {
+  return until(deps, ServiceAccount, 'the controllers have not started', ({ metadata }) => {
     return metadata.namespace === 'default' && metadata.name === 'default'
   })
 }
 
-function startNodes(world: KubeWorld, count: number): Promise<void> {
+function startNodes(deps: KubeDeps, count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, at) => `sim-${at + 1}`)
-  void runSimulatedNodes(world, { names })
+  void runSimulatedNodes(deps, { names })
   const missing = new Set(names)
-  return until(world, Node, 'the nodes are not ready', ({ metadata, status }) => {
+  return until(deps, Node, 'the nodes are not ready', ({ metadata, status }) => {
     if (isTrue(status.conditions, 'Ready')) missing.delete(metadata.name)
     return missing.size === 0
   })
@@ -85,7 +85,7 @@ function startNodes(world: KubeWorld, count: number): Promise<void> {
 
 /** Resolves at the first object or change for which `isDone` is true. */
 async function until<Type extends KubeObject>(
-  { informers, clock }: KubeWorld,
+  { informers, clock }: KubeDeps,
   resource: Resource<Type>,
   problem: string,
   isDone: (object: Type) => boolean,
@@ -101,7 +101,7 @@ async function until<Type extends KubeObject>(
   unsubscribe()
 }
 
-function worldOf(api: ObjectApi, name: string, log: Log): KubeWorld {
+function depsOf(api: ObjectApi, name: string, log: Log): KubeDeps {
   const { signal } = new AbortController()
   const client = clientOf(api, name)
   return withInformers({ client, clock: realClock, random: realRandom(), log, signal })

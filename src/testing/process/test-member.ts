@@ -74,10 +74,10 @@ export class TestMember {
     if (this.#run !== undefined) return
     const { disk, log, onChange } = this.#parts
     const network = switchable(grpcNetwork(http2Engine, realClock, { log }))
-    const world = { clock: realClock, disk, network, random: realRandom(), log, sha1 }
+    const deps = { clock: realClock, disk, network, random: realRandom(), log, sha1 }
     // Filled once the port is bound, and read by `publish`.
     const clientUrls: string[] = []
-    const member = await startMember(world, this.#options(clientUrls), this.#onFatal)
+    const member = await startMember(deps, this.#options(clientUrls), this.#onFatal)
     const ports = new MemberPorts(member, log)
     this.#run = { member, network, ports }
     member.onLeaderChange(onChange)

@@ -7,7 +7,7 @@ import { runSimulatedNodes } from '../../kube/node/simulated-nodes.ts'
 import { realClock } from '../../os/index.ts'
 import { replayRollout, ROLLOUT_ROOT } from '../judge/rollout-judge.ts'
 import {
-  clientWorld,
+  clientDeps,
   ClusterUsers,
   directTransport,
   startControlPlane,
@@ -44,12 +44,12 @@ export class RolloutLoad {
       )
     const first = start('plane-1')
     const second = start('plane-2')
-    const worldOf = ({ api }: Assembly, name: string) =>
-      clientWorld({ ...host, name }, directTransport(api, name), signal)
+    const depsOf = ({ api }: Assembly, name: string) =>
+      clientDeps({ ...host, name }, directTransport(api, name), signal)
     this.#reader = connect()
     this.#planes = [first, second]
-    this.#users = new ClusterUsers(worldOf(first, 'users'), USERS)
-    void runSimulatedNodes(withInformers(worldOf(second, 'nodes')), { names: NODES })
+    this.#users = new ClusterUsers(depsOf(first, 'users'), USERS)
+    void runSimulatedNodes(withInformers(depsOf(second, 'nodes')), { names: NODES })
   }
 
   /** Lets the rollouts finish, and stops. If they take too long, the judge reports it. */

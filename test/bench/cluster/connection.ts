@@ -1,7 +1,7 @@
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import type { ApiAccess } from '../../../src/kube/client/access.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
-import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
@@ -13,7 +13,7 @@ export interface Connection {
   readonly kubeconfig: string
   readonly access: ApiAccess
   readonly transport: Transport
-  readonly world: KubeWorld
+  readonly world: KubeDeps
 }
 
 /** Connects as the user of a kubeconfig, until the signal aborts. `url` replaces its server. */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { Node } from '../../../src/kube/api/generated/core.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { textOrEmpty } from '../../../src/os/index.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
@@ -35,7 +35,7 @@ const FLAGS = [
 export interface MemberMachines {
   readonly machines: readonly LanMachine[]
   /** An administrator's client of the API server on one machine. */
-  readonly worldAt: (machine: LanMachine) => KubeWorld
+  readonly worldAt: (machine: LanMachine) => KubeDeps
   readonly stop: () => Promise<void>
 }
 
@@ -46,7 +46,7 @@ export async function startMembers(count: number): Promise<MemberMachines> {
   const dir = mkdtempSync(join(tmpdir(), 'keelson-members-'))
   const lan = await Lan.start({ dir, isOffline: true })
   const ending = new AbortController()
-  const worlds = new Map<LanMachine, KubeWorld>()
+  const worlds = new Map<LanMachine, KubeDeps>()
   const stop = async (): Promise<void> => {
     ending.abort()
     await lan.stop()
@@ -66,7 +66,7 @@ export async function startMembers(count: number): Promise<MemberMachines> {
       const printed = await machine.run(keelsonCommand('token', 'create', '--control-plane'))
       line = printed.trim().split(' ').slice(1)
     }
-    return { machines: lan.machines, worldAt: (one) => worlds.get(one) as KubeWorld, stop }
+    return { machines: lan.machines, worldAt: (one) => worlds.get(one) as KubeDeps, stop }
   } catch (error) {
     await stop()
     throw error
@@ -74,7 +74,7 @@ export async function startMembers(count: number): Promise<MemberMachines> {
 }
 
 /** Resolves when the API server of a machine shows its own node as ready. */
-export function untilServing({ client }: KubeWorld, machine: LanMachine): Promise<void> {
+export function untilServing({ client }: KubeDeps, machine: LanMachine): Promise<void> {
   return untilTrue(machine, async () => {
     const node = await client.get(Node, { name: machine.name })
     return node !== undefined && isReady(node)
@@ -92,7 +92,7 @@ function logOf({ dir }: LanMachine): string {
   return textOrEmpty(join(dir, `${SERVICE}.log`))
 }
 
-async function connectAt(lan: Lan, machine: LanMachine, signal: AbortSignal): Promise<KubeWorld> {
+async function connectAt(lan: Lan, machine: LanMachine, signal: AbortSignal): Promise<KubeDeps> {
   const relay = createServer((near) => {
     near.on('error', () => {})
     lan.connect(machine.ip, API_PORT).then(

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -22,7 +22,7 @@ const spec = {
 }
 
 /** Runs simulated nodes in this process, whose CPU time counts for neither side. */
-export async function addNodes(world: KubeWorld, count: number): Promise<void> {
+export async function addNodes(world: KubeDeps, count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, at) => `node-${at + 1}`)
   void runSimulatedNodes(world, { names })
   const { cache } = world.informers.of(Node)
@@ -33,7 +33,7 @@ export async function addNodes(world: KubeWorld, count: number): Promise<void> {
 /** Measures a Deployment from its creation until all its pods are available, and deletes it. */
 export async function measureRollout(
   stack: Stack,
-  world: KubeWorld,
+  world: KubeDeps,
   replicas: number,
 ): Promise<Figures> {
   const { client, informers } = world
@@ -69,7 +69,7 @@ async function untilNoEvents({ api }: KubeClient): Promise<void> {
 }
 
 /** Creates pods one at a time, and measures the time until a watch shows each on a node. */
-export async function measureBinding(world: KubeWorld): Promise<Figures> {
+export async function measureBinding(world: KubeDeps): Promise<Figures> {
   const times: number[] = []
   for (let at = 0; at < SINGLE_PODS; at++) {
     const name = `single-${at}`

@@ -1,12 +1,12 @@
 import { deferred } from '../../../src/base/index.ts'
 import type { KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 
 const TIMEOUT_MS = 600_000
 
 /** Resolves at the first cached object or change for which `holds` is true. */
 export async function until<Type extends KubeObject>(
-  { informers, clock }: KubeWorld,
+  { informers, clock }: KubeDeps,
   resource: Resource<Type>,
   holds: (now: Type | undefined) => boolean,
 ): Promise<void> {

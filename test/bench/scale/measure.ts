@@ -2,7 +2,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Node } from '../../../src/kube/api/generated/core.ts'
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
 import { MASTERS } from '../../../src/kube/apiserver/authn/user.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { Stack } from '../cluster/stack.ts'
 import type { Progress } from '../compare.ts'
 import type { Contender } from '../contender.ts'
@@ -25,7 +25,7 @@ const POLLS_PER_PROGRESS = 10
 const STALL_MS = 120_000
 
 interface Run {
-  readonly admin: KubeWorld
+  readonly admin: KubeDeps
   readonly fleet: Fleet
   readonly meter: Meter
   readonly progress: Progress
@@ -74,7 +74,7 @@ export async function measureScale(
 }
 
 /** The names of the nodes that were ever marked as unreachable. The set grows while they are. */
-function lostNodesOf({ informers }: KubeWorld): ReadonlySet<string> {
+function lostNodesOf({ informers }: KubeDeps): ReadonlySet<string> {
   const lost = new Set<string>()
   informers.of(Node).subscribe((node) => {
     const isLost = node && conditionOf(node.status.conditions, 'Ready')?.status === 'Unknown'

@@ -14,7 +14,7 @@ import {
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import { keyOf } from '../../../src/kube/api/objects/resource.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { exitOnSignals } from '../../../src/os/index.ts'
 import { controllerCommands } from '../../bench/cluster/commands.ts'
@@ -37,7 +37,7 @@ const HUB_FLAGS = ['--nodes=0', '--addons=federation']
 
 interface Cluster {
   readonly kubeconfig: string
-  readonly world: KubeWorld
+  readonly world: KubeDeps
 }
 
 async function startUp(t: Test, flags: readonly string[], dir = temporaryDir(t)) {

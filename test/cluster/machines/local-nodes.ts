@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
-import { remoteWorld } from '../../../src/run/control-plane/remote-world.ts'
+import { remoteDeps } from '../../../src/run/control-plane/remote-deps.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { Pod, Service } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
@@ -43,7 +43,7 @@ export class LocalNodes {
     await up.says('"leader"', 90_000)
     const access = await loadKubeconfig({ file: join(this.#dir, 'kubeconfig'), env: {} })
     const signal = new AbortController().signal
-    this.#client = remoteWorld(access, 'test', { log: SILENT_LOG, signal }).client
+    this.#client = remoteDeps(access, 'test', { log: SILENT_LOG, signal }).client
     return up
   }
 

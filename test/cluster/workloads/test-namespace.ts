@@ -3,7 +3,7 @@ import type { Test } from 'tap'
 import { Event, Namespace, Pod, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import { isActive, isReady } from '../../../src/kube/api/objects/pods.ts'
 import type { Draft, KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import type { DeleteOptions, KubeClient } from '../../../src/kube/client/kube-client.ts'
 
 const TIMEOUT_MS = 120_000
@@ -15,9 +15,9 @@ export class TestNamespace {
   readonly namespace: string
   readonly client: KubeClient
   readonly #t: Test
-  readonly #world: KubeWorld
+  readonly #world: KubeDeps
 
-  constructor(t: Test, namespace: string, world: KubeWorld) {
+  constructor(t: Test, namespace: string, world: KubeDeps) {
     this.#t = t
     this.namespace = namespace
     this.client = world.client

@@ -2,7 +2,7 @@ import t, { type Test } from 'tap'
 import { sleep, type Clock } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { CLAIM_REPAIRS } from '../../../src/kube/apiserver/allocation/repair-claims.ts'
-import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { serviceCidrController } from '../../../src/kube/controllers/cluster/service-cidr.ts'
 import { method, type JsonObject } from '../../../src/proto/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
@@ -239,7 +239,7 @@ void t.test('nodes have a port for each service that is to be reached there', as
 })
 
 /** For controllers that live an hour later: nothing has come or gone just now. */
-function worldLater(t: Test, { url }: ApiCaller): KubeWorld {
+function worldLater(t: Test, { url }: ApiCaller): KubeDeps {
   const clock: Clock = {
     now: () => realClock.now(),
     wallTime: () => realClock.wallTime() + 3_600_000,

@@ -1,11 +1,11 @@
 import type { Test } from 'tap'
 import { SILENT_LOG, sleep, type Log } from '../../../src/base/index.ts'
 import { Namespace, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
-import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
 import type { Controller } from '../../../src/kube/client/runner/controller.ts'
 import { Runner } from '../../../src/kube/client/runner/runner.ts'
-import type { ClientWorld } from '../../../src/kube/client/world.ts'
+import type { ClientDeps } from '../../../src/kube/client/deps.ts'
 import { realClock, realRandom } from '../../../src/os/index.ts'
 import { startApi } from '../apiserver/api-rig.ts'
 import { httpClient } from './http-client.ts'
@@ -18,7 +18,7 @@ interface WorldOptions {
 }
 
 /** A real API server on an in-memory store, with `default` and `kube-system` and no controllers. */
-export async function startWorld(t: Test, options: WorldOptions = {}): Promise<KubeWorld> {
+export async function startWorld(t: Test, options: WorldOptions = {}): Promise<KubeDeps> {
   const { through = (api) => api, log = SILENT_LOG } = options
   const { url } = await startApi(t)
   const api = httpClient({ url, name: 'test' })
@@ -29,7 +29,7 @@ export async function startWorld(t: Test, options: WorldOptions = {}): Promise<K
 }
 
 /** A world that sends its requests through `api`, and ends with the test. */
-export function worldOf(t: Test, api: Api, own: Partial<ClientWorld> = {}): KubeWorld {
+export function worldOf(t: Test, api: Api, own: Partial<ClientDeps> = {}): KubeDeps {
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   return withInformers({
@@ -43,7 +43,7 @@ export function worldOf(t: Test, api: Api, own: Partial<ClientWorld> = {}): Kube
 }
 
 /** Runs controllers without a Lease. */
-export function runEach(world: KubeWorld, ...controllers: readonly Controller[]): void {
+export function runEach(world: KubeDeps, ...controllers: readonly Controller[]): void {
   for (const controller of controllers) void new Runner(controller, world).run(world.signal)
 }
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
-import type { NetworkWorld } from '../../../src/kube/network/host/host-watch.ts'
+import type { NetworkDeps } from '../../../src/kube/network/host/host-watch.ts'
 import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
 import { peersOf, subnetWarnings } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
@@ -69,7 +69,7 @@ void t.test('paths change by difference', async (t) => {
 void t.test('two cluster ranges of one family are refused', async (t) => {
   const options = { nodeName: 'n', nodeIps: [SELF.address], cniConfDir: t.testdir() }
   await t.rejects(
-    runPodNetwork({} as NetworkWorld, {
+    runPodNetwork({} as NetworkDeps, {
       ...options,
       backend: 'routes',
       clusterCidr: 'fd00::/48,fd01::/48',

@@ -6,7 +6,7 @@ import { withCondition } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { SIMULATED_PREFIX } from '../../../src/kube/api/objects/simulated.ts'
-import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import type { Api } from '../../../src/kube/client/kube-client.ts'
 import { runNodeAgent } from '../../../src/kube/node/agent.ts'
 import type { NodePods } from '../../../src/kube/node/node-pods.ts'
@@ -16,14 +16,14 @@ import { eventually, startWorld } from '../client/world-rig.ts'
 
 const at = (name: string) => ({ namespace: 'default', name })
 
-async function startCluster(t: Test, through?: (api: Api) => Api): Promise<KubeWorld> {
+async function startCluster(t: Test, through?: (api: Api) => Api): Promise<KubeDeps> {
   const world = await startWorld(t, through && { through })
   await world.client.create(Namespace, { metadata: { name: 'kube-node-lease' } })
   return world
 }
 
 /** Runs something in a world of its own. The result stops it. */
-function launch(t: Test, world: KubeWorld, run: (world: KubeWorld) => Promise<void>) {
+function launch(t: Test, world: KubeDeps, run: (world: KubeDeps) => Promise<void>) {
   const ending = new AbortController()
   const running = run(withInformers({ ...world, signal: ending.signal }))
   const stop = (): Promise<void> => (ending.abort(), running)
@@ -31,14 +31,14 @@ function launch(t: Test, world: KubeWorld, run: (world: KubeWorld) => Promise<vo
   return stop
 }
 
-function createPod({ client }: KubeWorld, name: string, draft: Draft<Pod> = {}): Promise<Pod> {
+function createPod({ client }: KubeDeps, name: string, draft: Draft<Pod> = {}): Promise<Pod> {
   return client.create(Pod, {
     metadata: { ...at(name), ...draft.metadata },
     spec: { nodeName: 'n1', containers: [{ name: 'app', image: 'app:1' }], ...draft.spec },
   })
 }
 
-function podWhen({ client }: KubeWorld, name: string, holds: (pod: Pod) => unknown): Promise<Pod> {
+function podWhen({ client }: KubeDeps, name: string, holds: (pod: Pod) => unknown): Promise<Pod> {
   return eventually(`${name} satisfies ${String(holds)}`, async () => {
     const pod = await client.get(Pod, at(name))
     return pod !== undefined && holds(pod) ? pod : undefined
@@ -126,7 +126,7 @@ void t.test('a shutdown ends critical pods last, and the next agent starts all',
   const world = await startCluster(t)
   const runtime = new SimulatedRuntime(world.clock, 'n1')
   let pods: NodePods | undefined
-  const run = (own: KubeWorld) =>
+  const run = (own: KubeDeps) =>
     runNodeAgent(own, { name: 'n1', runtime, onRegistered: (given) => (pods = given) })
   const stop = launch(t, world, run)
   await world.client.create(PriorityClass, {
@@ -159,7 +159,7 @@ void t.test('a shutdown ends critical pods last, and the next agent starts all',
 void t.test('a restarted agent adopts what runs, and removes what the API lacks', async (t) => {
   const world = await startCluster(t)
   const runtime = new SimulatedRuntime(world.clock, 'n1')
-  const run = (own: KubeWorld) => runNodeAgent(own, { name: 'n1', runtime })
+  const run = (own: KubeDeps) => runNodeAgent(own, { name: 'n1', runtime })
   const stop = launch(t, world, run)
   for (const name of ['kept', 'gone']) await createPod(world, name)
   const kept = await podWhen(world, 'kept', isReady)
@@ -181,7 +181,7 @@ void t.test(
       metadata: { name: 'n1' },
       spec: { podCIDR: '10.244.7.0/24' },
     })
-    const run = (own: KubeWorld) => runSimulatedNodes(own, { names: ['n1'] })
+    const run = (own: KubeDeps) => runSimulatedNodes(own, { names: ['n1'] })
     const stop = launch(t, world, run)
     await createPod(world, 'old')
     t.equal((await podWhen(world, 'old', isReady)).status.podIP, '10.244.7.2')

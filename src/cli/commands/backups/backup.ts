@@ -47,7 +47,7 @@ export function backupCommand(): Command {
 
 async function backUp(flags: Flags): Promise<void> {
   const cluster = await ownCluster(flags.dataDir)
-  const { abortOnSignals } = await import('../../../run/control-plane/remote-world.ts')
+  const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await (await load()).backUp(cluster, flags, { tell, signal: abortOnSignals() })
   const lines = [

@@ -60,7 +60,7 @@ const perfCommand = command('perf', {
           clients: connected,
           rate,
           prefix: flags.prefix,
-          clock: ctl.world.clock,
+          clock: ctl.deps.clock,
           puts: Infinity,
           keyBytes: 256,
           valueBytes: 1024,
@@ -122,7 +122,7 @@ const datascaleCommand = command('datascale', {
         return await runLoad({
           clients: connected,
           prefix: flags.prefix,
-          clock: ctl.world.clock,
+          clock: ctl.deps.clock,
           puts: keys,
           keyBytes: 512,
           valueBytes: 512,

@@ -15,7 +15,7 @@ export const defragCommand = command('defrag', {
     dataDir: text('defragment the data directory of a stopped member instead of endpoints'),
   },
   run: async ({ flags, ctl }) => {
-    const { clock } = ctl.world
+    const { clock } = ctl.deps
     if (flags.dataDir !== '') {
       const { defragmentData } = await import('../../../backup/index.ts')
       await defragmentData(flags.dataDir)

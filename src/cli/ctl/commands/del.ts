@@ -40,7 +40,7 @@ export const delCommand = command('del', {
           'Please interrupt the command within next 2 seconds to cancel. ' +
           'You can provide `--range` flag to avoid the delay.\n',
       )
-      await sleep(ctl.world.clock, CANCEL_DELAY_MS)
+      await sleep(ctl.deps.clock, CANCEL_DELAY_MS)
     }
     await ctl.show(deleteView(await ctl.call(deleteMethod, request), ctl.globals.hex))
   },

@@ -42,7 +42,7 @@ const healthCommand = command('health', {
 
 /** An endpoint is healthy if it answers a linearizable read and no alarm is active. */
 async function checkHealth(ctl: Session, endpoint: string): Promise<Health> {
-  const { clock } = ctl.world
+  const { clock } = ctl.deps
   const begin = clock.now()
   const took = (): string => durationText(clock.now() - begin)
   try {

@@ -105,7 +105,7 @@ function mover({
 }
 
 async function report(ctl: Session, written: () => number, signal: AbortSignal): Promise<void> {
-  const { clock } = ctl.world
+  const { clock } = ctl.deps
   while (
     await sleep(clock, REPORT_MS, signal).then(
       () => true,

@@ -116,7 +116,7 @@ async function changeWhenHealthy<Req, Res>(
   says?: (text: string) => string,
 ): Promise<Res> {
   const client = await ctl.client()
-  const { clock } = ctl.world
+  const { clock } = ctl.deps
   const waitMs = STEADYING_MS + ctl.globals.commandTimeout
   const end = clock.now() + waitMs
   for (let isFirst = true; ; isFirst = false) {

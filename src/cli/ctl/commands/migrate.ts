@@ -77,7 +77,7 @@ async function migrate(
   target: Client,
   cutOver: boolean,
 ): Promise<void> {
-  const { clock } = ctl.world
+  const { clock } = ctl.deps
   const interruption = ctl.io.interruption()
   const ending = new AbortController()
   interruption.addEventListener('abort', () => ending.abort())
@@ -94,7 +94,7 @@ async function migrate(
     },
     onTrouble: (error) => warn(`${error.message}; retrying\n`),
   })
-  void reportOutages(ctl.world.clock, source, warn, ending.signal)
+  void reportOutages(ctl.deps.clock, source, warn, ending.signal)
   const running = migration.run(ending.signal, () => sleep(clock, TROUBLE_MS))
   try {
     // `running` settles only on failure or interruption.
@@ -129,7 +129,7 @@ async function reportOutages(
 
 /** Resolves once the source has been idle for a while and the target has caught up. */
 async function untilCaughtUp(ctl: Session, migration: Migration, source: Client): Promise<void> {
-  const { clock } = ctl.world
+  const { clock } = ctl.deps
   let last = { revision: 0, since: 0 }
   for (;;) {
     await sleep(clock, LOOK_MS)

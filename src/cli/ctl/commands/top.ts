@@ -33,7 +33,7 @@ export const topCommand = command('top', {
       isOnScreen = live
       if (isOnScreen) await ctl.io.write(ENTER)
       for (let shown = 0; shown < count; shown++) {
-        await sleep(ctl.world.clock, flags.interval, signal).catch(() => undefined)
+        await sleep(ctl.deps.clock, flags.interval, signal).catch(() => undefined)
         if (signal.aborted) return
         const lines = await clusters.look()
         await ctl.io.write(live ? repaint(lines) : `${lines.join('\n')}\n`)
@@ -47,7 +47,7 @@ export const topCommand = command('top', {
 
 /** Retries while no endpoint responds, for up to `waitMs`. Any other failure is thrown at once. */
 async function takeFirstSample(
-  { io, world: { clock } }: Session,
+  { io, deps: { clock } }: Session,
   clusters: TopClusters,
   waitMs: number,
   signal: AbortSignal,

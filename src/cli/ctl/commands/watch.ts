@@ -144,8 +144,8 @@ async function follow(
 }
 
 /** Warns if the watch has not started in time, because it otherwise retries silently forever. */
-function warnIfNotStarted({ io, world, globals }: Session, watch: Watch<WatchResponse>): void {
-  const timer = world.clock.after(globals.commandTimeout, () => {
+function warnIfNotStarted({ io, deps, globals }: Session, watch: Watch<WatchResponse>): void {
+  const timer = deps.clock.after(globals.commandTimeout, () => {
     io.warn('no endpoint has responded yet; still waiting\n')
   })
   const known = (): void => timer.cancel()

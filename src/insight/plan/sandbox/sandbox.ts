@@ -8,7 +8,7 @@ import { validatingWebhooks } from '../../../kube/apiserver/admission/webhook/va
 import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
 import { createApiServer, inMemoryTransport, readRanges } from '../../../kube/apiserver/index.ts'
 import { ApiClient, ApiRefusal } from '../../../kube/client/api-client.ts'
-import { withInformers, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { groupResource } from '../../../kube/client/discovery.ts'
 import { KubeClient, type Api } from '../../../kube/client/kube-client.ts'
 import { Runner } from '../../../kube/client/runner/runner.ts'
@@ -67,22 +67,22 @@ export async function startSandbox(copy: ClusterCopy, given?: AbortSignal): Prom
   const recorder = new Recorder(clock)
   const client = new KubeClient(recorded(api, recorder))
   const { signal } = new AbortController()
-  const world = withInformers({ client, clock, random, log: SILENT_LOG, signal })
+  const deps = withInformers({ client, clock, random, log: SILENT_LOG, signal })
   const scene = sceneOf(copy)
-  await clock.run(startComponents(world, copy, scene, recorder))
+  await clock.run(startComponents(deps, copy, scene, recorder))
   return { clock, client: new KubeClient(api), scene, recorder }
 }
 
 async function startComponents(
-  world: KubeWorld,
+  deps: KubeDeps,
   copy: ClusterCopy,
   scene: Scene,
   recorder: Recorder,
 ): Promise<void> {
-  const runners = controllersFor(copy, scene).map((one) => new Runner(one, world))
-  const scheduling = scene.hasScheduler ? scheduleAlone(world) : undefined
-  await recorder.follow(world.informers, () => Inventory.of(world))
-  await Promise.all([scheduling, ...runners.map((runner) => runner.run(world.signal))])
+  const runners = controllersFor(copy, scene).map((one) => new Runner(one, deps))
+  const scheduling = scene.hasScheduler ? scheduleAlone(deps) : undefined
+  await recorder.follow(deps.informers, () => Inventory.of(deps))
+  await Promise.all([scheduling, ...runners.map((runner) => runner.run(deps.signal))])
 }
 
 function sceneOf(copy: ClusterCopy): Scene {

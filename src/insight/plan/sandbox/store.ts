@@ -35,8 +35,8 @@ export async function startStore(
     quotaBackendBytes: QUOTA_BYTES,
     clusterVersion: CLUSTER_VERSION,
   }
-  const world = { clock, disk, network: NO_NETWORK, random, log, sha1 }
-  const member = await startMember(world, options, onFatal)
+  const deps = { clock, disk, network: NO_NETWORK, random, log, sha1 }
+  const member = await startMember(deps, options, onFatal)
   const services = createServices(member)
   await member.upkeep.publish()
   const openChannel = (): Channel => withoutDeadlines(localChannel(services, true))

@@ -1,7 +1,7 @@
 import { Namespace } from '../../api/generated/core.ts'
 import { isDeleting, keyOf, keysOf, type ObjectName } from '../../api/objects/resource.ts'
 import { hasSameLabels } from '../../api/objects/selectors.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { httpTransport } from '../../client/http/http-transport.ts'
 import {
   defineController,
@@ -17,12 +17,12 @@ import { isBeingEmptied, planCluster } from './plan/cluster.ts'
 import { planPlacement, planRemoval, type PlacementPlan, type Situation } from './plan/placement.ts'
 import { MemberCluster, Placement } from './resources.ts'
 
-type MembersOf = (world: KubeWorld) => Members
+type MembersOf = (deps: KubeDeps) => Members
 
 /** The controllers of a hub. They share one link to each member. */
 export function federationControllers(dial: Dial = httpTransport): readonly Controller[] {
   let members: Members | undefined
-  const membersOf: MembersOf = (world) => (members ??= new Members(world, dial))
+  const membersOf: MembersOf = (deps) => (members ??= new Members(deps, dial))
   return [clusterController(membersOf), placementController(membersOf)]
 }
 
@@ -31,8 +31,8 @@ function clusterController(membersOf: MembersOf): Controller {
     name: 'member-cluster-controller',
     for: MemberCluster,
     watches: [watch(CREDENTIALS), watch(Namespace)],
-    source: (world, wake) => {
-      const members = membersOf(world)
+    source: (deps, wake) => {
+      const members = membersOf(deps)
       members.subscribe((cluster) => wake(cluster))
       return members
     },
@@ -67,7 +67,7 @@ function placementController(membersOf: MembersOf): Controller {
         return isUnchanged && before ? [] : keysOf(list(Placement))
       }),
     ],
-    source: (world, wake) => wakeOnChanges(membersOf(world), world, wake),
+    source: (deps, wake) => wakeOnChanges(membersOf(deps), deps, wake),
     plan: (placement, context) =>
       carryOut(placement.metadata, context, (situation) =>
         isDeleting(placement) ? planRemoval(situation) : planPlacement(placement, situation),
@@ -77,8 +77,8 @@ function placementController(membersOf: MembersOf): Controller {
   })
 }
 
-function wakeOnChanges(members: Members, world: KubeWorld, wake: (key: string) => void): Members {
-  const { informers } = world
+function wakeOnChanges(members: Members, deps: KubeDeps, wake: (key: string) => void): Members {
+  const { informers } = deps
   const wakeAll = (cluster: string): void => {
     for (const { metadata } of informers.of(Placement).cache.list()) wake(keyOf(metadata))
     for (const key of members.get(cluster).session?.placements() ?? []) wake(key)

@@ -22,21 +22,21 @@ export const localDriver: BuiltInDriver = {
   },
 }
 
-/** Reports volumes that outgrow their capacity, until the world's signal aborts. */
+/** Reports volumes that outgrow their capacity, until the signal aborts. */
 export async function watchSizes(
-  { nodeName, world, rootDir }: Omit<DriverPlace, 'dir'> & { readonly rootDir: string },
+  { nodeName, deps, rootDir }: Omit<DriverPlace, 'dir'> & { readonly rootDir: string },
   pods: () => readonly Pod[],
 ): Promise<void> {
-  const { clock, log, signal } = world
+  const { clock, log, signal } = deps
   const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
-  const events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
   for (let tookMs = 0; ;) {
     await sleep(clock, Math.max(MEASURE_MS, REST_FACTOR * tookMs), signal).catch(() => undefined)
     if (signal.aborted) return
     if (!existsSync(dir)) continue
     const startedAt = clock.now()
     try {
-      const storage = await (await import('./storage.ts')).sharedStorage({ nodeName, dir, world })
+      const storage = await (await import('./storage.ts')).sharedStorage({ nodeName, dir, deps })
       await (await import('./overruns.ts')).reportOverruns(storage, pods(), events)
     } catch (error) {
       log.warn('cannot measure the local volumes', { error: errorText(error) })

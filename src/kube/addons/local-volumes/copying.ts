@@ -27,7 +27,7 @@ export async function copyTogether(
   storage: Storage,
   copies: readonly { readonly from: string; readonly to: string }[],
 ): Promise<number> {
-  const { clock, log } = storage.world
+  const { clock, log } = storage.deps
   const sources = copies.map(({ from }) => from)
   const reflink = await reflinkMode(sources, storage.dir)
   const pods = [...new Set(sources.flatMap(writersOf))]

@@ -30,7 +30,7 @@ export interface SnapshotFacts {
 export interface StorageOptions {
   readonly nodeName: string
   readonly dir: string
-  readonly world: { readonly clock: Clock; readonly log: Log }
+  readonly deps: { readonly clock: Clock; readonly log: Log }
 }
 
 /** What the driver's methods share. `dir` has no symbolic link, as in the mount table. */
@@ -43,32 +43,32 @@ export interface Storage extends StorageOptions {
 
 /** Creates the driver's folders, and undoes what a killed process has left half done. */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
-  const { nodeName, world } = options
+  const { nodeName, deps } = options
   // Only root may pass these, because the folders of volumes are open to every user.
   for (const name of ['volumes', 'snapshots', 'scratch']) {
     await mkdir(join(options.dir, name), { recursive: true, mode: 0o700 })
   }
   const dir = await realpath(options.dir)
-  const freezer = new Freezer(world.clock, join(dir, FROZEN_FILE))
+  const freezer = new Freezer(deps.clock, join(dir, FROZEN_FILE))
   freezer.thaw()
   for (const made of [dir, dirname(dir), dirname(dirname(dir))]) await syncFolder(made)
   const scratch = join(dir, 'scratch')
   const garbage = (await readdir(scratch)).map((name) => join(scratch, name))
   removeFolders(garbage).catch((error: unknown) => {
-    world.log.warn('cannot remove unfinished volumes and snapshots', { error: errorText(error) })
+    deps.log.warn('cannot remove unfinished volumes and snapshots', { error: errorText(error) })
   })
   const volumes = new FolderStore<VolumeFacts>(join(dir, 'volumes'), scratch)
   const snapshots = new FolderStore<SnapshotFacts>(join(dir, 'snapshots'), scratch)
-  return { nodeName, dir, world, volumes, snapshots, locks: new KeyedLock(), freezer }
+  return { nodeName, dir, deps, volumes, snapshots, locks: new KeyedLock(), freezer }
 }
 
-const opened = new WeakMap<StorageOptions['world'], Promise<Storage>>()
+const opened = new WeakMap<StorageOptions['deps'], Promise<Storage>>()
 
 /** The one storage of an agent, so that its driver and its backups share the locks. */
 export function sharedStorage(options: StorageOptions): Promise<Storage> {
-  const storage = opened.get(options.world) ?? openStorage(options)
-  opened.set(options.world, storage)
-  storage.catch(() => opened.delete(options.world))
+  const storage = opened.get(options.deps) ?? openStorage(options)
+  opened.set(options.deps, storage)
+  storage.catch(() => opened.delete(options.deps))
   return storage
 }
 

@@ -29,17 +29,17 @@ interface Forwarded {
   readonly deadline: Deadline
 }
 
-type ForeignWorld = Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy' | 'dial'>
+type ForeignDeps = Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy' | 'dial'>
 
 /** Calls extension API servers, on behalf of a client or of the aggregator itself. */
 export class ForeignServers {
   readonly versions: ForeignVersions
-  readonly #world: ForeignWorld
+  readonly #deps: ForeignDeps
   readonly #bodies = new BodyReader()
 
-  constructor(world: ForeignWorld) {
-    this.#world = world
-    this.versions = new ForeignVersions(world.main.registry)
+  constructor(deps: ForeignDeps) {
+    this.#deps = deps
+    this.versions = new ForeignVersions(deps.main.registry)
   }
 
   /** The group version of a path, if an extension API server serves it. */
@@ -74,7 +74,7 @@ export class ForeignServers {
 
   /** Gets JSON from the server of a version. Rejects with `ApiError`. */
   read(version: ForeignVersion, path: string): Promise<JsonObject> {
-    const deadline = new Deadline(this.#world.clock, DESCRIPTION_MS)
+    const deadline = new Deadline(this.#deps.clock, DESCRIPTION_MS)
     return this.#reach(version, path, async (backend) => {
       const headers = withUser({ accept: 'application/json' }, OURSELVES) as OutgoingHttpHeaders
       const answered = new Promise<IncomingMessage>((resolve, reject) => {
@@ -100,14 +100,14 @@ export class ForeignServers {
     const { host, port } = this.#endpoint(service)
     try {
       const tls = {
-        ...this.#world.frontProxy(),
+        ...this.#deps.frontProxy(),
         ...tlsClientOptions({
           ...(ca === undefined ? {} : { ca }),
           serverName: `${service.name}.${service.namespace}.svc`,
           trustsAnybody: isUnverified,
         }),
       }
-      return await ask({ host, port, dial: this.#world.dial, tls })
+      return await ask({ host, port, dial: this.#deps.dial, tls })
     } catch (error) {
       const place = `https://${host}:${port}${path}`
       throw unavailable(`failing or missing response from ${place}: ${errorText(error)}`)
@@ -115,7 +115,7 @@ export class ForeignServers {
   }
 
   #endpoint(place: ServicePort): Endpoint {
-    const { main, random } = this.#world
+    const { main, random } = this.#deps
     try {
       return serviceEndpoint(main.registry, random, place)
     } catch (error) {

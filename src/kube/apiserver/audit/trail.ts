@@ -43,16 +43,16 @@ export class AuditTrail {
   #impersonated: User | undefined
   #rule: AuditRule | undefined
 
-  constructor(log: AuditLog, audited: Audited, world: { clock: Clock; random: Random }) {
+  constructor(log: AuditLog, audited: Audited, deps: { clock: Clock; random: Random }) {
     const { request, info } = audited
     // Not `isLong`: a client could then hide its object by sending an `Upgrade` header.
     const hasObject = info.target !== undefined && !CONNECTS.has(info.target.subresource)
     this.request = hasObject ? { ...request, body: this.#sent.reading(request.body) } : request
     this.#log = log
     this.#audited = audited
-    this.#clock = world.clock
-    this.#id = /^[\w-]{1,64}$/.exec(request.headers['audit-id'] ?? '')?.[0] ?? newUid(world.random)
-    this.#receivedAt = microTimeText(world.clock.wallTime())
+    this.#clock = deps.clock
+    this.#id = /^[\w-]{1,64}$/.exec(request.headers['audit-id'] ?? '')?.[0] ?? newUid(deps.random)
+    this.#receivedAt = microTimeText(deps.clock.wallTime())
   }
 
   /** The policy applies to the user that authenticated, not to one that it impersonates. */

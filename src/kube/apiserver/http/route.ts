@@ -13,7 +13,7 @@ import { checkWriteOptions } from './options.ts'
 /** A handler, with the verb under which discovery and authorization know it. */
 interface Route {
   readonly verb: string
-  readonly run: (world: ApiContext, call: Call) => Promise<Outcome>
+  readonly run: (deps: ApiContext, call: Call) => Promise<Outcome>
 }
 
 const ROUTES: Readonly<Record<string, Route>> = {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, deferred, errorText, sleep, type Backoff } from '../../../base/index.ts'
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { hasStatus, type Selection } from '../kube-client.ts'
-import type { ClientWorld } from '../world.ts'
+import type { ClientDeps } from '../deps.ts'
 import { Cache } from './cache.ts'
 
 /** Receives a change: `before` is undefined for a new object, `now` for a deleted one. */
@@ -24,14 +24,14 @@ const RETRY: Backoff = { firstMs: 100, maxMs: 10_000 }
 const HEALTHY_MS = 5000
 
 /**
- * Keeps a cache of one resource current, from its construction until the world's signal aborts. It
+ * Keeps a cache of one resource current, from its construction until the signal aborts. It
  * lists once and then watches. A broken watch resumes at its version; only an expired version makes
  * it list again, and then states in between are never seen.
  */
 export class Informer<Type extends KubeObject> {
   readonly cache: Cache<Type> = new Cache()
   readonly #resource: Resource<Type>
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: InformerOptions
   readonly #subscribers = new Set<OnChange<Type>>()
   readonly #waiters = new Set<Waiter>()
@@ -44,9 +44,9 @@ export class Informer<Type extends KubeObject> {
   /** Aborts to end the current round, and to begin the next without a pause. */
   #round = new AbortController()
 
-  constructor(resource: Resource<Type>, world: ClientWorld, options: InformerOptions = {}) {
+  constructor(resource: Resource<Type>, deps: ClientDeps, options: InformerOptions = {}) {
     this.#resource = resource
-    this.#world = world
+    this.#deps = deps
     this.#options = options
     this.#synced = this.#until(() => false)
     void this.#run()
@@ -101,14 +101,14 @@ export class Informer<Type extends KubeObject> {
 
   /** Any wait also ends with a later list or catch-up, and when the informer stops. */
   #until(isDue: () => boolean): Promise<void> {
-    if (isDue() || this.#world.signal.aborted) return Promise.resolve()
+    if (isDue() || this.#deps.signal.aborted) return Promise.resolve()
     const { promise, resolve } = deferred<void>()
     this.#waiters.add({ isDue, resolve })
     return promise
   }
 
   async #run(): Promise<void> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal } = this.#deps
     signal.addEventListener('abort', () => this.#round.abort(), { once: true })
     let failures = 0
     let isLogged = false
@@ -143,7 +143,7 @@ export class Informer<Type extends KubeObject> {
   async #list(): Promise<void> {
     const satisfied = [...this.#waiters]
     this.#needsList = this.#needsBookmark = false
-    const { items, resourceVersion } = await this.#world.client
+    const { items, resourceVersion } = await this.#deps.client
       .list(this.#resource, this.#options)
       .catch((error: unknown) => {
         this.#needsList = true
@@ -168,7 +168,7 @@ export class Informer<Type extends KubeObject> {
     const catchesUp = this.#needsBookmark
     const satisfied = catchesUp ? [...this.#waiters] : []
     const options = { ...this.#options, resourceVersion: this.#version, catchesUp }
-    const events = this.#world.client.watch(this.#resource, options, round)
+    const events = this.#deps.client.watch(this.#resource, options, round)
     for await (const { type, object } of events) {
       if (type === 'DELETED') this.#delete(object)
       else if (type !== 'BOOKMARK' && !this.#has(object)) this.#set(this.#trimmed(object))
@@ -209,7 +209,7 @@ export class Informer<Type extends KubeObject> {
     } catch (error) {
       const { namespace, name } = (now ?? before)?.metadata ?? {}
       const fields = { resource: this.#resource.plural, namespace, name, error: errorText(error) }
-      this.#world.log.error('cannot handle a change of an object', fields)
+      this.#deps.log.error('cannot handle a change of an object', fields)
     }
   }
 

@@ -1,30 +1,30 @@
 import { setMaxListeners } from 'node:events'
 import type { KubeObject, ObjectName, Resource } from '../../api/objects/resource.ts'
 import type { Selection } from '../kube-client.ts'
-import type { ClientWorld } from '../world.ts'
+import type { ClientDeps } from '../deps.ts'
 import { Informer } from './informer.ts'
 
-/** The world of a controller, the scheduler or a node agent. */
-export interface KubeWorld extends ClientWorld {
+/** The dependencies of a controller, the scheduler or a node agent. */
+export interface KubeDeps extends ClientDeps {
   readonly informers: Informers
 }
 
 /** The informers that the parts of one process share: one watch and one cache per resource. */
 export class Informers {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #running = new Map<string, unknown>()
 
-  constructor(world: ClientWorld) {
-    this.#world = world
+  constructor(deps: ClientDeps) {
+    this.#deps = deps
     // Every informer and every sleeping retry listens, more than Node allows without a warning.
-    setMaxListeners(0, world.signal)
+    setMaxListeners(0, deps.signal)
   }
 
   /** The informer of all objects of a resource. The first call starts it. */
   of<Type extends KubeObject>(resource: Resource<Type>): Informer<Type> {
     const running = this.running(resource)
     if (running !== undefined) return running
-    const started = new Informer(resource, this.#world, selectionOf(resource))
+    const started = new Informer(resource, this.#deps, selectionOf(resource))
     this.#running.set(idOf(resource), started)
     return started
   }
@@ -36,7 +36,7 @@ export class Informers {
 
   /** Reads the current object as the informers' user, which may list what a writer may not get. */
   read(resource: Resource, at: ObjectName): Promise<KubeObject | undefined> {
-    return this.#world.client.find(resource, at)
+    return this.#deps.client.find(resource, at)
   }
 
   /** Resolves when all caches show every write that ended before this call. */
@@ -54,9 +54,9 @@ export class Informers {
   }
 }
 
-/** Adds shared informers to a world. */
-export function withInformers(world: ClientWorld): KubeWorld {
-  return { ...world, informers: new Informers(world) }
+/** Adds shared informers to `deps`. */
+export function withInformers(deps: ClientDeps): KubeDeps {
+  return { ...deps, informers: new Informers(deps) }
 }
 
 /** A resource of which only the selected objects are cached. */

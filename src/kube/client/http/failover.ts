@@ -6,7 +6,7 @@ import {
   type TransportRequest,
   type TransportResponse,
 } from '../transport.ts'
-import type { ClientWorld } from '../world.ts'
+import type { ClientDeps } from '../deps.ts'
 import { httpTransport } from './http-transport.ts'
 
 /** Every API server's certificate has this name, and no node is given it. */
@@ -25,7 +25,7 @@ interface Link {
   readonly watches: Set<AbortController>
 }
 
-type World = Pick<ClientWorld, 'clock' | 'random' | 'log'>
+type FailoverDeps = Pick<ClientDeps, 'clock' | 'random' | 'log'>
 
 /**
  * Sends all requests to one API server, and moves to the next when that fails. The watches on the
@@ -33,7 +33,7 @@ type World = Pick<ClientWorld, 'clock' | 'random' | 'log'>
  */
 export class Failover {
   readonly #access: ApiAccess
-  readonly #world: World
+  readonly #deps: FailoverDeps
   readonly #warnings: ThrottledLog
   readonly #connect: typeof httpTransport
   /** Spreads the clients of a lost server over the others. */
@@ -43,12 +43,16 @@ export class Failover {
   #link: Link
 
   /** Starts with the server of `access`, which always stays a candidate. */
-  constructor(access: ApiAccess, world: World, connect: typeof httpTransport = httpTransport) {
+  constructor(
+    access: ApiAccess,
+    deps: FailoverDeps,
+    connect: typeof httpTransport = httpTransport,
+  ) {
     this.#access = access
-    this.#world = world
-    this.#warnings = new ThrottledLog(world.clock, world.log)
+    this.#deps = deps
+    this.#warnings = new ThrottledLog(deps.clock, deps.log)
     this.#connect = connect
-    this.#offset = world.random.next()
+    this.#offset = deps.random.next()
     this.#urls = [access.url]
     this.#link = this.#open(access.url)
   }
@@ -85,7 +89,7 @@ export class Failover {
     const suspect = (cause: string): void => {
       if (this.#hasSpare) this.#leave(link, cause)
     }
-    const timer = this.#world.clock.after(RESPONSE_MS, () => suspect('no response in time'))
+    const timer = this.#deps.clock.after(RESPONSE_MS, () => suspect('no response in time'))
     try {
       const isWatch = /[?&]watch=true/.test(request.path)
       const response = await (isWatch ? this.#watch(link, request) : link.send(request))

@@ -10,7 +10,7 @@ import {
 } from '../../api/objects/resource.ts'
 import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import { byController, controllerTerm } from '../cache/indexes.ts'
-import type { KubeWorld } from '../cache/informers.ts'
+import type { KubeDeps } from '../cache/informers.ts'
 import type { View } from '../cache/view.ts'
 import type { EventDraft } from '../events.ts'
 import type { Write } from './writes.ts'
@@ -42,7 +42,7 @@ export interface Controller {
  * Observes resources that are known only at run time, and wakes keys. It is called once, and plans
  * get its result as `observed`. The runner does not wait until it shows a plan's writes.
  */
-export type Source<Observed> = (world: KubeWorld, wake: (key: string) => void) => Observed
+export type Source<Observed> = (deps: KubeDeps, wake: (key: string) => void) => Observed
 
 /** All that a plan may depend on. */
 export interface Context<Memory = never> extends View {

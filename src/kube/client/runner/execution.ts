@@ -9,7 +9,7 @@ import {
   type Resource,
 } from '../../api/objects/resource.ts'
 import { ApiRefusal } from '../api-client.ts'
-import type { KubeWorld } from '../cache/informers.ts'
+import type { KubeDeps } from '../cache/informers.ts'
 import type { EventDraft } from '../events.ts'
 import { hasStatus, isOutcomeUnknown, type KubeClient } from '../kube-client.ts'
 import type { ObjectWrite, Write } from './writes.ts'
@@ -31,7 +31,7 @@ export class Execution {
   readonly failures: Failure[] = []
   /** The number of stored writes. */
   stored = 0
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #leading: AbortSignal
   readonly #report: (event: EventDraft) => void
   /** The last version that this plan wrote, by uid. */
@@ -40,8 +40,8 @@ export class Execution {
   readonly #waits: Promise<void>[] = []
 
   /** No write starts after `leading` aborts. */
-  constructor(world: KubeWorld, leading: AbortSignal, report: (event: EventDraft) => void) {
-    this.#world = world
+  constructor(deps: KubeDeps, leading: AbortSignal, report: (event: EventDraft) => void) {
+    this.#deps = deps
     this.#leading = leading
     this.#report = report
   }
@@ -64,7 +64,7 @@ export class Execution {
   async seen(): Promise<void> {
     await Promise.all(this.#waits)
     for (const [resource, version] of this.#newest) {
-      await this.#world.informers.running(resource)?.reached(String(version))
+      await this.#deps.informers.running(resource)?.reached(String(version))
     }
   }
 
@@ -84,7 +84,7 @@ export class Execution {
     const write = planned.verb === 'create' ? this.#named(planned) : planned
     try {
       this.#leading.throwIfAborted()
-      if (write.verb === 'task') return await write.run(this.#world.client, this.#report)
+      if (write.verb === 'task') return await write.run(this.#deps.client, this.#report)
       if (await this.#isRequiredGone(write)) {
         return void this.failures.push({ write, message: 'its owner is gone', isTransient: true })
       }
@@ -112,7 +112,7 @@ export class Execution {
   /** The name is chosen here and not by the server, so that a repeated create makes one object. */
   #named(write: ObjectWrite & { readonly verb: 'create' }): ObjectWrite {
     const { metadata = {} } = write.object
-    const name = metadata.name ?? generatedName(this.#world.random, metadata.generateName ?? '')
+    const name = metadata.name ?? generatedName(this.#deps.random, metadata.generateName ?? '')
     return {
       ...write,
       object: { ...write.object, metadata: Object.assign({}, metadata, { name }) },
@@ -122,12 +122,12 @@ export class Execution {
   async #isRequiredGone({ requires }: ObjectWrite): Promise<boolean> {
     if (requires === undefined) return false
     const { metadata } = requires.object
-    const live = await this.#world.client.get(requires.resource, metadata)
+    const live = await this.#deps.client.get(requires.resource, metadata)
     return live?.metadata.uid !== metadata.uid || isDeleting(live)
   }
 
   async #send(write: ObjectWrite): Promise<KubeObject | undefined> {
-    const { client, clock, random } = this.#world
+    const { client, clock, random } = this.#deps
     for (let attempt = 1; ; attempt++) {
       try {
         this.#leading.throwIfAborted()
@@ -155,13 +155,13 @@ export class Execution {
   }
 
   async #dropped(write: ObjectWrite): Promise<void> {
-    const informer = this.#world.informers.running(write.resource)
+    const informer = this.#deps.informers.running(write.resource)
     if (write.verb !== 'create') return informer?.dropped(write.object)
   }
 
   /** Learns the state that the caches must reach, however long the API server is unavailable. */
   async #readAfresh(write: ObjectWrite): Promise<void> {
-    const { informers, clock, random, signal } = this.#world
+    const { informers, clock, random, signal } = this.#deps
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
         const live = await informers.read(write.resource, nameIn(write))

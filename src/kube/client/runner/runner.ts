@@ -1,7 +1,7 @@
 import { assert, errorText } from '../../../base/index.ts'
 import { splitKey, type KubeObject } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import type { KubeWorld } from '../cache/informers.ts'
+import type { KubeDeps } from '../cache/informers.ts'
 import { viewOf, type View } from '../cache/view.ts'
 import { EventRecorder, warning, type EventDraft } from '../events.ts'
 import type { LeaseTerm } from '../transport.ts'
@@ -33,7 +33,7 @@ interface KeyState extends Pick<Context<unknown>, 'memory' | 'refused' | 'failed
 /** Does the I/O of one controller: watches, queue, writes, retries, Events and metrics. */
 export class Runner {
   readonly #controller: Controller
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #view: View
   readonly #queue: WorkQueue
   readonly #events: EventRecorder
@@ -45,21 +45,21 @@ export class Runner {
   #term: LeaseTerm | undefined
 
   /** Starts the informers. Nothing is planned before {@link Runner.run}. */
-  constructor(controller: Controller, world: KubeWorld, rootCa?: string) {
+  constructor(controller: Controller, deps: KubeDeps, rootCa?: string) {
     const { name, component = name, concurrency = CONCURRENCY, watches } = controller
     this.#controller = controller
     this.#rootCa = rootCa
-    this.#world = { ...world, log: world.log.with({ controller: name }) }
+    this.#deps = { ...deps, log: deps.log.with({ controller: name }) }
     const informers = new Map(
-      watches.map(({ resource }) => [resource, world.informers.of(resource)]),
+      watches.map(({ resource }) => [resource, deps.informers.of(resource)]),
     )
     this.#view = viewOf((resource) => {
       assert(informers.has(resource), `${name} declares that it reads ${resource.plural}`)
-      return world.informers.of(resource).cache
+      return deps.informers.of(resource).cache
     })
-    this.#queue = new WorkQueue((key, leading) => this.#reconcile(key, leading), world, concurrency)
+    this.#queue = new WorkQueue((key, leading) => this.#reconcile(key, leading), deps, concurrency)
     this.#events = new EventRecorder(
-      { ...world, client: world.client.during(() => this.#term) },
+      { ...deps, client: deps.client.during(() => this.#term) },
       { component },
     )
     this.#subscribed = this.#synced().then(() => this.#subscribe())
@@ -79,30 +79,30 @@ export class Runner {
   }
 
   #synced(): Promise<unknown> {
-    const { informers } = this.#world
+    const { informers } = this.#deps
     return Promise.all(this.#controller.watches.map((one) => informers.of(one.resource).synced))
   }
 
   #subscribe(): void {
-    this.#observed = this.#controller.source?.(this.#world, (key) => this.#queue.add(key))
+    this.#observed = this.#controller.source?.(this.#deps, (key) => this.#queue.add(key))
     if (this.#controller.for === undefined) this.#queue.add(SINGLETON_KEY)
     for (const { resource, keysOf } of this.#controller.watches) {
-      this.#world.informers.of(resource).subscribe((now, before) => {
+      this.#deps.informers.of(resource).subscribe((now, before) => {
         for (const key of keysOf(now, before, this.#view)) this.#queue.add(key)
       })
     }
   }
 
   async #reconcile(key: string, leading: AbortSignal): Promise<Turn> {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const { for: resource, minIntervalMs = 0 } = this.#controller
     const startedAt = clock.now()
     const subject = resource && this.#view.get(resource, splitKey(key))
     const state = this.#states.get(key)
     // A plan's writes keep the term in which it was made, even if this process leads again.
     const term = this.#term
-    const world = { ...this.#world, client: this.#world.client.during(() => term) }
-    const execution = new Execution(world, leading, (event) => this.#report(subject, event))
+    const deps = { ...this.#deps, client: this.#deps.client.during(() => term) }
+    const execution = new Execution(deps, leading, (event) => this.#report(subject, event))
     let plan: Plan<unknown> = { memory: state?.memory }
     let problem: string | undefined
     try {
@@ -133,7 +133,7 @@ export class Runner {
   }
 
   #plan(key: string, state: KeyState | undefined): Plan<unknown> {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const startedAt = clock.now()
     const now = clock.wallTime()
     this.#counts.plans++
@@ -173,7 +173,7 @@ export class Runner {
     if (problem !== undefined) {
       this.#counts.errors++
       const level = this.#states.get(key)?.isFailing === true ? 'debug' : 'warn'
-      this.#world.log[level]('reconciling failed; retrying with back-off', { key, error: problem })
+      this.#deps.log[level]('reconciling failed; retrying with back-off', { key, error: problem })
     }
     if (state.isFailing || state.failed || state.memory !== undefined) this.#states.set(key, state)
     else this.#states.delete(key)

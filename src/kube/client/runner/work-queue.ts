@@ -5,7 +5,7 @@ import {
   type Backoff,
   type Timer,
 } from '../../../base/index.ts'
-import type { ClientWorld } from '../world.ts'
+import type { ClientDeps } from '../deps.ts'
 
 const RETRY: Backoff = { firstMs: 10, maxMs: 60_000 }
 
@@ -30,7 +30,7 @@ export type Work = (key: string, signal: AbortSignal) => Promise<Turn>
  */
 export class WorkQueue {
   readonly #work: Work
-  readonly #world: Pick<ClientWorld, 'clock' | 'random'>
+  readonly #deps: Pick<ClientDeps, 'clock' | 'random'>
   readonly #concurrency: number
   readonly #waiting = new Set<string>()
   /** The keys that are being handled or that rest, and whether each was added again since. */
@@ -42,15 +42,11 @@ export class WorkQueue {
   #isScheduled = false
   #active = 0
 
-  constructor(
-    work: Work,
-    world: Pick<ClientWorld, 'clock' | 'random' | 'signal'>,
-    concurrency = 1,
-  ) {
+  constructor(work: Work, deps: Pick<ClientDeps, 'clock' | 'random' | 'signal'>, concurrency = 1) {
     this.#work = work
-    this.#world = world
+    this.#deps = deps
     this.#concurrency = concurrency
-    world.signal.addEventListener('abort', () => {
+    deps.signal.addEventListener('abort', () => {
       this.#running = undefined
       for (const timer of this.#timers.values()) timer.cancel()
     })
@@ -77,7 +73,7 @@ export class WorkQueue {
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.size === 0) return
     this.#isScheduled = true
-    this.#world.clock.defer(() => {
+    this.#deps.clock.defer(() => {
       this.#isScheduled = false
       const signal = this.#running
       for (const key of this.#waiting) {
@@ -88,7 +84,7 @@ export class WorkQueue {
   }
 
   async #take(key: string, signal: AbortSignal): Promise<void> {
-    const { clock, random } = this.#world
+    const { clock, random } = this.#deps
     this.#waiting.delete(key)
     this.#held.set(key, false)
     this.#active++
@@ -112,7 +108,7 @@ export class WorkQueue {
 
   /** Adds a key after the delay or at the date, whichever comes first. */
   #addLater(key: string, delayMs: number, date: number): void {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const stepMs = Math.min(delayMs, Math.max(1, delayUntil(date, clock.wallTime())))
     const timer = clock.after(stepMs, () => {
       if (stepMs === delayMs || clock.wallTime() >= date) this.add(key)

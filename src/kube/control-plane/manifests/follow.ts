@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { backoffMs, errorText, sleep } from '../../../base/index.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { whileLeading } from '../../client/leader-election.ts'
 import { listFolder, readFolder, type Listing } from './folder.ts'
 import { inventoryName } from './inventory.ts'
@@ -17,19 +17,19 @@ const PRUNE_AFTER_MS = 5000
 const RETRY = { firstMs: 1000, maxMs: 60_000 }
 
 /**
- * Applies a folder now and after each change, until the world's signal aborts. Control planes that
+ * Applies a folder now and after each change, until the signal aborts. Control planes that
  * share a folder, as those of `keelson up` do, take turns by a Lease.
  */
-export function followManifests(world: KubeWorld, given: string, holder: string): Promise<void> {
+export function followManifests(deps: KubeDeps, given: string, holder: string): Promise<void> {
   const dir = resolve(given)
   const source = `${hostname()}:${dir}`
-  const log = world.log.with({ manifests: dir })
-  return whileLeading(world, { name: inventoryName(source), holder }, async (signal, term) => {
-    const client = world.client.during(() => term)
-    const follower = new Follower({ ...world, client, log, signal }, dir, source)
+  const log = deps.log.with({ manifests: dir })
+  return whileLeading(deps, { name: inventoryName(source), holder }, async (signal, term) => {
+    const client = deps.client.during(() => term)
+    const follower = new Follower({ ...deps, client, log, signal }, dir, source)
     while (!signal.aborted) {
       await follower.look()
-      await sleep(world.clock, LOOK_MS, signal).catch(() => undefined)
+      await sleep(deps.clock, LOOK_MS, signal).catch(() => undefined)
     }
   })
 }
@@ -46,20 +46,20 @@ interface State {
 }
 
 class Follower {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #dir: string
   readonly #source: string
   #state: State | undefined
 
-  constructor(world: KubeWorld, dir: string, source: string) {
-    this.#world = world
+  constructor(deps: KubeDeps, dir: string, source: string) {
+    this.#deps = deps
     this.#dir = dir
     this.#source = source
   }
 
   /** Takes the next step, if the folder is as it was at the last look. Never rejects. */
   async look(): Promise<void> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal } = this.#deps
     const listing = await listFolder(this.#dir)
     const state = this.#state
     if (state?.listing.signature !== listing.signature) {
@@ -81,11 +81,11 @@ class Follower {
     if (state.sync === undefined) {
       const declared = await readFolder(this.#dir, state.listing)
       if ((await listFolder(this.#dir)).signature !== state.listing.signature) return []
-      state.sync = new Sync(this.#world, this.#source, declared)
+      state.sync = new Sync(this.#deps, this.#source, declared)
     }
     const problems = await state.sync.apply()
     if (problems.length === 0) {
-      this.#world.log.info('applied the manifests', { files: state.listing.files.length })
+      this.#deps.log.info('applied the manifests', { files: state.listing.files.length })
       state.next = 'prune'
       state.dueAt = state.since + PRUNE_AFTER_MS
     } else if (!state.sync.hasRefusals) state.next = 'nothing'

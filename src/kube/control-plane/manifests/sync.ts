@@ -6,7 +6,7 @@ import { ApiRefusal } from '../../client/api-client.ts'
 import { hasStatus, type KubeClient } from '../../client/kube-client.ts'
 import { applyManifest, placeOf, rankOf, resourceFinder } from '../../client/manifests/apply.ts'
 import type { Manifest } from '../../client/manifests/parse.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { Declared } from './folder.ts'
 import { containersOf, Inventory, keyOf, type Entry } from './inventory.ts'
 
@@ -19,7 +19,7 @@ const PROBLEM_LENGTH_MAX = 1000
 
 /** Brings the cluster to one state of a folder. Each method may be called again after a failure. */
 export class Sync {
-  readonly #world: Pick<ClientWorld, 'client' | 'log' | 'signal'>
+  readonly #deps: Pick<ClientDeps, 'client' | 'log' | 'signal'>
   readonly #inventory: Inventory
   readonly #folder: Declared
   readonly #applied = new Set<Manifest>()
@@ -28,12 +28,12 @@ export class Sync {
 
   /** `source` names the folder in the cluster, as `host:/srv/manifests`. */
   constructor(
-    world: Pick<ClientWorld, 'client' | 'log' | 'signal'>,
+    deps: Pick<ClientDeps, 'client' | 'log' | 'signal'>,
     source: string,
     folder: Declared,
   ) {
-    this.#world = world
-    this.#inventory = new Inventory(world.client, source)
+    this.#deps = deps
+    this.#inventory = new Inventory(deps.client, source)
     this.#folder = folder
   }
 
@@ -60,10 +60,10 @@ export class Sync {
       // First, so that no crash can leave an object that nothing remembers.
       await record()
       for (const [manifest, entry] of placed) {
-        this.#world.signal.throwIfAborted()
+        this.#deps.signal.throwIfAborted()
         if (this.#applied.has(manifest)) continue
         await applyManifest(
-          this.#world.client,
+          this.#deps.client,
           entry.resource,
           marked(manifest),
           FIELD_MANAGER,
@@ -82,7 +82,7 @@ export class Sync {
   /** Deletes what the folder no longer declares, unless the last `apply` had a problem. */
   async prune(): Promise<readonly string[]> {
     if (!this.#isComplete) return []
-    const { client, log, signal } = this.#world
+    const { client, log, signal } = this.#deps
     const declared = this.#declared
     const before = await this.#inventory.read()
     const leaving = new Map(
@@ -123,7 +123,7 @@ export class Sync {
     declared: Map<string, Entry>,
     problems: string[],
   ): Promise<ReadonlyMap<Manifest, Entry>> {
-    const resourceOf = resourceFinder(this.#world.client)
+    const resourceOf = resourceFinder(this.#deps.client)
     const placed = new Map<Manifest, Entry>()
     for (const manifest of manifests) {
       try {

@@ -6,7 +6,7 @@ import type { Draft, KubeObject, ObjectName, Resource } from '../../api/objects/
 import { defaultPolicy, type DefaultObject } from '../../api/rbac/default-roles/default-policy.ts'
 import { SYSTEM_PRIORITY_CLASSES } from '../../api/system-priority-classes.ts'
 import { ApiRefusal } from '../../client/api-client.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { reconcileDefaultRoles } from './default-roles.ts'
 
 const RETRY = { firstMs: 500, maxMs: 30_000 }
@@ -30,11 +30,11 @@ export interface ClusterAddresses {
  * Service `kubernetes` where they are missing. Retries until done or aborted.
  */
 export async function bootstrapCluster(
-  world: ClientWorld,
+  deps: ClientDeps,
   addresses: ClusterAddresses,
   policy: readonly DefaultObject[] = defaultPolicy(),
 ): Promise<void> {
-  const { clock, log, signal } = world
+  const { clock, log, signal } = deps
   const warnings = new ThrottledLog(clock, log)
   const ensure = async <Type extends KubeObject>(
     resource: Resource<Type>,
@@ -42,7 +42,7 @@ export async function bootstrapCluster(
   ): Promise<void> => {
     while (!signal.aborted) {
       try {
-        return await createIfMissing(world, resource, object)
+        return await createIfMissing(deps, resource, object)
       } catch (error) {
         if (signal.aborted) return
         const fields = { kind: resource.kind, name: nameIn(object).name, error: errorText(error) }
@@ -55,7 +55,7 @@ export async function bootstrapCluster(
   const namespaces = Promise.all(
     NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
   )
-  const roles = ensureRoles(world, namespaces, policy)
+  const roles = ensureRoles(deps, namespaces, policy)
   await Promise.all([
     namespaces,
     ...SYSTEM_PRIORITY_CLASSES.map((priorityClass) => ensure(PriorityClass, priorityClass)),
@@ -70,11 +70,11 @@ export async function bootstrapCluster(
  * while its pod is down, and only the controllers, which wait for this, can bring that back.
  */
 function ensureRoles(
-  world: ClientWorld,
+  deps: ClientDeps,
   namespaces: Promise<unknown>,
   policy: readonly DefaultObject[],
 ): Promise<void> {
-  const { client, clock, random, log, signal } = world
+  const { client, clock, random, log, signal } = deps
   const warnings = new ThrottledLog(clock, log)
   const attempt = (number: number): Promise<void> =>
     reconcileDefaultRoles(client, namespaces, policy).catch((error: unknown) => {
@@ -100,7 +100,7 @@ function kubernetesService({ serviceAddress, port }: ClusterAddresses): Draft<Se
 
 /** Rejects if another attempt may succeed. */
 async function createIfMissing<Type extends KubeObject>(
-  { client, log }: ClientWorld,
+  { client, log }: ClientDeps,
   resource: Resource<Type>,
   object: Draft<Type>,
 ): Promise<void> {

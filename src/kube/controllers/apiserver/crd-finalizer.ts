@@ -1,6 +1,6 @@
 import { CustomResourceDefinition } from '../../api/generated/apiextensions.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { startMetadataInformer, type Stoppable } from '../../client/cache/metadata-informer.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
@@ -54,15 +54,15 @@ async function clear(
 }
 
 /** Watches the custom resources of each CRD while it terminates. */
-function watchRemaining(world: KubeWorld, wake: (name: string) => void): Remaining {
+function watchRemaining(deps: KubeDeps, wake: (name: string) => void): Remaining {
   const followed = new Map<string, Stoppable>()
-  world.informers.of(CustomResourceDefinition).subscribe((now, before) => {
+  deps.informers.of(CustomResourceDefinition).subscribe((now, before) => {
     const name = (now ?? before)?.metadata.name ?? ''
     followed.get(name)?.stop()
     followed.delete(name)
     const resource = now !== undefined && isDeleting(now) ? resourceOf(now) : undefined
     if (resource === undefined) return
-    const started = startMetadataInformer(resource, world)
+    const started = startMetadataInformer(resource, deps)
     followed.set(name, started)
     started.informer.subscribe(() => wake(name))
     // The last object may have gone before the first list.

@@ -5,7 +5,7 @@ import type { Resource } from '../../api/objects/resource.ts'
 import { microTimeText } from '../../api/times.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import { collectionPath } from '../../client/kube-client.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 const IDENTITY = 'apiserver.kubernetes.io/identity'
 const NAMESPACE = 'kube-system'
@@ -22,7 +22,7 @@ export const IDENTITY_LEASES: Resource<Lease> = narrowed(Lease, {
 
 /** Renews this API server's identity Lease until the signal aborts, as kube-apiserver does. */
 export async function announceServer(
-  { client, clock, log, signal }: ClientWorld,
+  { client, clock, log, signal }: ClientDeps,
   address: string,
   port: number,
 ): Promise<void> {

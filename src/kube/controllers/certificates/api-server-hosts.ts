@@ -5,7 +5,7 @@ import type { Resource } from '../../api/objects/resource.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { View } from '../../client/cache/view.ts'
 import { recordData } from '../../client/record-data.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 const AT = { namespace: 'kube-system', name: 'keelson-api-server-hosts' }
 
@@ -19,10 +19,10 @@ export const API_SERVER_HOSTS: Resource<ConfigMap> = narrowed(ConfigMap, {
 })
 
 /** Adds the hosts of this API server to the ConfigMap. Retries until the signal aborts. */
-export async function recordHosts(world: ClientWorld, hosts: readonly string[]): Promise<void> {
+export async function recordHosts(deps: ClientDeps, hosts: readonly string[]): Promise<void> {
   const text = [...new Set(hosts.map(canonical))].toSorted().join()
   const data = { [createHash('sha256').update(text).digest('hex').slice(0, 16)]: text }
-  await recordData(world, "the API server's hosts", AT, data)
+  await recordData(deps, "the API server's hosts", AT, data)
 }
 
 /** Whether a certificate for `host` could pose as an API server. Without the record, any could. */

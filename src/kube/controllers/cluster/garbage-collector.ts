@@ -20,7 +20,7 @@ export const garbageCollector: Controller = {
   name: 'garbage-collector-controller',
   concurrency: 32,
   watches: [],
-  source: (world, wake) => new Ownership(world, wake),
+  source: (deps, wake) => new Ownership(deps, wake),
   plan(uid, { observed, now }) {
     const ownership = observed as Ownership
     const vertex = ownership.graph.get(uid)

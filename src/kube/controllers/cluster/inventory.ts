@@ -1,7 +1,7 @@
 import { errorText, type Timer } from '../../../base/index.ts'
 import { groupVersion } from '../../api/kinds.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
-import type { Informers, KubeWorld } from '../../client/cache/informers.ts'
+import type { Informers, KubeDeps } from '../../client/cache/informers.ts'
 import { startMetadataInformer, type Stoppable } from '../../client/cache/metadata-informer.ts'
 import { discoverResources, groupResource, type Discovered } from '../../client/discovery.ts'
 import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
@@ -38,7 +38,7 @@ const shared = new WeakMap<Informers, Inventory>()
  * cache anyway, and watches only the metadata of the rest.
  */
 export class Inventory {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #followed = new Map<string, Followed>()
   readonly #listeners: InventoryListener[] = []
   readonly #discovery: WorkQueue
@@ -48,17 +48,17 @@ export class Inventory {
   #loading = 0
 
   /** The inventory of a process. The first call starts it. */
-  static of(world: KubeWorld): Inventory {
-    const inventory = shared.get(world.informers) ?? new Inventory(world)
-    shared.set(world.informers, inventory)
+  static of(deps: KubeDeps): Inventory {
+    const inventory = shared.get(deps.informers) ?? new Inventory(deps)
+    shared.set(deps.informers, inventory)
     return inventory
   }
 
-  private constructor(world: KubeWorld) {
-    this.#world = world
-    this.#discovery = new WorkQueue(() => this.#discover(), world)
+  private constructor(deps: KubeDeps) {
+    this.#deps = deps
+    this.#discovery = new WorkQueue(() => this.#discover(), deps)
     this.#discovery.add('')
-    this.#discovery.run(world.signal)
+    this.#discovery.run(deps.signal)
   }
 
   /** Whether the caches of all known resources have loaded. */
@@ -110,11 +110,11 @@ export class Inventory {
     const againInMs = this.#hasChanged ? DISCOVERY_LAG_MS : undefined
     this.#hasChanged = false
     try {
-      const discovered = await discoverResources(this.#world.client.api)
+      const discovered = await discoverResources(this.#deps.client.api)
       this.#follow(discovered)
       return { hasFailed: discovered.unavailable.length > 0, againInMs }
     } catch (error) {
-      this.#world.log.debug('discovery failed; retrying', { error: errorText(error) })
+      this.#deps.log.debug('discovery failed; retrying', { error: errorText(error) })
       return { hasFailed: true }
     }
   }
@@ -141,9 +141,9 @@ export class Inventory {
   }
 
   #start(name: string, resource: Resource): Promise<void> {
-    const running = this.#world.informers.running(resource)
-    const own = running === undefined ? startMetadataInformer(resource, this.#world) : undefined
-    const informer = own?.informer ?? this.#world.informers.of(resource)
+    const running = this.#deps.informers.running(resource)
+    const own = running === undefined ? startMetadataInformer(resource, this.#deps) : undefined
+    const informer = own?.informer ?? this.#deps.informers.of(resource)
     const unsubscribe = informer.subscribe((now, before) => {
       if (SOURCES.has(name)) {
         this.#hasChanged = true
@@ -162,7 +162,7 @@ export class Inventory {
   async #awaitCaches(synced: readonly Promise<void>[]): Promise<void> {
     let timer: Timer | undefined
     const late = new Promise<void>((resolve) => {
-      timer = this.#world.clock.after(SYNC_MS, resolve)
+      timer = this.#deps.clock.after(SYNC_MS, resolve)
     })
     this.#loading++
     await Promise.race([Promise.all(synced), late])

@@ -1,7 +1,7 @@
 import { Namespace, type NamespaceCondition } from '../../api/generated/core.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { groupResource } from '../../client/discovery.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'
@@ -38,12 +38,12 @@ export const namespaceController: Controller = defineController<Namespace, never
   },
 })
 
-function watchContents(world: KubeWorld, wake: (name: string) => void): Inventory {
-  const { cache } = world.informers.of(Namespace)
+function watchContents(deps: KubeDeps, wake: (name: string) => void): Inventory {
+  const { cache } = deps.informers.of(Namespace)
   const wakeIfDeleting = (namespace: Namespace | undefined): void => {
     if (namespace !== undefined && isDeleting(namespace)) wake(namespace.metadata.name)
   }
-  const inventory = Inventory.of(world)
+  const inventory = Inventory.of(deps)
   inventory.listen({
     onChange: (_, now, before) =>
       wakeIfDeleting(cache.get((now ?? before)?.metadata.namespace ?? '')),

@@ -1,6 +1,6 @@
 import type { OwnerReference } from '../../api/generated/meta.ts'
 import type { Resource } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { hasStatus, type KubeClient } from '../../client/kube-client.ts'
 import { Inventory } from './inventory.ts'
 import { OwnerGraph, placeOf, type Vertex } from './owner-graph.ts'
@@ -16,11 +16,11 @@ export class Ownership {
   readonly #nextScans = new Map<string, Promise<readonly Vertex[]>>()
   #lastScan: Promise<unknown> = Promise.resolve()
 
-  constructor(world: KubeWorld, wake: (uid: string) => void) {
+  constructor(deps: KubeDeps, wake: (uid: string) => void) {
     const { graph } = this
-    this.#client = world.client
+    this.#client = deps.client
     this.#wake = (uids) => uids.forEach((uid) => wake(uid))
-    this.inventory = Inventory.of(world)
+    this.inventory = Inventory.of(deps)
     this.inventory.listen({
       onChange: (resource, now, before) => {
         const old = before?.metadata.uid

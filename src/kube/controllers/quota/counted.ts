@@ -8,7 +8,7 @@ import {
   usageIn,
 } from '../../api/quota/usage.ts'
 import type { Informer } from '../../client/cache/informer.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { groupResource } from '../../client/discovery.ts'
 import { Inventory } from '../cluster/inventory.ts'
 
@@ -41,16 +41,16 @@ export function limitedResources({ spec }: ResourceQuota): readonly string[] {
 
 /** The objects that quotas count. It follows a resource only once some quota limits it. */
 export class Counted {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #wake: (key: string) => void
   readonly #quotas: Informer<ResourceQuota>
   readonly #whole = new Map<string, Tracked>()
   #inventory: Inventory | undefined
 
-  constructor(world: KubeWorld, wake: (key: string) => void) {
-    this.#world = world
+  constructor(deps: KubeDeps, wake: (key: string) => void) {
+    this.#deps = deps
     this.#wake = wake
-    this.#quotas = world.informers.of(ResourceQuota)
+    this.#quotas = deps.informers.of(ResourceQuota)
     this.#quotas.subscribe((quota) => {
       if (quota !== undefined) for (const name of limitedResources(quota)) this.#follow(name)
     })
@@ -71,14 +71,14 @@ export class Counted {
     const resource = WHOLE.get(name)
     if (resource === undefined) return this.#followInventory()
     if (this.#whole.has(name)) return
-    const informer = this.#world.informers.of(resource)
+    const informer = this.#deps.informers.of(resource)
     this.#whole.set(name, { resource, informer })
     informer.subscribe((now, before) => this.#onChange(name, now, before))
   }
 
   #followInventory(): void {
     if (this.#inventory !== undefined) return
-    this.#inventory = Inventory.of(this.#world)
+    this.#inventory = Inventory.of(this.#deps)
     this.#inventory.listen({
       onChange: (resource, now, before) => {
         if (now !== undefined && before !== undefined) return
@@ -93,7 +93,7 @@ export class Counted {
 
   #onChange(name: string, now: KubeObject | undefined, before: KubeObject | undefined): void {
     const namespace = (now ?? before)?.metadata.namespace ?? ''
-    const time = this.#world.clock.wallTime()
+    const time = this.#deps.clock.wallTime()
     for (const { metadata, spec } of this.#quotas.cache.list(namespace)) {
       if (namesLimiting(spec.hard, name).length === 0) continue
       // A deletion sets the time at which a pod stops counting, which only a plan can wait for.

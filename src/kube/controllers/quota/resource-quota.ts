@@ -35,7 +35,7 @@ export const resourceQuotaController: Controller = defineController<ResourceQuot
   name: 'resourcequota-controller',
   for: ResourceQuota,
   minIntervalMs: 100,
-  source: (world, wake) => new Counted(world, wake),
+  source: (deps, wake) => new Counted(deps, wake),
   plan(quota, { observed: counted, now }) {
     const names = limitedResources(quota)
     const tallies = names.flatMap((name) => {

@@ -4,10 +4,10 @@ import { createServer, isIPv6, type Server, type Socket } from 'node:net'
 import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
 import { ConfigMap } from '../../api/generated/core.ts'
 import { KUBE_DNS } from '../../api/objects/cluster-dns.ts'
-import { narrowed, type KubeWorld } from '../../client/cache/informers.ts'
+import { narrowed, type KubeDeps } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import { hostAddresses, runProgram } from '../../../os/index.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { Responder } from './responder.ts'
 import { dnsSettingsOf } from './settings.ts'
 import { framed, framesOf, type Transport } from './wire.ts'
@@ -33,13 +33,13 @@ const SETTINGS = narrowed(ConfigMap, {
   fieldSelector: `metadata.name=${KUBE_DNS.name}`,
 })
 
-/** Serves the cluster's DNS over UDP and TCP until the world's signal aborts. */
-export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions): Promise<void> {
+/** Serves the cluster's DNS over UDP and TCP until the signal aborts. */
+export async function runClusterDns(deps: KubeDeps, options: ClusterDnsOptions): Promise<void> {
   const { address, port = 53 } = options
   const domain = options.domain.toLowerCase().replace(/\.$/, '')
-  const responder = new Responder(world, { address, port, domain }, options.upstreams)
-  followSettings(world, responder)
-  const log = new ThrottledLog(world.clock, world.log)
+  const responder = new Responder(deps, { address, port, domain }, options.upstreams)
+  followSettings(deps, responder)
+  const log = new ThrottledLog(deps.clock, deps.log)
   const onError = (error: unknown): undefined => {
     log.warn('cannot answer a DNS query', { error: errorText(error) })
   }
@@ -48,13 +48,13 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
   await addAddress(address)
   const connections = new Set<Socket>()
   const udp = udpServer(address, respond, onError)
-  const tcp = tcpServer(respond, connections, world.clock)
+  const tcp = tcpServer(respond, connections, deps.clock)
   try {
     await once(udp.bind(port, address), 'listening')
     await once(tcp.listen(port, address), 'listening')
     udp.on('error', onError)
     tcp.on('error', onError)
-    await aborted(world.signal).catch(() => undefined)
+    await aborted(deps.signal).catch(() => undefined)
   } finally {
     udp.close()
     tcp.close()
@@ -62,9 +62,9 @@ export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions
   }
 }
 
-function followSettings(world: KubeWorld, responder: Responder): void {
-  const events = new EventRecorder(world, { component: 'kube-dns' })
-  world.informers.of(SETTINGS).subscribe((now) => {
+function followSettings(deps: KubeDeps, responder: Responder): void {
+  const events = new EventRecorder(deps, { component: 'kube-dns' })
+  deps.informers.of(SETTINGS).subscribe((now) => {
     const settings = dnsSettingsOf(now?.data)
     responder.configure(settings)
     if (now === undefined || settings.problems.length === 0) return
@@ -72,12 +72,12 @@ function followSettings(world: KubeWorld, responder: Responder): void {
   })
 }
 
-/** Puts the server's address back when it is removed, until the world's signal aborts. */
-export function keepDnsAddress(world: NetworkWorld, address: string): void {
-  const requestSync = world.host.syncOnDemand("the address of the node's DNS", async () => {
-    if (await addAddress(address)) world.host.reportRestored([`address ${address}`])
+/** Puts the server's address back when it is removed, until the signal aborts. */
+export function keepDnsAddress(deps: NetworkDeps, address: string): void {
+  const requestSync = deps.host.syncOnDemand("the address of the node's DNS", async () => {
+    if (await addAddress(address)) deps.host.reportRestored([`address ${address}`])
   })
-  world.host.watchLinks((event) => event.includes(` ${address}/`), requestSync)
+  deps.host.watchLinks((event) => event.includes(` ${address}/`), requestSync)
 }
 
 /** Resolves with whether the node lacked the address. */

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import { deferred, ThrottledLog } from '../../../base/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { ResponseCache } from './cache.ts'
 import { RCODE } from './resolve.ts'
 import { framed, framesOf, isResponseTo, rcodeOf, type Transport } from './wire.ts'
@@ -21,7 +21,7 @@ const IN_FLIGHT_MAX = 512
 
 /** Relays queries to DNS servers, and caches. Each try has a new port and a random id. */
 export class Forwarder {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #servers: readonly Server[]
   readonly #log: ThrottledLog
   readonly #cache: ResponseCache
@@ -30,11 +30,11 @@ export class Forwarder {
   #inFlight = 0
 
   /** A server is `IP`, `IPv4:PORT` or `[IPv6]:PORT`. */
-  constructor(world: ClientWorld, servers: readonly string[]) {
-    this.#world = world
+  constructor(deps: ClientDeps, servers: readonly string[]) {
+    this.#deps = deps
     this.#servers = servers.map(parseServer)
-    this.#log = new ThrottledLog(world.clock, world.log)
-    this.#cache = new ResponseCache(world.clock)
+    this.#log = new ThrottledLog(deps.clock, deps.log)
+    this.#cache = new ResponseCache(deps.clock)
   }
 
   /** An upstream server's response, or else the response code that the client should get. */
@@ -61,7 +61,7 @@ export class Forwarder {
     const order = [...all.slice(this.#preferred), ...all, ...all, ...all].slice(0, TRIES)
     const refusals = new Map<Server, Buffer>()
     for (const [at, server] of order) {
-      if (refusals.has(server) || this.#world.signal.aborted) continue
+      if (refusals.has(server) || this.#deps.signal.aborted) continue
       const response = await this.#ask(server, query, transport === 'udp' ? sendUdp : sendTcp)
       if (response === undefined) {
         this.#log.warn('an upstream DNS server did not answer', { server: server.host })
@@ -76,7 +76,7 @@ export class Forwarder {
   }
 
   async #ask(server: Server, original: Buffer, send: Sender): Promise<Buffer | undefined> {
-    const { clock, random } = this.#world
+    const { clock, random } = this.#deps
     const query = Buffer.from(original)
     query.writeUInt16BE(random.below(0x10000), 0)
     const { promise, resolve } = deferred<Buffer | undefined>()

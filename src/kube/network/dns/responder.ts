@@ -4,7 +4,7 @@ import { Namespace, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { isNodeDns, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
 import type { Resource } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { viewOf } from '../../client/cache/view.ts'
 import { Forwarder } from './forwarder.ts'
 import { clusterIpsOf } from './indexes.ts'
@@ -18,7 +18,7 @@ const SOURCES: readonly Resource[] = [Namespace, Service, EndpointSlice]
 
 /** Answers DNS messages: the cluster's names from the informers, and others from upstream. */
 export class Responder {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #zone: Zone
   readonly #upstreams: readonly string[]
   #settings = dnsSettingsOf()
@@ -26,13 +26,13 @@ export class Responder {
   readonly #forwarders = new Map<readonly string[], Forwarder>()
   #isSynced = false
 
-  constructor(world: KubeWorld, zone: Omit<Zone, 'view'>, upstreams: readonly string[]) {
-    const { informers } = world
-    this.#world = world
+  constructor(deps: KubeDeps, zone: Omit<Zone, 'view'>, upstreams: readonly string[]) {
+    const { informers } = deps
+    this.#deps = deps
     this.#zone = { ...zone, view: viewOf((resource) => informers.of(resource).cache) }
     this.#upstreams = upstreams
     void Promise.all(SOURCES.map((resource) => informers.of(resource).synced)).then(() => {
-      this.#isSynced = !world.signal.aborted
+      this.#isSynced = !deps.signal.aborted
     })
   }
 
@@ -59,7 +59,7 @@ export class Responder {
     const forwarder =
       this.#forwarders.get(servers) ??
       new Forwarder(
-        this.#world,
+        this.#deps,
         servers.filter((one) => !this.#isOwn(one)),
       )
     this.#forwarders.set(servers, forwarder)
@@ -99,7 +99,7 @@ export class Responder {
   #rotated(answers: readonly Answer[]): readonly Answer[] {
     const aliases = answers.filter(({ type }) => type === 'CNAME')
     const rest = answers.slice(aliases.length)
-    const first = rest.length > 1 ? this.#world.random.below(rest.length) : 0
+    const first = rest.length > 1 ? this.#deps.random.below(rest.length) : 0
     return [...aliases, ...rest.slice(first), ...rest.slice(0, first)]
   }
 }

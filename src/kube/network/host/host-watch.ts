@@ -1,7 +1,7 @@
 import { errorText } from '../../../base/index.ts'
 import { ProgramError } from '../../../os/index.ts'
 import { Node } from '../../api/generated/core.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { EventRecorder, warning, type EventDraft } from '../../client/events.ts'
 import { listTables } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
@@ -11,8 +11,8 @@ import { runMonitor, type MonitorListener } from './monitor.ts'
 /** One reload of a firewall takes the tables of several owners, and deserves one report. */
 const REPORT_DELAY_MS = 1000
 
-/** The world of the parts that keep something in the node's kernel. */
-export interface NetworkWorld extends KubeWorld {
+/** The dependencies of the parts that keep something in the node's kernel. */
+export interface NetworkDeps extends KubeDeps {
   readonly host: HostWatch
 }
 
@@ -24,9 +24,9 @@ type Suspicion = (table: string) => boolean
 
 type TableListener = (suspicion: Suspicion, isGap: boolean) => void
 
-/** Adds a {@link HostWatch} to a world. `stateDir` is the agent's directory. */
-export function withHostWatch(world: KubeWorld, nodeName: string, stateDir: string): NetworkWorld {
-  return { ...world, host: new HostWatch(world, nodeName, stateDir) }
+/** Adds a {@link HostWatch} to `deps`. `stateDir` is the agent's directory. */
+export function withHostWatch(deps: KubeDeps, nodeName: string, stateDir: string): NetworkDeps {
+  return { ...deps, host: new HostWatch(deps, nodeName, stateDir) }
 }
 
 /**
@@ -35,7 +35,7 @@ export function withHostWatch(world: KubeWorld, nodeName: string, stateDir: stri
  * on first use.
  */
 export class HostWatch {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #nodeName: string
   readonly #events: EventRecorder
   readonly #failures: FailureFile
@@ -43,10 +43,10 @@ export class HostWatch {
   readonly #linkListeners: ((event?: string) => void)[] = []
   readonly #restored = new Set<string>()
 
-  constructor(world: KubeWorld, nodeName: string, stateDir: string) {
-    this.#world = world
+  constructor(deps: KubeDeps, nodeName: string, stateDir: string) {
+    this.#deps = deps
     this.#nodeName = nodeName
-    this.#events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+    this.#events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
     this.#failures = new FailureFile(stateDir)
   }
 
@@ -56,7 +56,7 @@ export class HostWatch {
    */
   syncOnDemand(subject: string, sync: () => Promise<void>): () => void {
     let failures = 0
-    return syncOnDemand(this.#world, subject, async () => {
+    return syncOnDemand(this.#deps, subject, async () => {
       try {
         await sync()
         failures = 0
@@ -110,18 +110,18 @@ export class HostWatch {
   /** Logs what an owner has put back, and records an Event on the Node. */
   reportRestored(things: readonly string[]): void {
     if (things.length === 0) return
-    if (this.#restored.size === 0) this.#world.clock.after(REPORT_DELAY_MS, () => this.#report())
+    if (this.#restored.size === 0) this.#deps.clock.after(REPORT_DELAY_MS, () => this.#report())
     for (const thing of things) this.#restored.add(thing)
   }
 
   /** Records an Event on the Node, unless that is not registered yet. */
   record(event: EventDraft): void {
-    const node = this.#world.informers.of(Node).cache.get(this.#nodeName)
+    const node = this.#deps.informers.of(Node).cache.get(this.#nodeName)
     if (node !== undefined) this.#events.record(node, event)
   }
 
   #report(): void {
-    const { log, signal } = this.#world
+    const { log, signal } = this.#deps
     const restored = [...this.#restored].toSorted().join(', ')
     this.#restored.clear()
     if (signal.aborted) return
@@ -131,7 +131,7 @@ export class HostWatch {
   }
 
   #setFailure(subject: string, message: string | undefined): void {
-    if (this.#world.signal.aborted) return
+    if (this.#deps.signal.aborted) return
     this.#failures.set(subject, message)
     if (message !== undefined) this.record(warning('HostProgramFailed', message))
   }
@@ -143,7 +143,7 @@ export class HostWatch {
   ): void {
     const onHealth = (cause?: string): void =>
       this.#setFailure(subject, cause && `cannot follow ${subject}: ${command[0]} failed: ${cause}`)
-    void runMonitor(this.#world, command, { ...listener, onHealth })
+    void runMonitor(this.#deps, command, { ...listener, onHealth })
   }
 
   #listenToTables(listener: TableListener): void {

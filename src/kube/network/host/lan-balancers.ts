@@ -8,7 +8,7 @@ import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import { serviceKeysOf } from '../proxy/service-ports.ts'
-import type { NetworkWorld } from './host-watch.ts'
+import type { NetworkDeps } from './host-watch.ts'
 import {
   announceAddress,
   heldAddresses,
@@ -27,13 +27,13 @@ interface Claim {
 
 /** Holds the addresses that fall to this node. They stay when the agent ends, as its rules do. */
 export async function keepLanBalancers(
-  world: NetworkWorld,
+  deps: NetworkDeps,
   { nodeName, nodeIp }: Readonly<Record<'nodeName' | 'nodeIp', string>>,
 ): Promise<void> {
-  const services = world.informers.of(Service)
-  const slices = world.informers.of(EndpointSlice)
+  const services = deps.informers.of(Service)
+  const slices = deps.informers.of(EndpointSlice)
   await Promise.all([services.synced, slices.synced])
-  const events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
   const wanted = (): ReadonlyMap<string, Claim> => {
     const pairs = services.cache.find(balancerIndex, BALANCERS).flatMap((service) => {
       const own = slices.cache.find(serviceKeysOf, keyOf(service.metadata))
@@ -57,7 +57,7 @@ export async function keepLanBalancers(
   }
   /** Undefined while the kernel's addresses are unknown. */
   let applied: string | undefined
-  const requestSync = world.host.syncOnDemand('the addresses of load balancers', async () => {
+  const requestSync = deps.host.syncOnDemand('the addresses of load balancers', async () => {
     const now = wanted()
     const state = [...now].map(([address, { link }]) => `${address} ${link}`).join()
     if (state === applied) return
@@ -79,7 +79,7 @@ export async function keepLanBalancers(
   services.subscribe(requestSync)
   slices.subscribe(requestSync)
   // A network manager may remove addresses that it does not know.
-  world.host.watchLinks(isReleaseEvent, () => {
+  deps.host.watchLinks(isReleaseEvent, () => {
     applied = undefined
     requestSync()
   })

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { backoffMs, sleep, type Backoff } from '../../../base/index.ts'
 import { findProgram } from '../../../os/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 /** Neither `nft monitor` nor `ip monitor` says when it has begun to listen. */
 const STARTED_MS = 1000
@@ -19,9 +19,9 @@ export interface MonitorListener {
   readonly onHealth: (cause?: string) => void
 }
 
-/** Keeps a program that prints the kernel's events running, until the world's signal aborts. */
+/** Keeps a program that prints the kernel's events running, until the signal aborts. */
 export async function runMonitor(
-  { clock, random, log, signal }: Omit<ClientWorld, 'client'>,
+  { clock, random, log, signal }: Omit<ClientDeps, 'client'>,
   [name = '', ...args]: readonly string[],
   { onLine, onGap, onHealth }: MonitorListener,
 ): Promise<void> {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgram } from '../../../os/index.ts'
 import type { Family } from '../../api/addresses.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { NFT } from '../nft.ts'
 import { namespaceOf, wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
 import { CNI_VERSION, NETWORK } from './node-config.ts'
@@ -12,9 +12,9 @@ import { findCniPlugins } from './plugins.ts'
 const TABLES = ['nat', 'cni_hostport']
 
 /** Runs the portmap plugin again for each pod with a hostPort when its table is deleted. */
-export function keepHostPorts(world: NetworkWorld, families: readonly Family[]): void {
+export function keepHostPorts(deps: NetworkDeps, families: readonly Family[]): void {
   let isLost = false
-  const requestSync = world.host.syncOnDemand('the rules for hostPorts', async () => {
+  const requestSync = deps.host.syncOnDemand('the rules for hostPorts', async () => {
     if (!isLost) return
     isLost = false
     try {
@@ -22,7 +22,7 @@ export function keepHostPorts(world: NetworkWorld, families: readonly Family[]):
       const mapped = sandboxes.filter(({ capabilityArgs }) => capabilityArgs?.portMappings?.length)
       if (mapped.length === 0 || (await usesLegacyIptables())) return
       for (const sandbox of mapped) await mapAgain(sandbox)
-      world.host.reportRestored(['the rules for hostPorts'])
+      deps.host.reportRestored(['the rules for hostPorts'])
     } catch (error) {
       isLost = true
       throw error
@@ -31,7 +31,7 @@ export function keepHostPorts(world: NetworkWorld, families: readonly Family[]):
   // Others share `ip nat`, and may make it again at once. So its presence proves nothing.
   for (const family of families) {
     const tables = TABLES.map((name) => `${NFT[family].ip} ${name}`)
-    world.host.watchDeletions(tables, () => {
+    deps.host.watchDeletions(tables, () => {
       isLost = true
       requestSync()
     })

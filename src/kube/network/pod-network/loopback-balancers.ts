@@ -3,7 +3,7 @@
 import { errorText, type Log } from '../../../base/index.ts'
 import { LOOPBACK_BALANCER_CIDR as CIDR } from '../../api/objects/cloud.ts'
 import { runProgram } from '../../../os/index.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { query } from '../iproute.ts'
 import { chain, transact } from '../nft.ts'
 
@@ -26,20 +26,20 @@ export async function prepareLoopbackBalancers(nodeIp: string, log: Log): Promis
   }
 }
 
-/** Puts back what {@link prepareLoopbackBalancers} has made, until the world's signal aborts. */
-export function keepLoopbackBalancers(world: NetworkWorld, nodeIp: string): void {
+/** Puts back what {@link prepareLoopbackBalancers} has made, until the signal aborts. */
+export function keepLoopbackBalancers(deps: NetworkDeps, nodeIp: string): void {
   const lost = new Set<string>()
-  const requestSync = world.host.syncOnDemand('the path to load balancers', async () => {
+  const requestSync = deps.host.syncOnDemand('the path to load balancers', async () => {
     for (const table of await findLost([TABLE])) lost.add(`table ${table}`)
     if (lost.size > 0) await writeTable()
-    world.host.reportRestored([...lost])
+    deps.host.reportRestored([...lost])
     lost.clear()
     if ((await query('ip', 'route', 'show', 'table', 'local', CIDR)).length > 0) return
     await addRoute(nodeIp)
-    world.host.reportRestored([`route ${CIDR}`])
+    deps.host.reportRestored([`route ${CIDR}`])
   })
-  const findLost = world.host.watchTables(requestSync)
-  world.host.watchLinks(
+  const findLost = deps.host.watchTables(requestSync)
+  deps.host.watchLinks(
     (event) => event.includes(CIDR) || event.includes(` ${nodeIp}/`),
     requestSync,
   )

@@ -5,7 +5,7 @@ import { familyOf, type Family } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { EventRecorder } from '../../client/events.ts'
 import { runProgram } from '../../../os/index.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { transact } from '../nft.ts'
 import { filtersBridge, turnOnForwarding } from './forwarding.ts'
@@ -43,19 +43,16 @@ interface Stack {
 
 /**
  * Configures CNI for the node's subnet, and keeps routes to the other nodes' subnets. Resolves
- * when the world's signal aborts, and leaves all in place: pods keep their network without it.
+ * when the signal aborts, and leaves all in place: pods keep their network without it.
  */
-export async function runPodNetwork(
-  world: NetworkWorld,
-  options: PodNetworkOptions,
-): Promise<void> {
+export async function runPodNetwork(deps: NetworkDeps, options: PodNetworkOptions): Promise<void> {
   const { backend, nodeName } = options
   const clusters = parseClusterCidrs(options.clusterCidr)
   const families = clusters.map(({ family }) => family)
   const primary = clusters[0].family
   const address = ownAddress(options, primary)
-  const nodes = world.informers.of(Node)
-  const events = new EventRecorder(world, { component: 'kubelet', host: nodeName })
+  const nodes = deps.informers.of(Node)
+  const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
   let configuredCidrs: string | undefined
   let routed = new Set<string>()
   const mend = async (self: Self, stacks: readonly Stack[]): Promise<void> => {
@@ -65,17 +62,17 @@ export async function runPodNetwork(
       configuredCidrs = undefined
       await writeRules(stacks, options)
       configuredCidrs = cidrsOf(self)
-      world.host.reportRestored(lost.map((table) => `table ${table}`))
+      deps.host.reportRestored(lost.map((table) => `table ${table}`))
     }
     const { changed } = await prepareLinks(self, backend)
-    world.host.reportRestored(changed.map((name) => `link ${name}`))
+    deps.host.reportRestored(changed.map((name) => `link ${name}`))
   }
   const peersIn = ({ cluster, subnet }: Stack): Peer[] => {
     // One tunnel carries both families.
     const via = backend === 'vxlan' ? primary : cluster.family
     return peersOf(nodes.cache.list(), { address: ownAddress(options, via), subnet }, cluster, via)
   }
-  const requestSync = world.host.syncOnDemand('the pod network', async () => {
+  const requestSync = deps.host.syncOnDemand('the pod network', async () => {
     const node = nodes.cache.get(nodeName)
     const stacks = clusters.flatMap((cluster) => {
       const subnet = node && subnetOf(node, cluster.family)
@@ -92,13 +89,13 @@ export async function runPodNetwork(
     const peers = stacks.flatMap(peersIn)
     const added = await routeTo(peers, backend, families)
     if (added.some((peer) => routed.has(idOf(peer)))) {
-      world.host.reportRestored(['the routes to other nodes'])
+      deps.host.reportRestored(['the routes to other nodes'])
     }
     routed = new Set(peers.map(idOf))
   })
-  const findLost = world.host.watchTables(requestSync)
-  world.host.watchLinks((event) => concernsPodNetwork(event, families), requestSync)
-  keepHostPorts(world, families)
+  const findLost = deps.host.watchTables(requestSync)
+  deps.host.watchLinks((event) => concernsPodNetwork(event, families), requestSync)
+  keepHostPorts(deps, families)
   await nodes.synced
   nodes.subscribe((now, before) => {
     if (routingFacts(now, families) === routingFacts(before, families)) return
@@ -106,7 +103,7 @@ export async function runPodNetwork(
     if (now?.metadata.name !== nodeName) return
     for (const notice of subnetWarnings(now, clusters)) events.record(now, notice)
   })
-  await aborted(world.signal).catch(() => undefined)
+  await aborted(deps.signal).catch(() => undefined)
 }
 
 function ownAddress({ nodeIps }: PodNetworkOptions, family: Family): string {

@@ -4,7 +4,7 @@ import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
 import type { Informer } from '../../client/cache/informer.ts'
 import { warning } from '../../client/events.ts'
-import type { FindLost, NetworkWorld } from '../host/host-watch.ts'
+import type { FindLost, NetworkDeps } from '../host/host-watch.ts'
 import { filtersBridge } from '../pod-network/forwarding.ts'
 import { subnetOf } from '../pod-network/peers.ts'
 import { catchUpWithPolicies } from './catch-up.ts'
@@ -46,11 +46,11 @@ const UNGUARDED =
   'The runtime does not name the bridge port of a pod, so it can forge its addresses'
 
 /**
- * Keeps a node's rules for network policies until the world's signal aborts, and leaves them. The
+ * Keeps a node's rules for network policies until the signal aborts, and leaves them. The
  * guard against forged addresses is among them even without a policy, because the mesh needs it.
  */
 export class PolicyEnforcer {
-  readonly #world: NetworkWorld
+  readonly #deps: NetworkDeps
   readonly #options: EnforcerOptions
   readonly #policies: Informer<NetworkPolicy>
   readonly #nodes: Informer<Node>
@@ -63,18 +63,16 @@ export class PolicyEnforcer {
   #peers: PeerWatch | undefined
   #attachments: readonly Attachment[] | undefined
 
-  constructor(world: NetworkWorld, options: EnforcerOptions) {
-    this.#world = world
+  constructor(deps: NetworkDeps, options: EnforcerOptions) {
+    this.#deps = deps
     this.#options = options
-    this.#policies = world.informers.of(NetworkPolicy)
-    this.#nodes = world.informers.of(Node)
+    this.#policies = deps.informers.of(NetworkPolicy)
+    this.#nodes = deps.informers.of(Node)
     this.#tables = new PolicyTables(options.stateDir)
-    this.#requestSync = world.host.syncOnDemand('the rules for network policies', () =>
-      this.#sync(),
-    )
+    this.#requestSync = deps.host.syncOnDemand('the rules for network policies', () => this.#sync())
     this.#copy = new OwnedCopy(options.stateDir, this.#requestSync)
-    world.signal.addEventListener('abort', () => void this.#copy.drop(), { once: true })
-    this.#findLost = world.host.watchTables(this.#requestSync)
+    deps.signal.addEventListener('abort', () => void this.#copy.drop(), { once: true })
+    this.#findLost = deps.host.watchTables(this.#requestSync)
     this.#policies.subscribe(this.#requestSync)
     this.#nodes.subscribe((now, before) => {
       if (now?.metadata.name !== options.nodeName) return
@@ -87,11 +85,11 @@ export class PolicyEnforcer {
   async admit(sandboxId: string): Promise<void> {
     const { promise, resolve, reject } = deferred<void>()
     const waiter = { sandboxId, resolve, reject }
-    const timer = this.#world.clock.after(ADMISSION_TIMEOUT_MS, () => {
+    const timer = this.#deps.clock.after(ADMISSION_TIMEOUT_MS, () => {
       reject(new Error('timed out reading the network policies, pods and namespaces'))
     })
     try {
-      await Promise.race([catchUpWithPolicies(this.#world), promise])
+      await Promise.race([catchUpWithPolicies(this.#deps), promise])
       this.#waiters.add(waiter)
       this.#requestSync()
       await promise
@@ -109,7 +107,7 @@ export class PolicyEnforcer {
   async #sync(): Promise<void> {
     // The rules of an earlier run stay until the caches are complete.
     await this.#policies.synced
-    if (this.#world.signal.aborted) return
+    if (this.#deps.signal.aborted) return
     const waiters = [...this.#waiters]
     try {
       const lost = await this.#findLost(this.#tables.names)
@@ -141,7 +139,7 @@ export class PolicyEnforcer {
       this.#peers?.stop()
       this.#peers = undefined
     } else {
-      this.#peers ??= new PeerWatch(this.#world, this.#requestSync)
+      this.#peers ??= new PeerWatch(this.#deps, this.#requestSync)
     }
     const peers = this.#peers
     const stacks = await this.#plan(peers)
@@ -150,7 +148,7 @@ export class PolicyEnforcer {
     await this.#copy.replace(stacks).catch((error: unknown) => {
       this.#warnOnce(UNOWNED, errorText(error).split('\n')[0])
     })
-    if (this.#world.signal.aborted) await this.#copy.drop()
+    if (this.#deps.signal.aborted) await this.#copy.drop()
     for (const { isBridgeFiltered, attachments } of stacks) {
       if (peers && !isBridgeFiltered) this.#warnOnce(UNFILTERED)
       if (!attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
@@ -168,7 +166,7 @@ export class PolicyEnforcer {
     const attachments = await this.#listAttachments()
     const areFiltered = await Promise.all(families.map(filtersBridge))
     const node = this.#nodes.cache.get(nodeName)
-    if (node === undefined || this.#world.signal.aborted) return []
+    if (node === undefined || this.#deps.signal.aborted) return []
     const policies = this.#policies.cache.list()
     return families.flatMap((family, at) => {
       const subnet = subnetOf(node, family)
@@ -189,25 +187,25 @@ export class PolicyEnforcer {
     const listed = this.#options.listAttachments()
     if (known === undefined) return (this.#attachments = await listed)
     const late = deferred<readonly Attachment[]>()
-    const timer = this.#world.clock.after(RUNTIME_PATIENCE_MS, () => late.resolve(known))
+    const timer = this.#deps.clock.after(RUNTIME_PATIENCE_MS, () => late.resolve(known))
     this.#attachments = await Promise.race([listed.catch(() => known), late.promise])
     timer.cancel()
     return this.#attachments
   }
 
   #reportRestored(tables: readonly string[]): void {
-    this.#world.host.reportRestored(tables.map((table) => `table ${table}`))
+    this.#deps.host.reportRestored(tables.map((table) => `table ${table}`))
   }
 
   #warnOnce(limit: string, cause?: string): void {
     if (this.#warned.has(limit)) return
     this.#warned.add(limit)
     const message = cause === undefined ? limit : `${limit}: ${cause}`
-    this.#world.log.warn(message)
+    this.#deps.log.warn(message)
     this.#record('NetworkPolicyLimited', message)
   }
 
   #record(reason: string, message: string): void {
-    this.#world.host.record(warning(reason, message))
+    this.#deps.host.record(warning(reason, message))
   }
 }

@@ -3,7 +3,7 @@ import { isTerminal } from '../../api/objects/pods.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels } from '../../api/objects/selectors.ts'
 import { Informer } from '../../client/cache/informer.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { PolicyInputs } from './model.ts'
 
 /** Watches all pods and namespaces. It runs only while the cluster has a policy. */
@@ -15,10 +15,10 @@ export class PeerWatch {
   readonly #namespaces: Informer<Namespace>
 
   /** `onChange` is called for the changes that can alter a rule. */
-  constructor(outer: ClientWorld, onChange: () => void) {
-    const world = { ...outer, signal: AbortSignal.any([outer.signal, this.#ending.signal]) }
-    this.#pods = new Informer(Pod, world)
-    this.#namespaces = new Informer(Namespace, world)
+  constructor(outer: ClientDeps, onChange: () => void) {
+    const deps = { ...outer, signal: AbortSignal.any([outer.signal, this.#ending.signal]) }
+    this.#pods = new Informer(Pod, deps)
+    this.#namespaces = new Informer(Namespace, deps)
     this.synced = Promise.all([this.#pods.synced, this.#namespaces.synced])
     this.#pods.subscribe((now, before) => {
       if (!now || !before || !isSamePeer(now, before)) onChange()

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { Family } from '../../api/addresses.ts'
 import type { Service } from '../../api/generated/core.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { isPort, type ProxiedPort } from './service-ports.ts'
 
@@ -31,10 +31,10 @@ export class HealthChecks {
   readonly #requestSync: () => void
   readonly #host: string
 
-  constructor(world: ClientWorld, family: Family) {
+  constructor(deps: ClientDeps, family: Family) {
     this.#host = family === 'IPv6' ? '::' : '0.0.0.0'
-    this.#requestSync = syncOnDemand(world, 'the health check ports', () => this.#sync())
-    world.signal.addEventListener('abort', () => this.#closeAllBut(new Set()), { once: true })
+    this.#requestSync = syncOnDemand(deps, 'the health check ports', () => this.#sync())
+    deps.signal.addEventListener('abort', () => this.#closeAllBut(new Set()), { once: true })
   }
 
   /** Sets or removes the check of the Service with this key. */

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http'
 import { Service } from '../../api/generated/core.ts'
 import { componentHostOf, PROXY_METRICS_PORT } from '../../api/objects/components.ts'
 import { METRICS_TYPE, metricsText, type Metric } from '../../api/prometheus.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import { processMetrics } from '../../client/process-metrics.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 
@@ -20,17 +20,17 @@ export interface SyncFigures {
  * so the port is open only while a Service asks for it.
  */
 export function keepProxyMetrics(
-  world: KubeWorld,
+  deps: KubeDeps,
   host: string,
   figures: () => readonly SyncFigures[],
 ): void {
-  const services = world.informers.of(Service)
+  const services = deps.informers.of(Service)
   let server: Server | undefined
   const close = (): void => {
     server?.close().closeAllConnections()
     server = undefined
   }
-  const requestSync = syncOnDemand(world, "the port of the proxy's metrics", async () => {
+  const requestSync = syncOnDemand(deps, "the port of the proxy's metrics", async () => {
     if (!services.cache.list().some(selectsProxy)) return close()
     if (server?.listening === true) return
     server = createServer(({ url }, response) => {
@@ -44,7 +44,7 @@ export function keepProxyMetrics(
   services.subscribe((now, before) => {
     if (selectsProxy(now) !== selectsProxy(before)) requestSync()
   })
-  world.signal.addEventListener('abort', close, { once: true })
+  deps.signal.addEventListener('abort', close, { once: true })
   requestSync()
 }
 

@@ -4,7 +4,7 @@ import { Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf, keysOf } from '../../api/objects/resource.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { applySteps } from '../nft.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
@@ -33,17 +33,17 @@ export interface ServiceProxyOptions {
 }
 
 /**
- * Keeps the nftables rules that lead from Services to their endpoints. Resolves when the world's
+ * Keeps the nftables rules that lead from Services to their endpoints. Resolves when the
  * signal aborts, and leaves the rules in place.
  */
 export async function runServiceProxy(
-  world: NetworkWorld,
+  deps: NetworkDeps,
   { nodeName, clusterCidr, dns, metricsAddress }: ServiceProxyOptions,
 ): Promise<void> {
   const clusters = parseClusterCidrs(clusterCidr)
-  const events = new EventRecorder(world, { component: 'kube-proxy', host: nodeName })
-  const services = world.informers.of(Service)
-  const slices = world.informers.of(EndpointSlice)
+  const events = new EventRecorder(deps, { component: 'kube-proxy', host: nodeName })
+  const services = deps.informers.of(Service)
+  const slices = deps.informers.of(EndpointSlice)
   // The rules of an earlier run stay until both caches are complete.
   await Promise.all([services.synced, slices.synced])
   const unserved = (service: Service | undefined): string | undefined =>
@@ -56,41 +56,41 @@ export async function runServiceProxy(
     const message = `The ${family} cluster address is not served: pods have no ${family} range`
     events.record(now, warning('UnsupportedIPFamily', message))
   })
-  const nodes = world.informers.of(Node)
+  const nodes = deps.informers.of(Node)
   const node = (): ProxyNode => ({ name: nodeName, zone: zoneOf(nodes.cache.get(nodeName)), dns })
-  const proxies = clusters.map((cluster) => new ServiceProxy(world, node, cluster))
-  for (const proxy of proxies) keepRules(world, nodeName, proxy)
+  const proxies = clusters.map((cluster) => new ServiceProxy(deps, node, cluster))
+  for (const proxy of proxies) keepRules(deps, nodeName, proxy)
   if (metricsAddress !== undefined) {
-    keepProxyMetrics(world, metricsAddress, () => proxies.map(({ figures }) => figures))
+    keepProxyMetrics(deps, metricsAddress, () => proxies.map(({ figures }) => figures))
   }
-  await aborted(world.signal).catch(() => undefined)
+  await aborted(deps.signal).catch(() => undefined)
 }
 
 /** Each family has its own table and loop, so a failure in one does not hold up the other. */
-function keepRules(world: NetworkWorld, nodeName: string, proxy: ServiceProxy): void {
-  const requestSync = world.host.syncOnDemand(
+function keepRules(deps: NetworkDeps, nodeName: string, proxy: ServiceProxy): void {
+  const requestSync = deps.host.syncOnDemand(
     `the rules for ${proxy.figures.family} Services`,
     async () => {
       const lost = await findLost(proxy.tables)
       if (lost.length > 0) proxy.forgetTable()
       await proxy.sync()
-      world.host.reportRestored(lost.map((table) => `table ${table}`))
+      deps.host.reportRestored(lost.map((table) => `table ${table}`))
     },
   )
-  const findLost = world.host.watchTables(requestSync)
+  const findLost = deps.host.watchTables(requestSync)
   const markChanged = (keys: readonly string[]): void => {
     for (const key of keys) proxy.changed.add(key)
     requestSync()
   }
-  world.informers.of(Service).subscribe((now, before) => {
+  deps.informers.of(Service).subscribe((now, before) => {
     markChanged([now, before].flatMap((service) => (service ? keyOf(service.metadata) : [])))
   })
-  world.informers.of(EndpointSlice).subscribe((now, before) => {
+  deps.informers.of(EndpointSlice).subscribe((now, before) => {
     markChanged([now, before].flatMap((slice) => (slice ? serviceKeysOf(slice) : [])))
   })
-  world.informers.of(Node).subscribe((now, before) => {
+  deps.informers.of(Node).subscribe((now, before) => {
     if (now?.metadata.name !== nodeName || zoneOf(now) === zoneOf(before)) return
-    markChanged(keysOf(world.informers.of(Service).cache.list()))
+    markChanged(keysOf(deps.informers.of(Service).cache.list()))
   })
   requestSync()
 }
@@ -102,7 +102,7 @@ function zoneOf(node: Node | undefined): string | undefined {
 class ServiceProxy {
   /** The keys of the Services whose rules may be out of date. */
   readonly changed = new Set<string>()
-  readonly #world: NetworkWorld
+  readonly #deps: NetworkDeps
   readonly #node: () => ProxyNode
   readonly #cluster: Subnet
   readonly #healthChecks: HealthChecks
@@ -113,12 +113,12 @@ class ServiceProxy {
   #syncedAt = 0
   #failures = 0
 
-  constructor(world: NetworkWorld, node: () => ProxyNode, cluster: Subnet) {
-    this.#world = world
+  constructor(deps: NetworkDeps, node: () => ProxyNode, cluster: Subnet) {
+    this.#deps = deps
     this.#node = node
     this.#cluster = cluster
-    this.#healthChecks = new HealthChecks(world, cluster.family)
-    this.#cleanUdpFlows = udpFlowCleaner(world, cluster.family)
+    this.#healthChecks = new HealthChecks(deps, cluster.family)
+    this.#cleanUdpFlows = udpFlowCleaner(deps, cluster.family)
   }
 
   get figures(): SyncFigures {
@@ -148,7 +148,7 @@ class ServiceProxy {
       for (const { key } of plans) this.changed.add(key)
       throw error
     }
-    this.#syncedAt = this.#world.clock.wallTime()
+    this.#syncedAt = this.#deps.clock.wallTime()
     this.#cleanUdpFlows(
       plans.flatMap(({ ports }) => ports),
       plans.flatMap(({ key }) => this.#applied.get(key) ?? []),
@@ -161,7 +161,7 @@ class ServiceProxy {
   }
 
   #plan(key: string): Plan {
-    const { informers } = this.#world
+    const { informers } = this.#deps
     const service = informers.of(Service).cache.get(key)
     const slices = informers.of(EndpointSlice).cache.find(serviceKeysOf, key)
     const ports = service ? proxiedPorts(service, slices, this.#node(), this.#cluster.family) : []

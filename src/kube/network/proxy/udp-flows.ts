@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import type { Family } from '../../api/addresses.ts'
-import type { NetworkWorld } from '../host/host-watch.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
 import { findProgram, hostAddresses, runProgram } from '../../../os/index.ts'
 import type { ProxiedPort } from './service-ports.ts'
 
@@ -45,12 +45,12 @@ export function staleFlows(
  * connection, so a client that keeps sending would stay with a lost endpoint, or with none.
  */
 export function udpFlowCleaner(
-  world: NetworkWorld,
+  deps: NetworkDeps,
   family: Family,
 ): (now: readonly ProxiedPort[], before: readonly ProxiedPort[]) => void {
   let waiting: Frontends = new Map()
   let hasWarned = false
-  const requestSync = world.host.syncOnDemand(`the tracked UDP flows of ${family}`, async () => {
+  const requestSync = deps.host.syncOnDemand(`the tracked UDP flows of ${family}`, async () => {
     const frontends = waiting
     waiting = new Map()
     await deleteStaleFlows(frontends, family).catch((error: unknown) => {
@@ -65,7 +65,7 @@ export function udpFlowCleaner(
     if (findProgram('conntrack') !== undefined) return requestSync()
     waiting.clear()
     if (!hasWarned)
-      world.log.warn('conntrack is not installed: UDP clients may keep a lost endpoint')
+      deps.log.warn('conntrack is not installed: UDP clients may keep a lost endpoint')
     hasWarned = true
   }
 }

@@ -7,7 +7,7 @@ import { RuntimeClass } from '../../api/generated/node.ts'
 import { CONFIG_SOURCE } from '../../api/objects/pods.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import type { Resource } from '../../api/objects/resource.ts'
-import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { KubeDeps } from '../../client/cache/informers.ts'
 import type { EventDraft } from '../../client/events.ts'
 import { textOrEmpty } from '../../../os/index.ts'
 import type * as cri from '../cri/generated/messages.ts'
@@ -82,17 +82,17 @@ const HOSTS = '/etc/hosts'
 
 /** Turns pods into CRI's configs. It does the I/O around the pure functions of this folder. */
 export class PodConfigurer {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #options: ConfigurerOptions
   readonly #features: NodeFeatures
 
-  constructor(world: KubeWorld, options: ConfigurerOptions) {
-    this.#world = world
+  constructor(deps: KubeDeps, options: ConfigurerOptions) {
+    this.#deps = deps
     this.#options = options
     const hasSeLinux = existsSync('/sys/fs/selinux/enforce')
     this.#features = { hasCgroups: options.cgroups, hasSeLinux }
     // Started now, so that the first container does not wait for the list.
-    world.informers.of(Service)
+    deps.informers.of(Service)
   }
 
   /** Warnings about the parts of a pod that have no effect on this node. */
@@ -184,7 +184,7 @@ export class PodConfigurer {
 
   async #handlerOf({ spec: { runtimeClassName: name } }: Pod): Promise<string> {
     if (!name) return ''
-    const { informers, client } = this.#world
+    const { informers, client } = this.#deps
     const found =
       informers.of(RuntimeClass).cache.get(name) ?? (await client.get(RuntimeClass, { name }))
     if (found === undefined) throw new Error(`runtimeclass.node.k8s.io "${name}" not found`)
@@ -206,7 +206,7 @@ export class PodConfigurer {
       return new Map(found.flatMap((one) => (one ? [[one.metadata.name, one.data ?? {}]] : [])))
     }
     const [configMaps, secrets] = await Promise.all([dataOf(ConfigMap), dataOf(Secret)])
-    const { cache, synced } = this.#world.informers.of(Service)
+    const { cache, synced } = this.#deps.informers.of(Service)
     // A static pod must start without the API too.
     if (pod.metadata.annotations?.[CONFIG_SOURCE] !== 'file') await synced
     return environmentOf(pod, container, {

@@ -18,7 +18,7 @@ import { callsOf } from './calls.ts'
 import * as containers from './containers.ts'
 import { bareId } from './labels.ts'
 import { removePodLogs } from './logs.ts'
-import { assemble, type CriRuntimeOptions, type Parts, type RuntimeWorld } from './parts.ts'
+import { assemble, type CriRuntimeOptions, type Parts, type RuntimeDeps } from './parts.ts'
 import { readInfo, readProblem } from './runtime-facts.ts'
 import { listOwned, RuntimeWatch } from './runtime-watch.ts'
 import * as sandboxes from './sandboxes.ts'
@@ -43,13 +43,13 @@ export class CriRuntime implements Runtime {
   }
 
   /** Waits until the runtime answers. Rejects if the signal aborts, or if it is not containerd. */
-  static async open(world: RuntimeWorld, options: CriRuntimeOptions): Promise<CriRuntime> {
-    const { clock, log, signal } = world
+  static async open(deps: RuntimeDeps, options: CriRuntimeOptions): Promise<CriRuntime> {
+    const { clock, log, signal } = deps
     for (let attempt = 1; ; attempt++) {
       try {
         const call = callsOf(options.cri)
         const info = await readInfo(call, options.hostIps)
-        return new CriRuntime(await assemble(world, options, call), info)
+        return new CriRuntime(await assemble(deps, options, call), info)
       } catch (error) {
         if (!(error instanceof RuntimeDownError)) throw error
         const fields = { error: errorText(error) }

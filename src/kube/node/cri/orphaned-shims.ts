@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { errorText, unlessThrown, type Timer } from '../../../base/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { CRI_NAMESPACE, hasStatus, type CriClient } from './client.ts'
 
 /** Lets shims end by themselves, and makes one sweep do for a burst of deletions. */
@@ -13,19 +13,19 @@ const STAT = /^(\d+) \((.*)\) \S (\d+) /s
 
 /** Ends the shims of this containerd that have neither a process nor a container. */
 export class ShimSweeper {
-  readonly #world: Pick<ClientWorld, 'clock' | 'log' | 'signal'>
+  readonly #deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>
   readonly #cri: CriClient
   #timer: Timer | undefined
 
-  constructor(world: Pick<ClientWorld, 'clock' | 'log' | 'signal'>, cri: CriClient) {
-    this.#world = world
+  constructor(deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>, cri: CriClient) {
+    this.#deps = deps
     this.#cri = cri
-    world.signal.addEventListener('abort', () => this.#timer?.cancel())
+    deps.signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
   /** Sweeps soon, unless a sweep is already due. */
   schedule(): void {
-    const { clock, log, signal } = this.#world
+    const { clock, log, signal } = this.#deps
     if (signal.aborted) return
     this.#timer ??= clock.after(SWEEP_DELAY_MS, () => {
       this.#timer = undefined
@@ -38,7 +38,7 @@ export class ShimSweeper {
   async #sweep(): Promise<void> {
     const orphans = await findOrphanedShims('/proc', this.#cri)
     for (const pid of orphans) process.kill(pid, 'SIGKILL')
-    if (orphans.length > 0) this.#world.log.info('ended orphaned shims', { count: orphans.length })
+    if (orphans.length > 0) this.#deps.log.info('ended orphaned shims', { count: orphans.length })
   }
 }
 

@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import { Secret, type Node } from '../../api/generated/core.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { PodConfigurer } from '../config/pod-configurer.ts'
 import type { RuntimeFeatures } from '../config/review.ts'
@@ -21,8 +21,8 @@ import { RuntimeDownError } from '../runtime/start-error.ts'
 import { readCgroupDriver, readFeatures } from './runtime-facts.ts'
 import { SystemdDriver } from './systemd-driver.ts'
 
-/** The part of an agent's world that its runtime uses. */
-export type RuntimeWorld = Pick<ClientWorld, 'clock' | 'log' | 'signal'>
+/** The part of an agent's dependencies that its runtime uses. */
+export type RuntimeDeps = Pick<ClientDeps, 'clock' | 'log' | 'signal'>
 
 /** Options of `CriRuntime.open`. */
 export interface CriRuntimeOptions extends ImageOptions {
@@ -54,7 +54,7 @@ export interface CriRuntimeOptions extends ImageOptions {
 }
 
 /** What the operations on sandboxes and containers share. */
-export interface Parts extends RuntimeWorld, Omit<CriRuntimeOptions, 'cgroups'> {
+export interface Parts extends RuntimeDeps, Omit<CriRuntimeOptions, 'cgroups'> {
   readonly call: Call
   readonly features: RuntimeFeatures
   readonly cache: PodCache
@@ -65,7 +65,7 @@ export interface Parts extends RuntimeWorld, Omit<CriRuntimeOptions, 'cgroups'> 
 
 /** Makes the parts, with the cgroup driver that the runtime uses. */
 export async function assemble(
-  { clock, log, signal }: RuntimeWorld,
+  { clock, log, signal }: RuntimeDeps,
   options: CriRuntimeOptions,
   call: Call,
 ): Promise<Parts> {

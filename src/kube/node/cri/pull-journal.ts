@@ -31,17 +31,17 @@ interface Entry extends UnsyncedPull {
  */
 export class PullJournal {
   readonly #dir: string
-  readonly #world: { readonly clock: Clock; readonly log: Log }
+  readonly #deps: { readonly clock: Clock; readonly log: Log }
   readonly #boot = textOrEmpty(BOOT_ID).trim()
 
-  constructor(dir: string, world: { readonly clock: Clock; readonly log: Log }) {
+  constructor(dir: string, deps: { readonly clock: Clock; readonly log: Log }) {
     this.#dir = dir
-    this.#world = world
+    this.#deps = deps
   }
 
   /** Resolves with the function that removes the entry. Neither rejects: a pull matters more. */
   async add(pull: UnsyncedPull): Promise<() => Promise<void>> {
-    const { clock, log } = this.#world
+    const { clock, log } = this.#deps
     const name = randomUUID()
     const entry: Entry = { ...pull, boot: this.#boot, since: clock.wallTime() }
     const warn = (error: unknown): void => {
@@ -83,7 +83,7 @@ export class PullJournal {
     const pulled = found.filter(({ id = '' }) => !had.includes(id))
     if (image === undefined && pulled.length > 0) await removeSandboxesSince(call, since)
     for (const { id = '', repoTags } of pulled) {
-      this.#world.log.warn('removing an image whose pull a power cut has interrupted', {
+      this.#deps.log.warn('removing an image whose pull a power cut has interrupted', {
         image: repoTags?.[0] ?? id,
       })
       await call('RemoveImage', { image: { image: id } })

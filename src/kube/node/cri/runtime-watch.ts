@@ -1,5 +1,5 @@
 import { errorText, sleep } from '../../../base/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { runProgram } from '../../../os/index.ts'
 import type { Call } from './calls.ts'
 import { CRI_NAMESPACE, type CriClient } from './client.ts'
@@ -24,7 +24,7 @@ const RELIST_DELAYS_MS = [0, 1000, 10_000]
 const SNAPSHOT_DELAY_MS = 10_000
 
 /** What {@link RuntimeWatch} needs. */
-export interface WatchParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'> {
+export interface WatchParts extends Pick<ClientDeps, 'clock' | 'log' | 'signal'> {
   readonly cri: CriClient
   readonly call: Call
   readonly cache: PodCache

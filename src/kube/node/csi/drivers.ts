@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Node } from '../../api/generated/core.ts'
 import type { CSINodeDriver } from '../../api/generated/storage.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { inProcess, type BuiltInDriver, type Csi } from '../../csi-protocol/driver.ts'
 import type { NodeGetInfoResponse } from '../../csi-protocol/generated/messages.ts'
 import { entryOf, labelNode, writeCsiNode } from './node-info.ts'
@@ -21,20 +21,20 @@ interface Registered {
 
 /** The drivers that are registered on a node, and their entries in its CSINode. */
 export class Drivers {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: DriversOptions
   readonly #onChange: () => void
   /** In the order of registration. During an upgrade one name may be there twice. */
   readonly #registered = new Set<Registered>()
   #written: Promise<unknown> = Promise.resolve()
 
-  constructor(world: ClientWorld, options: DriversOptions, onChange: () => void) {
+  constructor(deps: ClientDeps, options: DriversOptions, onChange: () => void) {
     const { nodeName, rootDir, builtIn } = options
-    this.#world = world
+    this.#deps = deps
     this.#options = options
     this.#onChange = onChange
     for (const { name, nodeInfo, load } of builtIn) {
-      const place = { nodeName, dir: join(rootDir, 'plugins', name), world }
+      const place = { nodeName, dir: join(rootDir, 'plugins', name), deps }
       const csi = onFirstCall(async () => inProcess(await load(place)))
       this.#registered.add({ csi, entry: entryOf(name, nodeInfo(nodeName)) })
     }
@@ -52,7 +52,7 @@ export class Drivers {
     }
     const registered = { csi, entry: entryOf(name, info) }
     const remove = (): void => void this.#registered.delete(registered)
-    await labelNode(this.#world.client, this.#options.node(), info)
+    await labelNode(this.#deps.client, this.#options.node(), info)
     this.#registered.add(registered)
     await this.#write(true).catch((error: unknown) => {
       remove()
@@ -66,7 +66,7 @@ export class Drivers {
   async publish(keepsOthers: boolean): Promise<void> {
     const { nodeName, node, builtIn } = this.#options
     for (const { nodeInfo } of builtIn) {
-      await labelNode(this.#world.client, node(), nodeInfo(nodeName))
+      await labelNode(this.#deps.client, node(), nodeInfo(nodeName))
     }
     await this.#write(keepsOthers)
   }
@@ -75,7 +75,7 @@ export class Drivers {
     const written = this.#written.then(() => {
       const entries = new Map([...this.#registered].map(({ entry }) => [entry.name, entry]))
       const node = this.#options.node()
-      return writeCsiNode(this.#world.client, node, [...entries.values()], keepsOthers)
+      return writeCsiNode(this.#deps.client, node, [...entries.values()], keepsOthers)
     })
     this.#written = written.catch(() => undefined)
     return written

@@ -16,7 +16,7 @@ export function isExpandable({ use, rpcs }: Mounting): boolean {
 /** Finishes the expansion of a mounted volume, if its resizer has left that to the node. */
 export async function expandIfPending(mounting: Mounting, events: EventRecorder): Promise<void> {
   const { host, use, csi, rpcs, dir } = mounting
-  const { client, clock } = host.world
+  const { client, clock } = host.deps
   const { namespace, name = '' } = use.persistent?.spec.claimRef ?? {}
   const claim = await client.get(PersistentVolumeClaim, { namespace, name })
   const stage = claim && resizeStageOf(claim)

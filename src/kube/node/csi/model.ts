@@ -1,5 +1,5 @@
 import type { Node, PersistentVolume, Pod, Volume } from '../../api/generated/core.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { Csi } from '../../csi-protocol/driver.ts'
 
 /** Where a pod's CSI volumes are, below its directory. The name is the kubelet's. */
@@ -31,7 +31,7 @@ export interface CsiVolumes {
 
 /** What mounting needs from the node. */
 export interface MountHost {
-  readonly world: ClientWorld
+  readonly deps: ClientDeps
   /** The agent's directory, by the path under which drivers know it. */
   readonly rootDir: string
   readonly node: () => Node

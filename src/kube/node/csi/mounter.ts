@@ -41,12 +41,12 @@ export class Mounter implements CsiVolumes {
   readonly #events: EventRecorder
 
   constructor(host: MountHost) {
-    const { world, rootDir, node } = host
+    const { deps, rootDir, node } = host
     this.#host = host
     this.#records = readRecords(rootDir)
-    this.#events = new EventRecorder(world, { component: 'kubelet', host: node().metadata.name })
-    this.#upkeep = new WorkQueue((dir) => this.#keepUp(dir), world, 4)
-    this.#upkeep.run(world.signal)
+    this.#events = new EventRecorder(deps, { component: 'kubelet', host: node().metadata.name })
+    this.#upkeep = new WorkQueue((dir) => this.#keepUp(dir), deps, 4)
+    this.#upkeep.run(deps.signal)
     this.#reportInUse()
   }
 
@@ -122,7 +122,7 @@ export class Mounter implements CsiVolumes {
       return { hasFailed: false, againInMs: PERIOD_MS }
     } catch (error) {
       const fields = { pod: use.pod.metadata.name, error: csiErrorText(error) }
-      this.#host.world.log.debug('cannot expand or republish a volume; retrying', fields)
+      this.#host.deps.log.debug('cannot expand or republish a volume; retrying', fields)
       return { hasFailed: true, restMs: RETRY_MIN_MS }
     }
   }

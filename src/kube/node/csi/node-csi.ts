@@ -6,7 +6,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { isKubeletDir, KUBELET_DIR } from '../volumes/paths.ts'
 import { Drivers, type DriversOptions } from './drivers.ts'
 import type { PluginKinds } from './handshake.ts'
@@ -27,17 +27,17 @@ export interface NodeCsiOptions extends DriversOptions, Pick<MountHost, 'setInUs
 
 /** The agent's side of CSI. */
 export class NodeCsi implements CsiVolumes {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: NodeCsiOptions
   readonly #drivers: Drivers
   readonly #waiters = new Set<() => void>()
   #mounter: Promise<CsiVolumes> | undefined
 
-  constructor(world: ClientWorld, options: NodeCsiOptions) {
-    this.#world = world
+  constructor(deps: ClientDeps, options: NodeCsiOptions) {
+    this.#deps = deps
     this.#options = options
-    this.#drivers = new Drivers(world, options, () => this.onChange())
-    world.signal.addEventListener('abort', () => this.onChange())
+    this.#drivers = new Drivers(deps, options, () => this.onChange())
+    deps.signal.addEventListener('abort', () => this.onChange())
   }
 
   /** Call it once the Node is registered. `others` register where CSI drivers do. */
@@ -45,11 +45,11 @@ export class NodeCsi implements CsiVolumes {
     const { rootDir, node } = this.#options
     // The manifests of drivers mount it as a directory that must exist.
     mkdirSync(join(rootDir, 'plugins'), { recursive: true, mode: 0o750 })
-    new PluginWatcher(this.#world, join(rootDir, 'plugins_registry'), this.#drivers, others).start()
+    new PluginWatcher(this.#deps, join(rootDir, 'plugins_registry'), this.#drivers, others).start()
     if (!node().status.volumesInUse?.length) return
     // An earlier agent may have ended between an unmount and its report.
     this.#load().catch((error: unknown) => {
-      this.#world.log.warn('cannot read the CSI volumes of pods', { error: errorText(error) })
+      this.#deps.log.warn('cannot read the CSI volumes of pods', { error: errorText(error) })
     })
   }
 
@@ -80,7 +80,7 @@ export class NodeCsi implements CsiVolumes {
     const { rootDir, node, setInUse } = this.#options
     this.#mounter ??= import('./mounter.ts').then(({ Mounter }) => {
       return new Mounter({
-        world: this.#world,
+        deps: this.#deps,
         // Drivers expect their targets below the path that they mount.
         rootDir: isKubeletDir(rootDir) ? KUBELET_DIR : rootDir,
         node,
@@ -101,9 +101,9 @@ export class NodeCsi implements CsiVolumes {
         resolve(find())
       }
       const check = (): void => {
-        if (this.#world.signal.aborted || find() !== undefined) end()
+        if (this.#deps.signal.aborted || find() !== undefined) end()
       }
-      const timer = this.#world.clock.after(WAIT_MS, end)
+      const timer = this.#deps.clock.after(WAIT_MS, end)
       this.#waiters.add(check)
       check()
     })

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, statSync, watch } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, ThrottledLog } from '../../../base/index.ts'
 import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { Drivers } from './drivers.ts'
 import type { Plugin, PluginKinds } from './handshake.ts'
 
@@ -21,7 +21,7 @@ interface Socket {
 
 /** Registers the plugins whose sockets appear in a directory, and removes those that vanish. */
 export class PluginWatcher {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #dir: string
   readonly #drivers: Drivers
   readonly #others: PluginKinds
@@ -31,18 +31,18 @@ export class PluginWatcher {
   /** The files of an earlier run that have had no turn yet. Their drivers stay in the CSINode. */
   readonly #untried = new Set<string>()
 
-  constructor(world: ClientWorld, dir: string, drivers: Drivers, others: PluginKinds) {
-    this.#world = world
+  constructor(deps: ClientDeps, dir: string, drivers: Drivers, others: PluginKinds) {
+    this.#deps = deps
     this.#dir = dir
     this.#drivers = drivers
     this.#others = others
-    this.#queue = new WorkQueue((key) => this.#turn(key), world, CONCURRENCY)
-    this.#warnings = new ThrottledLog(world.clock, world.log)
+    this.#queue = new WorkQueue((key) => this.#turn(key), deps, CONCURRENCY)
+    this.#warnings = new ThrottledLog(deps.clock, deps.log)
   }
 
-  /** Works until the world's signal aborts. */
+  /** Works until the signal aborts. */
   start(): void {
-    const { signal, log } = this.#world
+    const { signal, log } = this.#deps
     const complain = (error: unknown): void =>
       log.warn('cannot watch for plugins', { error: errorText(error) })
     mkdirSync(this.#dir, { recursive: true, mode: 0o750 })
@@ -64,7 +64,7 @@ export class PluginWatcher {
       return { hasFailed: false }
     } catch (error) {
       const socket = this.#sockets.get(key)
-      if (!this.#world.signal.aborted && (!socket || ++socket.failures > QUIET_FAILURES)) {
+      if (!this.#deps.signal.aborted && (!socket || ++socket.failures > QUIET_FAILURES)) {
         const fields = { socket: socket && key, error: errorText(error) }
         this.#warnings.warn('cannot register a plugin; retrying', fields)
       }
@@ -90,7 +90,7 @@ export class PluginWatcher {
     if (socket.plugin !== undefined) return
     const { register } = await import('./handshake.ts')
     socket.plugin = await register(path, this.#drivers, this.#others)
-    this.#world.log.info('registered a plugin', {
+    this.#deps.log.info('registered a plugin', {
       type: socket.plugin.type,
       name: socket.plugin.name,
     })

@@ -45,7 +45,7 @@ export async function linkTo(host: MountHost, name: string): Promise<Link> {
 export async function mountingOf(host: MountHost, use: CsiUse, dir: string): Promise<Mounting> {
   const { driver: name } = sourceOf(use)
   const link = await linkTo(host, name)
-  return { ...link, host, use, dir, driver: await host.world.client.get(CSIDriver, { name }) }
+  return { ...link, host, use, dir, driver: await host.deps.client.get(CSIDriver, { name }) }
 }
 
 /**
@@ -65,7 +65,7 @@ export async function awaitAttachment(
     )
   })
   const name = attachmentName(id, host.node().metadata.name)
-  const attachment = isListed && (await host.world.client.get(VolumeAttachment, { name }))
+  const attachment = isListed && (await host.deps.client.get(VolumeAttachment, { name }))
   if (attachment?.status.attached && !isDeleting(attachment)) {
     return attachment.status.attachmentMetadata
   }
@@ -93,7 +93,7 @@ export async function stage(
     publishContext,
     stagingTargetPath,
     volumeCapability: capabilityFor(use, rpcs),
-    secrets: await secretData(host.world.client, source.nodeStageSecretRef),
+    secrets: await secretData(host.deps.client, source.nodeStageSecretRef),
     volumeContext: source.volumeAttributes,
   })
 }
@@ -105,7 +105,7 @@ export async function publish(
 ): Promise<void> {
   const { host, use, csi, rpcs, driver, dir } = mounting
   const source = sourceOf(use)
-  const secrets = await secretData(host.world.client, source.nodePublishSecretRef)
+  const secrets = await secretData(host.deps.client, source.nodePublishSecretRef)
   const tokens = await tokensOf(mounting)
   const areSecret = driver?.spec.serviceAccountTokenInSecrets === true
   await csi.call('NodePublishVolume', {
@@ -147,7 +147,7 @@ async function tokensOf({ host, use, driver }: Mounting): Promise<Strings | unde
   const requests = driver?.spec.tokenRequests ?? []
   if (requests.length === 0) return undefined
   const tokens = requests.map(async (request) => {
-    const { status } = await requestToken(host.world.client, use.pod, request)
+    const { status } = await requestToken(host.deps.client, use.pod, request)
     return [request.audience, status] as const
   })
   return { [TOKENS]: JSON.stringify(Object.fromEntries(await Promise.all(tokens))) }

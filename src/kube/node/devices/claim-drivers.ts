@@ -8,7 +8,7 @@ import {
   type PodClaim,
 } from '../../api/objects/devices.ts'
 import { hasStatus } from '../../client/kube-client.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { PluginSocket } from './protocol.ts'
 import type { ClaimRecord, DeviceRecords } from './records.ts'
 
@@ -18,7 +18,7 @@ const RETURN_MS = 30_000
 
 /** The DRA drivers of a node. They prepare the devices that the scheduler has allocated. */
 export class ClaimDrivers {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #nodeName: string
   readonly #records: DeviceRecords
   /** The newest last. During a rolling update a driver has two. */
@@ -26,8 +26,8 @@ export class ClaimDrivers {
   /** By the uid of a claim and by the key of a device. */
   readonly #locks = new KeyedLock()
 
-  constructor(world: ClientWorld, nodeName: string, records: DeviceRecords) {
-    this.#world = world
+  constructor(deps: ClientDeps, nodeName: string, records: DeviceRecords) {
+    this.#deps = deps
     this.#nodeName = nodeName
     this.#records = records
   }
@@ -107,7 +107,7 @@ export class ClaimDrivers {
   async #recordOf(pod: Pod, use: PodClaim): Promise<ClaimRecord> {
     const { namespace } = pod.metadata
     const { entry, name } = use
-    const claim = name && (await this.#world.client.get(ResourceClaim, { namespace, name }))
+    const claim = name && (await this.#deps.client.get(ResourceClaim, { namespace, name }))
     if (!claim || name === undefined)
       throw new Error(`the ResourceClaim for "${entry ?? name}" does not exist`)
     const problem = ownershipProblem(pod, claim, use)
@@ -132,7 +132,7 @@ export class ClaimDrivers {
 
   /** Deletes the node's slices of a driver that stays away. Without a name, of any such driver. */
   async #withdraw(name: string | undefined): Promise<void> {
-    const { client, clock, log, signal } = this.#world
+    const { client, clock, log, signal } = this.#deps
     try {
       await sleep(clock, RETURN_MS, signal)
       const { items } = await client.list(ResourceSlice, {

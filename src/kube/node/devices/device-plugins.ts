@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import { errorText, KeyedLock, sleep } from '../../../base/index.ts'
 import { replaceFile, textOrEmpty } from '../../../os/index.ts'
 import { isExtendedResource } from '../../api/quota/pod-usage.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { DeviceCounts } from '../node-health.ts'
 import type { DevicePluginOptions, PluginDevice } from './generated/messages.ts'
 import { PluginSocket, serve } from './protocol.ts'
@@ -30,7 +30,7 @@ export function isHealthy({ health }: PluginDevice): boolean {
 
 /** The device plugins of a node, and the counts of their devices. */
 export class DevicePlugins {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #dir: string
   readonly #onChange: (counts: DeviceCounts) => void
   readonly #plugins = new Map<string, DevicePlugin>()
@@ -39,14 +39,14 @@ export class DevicePlugins {
   readonly #writes = new KeyedLock()
   #counts: DeviceCounts = {}
 
-  constructor(world: ClientWorld, dir: string, onChange: (counts: DeviceCounts) => void) {
-    this.#world = world
+  constructor(deps: ClientDeps, dir: string, onChange: (counts: DeviceCounts) => void) {
+    this.#deps = deps
     this.#dir = dir
     this.#onChange = onChange
     this.#names = new Set(textOrEmpty(join(dir, NAMES_FILE)).split('\n').filter(Boolean))
   }
 
-  /** Serves registrations until the world's signal aborts. */
+  /** Serves registrations until the signal aborts. */
   async start(): Promise<void> {
     mkdirSync(this.#dir, { recursive: true, mode: 0o755 })
     // A plugin registers again when its socket is gone.
@@ -64,7 +64,7 @@ export class DevicePlugins {
           return {}
         },
       },
-      this.#world.signal,
+      this.#deps.signal,
     )
   }
 
@@ -98,7 +98,7 @@ export class DevicePlugins {
   }
 
   async #connectSoon(resource: string, path: string): Promise<void> {
-    const { clock, log, signal } = this.#world
+    const { clock, log, signal } = this.#deps
     for (const delayMs of CONNECT_DELAYS_MS) {
       await sleep(clock, delayMs, signal).catch(() => undefined)
       try {
@@ -111,7 +111,7 @@ export class DevicePlugins {
   }
 
   async #follow(resource: string, plugin: DevicePlugin, ending: AbortSignal): Promise<void> {
-    const { log, signal } = this.#world
+    const { log, signal } = this.#deps
     const isCurrent = (): boolean => this.#plugins.get(resource) === plugin
     this.#plugins.get(resource)?.socket.close()
     this.#plugins.set(resource, plugin)
@@ -133,7 +133,7 @@ export class DevicePlugins {
   }
 
   #forgetAfter(resource: string, delayMs: number): void {
-    const { clock, signal } = this.#world
+    const { clock, signal } = this.#deps
     const counted = this.#counts[resource]
     const forget = (): void => {
       if (this.#counts[resource] === counted) this.#count(resource, 0, 0)

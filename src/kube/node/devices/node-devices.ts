@@ -8,7 +8,7 @@ import { errorText, KeyedLock } from '../../../base/index.ts'
 import type { Container, Pod } from '../../api/generated/core.ts'
 import { nodeRequests, podClaimsOf } from '../../api/objects/devices.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { ContainerConfig } from '../cri/generated/messages.ts'
 import type { PluginKinds } from '../csi/handshake.ts'
 import type { DeviceCounts } from '../node-health.ts'
@@ -31,7 +31,7 @@ export interface NodeDevicesOptions {
 
 /** The agent's side of device plugins and DRA drivers. */
 export class NodeDevices {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: NodeDevicesOptions
   readonly #records: DeviceRecords
   readonly #plugins: DevicePlugins
@@ -44,13 +44,13 @@ export class NodeDevices {
   readonly #waiting = new Set<string>()
   readonly #subscribers = new Set<(podUid: string) => void>()
 
-  constructor(world: ClientWorld, options: NodeDevicesOptions) {
+  constructor(deps: ClientDeps, options: NodeDevicesOptions) {
     const { rootDir, nodeName, onCounts } = options
-    this.#world = world
+    this.#deps = deps
     this.#options = options
     this.#records = new DeviceRecords(join(rootDir, 'pods'))
-    this.#drivers = new ClaimDrivers(world, nodeName, this.#records)
-    this.#plugins = new DevicePlugins(world, join(rootDir, 'device-plugins'), (counts) => {
+    this.#drivers = new ClaimDrivers(deps, nodeName, this.#records)
+    this.#plugins = new DevicePlugins(deps, join(rootDir, 'device-plugins'), (counts) => {
       onCounts(counts)
       this.#wakeWaiting()
     })
@@ -75,10 +75,10 @@ export class NodeDevices {
       const dir = join(this.#options.rootDir, 'pod-resources')
       mkdirSync(dir, { recursive: true, mode: 0o750 })
       rmSync(join(dir, 'kubelet.sock'), { force: true })
-      await serve(join(dir, 'kubelet.sock'), this.#podResourcesApi(), this.#world.signal)
+      await serve(join(dir, 'kubelet.sock'), this.#podResourcesApi(), this.#deps.signal)
       await this.#plugins.start()
     } catch (error) {
-      this.#world.log.warn('cannot serve device plugins', { error: errorText(error) })
+      this.#deps.log.warn('cannot serve device plugins', { error: errorText(error) })
     }
   }
 

@@ -8,7 +8,7 @@ import {
 } from '../../api/objects/resource.ts'
 import { Informer } from '../../client/cache/informer.ts'
 import { selectionByName, type Selection } from '../../client/kube-client.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 /** How long a read waits for the first list of an object. */
 const SYNC_MS = 10_000
@@ -27,13 +27,13 @@ interface Source {
  * its last pod is released, so a container restarts also while the API server is unreachable.
  */
 export class PodSources {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #sources = new Map<string, Source>()
   readonly #subscribers = new Set<(podUid: string) => void>()
 
-  constructor(world: ClientWorld) {
-    this.#world = world
-    world.signal.addEventListener('abort', () => {
+  constructor(deps: ClientDeps) {
+    this.#deps = deps
+    deps.signal.addEventListener('abort', () => {
       for (const { ending } of this.#sources.values()) ending.abort()
     })
   }
@@ -97,10 +97,10 @@ export class PodSources {
   }
 
   #watch(resource: Resource, selection: Selection): Source {
-    this.#world.signal.throwIfAborted()
+    this.#deps.signal.throwIfAborted()
     const ending = new AbortController()
-    const world = { ...this.#world, signal: ending.signal }
-    const informer = new Informer(resource, world, selection)
+    const deps = { ...this.#deps, signal: ending.signal }
+    const informer = new Informer(resource, deps, selection)
     const podUids = new Set<string>()
     const source: Source = { informer, podUids, ending, isSynced: false, isOverdue: false }
     informer.subscribe(() => source.isSynced && this.#announce(source))
@@ -113,7 +113,7 @@ export class PodSources {
 
   async #waitForList({ informer }: Source): Promise<void> {
     const waiting = new AbortController()
-    await Promise.race([informer.synced, sleep(this.#world.clock, SYNC_MS, waiting.signal)])
+    await Promise.race([informer.synced, sleep(this.#deps.clock, SYNC_MS, waiting.signal)])
     waiting.abort()
   }
 

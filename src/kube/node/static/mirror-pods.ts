@@ -5,24 +5,24 @@ import { isDeleting, keyOf, type Draft } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { hasStatus } from '../../client/kube-client.ts'
 import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { StaticPods } from './static-pods.ts'
 
 /** Keeps a copy of each static pod in the API, for users to see. Deleting a copy ends nothing. */
 export class MirrorPods {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #statics: StaticPods
   readonly #node: () => Node
   readonly #mirrors = new Map<string, Pod>()
   readonly #queue: WorkQueue
   readonly #warnings: ThrottledLog
 
-  constructor(world: ClientWorld, statics: StaticPods, node: () => Node) {
-    this.#world = world
+  constructor(deps: ClientDeps, statics: StaticPods, node: () => Node) {
+    this.#deps = deps
     this.#statics = statics
     this.#node = node
-    this.#queue = new WorkQueue((key) => this.#turn(key), world)
-    this.#warnings = new ThrottledLog(world.clock, world.log)
+    this.#queue = new WorkQueue((key) => this.#turn(key), deps)
+    this.#warnings = new ThrottledLog(deps.clock, deps.log)
   }
 
   /** Takes a change of a mirror pod in the API. */
@@ -37,7 +37,7 @@ export class MirrorPods {
     this.#statics.subscribe((now, before) => {
       for (const pod of [now, before]) if (pod !== undefined) this.#queue.add(keyOf(pod.metadata))
     })
-    this.#queue.run(this.#world.signal)
+    this.#queue.run(this.#deps.signal)
   }
 
   async #turn(key: string): Promise<Turn> {
@@ -45,7 +45,7 @@ export class MirrorPods {
       await this.#write(this.#statics.get(key), this.#mirrors.get(key))
       return { hasFailed: false }
     } catch (error) {
-      if (!hasStatus(error, 409) && !this.#world.signal.aborted) {
+      if (!hasStatus(error, 409) && !this.#deps.signal.aborted) {
         this.#warnings.warn('cannot show a static pod in the API; retrying', {
           pod: key,
           error: errorText(error),
@@ -57,7 +57,7 @@ export class MirrorPods {
 
   /** The watch reports each write, which starts the next turn. */
   async #write(pod: Pod | undefined, mirror: Pod | undefined): Promise<void> {
-    const { client } = this.#world
+    const { client } = this.#deps
     if (mirror === undefined) return void (pod && (await client.create(Pod, this.#mirrorOf(pod))))
     const { uid, annotations } = mirror.metadata
     if (pod === undefined || isDeleting(mirror) || annotations?.[MIRROR] !== pod.metadata.uid) {

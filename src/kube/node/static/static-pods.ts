@@ -2,20 +2,20 @@ import type { Pod, PodStatus } from '../../api/generated/core.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { timeText } from '../../api/times.ts'
 import type { OnChange } from '../../client/cache/informer.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 /**
  * The pods that a node runs from its own files. This stands in for the API server: it keeps their
  * statuses, and deletes them gracefully. A changed pod starts only when its predecessor has ended.
  */
 export class StaticPods {
-  readonly #clock: ClientWorld['clock']
+  readonly #clock: ClientDeps['clock']
   readonly #current = new Map<string, Pod>()
   readonly #subscribers: OnChange<Pod>[] = []
   #wanted: ReadonlyMap<string, Pod> = new Map()
   #version = 0
 
-  constructor(clock: ClientWorld['clock']) {
+  constructor(clock: ClientDeps['clock']) {
     this.#clock = clock
   }
 

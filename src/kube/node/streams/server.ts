@@ -7,7 +7,7 @@ import type { TLSSocket } from 'node:tls'
 import { errorText } from '../../../base/index.ts'
 import { OpenClients, VERIFY_CLIENTS_OPTIONS } from '../../../rpc/index.ts'
 import type { RevocationData } from '../../api/objects/revocations.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { HttpError, type AgentState, type StatsReader } from './agent-api.ts'
 import { authorize } from './authorize.ts'
 import { ContainerLogs } from './container-logs.ts'
@@ -43,12 +43,12 @@ export interface AgentApiOptions extends AgentState {
 
 /**
  * Serves the part of the kubelet's HTTPS API that API servers and Prometheus call, until the
- * world's signal aborts. Resolves with the port once it listens, or rejects if that is taken.
+ * signal aborts. Resolves with the port once it listens, or rejects if that is taken.
  */
-export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions): Promise<number> {
+export async function serveAgentApi(deps: ClientDeps, options: AgentApiOptions): Promise<number> {
   const { address: host, port } = options
   const secureOptions = VERIFY_CLIENTS_OPTIONS
-  const logs = new ContainerLogs(options, world.clock, world.signal)
+  const logs = new ContainerLogs(options, deps.clock, deps.signal)
   const server = createServer({
     ...options.tls,
     secureOptions,
@@ -71,7 +71,7 @@ export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions
   })
   server.on('request', (request, response) => {
     if (isRevoked(request.socket)) return void response.writeHead(401).end('Unauthorized')
-    serveRequest(world, options, logs, request, response).catch((error: unknown) => {
+    serveRequest(deps, options, logs, request, response).catch((error: unknown) => {
       if (response.headersSent) return void response.destroy()
       response.writeHead(statusOf(error), { 'content-type': 'text/plain' }).end(errorText(error))
     })
@@ -79,21 +79,21 @@ export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions
   server.on('upgrade', (request, socket, head) => {
     socket.on('error', () => {}).unshift(head)
     if (isRevoked(socket)) return refuse(socket, new HttpError(401, 'Unauthorized'))
-    serveUpgrade(world, options, request, socket).catch((error: unknown) => refuse(socket, error))
+    serveUpgrade(deps, options, request, socket).catch((error: unknown) => refuse(socket, error))
   })
   const sockets = new Set<Socket>()
   server.on('connection', (socket: Socket) => {
     sockets.add(socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS))
     socket.once('close', () => sockets.delete(socket))
   })
-  world.signal.addEventListener('abort', () => sockets.forEach((socket) => socket.destroy()))
-  await once(server.listen({ host, port, signal: world.signal }), 'listening')
-  server.on('error', (error) => world.log.warn('cannot accept', { error: errorText(error) }))
+  deps.signal.addEventListener('abort', () => sockets.forEach((socket) => socket.destroy()))
+  await once(server.listen({ host, port, signal: deps.signal }), 'listening')
+  server.on('error', (error) => deps.log.warn('cannot accept', { error: errorText(error) }))
   return (server.address() as AddressInfo).port
 }
 
 async function serveRequest(
-  { client }: ClientWorld,
+  { client }: ClientDeps,
   options: AgentApiOptions,
   logs: ContainerLogs,
   request: IncomingMessage,
@@ -132,7 +132,7 @@ async function serveRequest(
 }
 
 async function serveUpgrade(
-  { client }: ClientWorld,
+  { client }: ClientDeps,
   options: AgentApiOptions,
   request: IncomingMessage,
   socket: Duplex,

@@ -1,4 +1,4 @@
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { CriClient } from '../cri/client.ts'
 import type { NodeHealth } from '../node-health.ts'
 import type { NodePods } from '../node-pods.ts'
@@ -12,7 +12,7 @@ export interface ImagePolicy {
 }
 
 /** What the periodic tasks of a real node work on. */
-export interface UpkeepParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'> {
+export interface UpkeepParts extends Pick<ClientDeps, 'clock' | 'log' | 'signal'> {
   readonly cri: Pick<CriClient, 'call'>
   readonly runtime: Pick<Runtime, 'podState'> & { logPathOf(runId: string): string | undefined }
   readonly pods: Pick<NodePods, 'pods' | 'evict' | 'isReleased'>

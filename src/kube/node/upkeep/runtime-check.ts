@@ -1,6 +1,6 @@
 import { backoffMs } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import type { NodeHealth } from '../node-health.ts'
 
 /** As with the kubelet, a quick restart of the runtime leaves the node and its pods ready. */
@@ -10,7 +10,7 @@ const RECHECK = { firstMs: 10, maxMs: 2000 }
 
 /** Keeps the runtime's and the network's problems in the node's health. */
 export class RuntimeCheck {
-  readonly #world: Pick<ClientWorld, 'clock' | 'signal'>
+  readonly #deps: Pick<ClientDeps, 'clock' | 'signal'>
   readonly #problem: () => Promise<string | undefined>
   readonly #health: NodeHealth
   #timer: Timer | undefined
@@ -19,19 +19,19 @@ export class RuntimeCheck {
 
   /** `problem` asks the runtime, and names CRI's condition `NetworkReady` if that is the cause. */
   constructor(
-    world: Pick<ClientWorld, 'clock' | 'signal'>,
+    deps: Pick<ClientDeps, 'clock' | 'signal'>,
     problem: () => Promise<string | undefined>,
     health: NodeHealth,
   ) {
-    this.#world = world
+    this.#deps = deps
     this.#problem = problem
     this.#health = health
-    world.signal.addEventListener('abort', () => this.#timer?.cancel())
+    deps.signal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
   /** Asks now, and again with back-off for as long as there is a problem. */
   async check(attempt = 1): Promise<void> {
-    const { clock, signal } = this.#world
+    const { clock, signal } = this.#deps
     const turn = ++this.#turn
     this.#timer?.cancel()
     const problem = await this.#problem()

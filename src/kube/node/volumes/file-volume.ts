@@ -16,10 +16,10 @@ import { hasContent, writeContent } from './atomic-writer.ts'
 import { contentOf, type Content } from './content.ts'
 import { makeDirectory } from './ownership.ts'
 import { PodCertificate } from './pod-certificate.ts'
-import { ProjectedToken, type TokenWorld } from './token.ts'
+import { ProjectedToken, type TokenDeps } from './token.ts'
 
 /** What the volumes of one pod need. The signal aborts when they are torn down. */
-export interface VolumeWorld extends TokenWorld {
+export interface VolumeDeps extends TokenDeps {
   readonly sources: PodSources
   readonly node: () => Node
   /** The newest version of the pod. */
@@ -30,7 +30,7 @@ const WRITE_RETRY: Backoff = { firstMs: 1000, maxMs: 60_000 }
 
 /** A configMap, secret, downwardAPI or projected volume, whose files follow their sources. */
 export class FileVolume {
-  readonly #world: VolumeWorld
+  readonly #deps: VolumeDeps
   readonly #dir: string
   readonly #spec: ProjectedVolumeSource
   readonly #tokens = new Map<string, ProjectedToken>()
@@ -41,24 +41,24 @@ export class FileVolume {
   #retry: Timer | undefined
   #failures = 0
 
-  constructor(world: VolumeWorld, dir: string, spec: ProjectedVolumeSource) {
-    this.#world = world
+  constructor(deps: VolumeDeps, dir: string, spec: ProjectedVolumeSource) {
+    this.#deps = deps
     this.#dir = dir
     this.#spec = spec
-    world.signal.addEventListener('abort', () => this.#retry?.cancel())
+    deps.signal.addEventListener('abort', () => this.#retry?.cancel())
     const adopt = (path: string): string | undefined =>
       existsSync(join(dir, path)) ? readFileSync(join(dir, path), 'utf8') : undefined
-    const onChange = (): void => world.sources.announce(world.pod().metadata.uid)
+    const onChange = (): void => deps.sources.announce(deps.pod().metadata.uid)
     for (const { podCertificate: source } of spec.sources ?? []) {
       if (source === undefined) continue
-      const options = { pod: world.pod(), node: world.node, source, adopt, onChange }
-      this.#certificates.push(new PodCertificate(world, options))
+      const options = { pod: deps.pod(), node: deps.node, source, adopt, onChange }
+      this.#certificates.push(new PodCertificate(deps, options))
     }
     for (const { serviceAccountToken: source } of spec.sources ?? []) {
       if (source === undefined) continue
       const adopted = adopt(source.path)
-      const options = { pod: world.pod(), source, adopted, onRenewed: () => this.refresh() }
-      this.#tokens.set(source.path, new ProjectedToken(world, options))
+      const options = { pod: deps.pod(), source, adopted, onRenewed: () => this.refresh() }
+      this.#tokens.set(source.path, new ProjectedToken(deps, options))
     }
   }
 
@@ -70,7 +70,7 @@ export class FileVolume {
 
   /** Brings the files up to date. They stay as they are if a source is gone. */
   refresh(): void {
-    const { log, signal, pod } = this.#world
+    const { log, signal, pod } = this.#deps
     this.#enqueue().catch((error: unknown) => {
       if (signal.aborted || !hasContent(this.#dir)) return
       const { namespace, name } = pod().metadata
@@ -91,7 +91,7 @@ export class FileVolume {
   }
 
   async #read(): Promise<Content> {
-    const { pod, node, signal } = this.#world
+    const { pod, node, signal } = this.#deps
     signal.throwIfAborted()
     const sources = this.#spec.sources ?? []
     const reads = [
@@ -126,7 +126,7 @@ export class FileVolume {
   }
 
   async #trustBundles(): Promise<readonly ClusterTrustBundle[]> {
-    const { sources, pod } = this.#world
+    const { sources, pod } = this.#deps
     const isNeeded = this.#spec.sources?.some((source) => source.clusterTrustBundle !== undefined)
     return isNeeded === true ? sources.list(ClusterTrustBundle, pod()) : []
   }
@@ -135,7 +135,7 @@ export class FileVolume {
     resource: Resource<Type>,
     references: readonly ({ readonly name?: string | undefined } | undefined)[],
   ): Promise<ReadonlyMap<string, Type | undefined>> {
-    const { sources, pod } = this.#world
+    const { sources, pod } = this.#deps
     const names = references.flatMap((reference) => reference?.name ?? [])
     return settledMap(
       names.map(async (name) => [name, await sources.get(resource, pod(), name)] as const),
@@ -143,7 +143,7 @@ export class FileVolume {
   }
 
   #write(content: Content): void {
-    const { clock, random, signal, pod } = this.#world
+    const { clock, random, signal, pod } = this.#deps
     signal.throwIfAborted()
     this.#retry?.cancel()
     const time = new Date(clock.wallTime()).toISOString().slice(0, 19).replace(/\D/g, '_')

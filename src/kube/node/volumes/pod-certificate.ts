@@ -4,7 +4,7 @@ import { ServiceAccount } from '../../api/generated/core.ts'
 import type { Node, Pod, PodCertificateProjection } from '../../api/generated/core.ts'
 import { certificatesText, pemBlocksOf } from '../../api/objects/trust-bundles.ts'
 import { Informer } from '../../client/cache/informer.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 import { newPodKey } from './pod-key.ts'
 
 /** How long the first read waits, so that a prompt signer causes no Event. */
@@ -33,15 +33,15 @@ export interface CertificateOptions {
 
 /** A pod's key and certificate, which are renewed until the signer refuses or the signal aborts. */
 export class PodCertificate {
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #options: CertificateOptions
   readonly #firstOutcome = new AbortController()
   #files: CredentialFiles | undefined
   /** Why there are no files, as long as that is so. */
   #problem = 'no certificate was requested yet'
 
-  constructor(world: ClientWorld, options: CertificateOptions) {
-    this.#world = world
+  constructor(deps: ClientDeps, options: CertificateOptions) {
+    this.#deps = deps
     this.#options = options
     // Adopted files serve until new ones are issued, since their time of renewal is not kept.
     const adopted = new Map<string, string>()
@@ -55,7 +55,7 @@ export class PodCertificate {
   /** The current files. Rejects while there are none. */
   async get(): Promise<CredentialFiles> {
     if (this.#files === undefined) {
-      await sleep(this.#world.clock, FIRST_WAIT_MS, this.#firstOutcome.signal).catch(() => {})
+      await sleep(this.#deps.clock, FIRST_WAIT_MS, this.#firstOutcome.signal).catch(() => {})
       this.#firstOutcome.abort()
     }
     if (this.#files === undefined) throw new Error(this.#problem)
@@ -63,7 +63,7 @@ export class PodCertificate {
   }
 
   async #keepRenewed(): Promise<void> {
-    const { clock, random, log, signal } = this.#world
+    const { clock, random, log, signal } = this.#deps
     const { namespace, name } = this.#options.pod.metadata
     const pause = (ms: number): Promise<void> => sleep(clock, ms, signal).catch(() => {})
     for (let failures = 0; !signal.aborted;) {
@@ -112,11 +112,11 @@ export class PodCertificate {
     if (source.keyPath) files.set(source.keyPath, privateKey)
     if (source.certificateChainPath) files.set(source.certificateChainPath, chain)
     this.#files = files
-    return Date.parse(status.beginRefreshAt ?? '') + this.#world.random.below(JITTER_MS)
+    return Date.parse(status.beginRefreshAt ?? '') + this.#deps.random.below(JITTER_MS)
   }
 
   async #request(stubPKCS10Request: string): Promise<PodCertificateRequest> {
-    const { client, signal } = this.#world
+    const { client, signal } = this.#deps
     const { pod, node, source } = this.#options
     const { namespace, name, uid } = pod.metadata
     const serviceAccountName = pod.spec.serviceAccountName || 'default'
@@ -144,15 +144,15 @@ export class PodCertificate {
   /** Watches a request until it has a condition. Rejects if it is deleted, or gets none in time. */
   async #answerTo({ metadata, spec }: PodCertificateRequest): Promise<PodCertificateRequest> {
     const { namespace, name, uid } = metadata
-    const { clock, signal } = this.#world
+    const { clock, signal } = this.#deps
     signal.throwIfAborted()
     const ending = new AbortController()
     const end = (): void => ending.abort()
     signal.addEventListener('abort', end)
     // A node may watch only by its own name.
     const fieldSelector = `spec.nodeName=${spec.nodeName},metadata.name=${name}`
-    const world = { ...this.#world, signal: ending.signal }
-    const informer = new Informer(PodCertificateRequest, world, { namespace, fieldSelector })
+    const deps = { ...this.#deps, signal: ending.signal }
+    const informer = new Informer(PodCertificateRequest, deps, { namespace, fieldSelector })
     let answered: PodCertificateRequest | undefined
     informer.subscribe((now) => {
       if (now?.metadata.uid === uid && !now.status.conditions?.length) return

@@ -10,7 +10,7 @@ import type { CsiVolumes } from '../csi/model.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { Expand } from './container-mounts.ts'
 import { ensureTmpfs, removeTree } from './mount-table.ts'
-import type { TokenWorld } from './token.ts'
+import type { TokenDeps } from './token.ts'
 import { VolumeSet } from './volume-set.ts'
 
 /** Options of {@link PodVolumes}. */
@@ -32,19 +32,19 @@ const POD_UID = /^\w[\w.-]*$/
  * fill it. All but hostPaths are also at the kubelet's paths, `ROOT/pods/UID/volumes/PLUGIN/NAME`.
  */
 export class PodVolumes {
-  readonly #world: TokenWorld
+  readonly #deps: TokenDeps
   readonly #options: PodVolumesOptions
   readonly #memoryDir: string
   readonly #sets = new Map<string, VolumeSet>()
   readonly #removals = new Map<string, Promise<void>>()
   #memoryMounted: Promise<void> | undefined
 
-  constructor(world: TokenWorld, options: PodVolumesOptions) {
-    this.#world = world
+  constructor(deps: TokenDeps, options: PodVolumesOptions) {
+    this.#deps = deps
     this.#options = { ...options, rootDir: resolve(options.rootDir) }
     this.#memoryDir = resolve(options.rootDir, 'memory')
     options.sources.subscribe((podUid) => this.#sets.get(podUid)?.refresh())
-    world.signal.addEventListener('abort', () => {
+    deps.signal.addEventListener('abort', () => {
       for (const set of this.#sets.values()) void set.stop()
     })
   }
@@ -73,7 +73,7 @@ export class PodVolumes {
     if (isTerminal(pod) || this.#removals.has(uid) || !existsSync(this.podDir(uid))) return
     this.setUp(pod).catch((error: unknown) => {
       const fields = { namespace, name, error: errorText(error) }
-      this.#world.log.warn("cannot adopt all of a pod's volumes", fields)
+      this.#deps.log.warn("cannot adopt all of a pod's volumes", fields)
     })
   }
 
@@ -125,7 +125,7 @@ export class PodVolumes {
 
   #setOf(pod: Pod): VolumeSet {
     const { uid } = pod.metadata
-    this.#world.signal.throwIfAborted()
+    this.#deps.signal.throwIfAborted()
     if (this.#removals.has(uid)) throw new Error('the pod is being removed')
     const { sources, node, csi } = this.#options
     const dirs = {
@@ -134,7 +134,7 @@ export class PodVolumes {
       mountMemory: () => this.#mountMemory(),
     }
     const set =
-      this.#sets.get(uid) ?? new VolumeSet({ ...this.#world, sources, node }, dirs, csi, pod)
+      this.#sets.get(uid) ?? new VolumeSet({ ...this.#deps, sources, node }, dirs, csi, pod)
     this.#sets.set(uid, set)
     set.update(pod)
     return set

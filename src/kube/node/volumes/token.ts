@@ -4,7 +4,7 @@ import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/cor
 import { partOf, textIn } from '../../api/json.ts'
 import type { Draft } from '../../api/objects/resource.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
-import type { ClientWorld } from '../../client/world.ts'
+import type { ClientDeps } from '../../client/deps.ts'
 
 const RENEW_AT = 0.8
 const AGE_MS_MAX = 24 * 3600_000
@@ -92,8 +92,8 @@ export class PodTokens {
   }
 }
 
-/** The world of a pod's tokens. */
-export interface TokenWorld extends ClientWorld {
+/** The dependencies of a pod's tokens. */
+export interface TokenDeps extends ClientDeps {
   readonly podTokens?: PodTokens | undefined
 }
 
@@ -106,16 +106,16 @@ export interface TokenOptions {
   readonly onRenewed: () => void
 }
 
-/** A service account token that is bound to a pod, and renewed until the world's signal aborts. */
+/** A service account token that is bound to a pod, and renewed until the signal aborts. */
 export class ProjectedToken {
-  readonly #world: TokenWorld
+  readonly #deps: TokenDeps
   readonly #options: TokenOptions
   #token: string | undefined
   #renewAt = 0
   #wake: (() => void) | undefined
 
-  constructor(world: TokenWorld, options: TokenOptions) {
-    this.#world = world
+  constructor(deps: TokenDeps, options: TokenOptions) {
+    this.#deps = deps
     this.#options = options
     if (options.adopted === undefined) return
     this.#token = options.adopted
@@ -141,7 +141,7 @@ export class ProjectedToken {
   }
 
   async #keepRenewed(): Promise<void> {
-    const { clock, random, log, signal, podTokens } = this.#world
+    const { clock, random, log, signal, podTokens } = this.#deps
     podTokens?.add(this, signal)
     const { namespace, name } = this.#options.pod.metadata
     for (let failures = 0; !signal.aborted;) {
@@ -161,7 +161,7 @@ export class ProjectedToken {
   }
 
   async #request(): Promise<string> {
-    const { client, clock } = this.#world
+    const { client, clock } = this.#deps
     const { pod, source } = this.#options
     const answer = await requestToken(client, pod, source)
     // The server may grant a shorter life. Counting from now needs no agreement of the clocks.

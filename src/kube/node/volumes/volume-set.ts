@@ -20,7 +20,7 @@ import {
 } from './container-mounts.ts'
 import { asProjected } from './content.ts'
 import { setUpEmptyDir } from './empty-dir.ts'
-import { FileVolume, type VolumeWorld } from './file-volume.ts'
+import { FileVolume, type VolumeDeps } from './file-volume.ts'
 import { setUpHostPath } from './host-path.ts'
 import { ensureBind, keepsLabels } from './mount-table.ts'
 import { checkNfs, setUpNfs } from './nfs.ts'
@@ -38,7 +38,7 @@ export interface PodDirs {
 
 /** The volumes of one pod. Each is set up once, when a container first needs it. */
 export class VolumeSet {
-  readonly #world: VolumeWorld
+  readonly #deps: VolumeDeps
   readonly #dirs: PodDirs
   readonly #csi: CsiVolumes
   readonly #ending = new AbortController()
@@ -49,8 +49,8 @@ export class VolumeSet {
   readonly #underWay = new Set<Promise<unknown>>()
   #pod: Pod
 
-  constructor(world: Omit<VolumeWorld, 'pod'>, dirs: PodDirs, csi: CsiVolumes, pod: Pod) {
-    this.#world = { ...world, signal: this.#ending.signal, pod: () => this.#pod }
+  constructor(deps: Omit<VolumeDeps, 'pod'>, dirs: PodDirs, csi: CsiVolumes, pod: Pod) {
+    this.#deps = { ...deps, signal: this.#ending.signal, pod: () => this.#pod }
     this.#dirs = dirs
     this.#csi = csi
     this.#pod = pod
@@ -134,7 +134,7 @@ export class VolumeSet {
   }
 
   async #setUpVolume(name: string): Promise<ReadyVolume> {
-    const { signal } = this.#world
+    const { signal } = this.#deps
     signal.throwIfAborted()
     const volume = this.#pod.spec.volumes?.find((one) => one.name === name)
     if (volume === undefined) throw new Error('the pod has no such volume')
@@ -143,7 +143,7 @@ export class VolumeSet {
     await this.#dirs.mountMemory()
     signal.throwIfAborted()
     const path = join(this.#dirs.memory, name)
-    const files = this.#files.get(name) ?? new FileVolume(this.#world, path, spec)
+    const files = this.#files.get(name) ?? new FileVolume(this.#deps, path, spec)
     this.#files.set(name, files)
     await files.setUp()
     const type = FILE_TYPES.find((one) => volume[one] !== undefined) ?? 'projected'
@@ -152,7 +152,7 @@ export class VolumeSet {
   }
 
   async #setUpOther(volume: Volume): Promise<ReadyVolume> {
-    const { client, node } = this.#world
+    const { client, node } = this.#deps
     const pod = this.#pod
     const { name, emptyDir, hostPath, nfs, ephemeral, persistentVolumeClaim } = volume
     const own = join(this.#dirs.disk, 'volumes', name)
@@ -194,14 +194,14 @@ export class VolumeSet {
     options: readonly string[],
   ): Promise<ReadyVolume> {
     const path = volumePath(this.#dirs.disk, 'nfs', name)
-    const { signal } = this.#world
+    const { signal } = this.#deps
     await this.#mounting.hold([path], () => setUpNfs(path, source, options, signal))
     return { path, isReadOnly: source.readOnly === true, check: () => checkNfs(path, signal) }
   }
 
   /** Makes a volume that lives at `path` visible where the kubelet has it. */
   async #show(path: string, type: VolumeType, name: string): Promise<void> {
-    this.#world.signal.throwIfAborted()
+    this.#deps.signal.throwIfAborted()
     await ensureBind(path, volumePath(this.#dirs.disk, type, name))
   }
 

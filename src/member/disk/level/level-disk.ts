@@ -29,7 +29,7 @@ export function createLevelDisk(root: string, log: Log, options: LevelDiskOption
   return new LevelDisk(root, log, options)
 }
 
-/** `World.logDevice` of the member under `root`. */
+/** `MemberDeps.logDevice` of the member under `root`. */
 export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefined> {
   const around = dirname(await linkedFolder(join(root, LOG)))
   // If this fails, opening the log reports the reason.

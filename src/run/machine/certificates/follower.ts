@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { errorText, nap, ThrottledLog } from '../../../base/index.ts'
 import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
 import { ROTATION } from '../../../kube/api/objects/revocations.ts'
-import { narrowed, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { narrowed, type KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { REVOCATION_LIST } from '../../../kube/node/streams/revoked-callers.ts'
 import { PodTokens } from '../../../kube/node/volumes/token.ts'
 import type { KeyPair } from '../../../kube/pki/authority.ts'
@@ -74,9 +74,9 @@ export class RotationFollower {
     return { ...pair, cert: pemOf([pair.cert, this.#applied.bridge]) }
   }
 
-  /** Runs until the world's signal aborts. */
-  async run(world: KubeWorld): Promise<void> {
-    const { clock, informers, log, signal } = world
+  /** Runs until the signal aborts. */
+  async run(deps: KubeDeps): Promise<void> {
+    const { clock, informers, log, signal } = deps
     const notes = new ThrottledLog(clock, log)
     let isDue = true
     let wake = (): void => {}
@@ -88,8 +88,8 @@ export class RotationFollower {
     }
     for (let tries = 0; !signal.aborted;) {
       isDue = false
-      const problem = await this.#step(world).catch(errorText)
-      const failure = (await this.#report(world, problem).catch(errorText)) ?? problem
+      const problem = await this.#step(deps).catch(errorText)
+      const failure = (await this.#report(deps, problem).catch(errorText)) ?? problem
       tries = failure === undefined ? 0 : tries + 1
       if (tries > QUIET_TRIES) notes.warn('cannot update the certificates', { error: failure })
       if (!isDue) await nap(clock, tries > 0 ? RETRY_MS : IDLE_MS, signal, (end) => (wake = end))
@@ -97,7 +97,7 @@ export class RotationFollower {
   }
 
   /** Resolves with what is still missing. */
-  async #step({ informers, log }: KubeWorld): Promise<string | undefined> {
+  async #step({ informers, log }: KubeDeps): Promise<string | undefined> {
     const { dir } = this.#machine
     const [revocations] = informers.of(REVOCATION_LIST).cache.list()
     if (this.#member && revocations) {
@@ -166,7 +166,7 @@ export class RotationFollower {
     return this.podTokens.outdated > 0 ? 'tokens of its pods are not renewed yet' : undefined
   }
 
-  async #report({ client }: KubeWorld, problem: string | undefined): Promise<undefined> {
+  async #report({ client }: KubeDeps, problem: string | undefined): Promise<undefined> {
     const { dir, name } = this.#machine
     const state = { done: this.#done, problem }
     if (JSON.stringify(state) === this.#reported) return

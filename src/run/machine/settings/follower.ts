@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, errorText, nap, ThrottledLog, type Backoff } from '../../../base/index.ts'
 import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
 import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
-import { narrowed, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { narrowed, type KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { assertNoOtherNetwork } from '../../agent/host.ts'
 import { commandClient } from '../discovery.ts'
 import { writeMachine } from '../machine-dir.ts'
@@ -32,12 +32,12 @@ interface Trust {
  * nothing.
  */
 export async function followSettings(
-  world: KubeWorld,
+  deps: KubeDeps,
   first: Machine,
   trust: Trust,
   onChange: (settings: KnownSettings) => void,
 ): Promise<void> {
-  const { client, clock, log, random, signal } = world
+  const { client, clock, log, random, signal } = deps
   let machine = first
   let reported: SettingsReport = { changedAt: 0, problem: undefined }
   const adopt = async (wanted: ClusterSettings): Promise<void> => {
@@ -55,7 +55,7 @@ export async function followSettings(
     onChange(settings)
   }
   const step = async (): Promise<void> => {
-    const wanted = await wantedBy(world, machine, trust.ca)
+    const wanted = await wantedBy(deps, machine, trust.ca)
     const problem = await adopt(wanted)
       .then(() => checkBackupAccess(machine))
       .then(() => undefined, errorText)
@@ -73,7 +73,7 @@ export async function followSettings(
     isDue = true
     wake()
   }
-  world.informers.of(STORED).subscribe(onNews)
+  deps.informers.of(STORED).subscribe(onNews)
   trust.onChange(onNews)
   const notes = new ThrottledLog(clock, log)
   for (let failures = 0; !signal.aborted;) {
@@ -88,7 +88,7 @@ export async function followSettings(
 
 /** A member also publishes what the cluster lacks. */
 async function wantedBy(
-  { client, clock }: KubeWorld,
+  { client, clock }: KubeDeps,
   { dir, member, settings: known }: Machine,
   ca: string,
 ): Promise<ClusterSettings> {

@@ -3,7 +3,7 @@ import { Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
 import { LOOPBACK_BALANCER_PREFIX } from '../../../kube/api/objects/cloud.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
-import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { EventRecorder, warning } from '../../../kube/client/events.ts'
 import type { Lan } from '../lan/lan.ts'
 import { publishTcp, publishUdp, type Address } from '../lan/published-ports.ts'
@@ -22,11 +22,11 @@ interface Frontend {
 }
 
 /**
- * Listens on the host at the loopback addresses of load balancers, until the world's signal aborts.
+ * Listens on the host at the loopback addresses of load balancers, until the signal aborts.
  * Connections go straight to the endpoints, so a node that is down or has none delays nobody.
  */
 export class LoadBalancers {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #lan: Lan
   readonly #warn: (text: string) => void
   readonly #events: EventRecorder
@@ -34,15 +34,15 @@ export class LoadBalancers {
   readonly #frontends = new Map<string, Frontend>()
   readonly #closers = new Map<string, () => void>()
 
-  constructor(world: KubeWorld, lan: Lan, warn: (text: string) => void) {
-    this.#world = world
+  constructor(deps: KubeDeps, lan: Lan, warn: (text: string) => void) {
+    this.#deps = deps
     this.#lan = lan
     this.#warn = warn
-    this.#events = new EventRecorder(world, { component: 'keelson-up' })
+    this.#events = new EventRecorder(deps, { component: 'keelson-up' })
   }
 
   async run(): Promise<void> {
-    const { informers, signal } = this.#world
+    const { informers, signal } = this.#deps
     const services = informers.of(Service)
     const slices = informers.of(EndpointSlice)
     await Promise.all([services.synced, slices.synced])
@@ -58,7 +58,7 @@ export class LoadBalancers {
   }
 
   #sync(): void {
-    const { informers, signal } = this.#world
+    const { informers, signal } = this.#deps
     this.#frontends.clear()
     for (const service of signal.aborted ? [] : informers.of(Service).cache.list()) {
       if (service.spec.type !== 'LoadBalancer') continue

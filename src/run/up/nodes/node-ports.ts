@@ -1,18 +1,18 @@
 import { errorText } from '../../../base/index.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Service } from '../../../kube/api/generated/core.ts'
-import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
 import type { Lan } from '../lan/lan.ts'
 import { publishTcp, publishUdp, type Address } from '../lan/published-ports.ts'
 
 const LOOPBACK = '127.0.0.1'
 
 /**
- * Opens each node port of a Service on the host's loopback, until the world's signal aborts. A port
+ * Opens each node port of a Service on the host's loopback, until the signal aborts. A port
  * that is taken is reported once. `machines` gives the addresses to try, the best first.
  */
 export function publishNodePorts(
-  { informers, signal }: KubeWorld,
+  { informers, signal }: KubeDeps,
   lan: Lan,
   machines: (family: Family) => readonly string[],
   warn: (text: string) => void,

@@ -5,7 +5,7 @@ import { errorText, hostAndPort } from '../../../base/index.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
 import { keepRenewed } from '../../../kube/pki/renewal.ts'
-import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { nodeKubeconfig } from '../../../kube/control-plane/node-kubeconfig.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
 import { familiesOf, primaryFamily, type Ranges } from '../../machine/ranges.ts'
@@ -94,17 +94,17 @@ export class RealNodes {
     return nodes
   }
 
-  /** Keeps routes, listeners and certificates current until the world's signal aborts. */
-  follow(world: KubeWorld): void {
-    world.informers.of(Node).subscribe((now, before) => this.#onNode(now, before))
+  /** Keeps routes, listeners and certificates current until the signal aborts. */
+  follow(deps: KubeDeps): void {
+    deps.informers.of(Node).subscribe((now, before) => this.#onNode(now, before))
     const addresses = (family: Family): readonly string[] =>
       this.#lan.machines
         .filter(({ state }) => state === 'running')
         .toSorted((a, b) => Number(this.#ready.has(b.name)) - Number(this.#ready.has(a.name)))
         .map((machine) => machine.address(family))
-    publishNodePorts(world, this.#lan, addresses, this.#options.warn)
-    this.#publishBalancersOnceUsed(world)
-    void keepRenewed('nodes', () => this.#renew(), world)
+    publishNodePorts(deps, this.#lan, addresses, this.#options.warn)
+    this.#publishBalancersOnceUsed(deps)
+    void keepRenewed('nodes', () => this.#renew(), deps)
   }
 
   /** Throws if there is no such node. */
@@ -128,13 +128,13 @@ export class RealNodes {
     return this.#lan.stop()
   }
 
-  #publishBalancersOnceUsed(world: KubeWorld): void {
+  #publishBalancersOnceUsed(deps: KubeDeps): void {
     const { warn } = this.#options
     let started: Promise<void> | undefined
-    world.informers.of(Service).subscribe((service) => {
+    deps.informers.of(Service).subscribe((service) => {
       if (service?.spec.type !== 'LoadBalancer') return
       started ??= import('./load-balancers.ts')
-        .then(({ LoadBalancers }) => new LoadBalancers(world, this.#lan, warn).run())
+        .then(({ LoadBalancers }) => new LoadBalancers(deps, this.#lan, warn).run())
         .catch((error: unknown) => warn(`cannot open load balancers: ${errorText(error)}`))
     })
   }

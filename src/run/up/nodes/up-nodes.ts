@@ -5,10 +5,10 @@ import { UP_NODES } from '../../../kube/api/rbac/default-roles/keelson.ts'
 import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { keepRenewed } from '../../../kube/pki/renewal.ts'
 import type { ApiAccess } from '../../../kube/client/access.ts'
-import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { hasStatus } from '../../../kube/client/kube-client.ts'
 import { realClock, stderrLog } from '../../../os/index.ts'
-import { remoteWorld } from '../../control-plane/remote-world.ts'
+import { remoteDeps } from '../../control-plane/remote-deps.ts'
 import { createFileLog } from '../../log/server-log.ts'
 import { provideBalancerPool } from './balancer-pool.ts'
 import { NODES_LOG, OWN_LABEL } from './node-names.ts'
@@ -35,23 +35,23 @@ export interface UpNodesOptions {
 export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal): Promise<void> {
   const { dir, names, real } = options
   const log = createFileLog(join(dir, NODES_LOG)).with({ caller: 'keelson/nodes' })
-  const world = remoteWorld(await issueAccess(options, log, signal), 'kubelet', { log, signal })
-  if (real !== undefined) real.follow(world)
+  const deps = remoteDeps(await issueAccess(options, log, signal), 'kubelet', { log, signal })
+  if (real !== undefined) real.follow(deps)
   else {
-    simulate(world, names).catch((error: unknown) => {
+    simulate(deps, names).catch((error: unknown) => {
       stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
     })
   }
-  void retried(world, 'provide a pool of addresses', () => provideBalancerPool(world.client, dir))
+  void retried(deps, 'provide a pool of addresses', () => provideBalancerPool(deps.client, dir))
   await Promise.all([
-    retried(world, 'delete the nodes of earlier runs', () => deleteSurplus(world, new Set(names))),
-    untilReady(world, names),
+    retried(deps, 'delete the nodes of earlier runs', () => deleteSurplus(deps, new Set(names))),
+    untilReady(deps, names),
   ])
 }
 
-async function simulate(world: KubeWorld, names: readonly string[]): Promise<void> {
+async function simulate(deps: KubeDeps, names: readonly string[]): Promise<void> {
   const { runSimulatedNodes } = await import('../../../kube/node/simulated-nodes.ts')
-  await runSimulatedNodes(world, { names, labels: { [OWN_LABEL]: 'true' } })
+  await runSimulatedNodes(deps, { names, labels: { [OWN_LABEL]: 'true' } })
 }
 
 async function issueAccess(
@@ -68,8 +68,8 @@ async function issueAccess(
   return { url, ca: authority.cert, credentials: { get: async () => keyPair } }
 }
 
-async function retried(world: KubeWorld, what: string, step: () => Promise<void>): Promise<void> {
-  const { clock, random, log, signal } = world
+async function retried(deps: KubeDeps, what: string, step: () => Promise<void>): Promise<void> {
+  const { clock, random, log, signal } = deps
   for (let failures = 1; !signal.aborted; failures++) {
     try {
       return await step()
@@ -82,12 +82,12 @@ async function retried(world: KubeWorld, what: string, step: () => Promise<void>
   }
 }
 
-async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Promise<void> {
-  const { client, log } = world
+async function deleteSurplus(deps: KubeDeps, wanted: ReadonlySet<string>): Promise<void> {
+  const { client, log } = deps
   for (const { metadata } of (await client.list(Node, { labelSelector: OWN_LABEL })).items) {
     if (wanted.has(metadata.name)) continue
     await client.delete(Node, metadata)
-    const pods = await deletePodsOf(world, metadata.name)
+    const pods = await deletePodsOf(deps, metadata.name)
     log.info('deleted a node of an earlier run', { node: metadata.name, pods })
     const text = `deleted the node ${metadata.name} and its pods`
     if (pods > 0) stderrLog('keelson up').warn(text, { pods })
@@ -95,7 +95,7 @@ async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Pro
 }
 
 /** The pod garbage collector would show them as running for another minute. Returns how many. */
-async function deletePodsOf({ client }: KubeWorld, node: string): Promise<number> {
+async function deletePodsOf({ client }: KubeDeps, node: string): Promise<number> {
   const { items } = await client.list(Pod, { fieldSelector: `spec.nodeName=${node}` })
   for (const { metadata } of items) {
     await client.delete(Pod, metadata, {
@@ -106,7 +106,7 @@ async function deletePodsOf({ client }: KubeWorld, node: string): Promise<number
   return items.length
 }
 
-async function untilReady({ informers }: KubeWorld, names: readonly string[]): Promise<void> {
+async function untilReady({ informers }: KubeDeps, names: readonly string[]): Promise<void> {
   if (names.length === 0) return
   const missing = new Set(names)
   let unsubscribe = (): void => {}

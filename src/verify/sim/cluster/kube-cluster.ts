@@ -5,13 +5,13 @@ import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index
 // oxlint-disable-next-line import/no-unassigned-import
 import '../../../kube/apiserver/resource-metrics/metrics-api.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
-import type { ClientWorld } from '../../../kube/client/world.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
 import { reportGone } from '../../../kube/control-plane/departures.ts'
 import { runNodeAgent } from '../../../kube/node/agent.ts'
 import { SimulatedRuntime } from '../../../kube/node/runtime/simulated-runtime.ts'
 import type { LeaderWrite } from '../../judge/cluster/index.ts'
 import {
-  clientWorld,
+  clientDeps,
   directTransport,
   holderOf,
   startControlPlane,
@@ -77,7 +77,7 @@ export class KubeCluster {
   /** Starts a process that keeps to one API server for as long as that runs. */
   addClient(
     name: string,
-    run: (world: ClientWorld, host: SimHost) => void | Promise<void>,
+    run: (world: ClientDeps, host: SimHost) => void | Promise<void>,
     transportTo = (api: ObjectApi): Transport => directTransport(api, name),
   ): KubeProcess {
     return this.#start(name, (host, link) => {
@@ -90,7 +90,7 @@ export class KubeCluster {
         const api = this.#apis.get(server)
         return api && { server, transport: transportTo(api) }
       })
-      return run(clientWorld(host, this.#filter(transport), link.crashed), host)
+      return run(clientDeps(host, this.#filter(transport), link.crashed), host)
     })
   }
 
@@ -132,7 +132,7 @@ export class KubeCluster {
   #startNode(name: string): KubeProcess {
     const { clock, random } = this.#world
     let runtime: SimulatedRuntime | undefined
-    const run = (world: ClientWorld): Promise<void> => {
+    const run = (world: ClientDeps): Promise<void> => {
       if (runtime === undefined || chance(random, REBOOT_RATE)) {
         runtime?.close()
         runtime = new SimulatedRuntime(clock, name)

@@ -1,7 +1,7 @@
 import { errorText } from '../../../base/index.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
-import type { ClientWorld } from '../../../kube/client/world.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
 import { ClusterJudge, showObject, type StoreChange } from '../../judge/cluster/index.ts'
 import { ClusterUsers, followStore } from '../../workloads/cluster/index.ts'
 import type { Undo } from '../members/fault-kinds.ts'
@@ -67,7 +67,7 @@ class ClusterRun {
   readonly #world: World
   readonly #options: ClusterRunOptions
   readonly #cluster: KubeCluster
-  #user: ClientWorld | undefined
+  #user: ClientDeps | undefined
 
   constructor(world: World, options: ClusterRunOptions) {
     this.judge = new ClusterJudge()

@@ -13,7 +13,7 @@ import type { WorldOptions } from '../options.ts'
 import type { Scheduler } from '../scheduler.ts'
 
 /** What a member needs of its world. */
-export interface MemberWorld {
+export interface SimMemberDeps {
   readonly scheduler: Scheduler
   readonly fabric: Fabric
   readonly options: WorldOptions
@@ -29,14 +29,14 @@ export class SimMember {
   readonly disk: MemoryDisk
   /** The clocks of its machine. */
   readonly time: MachineTime
-  readonly #world: MemberWorld
+  readonly #world: SimMemberDeps
   readonly #seed: number
   readonly #crashes: Random
   #lives = 0
   #boot: Boot | undefined
   #current: { readonly life: Life; readonly host: SimHost } | undefined
 
-  constructor(name: string, seed: number, world: MemberWorld) {
+  constructor(name: string, seed: number, world: SimMemberDeps) {
     this.name = name
     this.#seed = seed
     this.#crashes = seededRandom(seed)

@@ -1,6 +1,6 @@
 import { errorText, sleep } from '../../../base/index.ts'
 import { hasStatus } from '../../../kube/client/kube-client.ts'
-import type { ClientWorld } from '../../../kube/client/world.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
 import { BEHAVIOURS, type Activity } from './activities.ts'
 import type { Behaviour, User } from './user.ts'
 
@@ -18,23 +18,23 @@ export interface UsersPlan {
 export class ClusterUsers {
   /** The number of steps that succeeded. */
   steps = 0
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #user: User
   readonly #behaviours: readonly Behaviour[]
   readonly #stop = new AbortController()
   readonly #running: Promise<unknown>
 
-  constructor(world: ClientWorld, { activities, thinkMs }: UsersPlan) {
+  constructor(deps: ClientDeps, { activities, thinkMs }: UsersPlan) {
     let names = 0
-    this.#world = world
-    this.#user = { ...world, freshName: (prefix) => `${prefix}-${++names}` }
+    this.#deps = deps
+    this.#user = { ...deps, freshName: (prefix) => `${prefix}-${++names}` }
     this.#behaviours = activities.map((activity) => BEHAVIOURS[activity])
     this.#running = Promise.all(this.#behaviours.map((one) => this.#run(one, thinkMs)))
   }
 
   /** Stops the users, and changes the workloads so that all of them can settle. */
   async finish(): Promise<void> {
-    const { clock, signal } = this.#world
+    const { clock, signal } = this.#deps
     this.#stop.abort()
     await this.#running
     for (const { finish } of this.#behaviours) {
@@ -44,9 +44,9 @@ export class ClusterUsers {
   }
 
   async #run({ act }: Behaviour, thinkMs: number): Promise<void> {
-    const { clock, random } = this.#world
+    const { clock, random } = this.#deps
     const { signal } = this.#stop
-    while (!signal.aborted && !this.#world.signal.aborted) {
+    while (!signal.aborted && !this.#deps.signal.aborted) {
       if (await this.#attempt(act)) this.steps++
       // Squaring gives both bursts of changes and pauses in which a rollout can finish.
       await sleep(clock, 3 * thinkMs * random.next() ** 2, signal).catch(() => undefined)
@@ -59,7 +59,7 @@ export class ClusterUsers {
       return true
     } catch (error) {
       const isBug = hasStatus(error, 400, 403, 422) || error instanceof TypeError
-      this.#world.log[isBug ? 'error' : 'debug']('a step failed', { error: errorText(error) })
+      this.#deps.log[isBug ? 'error' : 'debug']('a step failed', { error: errorText(error) })
       return false
     }
   }

@@ -7,7 +7,7 @@ import { ApiClient } from '../../../kube/client/api-client.ts'
 import { KubeClient } from '../../../kube/client/kube-client.ts'
 import type { Controller } from '../../../kube/client/runner/controller.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
-import type { ClientWorld } from '../../../kube/client/world.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
 import {
   assembleControlPlane,
   type Assembly,
@@ -17,7 +17,7 @@ import { selectControllers } from '../../../kube/control-plane/controller-select
 import { fencedHolder } from '../../../kube/control-plane/departures.ts'
 
 /** The name, clock, randomness and log of a process. */
-export type Host = Pick<ClientWorld, 'clock' | 'random' | 'log'> & { readonly name: string }
+export type Host = Pick<ClientDeps, 'clock' | 'random' | 'log'> & { readonly name: string }
 
 const ADDRESSES = {
   serviceAddress: '10.0.0.1',
@@ -64,8 +64,8 @@ export function directTransport(api: ObjectApi, name: string): Transport {
   return inMemoryTransport(api, { name, groups: [MASTERS] })
 }
 
-/** The world of a client that sends its requests through `transport`. */
-export function clientWorld(host: Host, transport: Transport, signal: AbortSignal): ClientWorld {
+/** The dependencies of a client that sends its requests through `transport`. */
+export function clientDeps(host: Host, transport: Transport, signal: AbortSignal): ClientDeps {
   const { name, clock, random, log } = host
   const client = new KubeClient(new ApiClient({ transport, clock, name }))
   return { client, clock, random, log, signal }

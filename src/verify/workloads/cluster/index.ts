@@ -6,5 +6,5 @@
  */
 export { ACTIVITIES, type Activity } from './activities.ts'
 export { ClusterUsers, type UsersPlan } from './cluster-users.ts'
-export { clientWorld, directTransport, holderOf, startControlPlane } from './components.ts'
+export { clientDeps, directTransport, holderOf, startControlPlane } from './components.ts'
 export { followStore } from './store-feed.ts'

@@ -1,13 +1,13 @@
 import { pick, type Random } from '../../../base/index.ts'
 import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import type { ClientWorld } from '../../../kube/client/world.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
 
 /** The namespace of all workloads. */
 export const NAMESPACE = 'default'
 
 /** What an action needs. */
-export interface User extends Pick<ClientWorld, 'client' | 'clock' | 'random'> {
+export interface User extends Pick<ClientDeps, 'client' | 'clock' | 'random'> {
   /** A name that no object of the run has had. */
   readonly freshName: (prefix: string) => string
 }

@@ -7,7 +7,7 @@ import { realClock } from '../../../../src/os/index.ts'
 import { serveCsi } from '../../../kube/csi-protocol/socket-server.ts'
 
 const dir = process.argv[2] ?? ''
-const world = { clock: realClock, log: SILENT_LOG }
-const driver = await openLocalDriver({ nodeName: 'node-1', dir: join(dir, 'driver'), world })
+const deps = { clock: realClock, log: SILENT_LOG }
+const driver = await openLocalDriver({ nodeName: 'node-1', dir: join(dir, 'driver'), deps })
 await serveCsi(join(dir, 'csi.sock'), inProcess(driver))
 process.stdout.write('serving\n')

@@ -30,7 +30,7 @@ import {
 import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
-const world = { clock: realClock, log: SILENT_LOG }
+const deps = { clock: realClock, log: SILENT_LOG }
 const isRunning = async (): Promise<boolean> => true
 
 function preHook(values: Record<string, string>) {
@@ -132,7 +132,7 @@ void t.test('an abort ends the pre hook, and the post hook still runs', async (t
     steps.push(`${command.join()} ${signal?.aborted ? 'is ended' : 'runs'}`)
     return signal?.aborted ? 'cancelled' : undefined
   }
-  const storage = await openStorage({ nodeName: 'a', dir: temporaryDir(t), world })
+  const storage = await openStorage({ nodeName: 'a', dir: temporaryDir(t), deps })
   const host = { storage, signal: ending.signal, runHook, isRunning }
   await t.rejects(
     betweenHooks(host, [pod], async () => steps.push('copy')),
@@ -151,7 +151,7 @@ void t.test('the next agent runs the post hook of one that has ended, once', asy
   const dir = temporaryDir(t)
   const steps: string[] = []
   const startAgent = async (): Promise<Host> => ({
-    storage: await openStorage({ nodeName: 'a', dir, world }),
+    storage: await openStorage({ nodeName: 'a', dir, deps }),
     signal: new AbortController().signal,
     pods: () => [],
     isRunning,
@@ -197,7 +197,7 @@ void t.test("a node saves into its caller's repository, and restores", { skip },
   const keys = encrypt(Buffer.from('ustar'), own.password)
   await writeFile(join(dir, 'stolen'), repository.password)
   await t.rejects(decryptKeys(keys, join(dir, 'stolen')), /cannot decrypt/, "a node's password")
-  const storage = await openStorage({ nodeName: 'a', dir: join(dir, 'driver'), world })
+  const storage = await openStorage({ nodeName: 'a', dir: join(dir, 'driver'), deps })
   await storage.volumes.create('v', async (data) => {
     await mkdir(join(data, 'folder'), { recursive: true })
     return { capacityBytes: 1 }

@@ -26,8 +26,8 @@ const accessMode = { mode: 'SINGLE_NODE_WRITER' } as const
 const volumeCapabilities = [{ mount: {}, accessMode }]
 
 async function open(t: Test, dir = join(temporaryDir(t), 'driver')) {
-  const world = { clock, log: SILENT_LOG }
-  const csi = inProcess(await openLocalDriver({ nodeName: 'a', dir, world }))
+  const deps = { clock, log: SILENT_LOG }
+  const csi = inProcess(await openLocalDriver({ nodeName: 'a', dir, deps }))
   const create = async (name: string, more: CreateVolumeRequest = {}) =>
     (await csi.call('CreateVolume', { name, volumeCapabilities, ...more })).volume
   const path = (volume: string, file = '') => join(dir, 'volumes', volume, 'data', file)

@@ -6,7 +6,7 @@ import { seededRandom } from '../../../../src/base/index.ts'
 import { Event, Node, Pod } from '../../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
-import { withInformers, type KubeWorld } from '../../../../src/kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../../../src/kube/client/cache/informers.ts'
 import { findProgram, runProgram } from '../../../../src/os/index.ts'
 import { withHostWatch } from '../../../../src/kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../../../src/kube/network/policy/enforcer.ts'
@@ -60,7 +60,7 @@ async function startNode(t: Test, unwatchable?: string) {
     link,
   }
   const runtime = { hangs: false }
-  const start = (own: KubeWorld): PolicyEnforcer =>
+  const start = (own: KubeDeps): PolicyEnforcer =>
     new PolicyEnforcer(withHostWatch(own, 'n', dir), {
       nodeName: 'n',
       stateDir: dir,

@@ -13,7 +13,7 @@ import {
 import { CSIDriver, CSINode, VolumeAttachment } from '../../../../src/kube/api/generated/storage.ts'
 import { attachmentName, uniqueVolumeName } from '../../../../src/kube/api/objects/csi.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import type { KubeWorld } from '../../../../src/kube/client/cache/informers.ts'
+import type { KubeDeps } from '../../../../src/kube/client/cache/informers.ts'
 import {
   inProcess,
   type BuiltInDriver,
@@ -84,7 +84,7 @@ class FolderDriver implements Csi {
 /** The parts of one run of an agent that concern volumes. */
 async function startAgent(
   t: Test,
-  shared: KubeWorld,
+  shared: KubeDeps,
   rootDir: string,
   builtIn: readonly BuiltInDriver[] = [],
 ) {
@@ -109,7 +109,7 @@ async function startAgent(
 }
 
 /** A bound claim and its volume, with one name. */
-async function bind({ client }: KubeWorld, name: string, spec: Draft<PersistentVolume['spec']>) {
+async function bind({ client }: KubeDeps, name: string, spec: Draft<PersistentVolume['spec']>) {
   const shared = { accessModes: ['ReadWriteOnce' as const], volumeMode: spec.volumeMode }
   const csi = { driver: DRIVER, volumeHandle: name, ...spec.csi }
   const own = { ...shared, ...spec, csi, capacity: { storage: '2Gi' }, claimRef: at(name) }
@@ -128,7 +128,7 @@ async function bind({ client }: KubeWorld, name: string, spec: Draft<PersistentV
   return { persistentVolumeClaim: { claimName: name } }
 }
 
-async function attach({ client }: KubeWorld, volumeHandle: string): Promise<void> {
+async function attach({ client }: KubeDeps, volumeHandle: string): Promise<void> {
   const id = { driver: DRIVER, volumeHandle }
   const metadata = { name: attachmentName(id, 'n1') }
   const spec = { attacher: DRIVER, nodeName: 'n1', source: { persistentVolumeName: volumeHandle } }

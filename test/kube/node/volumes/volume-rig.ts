@@ -11,7 +11,7 @@ import {
   type VolumeMount,
 } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import type { ClientWorld } from '../../../../src/kube/client/world.ts'
+import type { ClientDeps } from '../../../../src/kube/client/deps.ts'
 import { NodeCsi } from '../../../../src/kube/node/csi/node-csi.ts'
 import { PodSources } from '../../../../src/kube/node/sources/pod-sources.ts'
 import { removeTree } from '../../../../src/kube/node/volumes/mount-table.ts'
@@ -42,7 +42,7 @@ export function scratchDir(t: Test): string {
 }
 
 /** The volumes of one run of an agent. */
-export function startVolumes(t: Test, shared: ClientWorld, rootDir: string, node: object = NODE) {
+export function startVolumes(t: Test, shared: ClientDeps, rootDir: string, node: object = NODE) {
   const ending = new AbortController()
   const stop = (): void => ending.abort()
   t.teardown(stop)
@@ -63,7 +63,7 @@ export function startVolumes(t: Test, shared: ClientWorld, rootDir: string, node
 
 /** Creates a pod with the volumes `v0`, `v1` and so on. By default it mounts each. */
 export function createPod(
-  { client }: ClientWorld,
+  { client }: ClientDeps,
   sources: readonly Draft<Volume>[],
   { mounts, ...spec }: Draft<Pod['spec']> & { mounts?: readonly Draft<VolumeMount>[] } = {},
 ): Promise<Pod> {

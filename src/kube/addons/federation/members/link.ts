@@ -6,7 +6,7 @@ import type { Resource } from '../../../api/objects/resource.ts'
 import { ApiClient } from '../../../client/api-client.ts'
 import { hasStatus, KubeClient } from '../../../client/kube-client.ts'
 import type { Transport } from '../../../client/transport.ts'
-import type { ClientWorld } from '../../../client/world.ts'
+import type { ClientDeps } from '../../../client/deps.ts'
 import type { Site } from '../plan/copies.ts'
 import type { Health } from '../plan/observation.ts'
 import { SYSTEM_NAMESPACE } from '../resources.ts'
@@ -35,22 +35,22 @@ export class Link {
   /** Set while the member is up. */
   session: Session | undefined
   version: string | undefined
-  readonly #world: Omit<ClientWorld, 'client'>
+  readonly #deps: Omit<ClientDeps, 'client'>
   readonly #options: LinkOptions
   #failures = 0
   #failingSince = 0
 
-  /** Runs until the world's signal aborts. */
-  constructor(world: Omit<ClientWorld, 'client'>, options: LinkOptions) {
-    this.#world = world
+  /** Runs until the signal aborts. */
+  constructor(deps: Omit<ClientDeps, 'client'>, options: LinkOptions) {
+    this.#deps = deps
     this.#options = options
-    this.health = { state: 'Connecting', since: world.clock.wallTime(), reason: '', message: '' }
+    this.health = { state: 'Connecting', since: deps.clock.wallTime(), reason: '', message: '' }
     void this.#run()
   }
 
   /** Each session dials anew, because a connection that was cut off may never recover. */
   async #run(): Promise<void> {
-    const { signal } = this.#world
+    const { signal } = this.#deps
     while (!signal.aborted) {
       const ending = new AbortController()
       const end = (): void => ending.abort()
@@ -63,7 +63,7 @@ export class Link {
 
   /** Probes until the member fails, or `ending` aborts and the pause therefore rejects. */
   async #connect(ending: AbortController): Promise<void> {
-    const { clock, signal } = this.#world
+    const { clock, signal } = this.#deps
     const { dial, probeMs } = this.#options
     const transport = endingWith(ending.signal, dial)
     const clientOf = (callMs: number): KubeClient =>
@@ -81,7 +81,7 @@ export class Link {
 
   /** Reads an object, which takes the member's store and the hub's credentials, unlike /readyz. */
   async #probe(client: KubeClient, readsVersion: boolean): Promise<boolean> {
-    const startedAt = this.#world.clock.wallTime()
+    const startedAt = this.#deps.clock.wallTime()
     try {
       await client.get(Namespace, SYSTEM_NAMESPACE)
       if (readsVersion)
@@ -96,9 +96,9 @@ export class Link {
   }
 
   async #open(client: KubeClient, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#world
+    const { clock } = this.#deps
     const { kinds, onChange } = this.#options
-    const session = new Session({ ...this.#world, client, signal }, this.#options, kinds, onChange)
+    const session = new Session({ ...this.#deps, client, signal }, this.#options, kinds, onChange)
     await Promise.race([session.synced, sleep(clock, LIST_MS, signal).catch(() => undefined)])
     if (signal.aborted) return
     if (!session.isUsable) {
@@ -118,7 +118,7 @@ export class Link {
     // A failure to connect to every address of a name has a code but no message.
     const message = errorText(error) || String((error as NodeJS.ErrnoException).code)
     const isKnown = wasDown && reason === this.health.reason && message === this.health.message
-    if (isKnown || this.#world.signal.aborted) return
+    if (isKnown || this.#deps.signal.aborted) return
     this.session = undefined
     const since = wasDown ? this.health.since : this.#failingSince
     this.#set({ state: 'Down', since, reason, message })
@@ -127,7 +127,7 @@ export class Link {
   #set(health: Health): void {
     const { state, message } = health
     if (state !== this.health.state) {
-      this.#world.log.info(`a member cluster is ${state.toLowerCase()}`, { cause: message })
+      this.#deps.log.info(`a member cluster is ${state.toLowerCase()}`, { cause: message })
     }
     this.health = health
     this.#options.onChange()

@@ -1,7 +1,7 @@
 import { Namespace } from '../../../api/generated/core.ts'
 import { keyOf, type Resource } from '../../../api/objects/resource.ts'
 import type { ApiAccess } from '../../../client/access.ts'
-import type { KubeWorld } from '../../../client/cache/informers.ts'
+import type { KubeDeps } from '../../../client/cache/informers.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { accessIn, CREDENTIALS, credentialsName } from '../credentials.ts'
 import { kindsOf } from '../kinds.ts'
@@ -34,22 +34,22 @@ const UNKNOWN: Member = { health: { state: 'Connecting', since: 0, reason: '', m
 
 /** Keeps a link to each MemberCluster. The informers of what it reads must be synced. */
 export class Members {
-  readonly #world: KubeWorld
+  readonly #deps: KubeDeps
   readonly #dial: Dial
   readonly #entries = new Map<string, Entry>()
   readonly #listeners: Listener[] = []
 
-  constructor(world: KubeWorld, dial: Dial) {
-    this.#world = world
+  constructor(deps: KubeDeps, dial: Dial) {
+    this.#deps = deps
     this.#dial = dial
     const inputs: readonly Resource[] = [MemberCluster, CREDENTIALS, Namespace]
-    for (const resource of inputs) world.informers.of(resource).subscribe(() => this.#update())
-    world.signal.addEventListener('abort', () => this.#update())
+    for (const resource of inputs) deps.informers.of(resource).subscribe(() => this.#update())
+    deps.signal.addEventListener('abort', () => this.#update())
   }
 
   /** The hub's id, which marks its copies. */
   get hub(): string {
-    return this.#world.informers.of(Namespace).cache.get(SYSTEM_NAMESPACE.name)?.metadata.uid ?? ''
+    return this.#deps.informers.of(Namespace).cache.get(SYSTEM_NAMESPACE.name)?.metadata.uid ?? ''
   }
 
   /** Adds a listener. */
@@ -69,7 +69,7 @@ export class Members {
   }
 
   #update(): void {
-    const { informers, signal } = this.#world
+    const { informers, signal } = this.#deps
     const clusters =
       signal.aborted || this.hub === '' ? [] : informers.of(MemberCluster).cache.list()
     for (const [name, { ending }] of this.#entries) {
@@ -81,7 +81,7 @@ export class Members {
   }
 
   #follow(cluster: MemberCluster): void {
-    const { clock, informers, log } = this.#world
+    const { clock, informers, log } = this.#deps
     const { name } = cluster.metadata
     const key = keyOf(credentialsName(name))
     const secret = informers.of(CREDENTIALS).cache.get(key)
@@ -100,10 +100,10 @@ export class Members {
       member = { health: { state: 'Down', since, reason: 'InvalidCredentials', message } }
     } else {
       const probeMs = cluster.spec.probeSeconds * 1000
-      const world = { ...this.#world, log: log.with({ cluster: name }), signal: ending.signal }
+      const deps = { ...this.#deps, log: log.with({ cluster: name }), signal: ending.signal }
       const dial = (): Transport => this.#dial(access, probeMs)
       const kinds = kindsOf(cluster)
-      member = new Link(world, { hub: this.hub, cluster: name, dial, kinds, probeMs, onChange })
+      member = new Link(deps, { hub: this.hub, cluster: name, dial, kinds, probeMs, onChange })
     }
     this.#entries.set(name, { settings, member, ending })
     onChange()

@@ -6,7 +6,7 @@ import {
   type Resource,
 } from '../../../api/objects/resource.ts'
 import { Informer } from '../../../client/cache/informer.ts'
-import type { ClientWorld } from '../../../client/world.ts'
+import type { ClientDeps } from '../../../client/deps.ts'
 import type { Changes } from '../plan/changes.ts'
 import { HUB_LABEL, ownerOf, type Site } from '../plan/copies.ts'
 import type { Live, Observation } from '../plan/observation.ts'
@@ -22,7 +22,7 @@ export class Session {
   isUsable = false
   /** Resolves when all kinds are listed too. */
   readonly synced: Promise<unknown>
-  readonly #world: ClientWorld
+  readonly #deps: ClientDeps
   readonly #onChange: OnChange
   readonly #namespaces: Informer<Namespace>
   readonly #informers = new Map<Resource, Informer<KubeObject>>()
@@ -32,13 +32,13 @@ export class Session {
   readonly #written = new Map<string, string>()
   readonly #refusals = new Map<string, string>()
 
-  /** Watches the member until the world's signal aborts. */
-  constructor(world: ClientWorld, site: Site, kinds: readonly Resource[], onChange: OnChange) {
-    this.#world = world
+  /** Watches the member until the signal aborts. */
+  constructor(deps: ClientDeps, site: Site, kinds: readonly Resource[], onChange: OnChange) {
+    this.#deps = deps
     this.#onChange = onChange
     this.#owners = (object) => [ownerOf(object, site) ?? []].flat()
     this.#unlisted = new Set(kinds)
-    this.#namespaces = new Informer(Namespace, world)
+    this.#namespaces = new Informer(Namespace, deps)
     this.#namespaces.subscribe(() => onChange())
     this.usable = this.#namespaces.synced.then(() => (this.isUsable = true))
     const lists = kinds.map((kind) => this.#watch(kind, `${HUB_LABEL}=${site.hub}`))
@@ -63,7 +63,7 @@ export class Session {
 
   /** Writes changes, and keeps the first refusal for the next plan. Rejects if any write failed. */
   async apply(placement: string, changes: Changes): Promise<void> {
-    const failures = await writeChanges(this.#world.client, changes, this.#written)
+    const failures = await writeChanges(this.#deps.client, changes, this.#written)
     const refusal = failures.find(({ isTransient }) => !isTransient)?.message
     if (refusal !== this.#refusals.get(placement)) this.#onChange(placement)
     if (refusal === undefined) this.#refusals.delete(placement)
@@ -72,7 +72,7 @@ export class Session {
   }
 
   async #watch(kind: Resource, labelSelector: string): Promise<void> {
-    const informer = new Informer(kind, this.#world, { labelSelector })
+    const informer = new Informer(kind, this.#deps, { labelSelector })
     this.#informers.set(kind, informer)
     informer.subscribe((now, before) => {
       if (now === undefined) this.#written.delete(before?.metadata.uid ?? '')

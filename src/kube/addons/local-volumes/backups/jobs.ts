@@ -28,7 +28,7 @@ export class BackupJobs {
       .hold(TURN, () => runOwedHooks(host))
       .catch((error: unknown) => {
         if (host.signal.aborted) return
-        host.storage.world.log.warn('cannot finish an interrupted backup', {
+        host.storage.deps.log.warn('cannot finish an interrupted backup', {
           error: errorText(error),
         })
       })
@@ -36,7 +36,7 @@ export class BackupJobs {
 
   /** Starts the job of an order unless it is known, and waits a while for its end. */
   async answer(order: Order): Promise<Answer> {
-    const { clock } = this.#host.storage.world
+    const { clock } = this.#host.storage.deps
     const job = this.#jobs.get(order.id) ?? this.#start(order)
     job.askedAt = clock.now()
     return new Promise((resolve) => {
@@ -46,7 +46,7 @@ export class BackupJobs {
   }
 
   #start(order: Order): Job {
-    const { clock } = this.#host.storage.world
+    const { clock } = this.#host.storage.deps
     const volumes = order.type === 'save' ? [...order.volumes] : [order.volume]
     const ending = new AbortController()
     const host = { ...this.#host, signal: AbortSignal.any([this.#host.signal, ending.signal]) }

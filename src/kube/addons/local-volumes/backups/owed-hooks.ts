@@ -44,7 +44,7 @@ export function settleHook(storage: Storage, podUid: string): Promise<void> {
 /** Runs the post hooks that an earlier agent has left, the innermost first. */
 export async function runOwedHooks(host: HookHost): Promise<void> {
   const { storage, signal, isRunning, runHook } = host
-  const { clock, log } = storage.world
+  const { clock, log } = storage.deps
   const deadline = clock.now() + PATIENCE_MS
   for (const { podUid, podName: pod, hook } of readWithout(storage, '').toReversed()) {
     while (

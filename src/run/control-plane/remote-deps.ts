@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import type { Log } from '../../base/index.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { ApiClient } from '../../kube/client/api-client.ts'
-import { withInformers, type KubeWorld } from '../../kube/client/cache/informers.ts'
+import { withInformers, type KubeDeps } from '../../kube/client/cache/informers.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { KubeClient } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
@@ -17,37 +17,37 @@ export interface KubeconfigFlags {
   readonly context?: string | undefined
 }
 
-/** The world of a client that reaches its API server over the network. */
-export type RemoteWorld = KubeWorld & { readonly api: ApiClient }
+/** The dependencies of a client that reaches its API server over the network. */
+export type RemoteDeps = KubeDeps & { readonly api: ApiClient }
 
 /** Connects to an API server. `name` is the user agent, and so the field manager. */
-export function remoteWorld(
+export function remoteDeps(
   access: ApiAccess,
   name: string,
-  { log, signal }: Pick<KubeWorld, 'log' | 'signal'>,
+  { log, signal }: Pick<KubeDeps, 'log' | 'signal'>,
   transport: Transport = httpTransport(access),
-): RemoteWorld {
+): RemoteDeps {
   const clock = realClock
   const api = new ApiClient({ transport, clock, name })
   const client = new KubeClient(api)
   return { ...withInformers({ client, clock, random: realRandom(), log, signal }), api }
 }
 
-/** Connects to the cluster of a kubeconfig. SIGINT and SIGTERM stop the world. */
+/** Connects to the cluster of a kubeconfig. SIGINT and SIGTERM abort the signal. */
 export async function openKubeconfig(
   { kubeconfig, context }: KubeconfigFlags,
   name: string,
   log: Log,
-): Promise<{ readonly world: RemoteWorld; readonly access: ApiAccess }> {
+): Promise<{ readonly deps: RemoteDeps; readonly access: ApiAccess }> {
   const access = await loadKubeconfig({ file: kubeconfig, context, env: process.env })
-  return { world: remoteWorld(access, name, { log, signal: abortOnSignals() }), access }
+  return { deps: remoteDeps(access, name, { log, signal: abortOnSignals() }), access }
 }
 
 /** Like {@link openKubeconfig}, for a component that logs as a server does and holds a Lease. */
 export async function openComponent(
   flags: KubeconfigFlags,
   name: string,
-): Promise<{ readonly world: RemoteWorld; readonly access: ApiAccess; readonly holder: string }> {
+): Promise<{ readonly deps: RemoteDeps; readonly access: ApiAccess; readonly holder: string }> {
   const log = kubeLog()
   const opened = await openKubeconfig(flags, name, log)
   const holder = uniqueHolder()
