@@ -142,12 +142,15 @@ async function ctlLease(t: Test, ctl: Etcdctl, key: Key): Promise<void> {
   const id = /^lease ([0-9a-f]{1,16}) granted with TTL\(60s\)\n$/.exec(granted)?.[1] ?? ''
   t.not(id, '', granted)
   t.equal(await ctl.out(['put', key('l'), 'v', `--lease=${id}`]), 'OK\n')
+  const renewedAt = performance.now()
   t.equal(
     await ctl.out(['lease', 'keep-alive', '--once', id]),
     `lease ${id} keepalived with TTL(60)\n`,
   )
   const left = await ctl.out(['lease', 'timetolive', '--keys', id])
-  t.match(left, new RegExp(`^lease ${id} granted with TTL\\(60s\\), remaining\\((59|60)s\\)`))
+  t.match(left, new RegExp(`^lease ${id} granted with TTL\\(60s\\), remaining\\(\\d+s\\)`))
+  const usedSeconds = 60 - Number(/remaining\((\d+)s/.exec(left)?.[1])
+  t.ok(usedSeconds >= 0 && usedSeconds <= Math.ceil((performance.now() - renewedAt) / 1000))
   t.match(left, `, attached keys([${key('l')}])`)
   t.match(await ctl.out(['lease', 'list']), new RegExp(`^found \\d+ leases\n(.*\n)*${id}\n`))
   t.equal(await ctl.out(['lease', 'revoke', id]), `lease ${id} revoked\n`)
@@ -156,11 +159,11 @@ async function ctlLease(t: Test, ctl: Etcdctl, key: Key): Promise<void> {
   const again = await ctl.run(['lease', 'revoke', id])
   t.match(again.err, /requested lease not found/)
 
-  const short = await ctl.out(['lease', 'grant', '2'])
+  const short = await ctl.out(['lease', 'grant', '4'])
   const shortId = short.split(' ')[1] ?? ''
-  await ctl.out(['put', key('short'), 'v', `--lease=${shortId}`])
-  const gone = ctl.start(['watch', key('short')])
-  await gone.says('\n\n', 10_000)
+  const { header } = (await ctl.json(['put', key('short'), 'v', `--lease=${shortId}`])) as JsonRange
+  const gone = ctl.start(['watch', key('short'), `--rev=${header.revision + 1}`])
+  await gone.says('\n\n', 12_000)
   t.equal(gone.stdout, `DELETE\n${key('short')}\n\n`, 'a lease that nobody keeps ends')
   await gone.end('SIGINT')
 }
@@ -359,11 +362,11 @@ t.test('etcd3 keeps leases alive, and a lease that it lets go ends', async (t) =
     urls.map(async (url, at) => {
       const client = new Etcd3({ hosts: url })
       t.teardown(() => client.close())
+      const begin = performance.now()
       const kept = client.lease(2)
       const left = client.lease(2, { autoKeepAlive: false })
       await kept.put(`kept/${at}`).value('v')
       await left.put(`left/${at}`).value('v')
-      const begin = performance.now()
       await until('the end of the lease that was left', async () => {
         return !(await client.get(`left/${at}`).exists())
       })

@@ -110,7 +110,10 @@ export const verbs: Readonly<Record<string, readonly Step[]>> = {
     refused('kubectl get nothings', /doesn't have a resource type "nothings"/),
   ],
   'get --watch': [
-    step('timeout 2 kubectl get pods --watch || true', /^web +0\/1 +Pending/m),
+    step(
+      `sh -c 'echo $$; exec kubectl get pods --watch' | { read pid; grep -m1 ^web; kill $pid; }`,
+      /^web +0\/1 +Pending/m,
+    ),
     step('timeout 2 kubectl get pods --watch-only -o name || true', /^$/),
   ],
   'apply (by the client)': [

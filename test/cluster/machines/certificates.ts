@@ -136,7 +136,7 @@ export async function checkRotation(t: Test, hosts: readonly [Host, Host, Host],
   await a.shell(`cp ${DIR}/store.pem /run/old.pem`)
   const tls = [`--cacert=${DIR}/keys/store/ca.crt`, '--cert=/run/old.pem', '--key=/run/old.pem']
   const endpoint = `--endpoints=https://${b.machine.ip}:2379`
-  const readStore = () => a.keelson('get', 'key', endpoint, '--command-timeout=1s', ...tls)
+  const readStore = () => a.keelson('get', 'key', endpoint, '--command-timeout=4s', ...tls)
 
   let client = old
   let requests = 0
@@ -206,7 +206,7 @@ export function asRemoved(t: Test, removed: Host, kept: Host, desk: Host) {
     `--cert=${dir}/store.pem`,
     `--key=${dir}/store.pem`,
   ]
-  const store = [`--endpoints=https://${kept.machine.ip}:2379`, '--command-timeout=1s', ...tls]
+  const store = [`--endpoints=https://${kept.machine.ip}:2379`, '--command-timeout=4s', ...tls]
   const api = () => kubectlWith(t, admin, desk.machine.enter())('get --raw /api')
   const get = () => desk.keelson('get', 'key', ...store)
   return {

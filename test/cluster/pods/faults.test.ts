@@ -30,6 +30,7 @@ void t.test('what runs does not depend on a connection', await needsNodes(), asy
       box.start('client', { nodeName: 'node-2' }),
       box.service('web'),
     ])
+    await box.prints('it serves', 'client', ask('web', 80), 'web')
     const before = box.get(Pod, 'web')?.status
     for (const service of ['agent', 'containerd']) {
       await control(cluster, 'kill', 'node-1', `--service=${service}`)

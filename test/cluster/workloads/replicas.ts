@@ -53,6 +53,7 @@ function keepsCount(resource: typeof ReplicaSet | typeof ReplicationController):
       title: `a ${kind} adopts a matching orphan and releases a relabelled pod`,
       async run(box, t) {
         await box.pod('orphan', {}, 'web')
+        await box.running(1)
         await createWeb(box, resource, 1)
         await box.until('it is adopted', () =>
           box.list(Pod).some((pod) => controllerOf(pod)?.kind === kind),

@@ -6,6 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { historyOf, performRewind, prepareRewind } from '../../../src/insight/rewind/index.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
 import { ConfigMap, Namespace, Pod, Secret } from '../../../src/kube/api/generated/core.ts'
 import { Service, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import { RoleBinding } from '../../../src/kube/api/generated/rbac.ts'
@@ -260,8 +261,11 @@ void t.test('another API server gets its times from the Leases', async (t) => {
     return Promise.reject(new ApiRefusal('NotFound', 'no such path', 404))
   })
   const target = { resource: ConfigMap, namespace: 'default', name: 'elsewhere' }
-  await setValue('default', 'elsewhere', 'old')
-  await wait(4000)
+  const old = revisionOf(await setValue('default', 'elsewhere', 'old'))
+  await until('a Lease is renewed', async () => {
+    const { items } = await kube.list(Lease, { namespace: 'kube-system' })
+    return items.some((lease) => revisionOf(lease) > old)
+  })
   const when = { type: 'time', time: Date.now() } as const
   await setValue('default', 'elsewhere', 'new')
   t.equal(await historyOf(client, ConfigMap, target), undefined)

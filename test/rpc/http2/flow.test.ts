@@ -173,13 +173,13 @@ void t.test('a server that closes lets go on who takes in a long answer', async 
     for (const peer of [reader, idler]) peer.send(wholeCall(1, 'KV/Range', request.encode({})))
     t.ok(await until(() => reader.dataBytes(1) === 65_535 && idler.dataBytes(1) === 65_535))
     const begun = performance.now()
-    const closed = server.close(100)
+    const closed = server.close(500)
     while (reader.dataBytes(1) < 5 + 10 * piece.length && performance.now() - begun < 6000) {
       reader.send(windowUpdate(0, 60_000), windowUpdate(1, 60_000))
-      await new Promise((resolve) => setTimeout(resolve, 30))
+      await new Promise((resolve) => setTimeout(resolve, 80))
     }
     t.equal(reader.dataBytes(1), 5 + 10 * piece.length, `${engine.name}: all of it`)
-    t.ok(performance.now() - begun > 200, 'after the grace')
+    t.ok(performance.now() - begun > 1000, 'after the grace')
     await closed
     t.equal(idler.dataBytes(1), 65_535, 'who does not read is cut')
     for (const peer of [reader, idler]) peer.socket.destroy()

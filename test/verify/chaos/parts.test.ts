@@ -169,12 +169,13 @@ t.test('delay keeps the order, also when it changes on the way', async (t) => {
   const begin = performance.now()
   near.write('late ')
   await wait(30)
+  // After a stall, the timer fires before the proxy has read its socket.
+  await new Promise((resolve) => setImmediate(resolve))
   proxy.set('forth', { delayMs: 0 })
   near.write('later')
-  await wait(30)
-  t.equal(atFar(), '', 'nothing overtakes')
-  while (atFar() !== 'late later') await wait(5)
+  while (atFar() === '') await wait(5)
   t.ok(performance.now() - begin >= 149, 'it took its time')
+  await becomes(t, () => [atFar()], ['late later'], 'nothing overtakes')
 })
 
 t.test('megabytes survive holding, delaying and slow readers', async (t) => {

@@ -19,10 +19,13 @@ export const STREAMS: readonly PodScenario[] = [
     title: 'logs have both streams, and can be cut, followed and read over WebSocket',
     isCore: true,
     async run(box, t) {
-      const script =
-        'echo out; sleep 0.2; echo err >&2; until [ -e /tmp/go ]; do sleep 0.2; done; echo last'
+      // The two streams are separate pipes, so only the test can put their lines in order.
+      const after = (file: string) => `until [ -e /tmp/${file} ]; do sleep 0.2; done`
+      const script = `echo out; ${after('next')}; echo err >&2; ${after('go')}; echo last`
       await box.start('talker', { containers: [shell(script)], restartPolicy: 'Never' })
       const follower = box.startKubectl(['logs', '-f', 'talker'])
+      await follower.says('out')
+      await box.sh('talker', 'touch /tmp/next')
       await follower.says('err')
       t.equal(await box.logs('talker', 'main', 'tailLines=1'), 'err')
       t.equal(await box.logs('talker', 'main', 'limitBytes=2'), 'ou')
