@@ -161,7 +161,7 @@ await step('pods keep running while the package is installed again', async (t) =
   const before = await containers()
   const started = 'systemctl show --property=InvocationID keelson'
   const invocation = await vm.run(started)
-  await vm.run('dpkg --force-unsafe-io -i /mnt/keelson_*.deb')
+  t.comment(await vm.run('dpkg --force-unsafe-io -i /mnt/keelson_*.deb 2>&1 | tr -d "\\r"'))
   t.not(await vm.run(started), invocation, 'the service has restarted')
   t.match(await vm.run('ls /var/lib/keelson/machine/upgrades'), /\.db$/m, 'after a backup')
   await checkTraffic(t)

@@ -1,6 +1,12 @@
 import { join } from 'node:path'
 import { errorText, hostOfUrl, sleep, type Log } from '../../base/index.ts'
-import { connect, UNHEALTHY, type Client, type MemberInfo } from '../../client/index.ts'
+import {
+  connect,
+  UNHEALTHY,
+  type ClientOptions,
+  type Client,
+  type MemberInfo,
+} from '../../client/index.ts'
 import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
@@ -41,9 +47,10 @@ export async function withOwnStore<Result>(
   dir: string,
   record: MemberRecord,
   use: (store: Client) => Promise<Result>,
+  limits: Pick<ClientOptions, 'timeoutMs' | 'attemptTimeoutMs'> = {},
 ): Promise<Result> {
   const tls = await storeIdentity({ ...record, dir })
-  const store = connect({ endpoints: [urlOf(record.ip, 'client')], tls })
+  const store = connect({ endpoints: [urlOf(record.ip, 'client')], tls, ...limits })
   try {
     return await use(store)
   } finally {

@@ -20,6 +20,8 @@ import { configOf, UNIT_FILE } from './unit.ts'
 
 /** A rollback takes a backup too, which must not replace the one from before the upgrade. */
 const KEPT_BACKUPS = 3
+/** A small machine is slow after it has unpacked the .deb, and a timeout would cost the backup. */
+const LIMITS = { timeoutMs: 90_000, attemptTimeoutMs: 30_000 }
 
 /** The JSON of `keelson upgrade`. Only a member has a backup. */
 export interface Upgraded extends Installed {
@@ -52,7 +54,7 @@ export async function upgrade(isForced: boolean, tell: (text: string) => void): 
 async function saveStore(dir: string, tell: (progress: string) => void): Promise<string | null> {
   const record = await readMemberRecord(dir)
   if (record === undefined) return null
-  return withOwnStore(dir, record, async (store) => {
+  const save = async (store: Client): Promise<string | null> => {
     const status = await store.status(urlOf(record.ip, 'client')).catch((cause: unknown) => {
       const advice = 'pass --force to go on without a backup'
       throw new Error(`this member does not answer: ${errorText(cause)}; ${advice}`, { cause })
@@ -66,7 +68,8 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
     const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
     const { newest } = await takeBackup(place, order, bytesOf(store), new AbortController().signal)
     return newest ? place.locate(newest.name) : null
-  })
+  }
+  return withOwnStore(dir, record, save, LIMITS)
 }
 
 async function assertOthersRun(store: Client, own: string): Promise<void> {
