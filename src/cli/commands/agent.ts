@@ -15,7 +15,11 @@ export function agentCommand(): Command {
     "run pods on this machine's containerd, as a node of any Kubernetes",
   )
   return withSettings(command, AGENT_SETTINGS, async (settings) => {
+    const { upMachineDir, kubeconfig } = settings
     // Imported late, because every command loads this file.
-    await (await import('../../run/agent/run-agent.ts')).runAgent(settings)
+    if (upMachineDir === undefined || kubeconfig !== undefined) {
+      return (await import('../../run/agent/run-agent.ts')).runAgent(settings)
+    }
+    return (await import('../../run/up/nodes/up-agent.ts')).runUpAgent(upMachineDir, settings)
   })
 }

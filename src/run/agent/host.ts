@@ -87,25 +87,30 @@ export function defaultAddress(): string {
   throw new Error('the machine has no default route; pass --node-ip')
 }
 
-/** The certificate of the agent's API, and the CA of its clients, as PEM. */
-export async function servingKeys(
-  flags: AgentSettings,
-  access: ApiAccess,
-): Promise<{ readonly ca: string; readonly cert: string; readonly key: string }> {
+/** The certificate of the agent's API, its key, and the CA of its clients, as PEM. */
+type ServingKeys = Readonly<Record<'cert' | 'key' | 'ca', string>>
+
+/** The serving keys whose files the flags name. */
+export async function givenKeys(flags: AgentSettings): Promise<Partial<ServingKeys>> {
+  const { tlsCertFile, tlsPrivateKeyFile, clientCaFile } = flags
+  return {
+    ...(tlsCertFile !== undefined && { cert: await readFile(tlsCertFile, 'utf8') }),
+    ...(tlsPrivateKeyFile !== undefined && { key: await readFile(tlsPrivateKeyFile, 'utf8') }),
+    ...(clientCaFile !== undefined && { ca: await readFile(clientCaFile, 'utf8') }),
+  }
+}
+
+/** The serving keys of the flags, or else those of the kubeconfig. */
+export async function servingKeys(flags: AgentSettings, access: ApiAccess): Promise<ServingKeys> {
   const own = await access.credentials?.get()
-  const read = async (
-    flag: string,
-    file: string | undefined,
-    usual: string | undefined,
-  ): Promise<string> => {
-    const text = file === undefined ? usual : await readFile(file, 'utf8')
-    if (text === undefined) throw new Error(`pass ${flag}: the kubeconfig has nothing in its place`)
-    return text
+  const given = await givenKeys(flags)
+  const lacks = (flag: string): never => {
+    throw new Error(`pass ${flag}: the kubeconfig has nothing in its place`)
   }
   const keys = {
-    cert: await read('--tls-cert-file', flags.tlsCertFile, own?.cert),
-    key: await read('--tls-private-key-file', flags.tlsPrivateKeyFile, own?.key),
-    ca: await read('--client-ca-file', flags.clientCaFile, access.ca),
+    cert: given.cert ?? own?.cert ?? lacks('--tls-cert-file'),
+    key: given.key ?? own?.key ?? lacks('--tls-private-key-file'),
+    ca: given.ca ?? access.ca ?? lacks('--client-ca-file'),
   }
   try {
     createSecureContext(keys)

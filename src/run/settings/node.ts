@@ -145,6 +145,10 @@ export const AGENT_SETTINGS = {
       "CA of API servers' certificates (default: the kubeconfig's)",
     ),
   }),
+  // `keelson up` passes these hidden flags in place of a kubeconfig.
+  'up-machine-dir': file(undefined, ''),
+  'up-keys-dir': file(undefined, ''),
+  'up-server': named('<url>')(undefined, ''),
 }
 
 export type NodeSettings = Settings<typeof NODE_SETTINGS>

@@ -1,3 +1,5 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
@@ -32,6 +34,8 @@ void t.test('what runs does not depend on a connection', await needsNodes(), asy
     ])
     await box.prints('it serves', 'client', ask('web', 80), 'web')
     const before = box.get(Pod, 'web')?.status
+    // The exec below then needs a certificate that the agent has got for itself, as at a renewal.
+    rmSync(join(cluster.dir, 'machines/node-1/node-serving.pem'))
     for (const service of ['agent', 'containerd']) {
       await control(cluster, 'kill', 'node-1', `--service=${service}`)
       t.equal(await box.sh('client', ask('web', 80)), 'web', `it serves without ${service}`)

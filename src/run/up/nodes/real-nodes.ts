@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { errorText, hostAndPort } from '../../../base/index.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
-import { keepRenewed } from '../../../kube/pki/renewal.ts'
 import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
-import { nodeKubeconfig } from '../../../kube/control-plane/node-kubeconfig.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
+import { certifyNode } from '../../machine/certificates/node-certificates.ts'
 import { familiesOf, primaryFamily, type Ranges } from '../../machine/ranges.ts'
 import { GATEWAY_IP, GATEWAYS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
@@ -76,7 +75,7 @@ export class RealNodes {
       privateCidrs: [ranges.pods, ranges.services]
         .flatMap(parseClusterCidrs)
         .map(({ cidr }) => cidr),
-      keptDirs: [CODE_DIR],
+      keptDirs: [CODE_DIR, options.keysDir],
       onWarning: warn,
     })
     if (lan.ids === 'single') {
@@ -94,7 +93,7 @@ export class RealNodes {
     return nodes
   }
 
-  /** Keeps routes, listeners and certificates current until the signal aborts. */
+  /** Keeps routes and listeners current until the signal aborts. */
   follow(deps: KubeDeps): void {
     deps.informers.of(Node).subscribe((now, before) => this.#onNode(now, before))
     const addresses = (family: Family): readonly string[] =>
@@ -104,7 +103,6 @@ export class RealNodes {
         .map((machine) => machine.address(family))
     publishNodePorts(deps, this.#lan, addresses, this.#options.warn)
     this.#publishBalancersOnceUsed(deps)
-    void keepRenewed('nodes', () => this.#renew(), deps)
   }
 
   /** Throws if there is no such node. */
@@ -141,18 +139,25 @@ export class RealNodes {
 
   async #add(name: string, index: number, sandboxImage: string | undefined): Promise<void> {
     const ips = this.#families.map((family) => machineIp(index, family))
+    const { keysDir } = this.#options
+    const dir = this.#lan.dirOf(name)
+    await mkdir(dir, { recursive: true })
+    // A restore may have brought another CA since the last start.
+    await certifyNode({ dir, name, ip: machineIp(index, this.#primary) }, keysDir)
     const agent = [
       process.execPath,
       MAIN,
       'agent',
-      `--kubeconfig=${await this.#writeKubeconfig(name, machineIp(index, this.#primary))}`,
+      `--up-machine-dir=${dir}`,
+      `--up-keys-dir=${keysDir}`,
+      `--up-server=https://${hostAndPort(GATEWAYS[this.#primary], API_PORT)}`,
       `--name=${name}`,
       `--node-ip=${ips.join()}`,
       `--label=${OWN_LABEL}=true`,
       `--runtime-endpoint=${CONTAINERD_SOCKET}`,
       `--cni-conf-dir=${CNI_CONF_DIR}`,
       `--cluster-cidr=${this.#options.ranges.pods}`,
-      `--resolv-conf=${join(this.#lan.dirOf(name), 'resolv.conf')}`,
+      `--resolv-conf=${join(dir, 'resolv.conf')}`,
       '--loopback-load-balancers',
       `--local-registry=http://${GATEWAY_IP}:${MIRROR_PORT}`,
       ...(this.#lan.hasCgroups ? [] : ['--no-cgroups']),
@@ -167,23 +172,6 @@ export class RealNodes {
       services: { agent },
       onFailure: (cause) => this.#report(`${name}: ${cause}`),
     })
-  }
-
-  async #writeKubeconfig(name: string, address: string): Promise<string> {
-    const server = `https://${hostAndPort(GATEWAYS[this.#primary], API_PORT)}`
-    const text = await nodeKubeconfig({ keysDir: this.#options.keysDir, server, name, address })
-    const file = join(this.#lan.dirOf(name), 'kubeconfig')
-    await mkdir(this.#lan.dirOf(name), { recursive: true })
-    await replaceFile(file, Buffer.from(text))
-    return file
-  }
-
-  /** An agent reads its certificate when it starts. Its pods keep running. */
-  async #renew(): Promise<void> {
-    for (const machine of this.#lan.machines) {
-      await this.#writeKubeconfig(machine.name, machine.address(this.#primary))
-      if (machine.state !== 'stopped') await machine.kill('agent')
-    }
   }
 
   #onNode(now: Node | undefined, before: Node | undefined): void {

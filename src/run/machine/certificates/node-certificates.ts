@@ -1,0 +1,132 @@
+// The one way in which a node of `init`, `join` or `up` gets and renews its two certificates.
+import { X509Certificate } from 'node:crypto'
+import { join } from 'node:path'
+import {
+  BACKDATE_MS,
+  NODE_USER_PREFIX,
+  NODES_GROUP,
+} from '../../../kube/api/objects/signing-requests.ts'
+import type { ApiAccess } from '../../../kube/client/access.ts'
+import type { ClientDeps } from '../../../kube/client/deps.ts'
+import type { ApiAuthority, KeyPair } from '../../../kube/pki/authority.ts'
+import { replaceFile } from '../../../os/index.ts'
+import type { NodeSetup } from '../../agent/real-node.ts'
+import { FILES, readCa, readPair, writePair } from '../machine-dir.ts'
+import type { Machine } from '../machine.ts'
+import { expiryOf, keepCertificate } from '../renewal.ts'
+import { RotationFollower } from './follower.ts'
+
+type Purpose = 'client' | 'serving'
+type NodeIdentity = Pick<Machine, 'dir' | 'name' | 'ip'>
+type Pairs = { client: KeyPair; serving: KeyPair | undefined }
+
+const PURPOSES: readonly Purpose[] = ['client', 'serving']
+
+/** The certificates in a machine's directory, as its agent uses them. */
+export class NodeCertificates {
+  readonly rotation: RotationFollower
+  readonly #machine: Machine
+  /** The node runs without a serving certificate while that awaits approval, as a kubelet does. */
+  readonly #pairs: Pairs
+  #announce = (): void => {}
+
+  private constructor(machine: Machine, ca: string, pairs: Pairs) {
+    this.#machine = machine
+    this.#pairs = pairs
+    this.rotation = new RotationFollower(machine, ca)
+    this.rotation.onChange(() => this.#announce())
+  }
+
+  /** Rejects if the machine has not joined. */
+  static async open(machine: Machine): Promise<NodeCertificates> {
+    const { dir, ip } = machine
+    const ca = await readCa(dir)
+    const client = await readPair(join(dir, FILES.client))
+    if (ca === undefined || client === undefined) throw new Error(`${dir} has no certificates`)
+    const stored = await readPair(join(dir, FILES.serving))
+    const serving = stored && new X509Certificate(stored.cert).checkIP(ip) ? stored : undefined
+    return new NodeCertificates(machine, ca, { client, serving })
+  }
+
+  /** Each new connection gets the newest client certificate. */
+  access(url: string): ApiAccess {
+    const credentials = { get: async () => ({ ...this.#pairs.client, ca: this.rotation.ca }) }
+    return { url, ca: this.rotation.ca, credentials }
+  }
+
+  /** What the agent's API serves, now and after each change. `given` takes precedence. */
+  serving(given: Partial<NodeSetup['tls']> = {}): Pick<NodeSetup, 'tls' | 'onCertificate'> {
+    const current = (): NodeSetup['tls'] => {
+      const { serving } = this.#pairs
+      return { ...(serving && this.rotation.withBridge(serving)), ca: this.rotation.ca, ...given }
+    }
+    return {
+      tls: current(),
+      onCertificate: (listener) => {
+        this.#announce = () => listener(current())
+        this.#announce()
+      },
+    }
+  }
+
+  /** Renews both until the signal aborts: with the CA in `keysDir`, or else by signing requests. */
+  async keep(deps: ClientDeps, keysDir: string | undefined): Promise<void> {
+    const machine = this.#machine
+    const obtain = async (purpose: Purpose): Promise<KeyPair> => {
+      if (keysDir !== undefined) return issue(await openAuthority(keysDir), machine, purpose)
+      const { requestCertificate } = await import('../signing-request.ts')
+      return requestCertificate(deps, machine.name, hostsOf(machine, purpose))
+    }
+    const keepOne = (purpose: Purpose): Promise<void> =>
+      keepCertificate(deps, {
+        file: join(machine.dir, FILES[purpose]),
+        current: this.#pairs[purpose],
+        obtain: () => obtain(purpose),
+        use: (pair) => {
+          this.#pairs[purpose] = pair
+          if (purpose === 'serving') this.#announce()
+        },
+        rotation: this.rotation,
+      })
+    await Promise.all(PURPOSES.map(keepOne))
+  }
+}
+
+/** Issues the client certificate of a member's node, unless it has a valid one. */
+export async function ensureOwnCertificate(machine: Machine): Promise<void> {
+  const file = join(machine.dir, FILES.client)
+  const stored = await readPair(file)
+  if (stored !== undefined && expiryOf(stored) > Date.now()) return
+  const authority = await openAuthority(join(machine.dir, FILES.keys))
+  await writePair(file, await issue(authority, machine, 'client'))
+}
+
+/** Gives a node's directory the CA of `keysDir` and two new certificates, in place of a join. */
+export async function certifyNode(node: NodeIdentity, keysDir: string): Promise<void> {
+  const authority = await openAuthority(keysDir)
+  await Promise.all([
+    replaceFile(join(node.dir, FILES.ca), Buffer.from(authority.cert)),
+    ...PURPOSES.map(async (purpose) => {
+      await writePair(join(node.dir, FILES[purpose]), await issue(authority, node, purpose))
+    }),
+  ])
+}
+
+/** Loaded late: a node whose certificates are valid needs no X.509 library. */
+async function openAuthority(keysDir: string): Promise<ApiAuthority> {
+  return (await import('../../../kube/pki/authority.ts')).ApiAuthority.open(keysDir)
+}
+
+function issue(authority: ApiAuthority, node: NodeIdentity, purpose: Purpose): Promise<KeyPair> {
+  return authority.issue({
+    name: NODE_USER_PREFIX + node.name,
+    groups: [NODES_GROUP],
+    hosts: hostsOf(node, purpose),
+    // An older API server tells by the start of a certificate whether it is older than a removal.
+    earlierMs: BACKDATE_MS,
+  })
+}
+
+function hostsOf({ name, ip }: NodeIdentity, purpose: Purpose): readonly string[] {
+  return purpose === 'serving' ? [name, ip] : []
+}

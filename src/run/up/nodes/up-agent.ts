@@ -1,0 +1,33 @@
+import { UsageError } from '../../../base/index.ts'
+import { failoverDeps } from '../../agent/api-servers.ts'
+import { defaultAddress, defaultName, givenKeys, prepareMachine } from '../../agent/host.ts'
+import { checkedFlags, runNode } from '../../agent/run-agent.ts'
+import { NodeCertificates } from '../../machine/certificates/node-certificates.ts'
+import type { Machine } from '../../machine/machine.ts'
+import { NO_SETTINGS } from '../../machine/settings/values.ts'
+import type { AgentSettings } from '../../settings/node.ts'
+import { RUNTIME_SETTINGS } from '../../settings/runtime.ts'
+import { readSettings } from '../../settings/setting.ts'
+
+/**
+ * Runs the machine in `dir` as a node of `keelson up`, until SIGINT or SIGTERM. It follows neither
+ * settings nor rotations in the store: those could only come from a backup of other machines.
+ */
+export async function runUpAgent(dir: string, given: AgentSettings): Promise<void> {
+  const { upServer, upKeysDir } = given
+  if (upServer === undefined) throw new UsageError('--up-machine-dir needs --up-server')
+  const machine: Machine = {
+    dir,
+    name: given.name ?? defaultName(),
+    ip: given.nodeIp?.[0] ?? defaultAddress(),
+    flags: { ...readSettings(RUNTIME_SETTINGS, {}), ...checkedFlags(given) },
+    containerdDir: undefined,
+    member: undefined,
+    settings: NO_SETTINGS,
+  }
+  const certificates = await NodeCertificates.open(machine)
+  const serving = certificates.serving(await givenKeys(given))
+  await prepareMachine(machine.flags)
+  const deps = failoverDeps(certificates.access(upServer), machine.flags.rootDir)
+  await Promise.all([certificates.keep(deps, upKeysDir), runNode(deps, { ...machine, ...serving })])
+}
