@@ -7,6 +7,7 @@ import t, { type Test } from 'tap'
 import type { ClusterRecord } from '../../src/run/local-cluster/index.ts'
 import { isAlive, startKeelson, startProgram, temporaryDir, until } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
+import { recordOf } from '../cluster/start-up.ts'
 
 // `keelson cluster` on what `keelson up` runs: every fault is made, seen and mended.
 
@@ -55,8 +56,7 @@ async function refused(t: Test, ...args: readonly string[]): Promise<string> {
 
 t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) => {
   const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
-  await up.says('"leader"', 90_000)
-  const record = JSON.parse(up.stdout) as ClusterRecord
+  const record = await recordOf(up)
   t.teardown(() => {
     // Those it has started last, if it failed before it could end them. A 0 is no process.
     const running = current().members.filter(({ pid }) => pid > 0 && isAlive(pid))
@@ -150,7 +150,7 @@ t.test('a pid that went to another program is left alone', async (t) => {
 
 t.test('members whose `up` was killed are stopped by their pids; then all is wiped', async (t) => {
   const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
-  await up.says('"leader"', 90_000)
+  await recordOf(up)
   await up.end('SIGKILL')
   const { members: left } = current()
   t.ok(
@@ -179,7 +179,7 @@ t.test('down stops a running `up`, and the members of a suspended one', async (t
   const own = join(parent, 'a\u001b[31m')
   for (const isSuspended of [false, true]) {
     const up = startKeelson(t, ['up', '--data-dir', own, '--members=1', '--no-objects', '--json'])
-    await up.says('"leader"', 90_000)
+    await recordOf(up)
     if (isSuspended) up.signal('SIGSTOP')
     const down = await keelson(t, ['down', '--data-dir', own])
     up.signal('SIGCONT')

@@ -3,7 +3,7 @@ import { chownSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../../src/os/index.ts'
-import { startUp } from '../cluster/backups/start-up.ts'
+import { startUp } from '../cluster/start-up.ts'
 import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
 

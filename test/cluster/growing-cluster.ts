@@ -3,7 +3,8 @@ import type { Test } from 'tap'
 import { openClient } from '../../src/run/open-client.ts'
 import { ClientError, prefix, type Client } from '../../src/client/index.ts'
 import { freePorts } from '../../src/os/index.ts'
-import { startKeelson, temporaryDir, until, type Program } from './processes.ts'
+import { temporaryDir, until, type Program } from './processes.ts'
+import { launch } from './lone-member.ts'
 
 const READY = 'ready to serve client requests'
 const TIMEOUT_MS = 10_000
@@ -75,15 +76,8 @@ export class GrowingCluster {
     ...more: readonly string[]
   ): Program {
     const place = this.place(name)
-    place.program = startKeelson(this.#t, [
-      'server',
-      `--name=${name}`,
-      `--data-dir=${place.dir}`,
-      `--listen-client-urls=${place.client}`,
-      `--advertise-client-urls=${place.client}`,
-      `--listen-peer-urls=${place.peer}`,
-      `--initial-advertise-peer-urls=${place.peer}`,
-      `--initial-cluster=${initial}`,
+    const addresses = { name, url: place.client, peer: place.peer, cluster: initial }
+    place.program = launch(this.#t, 'keelson', place.dir, addresses, [
       `--initial-cluster-state=${state}`,
       // Sooner to a leader than by default.
       '--heartbeat-interval=30',

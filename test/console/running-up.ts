@@ -6,9 +6,9 @@ import { ServiceAccount } from '../../src/kube/api/generated/core.ts'
 import { Role, RoleBinding } from '../../src/kube/api/generated/rbac.ts'
 import { KubeClient } from '../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../src/kube/client/kubeconfig/index.ts'
-import type { ClusterRecord } from '../../src/run/local-cluster/index.ts'
-import { startKeelson, temporaryDir, until, type Program } from '../cluster/processes.ts'
+import { temporaryDir, type Program } from '../cluster/processes.ts'
 import { httpClient } from '../kube/client/http-client.ts'
+import { startUp, type UpRecord } from '../cluster/start-up.ts'
 
 type Rules = NonNullable<Role['rules']>
 
@@ -17,7 +17,7 @@ export interface RunningUp {
   readonly program: Program
   readonly dir: string
   /** Its line of JSON. */
-  readonly record: ClusterRecord & ConsoleLink & { readonly kubeconfig: string }
+  readonly record: UpRecord
   /** The console's address. */
   readonly address: string
   readonly kube: KubeClient
@@ -29,17 +29,12 @@ export interface RunningUp {
 }
 
 /** Starts `keelson up`, with simulated nodes unless `flags` say otherwise. */
-export async function startUp(t: Test, flags: readonly string[] = []): Promise<RunningUp> {
+export async function startWithClients(t: Test, flags: readonly string[] = []): Promise<RunningUp> {
   const dir = temporaryDir(t)
-  const args = ['up', '--runtime=simulated', `--data-dir=${dir}`, '--json', ...flags]
-  const program = startKeelson(t, args)
-  const hasAnswered = (): boolean => program.stdout.includes('\n') || program.ending !== undefined
-  await until('keelson up serves', hasAnswered, 60_000)
-  if (program.ending !== undefined) throw new Error(`keelson up ended: ${program.stderr}`)
-  const record = JSON.parse(program.stdout) as RunningUp['record']
+  const { program, endpoints, ...record } = await startUp(t, dir, ['--runtime=simulated', ...flags])
   const access = await loadKubeconfig({ file: record.kubeconfig, env: {} })
   const kube = new KubeClient(httpClient({ ...access, name: 'test' }))
-  const store = connect({ endpoints: record.members.map(({ client }) => client) })
+  const store = connect({ endpoints })
   t.teardown(() => store.close())
   const newToken = (name: string, rules: Rules = []) => issueToken(kube, name, rules)
   return {

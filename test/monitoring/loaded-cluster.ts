@@ -2,7 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { ask, placeOf, type ObjectPlace } from '../cluster/kube/object-client.ts'
-import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
+import { temporaryDir, until } from '../cluster/processes.ts'
+import { startUp } from '../cluster/start-up.ts'
 
 export const PODS = '/api/v1/namespaces/default/pods'
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments'
@@ -19,10 +20,8 @@ export interface MonitoredCluster extends ObjectPlace {
 /** Starts three members and two simulated nodes, and writes `prometheus.token`. */
 export async function startMonitored(t: Test): Promise<MonitoredCluster> {
   const dir = temporaryDir(t)
-  const flags = ['--runtime=simulated', '--nodes=2', `--data-dir=${dir}`, '--json']
-  const up = startKeelson(t, ['up', ...flags, `--backup-to=${join(dir, 'backups')}`])
-  await up.says('"kubeconfig"', 60_000)
-  const { members } = JSON.parse(up.stdout) as { members: [{ client: string }] }
+  const flags = ['--runtime=simulated', '--nodes=2', `--backup-to=${join(dir, 'backups')}`]
+  const { endpoints } = await startUp(t, dir, flags)
   const place = placeOf(dir, join(dir, 'kubeconfig'))
   const metadata = { name: 'prometheus' }
   await create(place, ACCOUNTS, { metadata })
@@ -34,7 +33,7 @@ export async function startMonitored(t: Test): Promise<MonitoredCluster> {
   const issued = await create(place, `${ACCOUNTS}/prometheus/token`, { spec: {} })
   const { token } = (issued as { status: { token: string } }).status
   writeFileSync(join(dir, 'prometheus.token'), token)
-  return { ...place, token, endpoint: members[0].client }
+  return { ...place, token, endpoint: endpoints[0]! }
 }
 
 /** Creates an object, and rejects if that is refused. */

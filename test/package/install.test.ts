@@ -14,9 +14,9 @@ import { delimiter, join, resolve } from 'node:path'
 import t, { type Test } from 'tap'
 import { Etcdctl, etcdctlMissing } from '../cluster/etcdctl.ts'
 import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
-import type { RunningUp } from '../console/running-up.ts'
 import { byLink, ConsoleClient } from '../console/server/console-client.ts'
 import { checkNodeExample } from '../testing/node-example.ts'
+import { recordOf, type UpRecord } from '../cluster/start-up.ts'
 
 // Installs the package as a user does, on a PATH without a C compiler, and uses it.
 // `npm run soak -- package` also installs from a git URL, and starts 20 clusters from each.
@@ -113,21 +113,16 @@ async function gitUrl(t: Test): Promise<string> {
   return `git+file://${copy}`
 }
 
-type Started = RunningUp['record']
-
-async function up(t: Test, ...flags: string[]): Promise<Started> {
+function up(t: Test, ...flags: string[]): Promise<UpRecord> {
   const program = startProgram(t, keelson, ['up', '--runtime=simulated', '--json', ...flags], {
     cwd: temporaryDir(t),
     env,
   })
-  const isDone = (): boolean => program.stdout.includes('\n') || program.ending !== undefined
-  await until('keelson up prints its record', isDone, 120_000)
-  if (program.ending !== undefined) throw new Error(`keelson up ended: ${program.stderr}`)
-  return JSON.parse(program.stdout) as Started
+  return recordOf(program)
 }
 
 /** Loads the page and every file that it reaches, and signs in by the link. */
-async function checkConsole(t: Test, { console: address, consoleLink }: Started): Promise<void> {
+async function checkConsole(t: Test, { console: address, consoleLink }: UpRecord): Promise<void> {
   const client = new ConsoleClient(address)
   const paths = new Set(['/'])
   for (const path of paths) {

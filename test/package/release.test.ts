@@ -10,8 +10,8 @@ import {
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { findProgram, runProgram } from '../../src/os/index.ts'
-import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
-import type { RunningUp } from '../console/running-up.ts'
+import { startProgram, temporaryDir } from '../cluster/processes.ts'
+import { recordOf } from '../cluster/start-up.ts'
 
 // Builds a release, and uses it on a PATH without Node.
 const lacking = ['micromamba', 'dpkg'].find((name) => findProgram(name) === undefined)
@@ -42,9 +42,7 @@ t.test('the tarball runs a cluster on its own Node, through a link', { skip }, a
   symlinkSync(join(tree, 'bin/keelson'), keelson)
   const flags = ['--runtime=simulated', '--json', `--data-dir=${join(dir, 'data')}`]
   const up = startProgram(t, keelson, ['up', ...flags], { cwd: dir, env })
-  await until('up has started', () => up.stdout.includes('\n') || up.ending !== undefined, 120_000)
-  if (up.ending !== undefined) throw new Error(`keelson up ended: ${up.stderr}`)
-  const record = JSON.parse(up.stdout) as RunningUp['record']
+  const record = await recordOf(up)
   const endpoints = `--endpoints=${record.members.map((member) => member.client).join()}`
   const client = async (...args: string[]): Promise<string> => {
     const program = startProgram(t, keelson, [...args, endpoints], { env })

@@ -6,7 +6,7 @@ import type { Test } from 'tap'
 import { listBackups, openPlace } from '../../src/backup/archive/index.ts'
 import { findProgram, runProgram } from '../../src/os/index.ts'
 import { writeLocalImage } from '../../src/verify/workloads/local-image.ts'
-import { startUp } from '../cluster/backups/start-up.ts'
+import { startUp } from '../cluster/start-up.ts'
 import { temporaryDir, until } from '../cluster/processes.ts'
 
 /** Also fit to be a sandbox's image. */

@@ -12,13 +12,13 @@ import {
   checkToken,
   checkVolume,
   kubectlWith,
-  PATIENCE_MS,
   writeImage,
   writeObjects,
   writeVolume,
   type Kubectl,
 } from './contents.ts'
 import { mainOf, needsRelease } from './releases.ts'
+import { recordOf } from '../cluster/start-up.ts'
 
 interface Up {
   readonly program: Program
@@ -31,8 +31,7 @@ interface Up {
 async function up(t: Test, main: string, dir: string, flags: readonly string[]): Promise<Up> {
   const args = [main, 'up', '--json', `--data-dir=${dir}`, ...flags]
   const program = startProgram(t, process.execPath, args)
-  await program.says('"leader"', PATIENCE_MS)
-  const record = JSON.parse(program.stdout) as Up['record']
+  const record = await recordOf(program)
   const endpoints = `--endpoints=${record.members[0]?.client}`
   const ctl: Up['ctl'] = (...words) => runProgram([process.execPath, main, ...words, endpoints])
   return { program, record, ctl }

@@ -20,9 +20,10 @@ import { exitOnSignals } from '../../../src/os/index.ts'
 import { controllerCommands } from '../../bench/cluster/commands.ts'
 import { connectTo, etcd, Stack, upstreamVersion } from '../../bench/index.ts'
 import { keelson, type Ran } from '../../cli/run-keelson.ts'
-import { startKeelson, startProgram, temporaryDir, until } from '../processes.ts'
+import { startProgram, temporaryDir, until } from '../processes.ts'
 import { startBlackHole } from './black-hole.ts'
 import { eachKind } from './placed-kinds.ts'
+import { startUp } from '../start-up.ts'
 
 // A hub and three members with simulated nodes: two of Keelson, and one of Kubernetes' programs.
 
@@ -40,11 +41,9 @@ interface Cluster {
   readonly world: KubeDeps
 }
 
-async function startUp(t: Test, flags: readonly string[], dir = temporaryDir(t)) {
-  const args = ['--members=1', '--runtime=simulated', '--no-console', '--json', ...flags]
-  const up = startKeelson(t, ['up', `--data-dir=${dir}`, ...args])
-  await up.says('}\n', WAIT_MS)
-  const { kubeconfig } = JSON.parse(up.stdout) as { kubeconfig: string }
+async function startOurs(t: Test, flags: readonly string[], dir = temporaryDir(t)) {
+  const args = ['--members=1', '--runtime=simulated', '--no-console', ...flags]
+  const { program: up, kubeconfig } = await startUp(t, dir, args)
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   return { up, dir, kubeconfig, world: (await connectTo(kubeconfig, 'test', ending.signal)).world }
@@ -121,9 +120,9 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
   // An exit, unlike a signal, ends the stack's processes.
   exitOnSignals()
   const [hub, main, us1, us2] = await Promise.all([
-    startUp(t, HUB_FLAGS),
-    startUp(t, ['--addons=none']),
-    startUp(t, ['--addons=none']),
+    startOurs(t, HUB_FLAGS),
+    startOurs(t, ['--addons=none']),
+    startOurs(t, ['--addons=none']),
     startUpstream(t),
   ])
   const members = [main, us1, us2]
@@ -241,7 +240,7 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
 
   const replaced = uids()
   await kubectl(t, us2, '-n site delete configmap page')
-  await startUp(t, HUB_FLAGS, hub.dir)
+  await startOurs(t, HUB_FLAGS, hub.dir)
   await until(
     'the hub has restarted and restored the ConfigMap',
     () => us2.world.client.get(ConfigMap, { namespace: 'site', name: 'page' }).then(Boolean),

@@ -17,7 +17,7 @@ import { at, inPieces, NEVER, order, summed } from '../../backup/snapshot-files.
 import { keelson } from '../../cli/run-keelson.ts'
 import { startProgram, temporaryDir, until } from '../processes.ts'
 import { present } from '../test-cluster.ts'
-import { startUp } from './start-up.ts'
+import { startUp } from '../start-up.ts'
 
 const MIB = 1024 * 1024
 const skip = findProgram('rclone') === undefined && 'NOT TRIED: there is no rclone: run .ci/tools'

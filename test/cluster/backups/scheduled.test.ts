@@ -8,7 +8,7 @@ import { keelson } from '../../cli/run-keelson.ts'
 import { readLog, type LogLine } from '../log-lines.ts'
 import { temporaryDir, until } from '../processes.ts'
 import { present, startCluster, text } from '../test-cluster.ts'
-import { startUp } from './start-up.ts'
+import { startUp } from '../start-up.ts'
 
 const dir = temporaryDir(t)
 const folder = join(dir, 'backups')

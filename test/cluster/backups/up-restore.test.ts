@@ -16,7 +16,7 @@ import { keelson } from '../../cli/run-keelson.ts'
 import { ask, placeOf, type ObjectPlace } from '../kube/object-client.ts'
 import { temporaryDir, until } from '../processes.ts'
 import { present } from '../test-cluster.ts'
-import { startUp } from './start-up.ts'
+import { startUp } from '../start-up.ts'
 
 const DEFAULT = '/api/v1/namespaces/default'
 const dir = temporaryDir(t)

@@ -7,6 +7,7 @@ import type { JsonObject } from '../../../src/proto/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
+import { startUp } from '../start-up.ts'
 
 /** The tests that start here write the pods and statuses of these workloads themselves. */
 const NO_WORKLOADS = '--controllers=*,-deployment,-replicaset,-job,-cronjob,-disruption'
@@ -61,11 +62,7 @@ export function placeOf(dir: string, kubeconfig: string): ObjectPlace {
 
 /** Runs `keelson up` without nodes, and returns the path of its kubeconfig. */
 export async function startMembers(t: Test, dir: string, members: number): Promise<string> {
-  const flags = [`--members=${members}`, `--data-dir=${dir}`, '--nodes=0', NO_WORKLOADS]
-  const up = startKeelson(t, ['up', ...flags, '--json'])
-  await until('it serves', () => up.stdout.includes('\n') || up.ending !== undefined, 60_000)
-  if (up.ending !== undefined) throw new Error(`it ended at start: ${up.stderr}`)
-  return (JSON.parse(up.stdout) as { readonly kubeconfig: string }).kubeconfig
+  return (await startUp(t, dir, [`--members=${members}`, '--nodes=0', NO_WORKLOADS])).kubeconfig
 }
 
 async function startOver(t: Test, dir: string, store: string): Promise<string> {

@@ -7,7 +7,8 @@ import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { httpClient } from '../../kube/client/http-client.ts'
 import { readLog } from '../log-lines.ts'
-import { endWith, isAlive, startKeelson, temporaryDir, until } from '../processes.ts'
+import { endWith, isAlive, temporaryDir, until } from '../processes.ts'
+import { startUp } from '../start-up.ts'
 
 const RUN_MS = 20
 const STOP_MS = 180
@@ -36,15 +37,7 @@ function throttle(t: Test, pid: number): void {
 
 void t.test('on a tenth of a core the control plane keeps its watches and settles', async (t) => {
   const dir = temporaryDir(t)
-  const up = startKeelson(t, [
-    'up',
-    '--runtime=simulated',
-    '--members=1',
-    '--nodes=5',
-    `--data-dir=${dir}`,
-    '--json',
-  ])
-  await up.says('"kubeconfig"', 120_000)
+  await startUp(t, dir, ['--runtime=simulated', '--members=1', '--nodes=5'])
   const access = await loadKubeconfig({ file: join(dir, 'kubeconfig'), env: {} })
   const client = new KubeClient(httpClient({ ...access, name: 'test' }))
   const log = (name = 'm1') => readLog(join(dir, `${name}.log`))

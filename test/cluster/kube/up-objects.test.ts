@@ -9,6 +9,7 @@ import { freePlace, serve } from '../lone-member.ts'
 import { ask, placeOf, startObjects, type ObjectPlace } from './object-client.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
 import { httpClient } from '../../kube/client/http-client.ts'
+import { recordOf } from '../start-up.ts'
 
 // The object API as `keelson up` has it: one address, a server behind it in each member.
 
@@ -53,7 +54,7 @@ void t.test('the API server is not loaded until it is used', async (t) => {
     `--data-dir=${dir}`,
     '--json',
   ])
-  await until('it serves', () => up.stdout.includes('\n'), 60_000)
+  await recordOf(up)
   const log = (): string => readFileSync(join(dir, 'm1.log'), 'utf8')
   t.match(log(), '"listening for objects"')
   t.notMatch(log(), '"serving objects"')
@@ -70,7 +71,7 @@ void t.test('the API server is not loaded until it is used', async (t) => {
   t.notMatch(log(), '"serving objects"')
 
   const none = startKeelson(t, ['up', '--members=1', `--data-dir=${dir}`, '--json', '--no-objects'])
-  await until('it serves', () => none.stdout.includes('\n'), 60_000)
+  await recordOf(none)
   t.notMatch(JSON.parse(none.stdout), { kubeconfig: String })
   t.match(await none.end('SIGINT'), { code: 0 })
 })
@@ -117,7 +118,7 @@ void t.test(
     const dir = temporaryDir(t)
     const flags = ['--json', '--members=1', '--runtime=simulated', `--data-dir=${dir}`]
     const up = startKeelson(t, ['up', ...flags])
-    await until('it serves', () => up.stdout.includes('\n'), 60_000)
+    await recordOf(up)
     const place = placeOf(dir, join(dir, 'kubeconfig'))
     const [storage, ingress, write] = await Promise.all([
       ask(place, 'GET', '/apis/storage.k8s.io/v1/storageclasses'),
@@ -158,7 +159,7 @@ void t.test('a folder of manifests is applied without a client, followed and pru
   t.match([await typo.exited, typo.stderr], [{ code: 2 }, /x is not a directory/])
   write('first')
   const up = startKeelson(t, ['up', ...flags, `--manifests=${manifests}`])
-  await until('it serves', () => up.stdout.includes('\n'), 60_000)
+  await recordOf(up)
   const logs = (): string =>
     ['m1', 'm2'].map((name) => readFileSync(join(dir, `${name}.log`), 'utf8')).join('')
   await until('they are applied', () => logs().includes('"applied the manifests"'), 60_000)

@@ -6,6 +6,7 @@ import { connect } from '../../../src/client/index.ts'
 import { readRecord, type ClusterRecord } from '../../../src/run/local-cluster/index.ts'
 import { readLog } from '../log-lines.ts'
 import { startKeelson, startProgram, temporaryDir, until, type Program } from '../processes.ts'
+import { startUp } from '../start-up.ts'
 
 // What a user does after `keelson up`, with the real kubectl and Helm.
 
@@ -32,14 +33,7 @@ class Up {
   }
 
   static async start(t: Test, dir: string, ...flags: readonly string[]): Promise<Up> {
-    const program = startKeelson(t, [
-      'up',
-      '--runtime=simulated',
-      `--data-dir=${dir}`,
-      '--json',
-      ...flags,
-    ])
-    await program.says('"kubeconfig"', 120_000)
+    const { program } = await startUp(t, dir, ['--runtime=simulated', ...flags])
     return new Up(t, dir, program)
   }
 

@@ -14,6 +14,7 @@ import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { OUTSIDE_DNS_IP } from '../../../src/run/up/lan/addresses.ts'
 import { MAIN, startProgram, until, type Program } from '../processes.ts'
+import { recordOf } from '../start-up.ts'
 
 const IMAGE = 'example.test/busybox:1'
 const namespace = 'default'
@@ -40,8 +41,8 @@ export class LocalNodes {
   /** Starts one member with real nodes. */
   async up(...flags: readonly string[]): Promise<Program> {
     const up = this.#start(['up', '--json', '--members=1', '--runtime=containerd'], flags)
-    await up.says('"leader"', 90_000)
-    const access = await loadKubeconfig({ file: join(this.#dir, 'kubeconfig'), env: {} })
+    const { kubeconfig } = await recordOf(up)
+    const access = await loadKubeconfig({ file: kubeconfig, env: {} })
     const signal = new AbortController().signal
     this.#client = remoteDeps(access, 'test', { log: SILENT_LOG, signal }).client
     return up

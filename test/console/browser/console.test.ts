@@ -1,6 +1,6 @@
 import t from 'tap'
 import { until } from '../../cluster/processes.ts'
-import { startUp } from '../running-up.ts'
+import { startWithClients } from '../running-up.ts'
 import { CLUSTER_SCENARIOS } from './cluster.ts'
 import { OBJECT_SCENARIOS } from './object.ts'
 import { launchBrowser, runScenario, type Scenarios } from './rig.ts'
@@ -18,7 +18,7 @@ const SCENARIOS: readonly Scenarios[] = [
 ]
 const wanted = new RegExp(process.env['SCENARIO'] ?? '')
 
-const [browser, up] = await Promise.all([launchBrowser(t), startUp(t, ['--nodes=3'])])
+const [browser, up] = await Promise.all([launchBrowser(t), startWithClients(t, ['--nodes=3'])])
 // The API is loaded on first use. Beside a starting Chromium that can outlast a client's patience.
 const serves = () => up.kube.api.call('GET', '/version').then(Boolean, () => false)
 await until('the API serves', serves, 120_000)

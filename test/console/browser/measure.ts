@@ -6,7 +6,7 @@ import { op } from '../../../src/client/index.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { cpuMs, withDescendants } from '../../bench/index.ts'
 import { until } from '../../cluster/processes.ts'
-import { startUp } from '../running-up.ts'
+import { startWithClients } from '../running-up.ts'
 import { launchBrowser, runScenario, type Rig, type Scenarios } from './rig.ts'
 
 type Scenario = Scenarios[string]
@@ -118,7 +118,7 @@ function measure(name: string, flags: readonly string[], scenario: Scenario): Pr
   return t.test(name, { timeout: 0 }, async (t) => {
     const browser = await launchBrowser(t)
     if (browser === undefined) throw new Error('chromium is not on PATH')
-    await runScenario(t, browser, await startUp(t, flags), scenario)
+    await runScenario(t, browser, await startWithClients(t, flags), scenario)
   })
 }
 

@@ -11,7 +11,7 @@ import { keelson } from '../../cli/run-keelson.ts'
 import { freePlace, launch, serve } from '../../cluster/lone-member.ts'
 import { isAlive, startKeelson, temporaryDir, until } from '../../cluster/processes.ts'
 import { makeCertificates } from '../../rpc/certificates.ts'
-import { startUp } from '../running-up.ts'
+import { startWithClients } from '../running-up.ts'
 import { byLink, ConsoleClient } from './console-client.ts'
 
 // The three commands that serve a console: `up`, `console` and `server`.
@@ -39,7 +39,7 @@ async function enableAuth(store: Client): Promise<void> {
 }
 
 void t.test('the console of keelson up', async (t) => {
-  const { address, dir, record, kube, store, newToken } = await startUp(t, ['--nodes=0'])
+  const { address, dir, record, kube, store, newToken } = await startWithClients(t, ['--nodes=0'])
   const client = new ConsoleClient(address)
   const owner = await client.signIn(byLink(record.consoleLink))
   t.match(owner, { user: 'admin', hasStore: true, hasKube: true, hasLocal: true })
@@ -114,7 +114,7 @@ void t.test('the console of keelson up', async (t) => {
 })
 
 void t.test('keelson up --no-console serves none, and keelson console says why', async (t) => {
-  const { dir, record } = await startUp(t, ['--members=1', '--nodes=0', '--no-console'])
+  const { dir, record } = await startWithClients(t, ['--members=1', '--nodes=0', '--no-console'])
   t.strictSame([record.console, record.consoleLink], [undefined, undefined])
   const asked = await keelson(t, ['console', '--data-dir', dir])
   t.match(asked, { code: 1, err: /started with --no-console/ })

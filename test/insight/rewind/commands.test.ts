@@ -18,7 +18,7 @@ import { realClock as clock } from '../../../src/os/index.ts'
 import { readPast } from '../../../src/run/backups/read-past.ts'
 import { keelson, type Ran } from '../../cli/run-keelson.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
-import { startUp } from '../../console/running-up.ts'
+import { startWithClients } from '../../console/running-up.ts'
 
 const PASSWORD = 'hunter2'
 const SHOWS_PASSWORD = new RegExp(`${PASSWORD}|${btoa(PASSWORD)}`)
@@ -36,7 +36,7 @@ writeFileSync(
   }),
 )
 const flags = ['--members=1', '--no-console', '--keep-history=3h']
-const up = await startUp(t, [...flags, `--encryption-provider-config=${keys}`])
+const up = await startWithClients(t, [...flags, `--encryption-provider-config=${keys}`])
 const { kube } = up
 
 function run(t: Test, line: string, kubeconfig = up.record.kubeconfig): Promise<Ran> {

@@ -18,9 +18,9 @@ import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { realClock as clock } from '../../../src/os/index.ts'
 import { keelson, type Ran } from '../../cli/run-keelson.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
-import { startUp } from '../../console/running-up.ts'
+import { startWithClients } from '../../console/running-up.ts'
 
-const up = await startUp(t, ['--members=1', '--no-console'])
+const up = await startWithClients(t, ['--members=1', '--no-console'])
 const { kube } = up
 const Vm = await define('Vm', true)
 const Disk = await define('Disk', true)

@@ -12,6 +12,7 @@ import { findProgram, realClock } from '../../../../src/os/index.ts'
 import { startKeelson, temporaryDir, until } from '../../../cluster/processes.ts'
 import { auditPolicy, encryptionConfig, provider, securityOf, yamlFile } from './files.ts'
 import { startIssuer } from './issuer.ts'
+import { recordOf } from '../../../cluster/start-up.ts'
 
 void t.test('bad flags and audit policies are refused with their cause', async (t) => {
   const dir = temporaryDir(t)
@@ -105,7 +106,7 @@ void t.test('a colleague works in an audited, encrypted local cluster', { skip }
     `--audit-policy-file=${yamlFile(dir, auditPolicy([{ level: 'Metadata', users: ['ann'] }]))}`,
     `--encryption-provider-config=${yamlFile(dir, config)}`,
   ])
-  await until('it serves', () => up.stdout.includes('\n'), 60_000)
+  await recordOf(up)
   const file = join(dir, 'ann')
   const made = ['kubeconfig', data, '--user=ann', '--group=dev', '--days=2', `--file=${file}`]
   t.has(await startKeelson(t, made).exited, { code: 0 })
