@@ -1,9 +1,9 @@
 // `keelson upgrade`: restarts this machine's service with the program that runs the command.
 import { join } from 'node:path'
 import { openPlace, takeBackup } from '../../../backup/archive/index.ts'
-import { errorText } from '../../../base/index.ts'
-import type { Client } from '../../../client/index.ts'
-import { makeFolder, textOrEmpty } from '../../../os/index.ts'
+import { errorText, sleep } from '../../../base/index.ts'
+import type { Client, MemberStatus } from '../../../client/index.ts'
+import { makeFolder, realClock, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { bytesOf, originNow } from '../../backups/over-client.ts'
 import { readMachineConfig } from '../../settings/machine-config.ts'
@@ -22,6 +22,7 @@ import { configOf, UNIT_FILE } from './unit.ts'
 const KEPT_BACKUPS = 3
 /** A small machine is slow after it has unpacked the .deb, and a timeout would cost the backup. */
 const LIMITS = { timeoutMs: 90_000, attemptTimeoutMs: 30_000 }
+const STATUS_TRIES = 3
 
 /** The JSON of `keelson upgrade`. Only a member has a backup. */
 export interface Upgraded extends Installed {
@@ -55,7 +56,7 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
   const record = await readMemberRecord(dir)
   if (record === undefined) return null
   const save = async (store: Client): Promise<string | null> => {
-    const status = await store.status(urlOf(record.ip, 'client')).catch((cause: unknown) => {
+    const status = await statusOf(store, urlOf(record.ip, 'client')).catch((cause: unknown) => {
       const advice = 'pass --force to go on without a backup'
       throw new Error(`this member does not answer: ${errorText(cause)}; ${advice}`, { cause })
     })
@@ -70,6 +71,15 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
     return newest ? place.locate(newest.name) : null
   }
   return withOwnStore(dir, record, save, LIMITS)
+}
+
+/** A handshake has a short limit of its own, and the client does not repeat this call. */
+function statusOf(store: Client, url: string, tries = STATUS_TRIES): Promise<MemberStatus> {
+  return store.status(url).catch(async (error: unknown) => {
+    if (tries === 1) throw error
+    await sleep(realClock, 1000)
+    return statusOf(store, url, tries - 1)
+  })
 }
 
 async function assertOthersRun(store: Client, own: string): Promise<void> {
