@@ -1,4 +1,4 @@
-import { mkdir } from 'node:fs/promises'
+import { mkdir, realpath } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { errorText, hostAndPort } from '../../../base/index.ts'
@@ -149,7 +149,7 @@ export class RealNodes {
       MAIN,
       'agent',
       `--up-machine-dir=${dir}`,
-      `--up-keys-dir=${keysDir}`,
+      `--up-keys-dir=${await realpath(keysDir)}`,
       `--up-server=https://${hostAndPort(GATEWAYS[this.#primary], API_PORT)}`,
       `--name=${name}`,
       `--node-ip=${ips.join()}`,
