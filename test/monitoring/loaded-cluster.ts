@@ -33,7 +33,7 @@ export async function startMonitored(t: Test): Promise<MonitoredCluster> {
   const issued = await create(place, `${ACCOUNTS}/prometheus/token`, { spec: {} })
   const { token } = (issued as { status: { token: string } }).status
   writeFileSync(join(dir, 'prometheus.token'), token)
-  return { ...place, token, endpoint: endpoints[0]! }
+  return { ...place, token, endpoint: endpoints[0] ?? '' }
 }
 
 /** Creates an object, and rejects if that is refused. */

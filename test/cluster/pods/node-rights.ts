@@ -22,7 +22,8 @@ export async function checkNodeRights(t: Test, cluster: PodCluster): Promise<voi
   }
   await Promise.all(['node-1', 'node-2'].map(start))
   const pair = await readPair(join(cluster.dir, 'machines', 'node-1', FILES.client))
-  const transport = httpTransport({ ...cluster.access, credentials: { get: async () => pair! } })
+  if (pair === undefined) throw new Error('node-1 has no certificate')
+  const transport = httpTransport({ ...cluster.access, credentials: { get: async () => pair } })
   const node = new KubeClient(new ApiClient({ transport, clock: realClock, name: 'test' }))
   t.has(await node.get(Secret, { namespace, name: 'node-1' }), { data: { key: btoa('node-1') } })
   await t.rejects(node.get(Secret, { namespace, name: 'node-2' }), /no relationship found/)
