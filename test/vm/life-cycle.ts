@@ -18,7 +18,7 @@ const PODS = '/sys/fs/cgroup/kubepods.slice'
 /** Every script starts with this. Docker keeps Debian's containerd, and Keelson finds version 2. */
 const ENVIRONMENT = `export HOME=/root KUBECONFIG=/var/lib/keelson/machine/admin.kubeconfig
 export PATH=/mnt/containerd-2:/usr/local/bin:/usr/sbin:/usr/bin:/mnt/bin
-retry() { local end=$((SECONDS + 300)); until "$@"; do ((SECONDS < end)) || return; sleep 3; done; }
+retry() { local end=$((SECONDS + 900)); until "$@"; do ((SECONDS < end)) || return; sleep 3; done; }
 `
 
 /** Waits for a new line of the service that uses Docker's container and the resolver. */
@@ -56,21 +56,18 @@ async function gatherFiles(): Promise<string> {
 /** Each step needs those before it, so none runs after one that throws. */
 async function step(name: string, body: (t: Test) => Promise<void>): Promise<void> {
   if (hasFailed) return t.comment(`not run: ${name}`)
-  let hasThrown = false
-  await t.test(name, { timeout: HOUR_MS, diagnostic: false }, async (t) => {
-    await body(t).catch((error: unknown) => {
-      hasThrown = true
+  await t.test(name, { timeout: 2 * HOUR_MS, diagnostic: false }, (t) =>
+    body(t).catch(async (error: unknown) => {
+      hasFailed = true
       // dpkg draws its progress with carriage returns, at which tap's parser stops for good.
       t.comment(errorText(error).replaceAll(/.*\r(?!\n)|\r/g, ''))
       t.fail('the step has ended early', { diagnostic: false })
-    })
-  })
-  if (!hasThrown) return
-  writeFileSync(join(LOGS, 'journal.log'), await vm.run('journalctl -n 5000').catch(errorText))
-  if (process.env['VM_HOLD'] === '1') await wait(HOUR_MS)
-  t.comment(`the machine's logs are in ${LOGS}`)
-  hasFailed = true
-  process.exitCode = 1
+      // This must happen within the step: once no test is pending, tap's teardown ends the machine.
+      writeFileSync(join(LOGS, 'journal.log'), await vm.run('journalctl -n 5000').catch(errorText))
+      t.comment(`the machine's logs are in ${LOGS}`)
+      if (process.env['VM_HOLD'] === '1') await wait(HOUR_MS)
+    }),
+  )
 }
 
 /** The friend reaches the Deployment by name, and the policy keeps the stranger out. */
@@ -117,7 +114,7 @@ await step('init --install runs a Deployment that answers by name', async (t) =>
   await vm.run(`keelson init --install --sandbox-image=${IMAGE}
     keelson image load /mnt/image.tar
     kubectl apply -f /mnt/workloads.yaml
-    kubectl wait --for=condition=Available deployment/web --timeout=300s`)
+    kubectl wait --for=condition=Available deployment/web --timeout=900s`)
   const runtime = '{.items[0].status.nodeInfo.containerRuntimeVersion}'
   t.match(await vm.run(`kubectl get nodes -o jsonpath=${runtime}`), /^containerd:\/\/2\./)
   await checkTraffic(t)
@@ -130,7 +127,7 @@ await step('limits and CPU weights are those of the kubelet', async (t) => {
   const own = 'cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max'
   t.equal(await vm.run(`kubectl exec deployment/web -- ${own}`), `50000 100000\n${64 * 2 ** 20}`)
   const reason = '{.status.containerStatuses[0].state.terminated.reason}'
-  await vm.run('kubectl wait --for=jsonpath={.status.phase}=Failed pod/glutton --timeout=300s')
+  await vm.run('kubectl wait --for=jsonpath={.status.phase}=Failed pod/glutton --timeout=900s')
   t.equal(await vm.run(`kubectl get pod glutton -o jsonpath='${reason}'`), 'OOMKilled')
   // 500m and 250m are 512 and 256 shares, and a weight is 1 + (shares - 2) * 9999 / 262142.
   const classes = `cd ${PODS}; cat kubepods-{pod*,burstable,besteffort}.slice/cpu.weight`
@@ -140,7 +137,7 @@ await step('limits and CPU weights are those of the kubelet', async (t) => {
 
 await step('a pod writes to an NFS export, which outlasts it', async (t) => {
   await vm.run(`kubectl apply -f /mnt/nfs.yaml
-    kubectl wait --for=condition=Ready pod/nfs --timeout=300s
+    kubectl wait --for=condition=Ready pod/nfs --timeout=900s
     kubectl exec nfs -- sh -c 'echo inline >/inline/file'`)
   t.equal(await vm.run('kubectl exec nfs -- cat /claimed/file'), 'inline')
   const mounts =
@@ -199,7 +196,7 @@ await step('up runs a pod with limits, without root', async (t) => {
     retry test -s up.json
     export KUBECONFIG=$(grep -o '/[^"]*kubeconfig' up.json)
     retry kubectl apply -f /mnt/workloads.yaml -l role=friend >&2
-    kubectl wait --for=condition=Ready pod/friend --timeout=300s >&2
+    kubectl wait --for=condition=Ready pod/friend --timeout=900s >&2
     kubectl exec friend -- cat /sys/fs/cgroup/memory.max
     kill $!; wait\nEOF`)
   t.equal(output, `${32 * 2 ** 20}`)

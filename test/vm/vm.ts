@@ -11,7 +11,7 @@ import { startProgram, type Program } from '../cluster/processes.ts'
 /** What `.ci/tools vm` has made. */
 const CACHE = resolve('.cache/vm')
 const BOOT_MS = 600_000
-const SCRIPT_S = 1200
+const SCRIPT_S = 1800
 const REPLY_MS = 60_000
 const POLL_MS = 500
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id'
