@@ -17,7 +17,6 @@ import {
 } from './wounds.ts'
 import type { Wound } from './wounds.ts'
 
-
 t.test('two hundred clusters keep all promises of Raft under faults', (t) => {
   const from = freshSeed()
   t.comment(`seeds from ${from}`)
