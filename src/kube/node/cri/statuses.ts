@@ -5,10 +5,13 @@ import { readAnnotations, runId } from './labels.ts'
 
 /** The caller was killed, or containerd was, and left the task or its pipes half-made. */
 const INTERRUPTION = /context canceled|task \w+: already exists|failed to start io pipe copy/
+/** containerd 1.6 takes 0 for the sandbox's pid when a busy shim has not answered in 2 seconds. */
+const NO_SANDBOX_PID = 'namespace path: lstat /proc/0/ns/'
 
-/** Whether a start failed by a kill of the agent or the runtime, before the command could run. */
+/** Whether a kill or a stall of the agent or the runtime failed a start before the command ran. */
 export function isInterruptedStart(message: string): boolean {
-  return !message.startsWith('failed to start containerd task') && INTERRUPTION.test(message)
+  if (message.startsWith('failed to start containerd task')) return false
+  return INTERRUPTION.test(message) || message.includes(NO_SANDBOX_PID)
 }
 
 /** Whether a sandbox uses the node's network namespace. */

@@ -124,7 +124,12 @@ void t.test('what ends while the runtime is down is found when it returns', asyn
 
 void t.test('a half-made container is stopped if it may run, and removed if not', async (t) => {
   const failed = { state: 'CONTAINER_EXITED', reason: 'StartError', exitCode: 128 } as const
+  const afterStall =
+    'failed to create containerd task: failed to create shim task: OCI runtime create failed: ' +
+    'runc create failed: unable to create new parent process: ' +
+    'namespace path: lstat /proc/0/ns/ipc: no such file or directory: unknown'
   const cases = [
+    [{ ...failed, message: afterStall }, []],
     [{ state: 'CONTAINER_UNKNOWN' }, [137]],
     [{ state: 'CONTAINER_UNKNOWN', startedAt: undefined }, []],
     [{ ...failed, message: 'failed to create containerd task: context canceled' }, []],
