@@ -15,10 +15,11 @@ import { TOOLS } from '../images.ts'
 import type { PodBox } from '../pod-box.ts'
 import { openBox } from '../run-scenarios.ts'
 import type { Case, Flow } from './cases.ts'
-import type { Report, Target } from './prober.ts'
+import type { Order, Report, Target } from './prober.ts'
 
 const PROBER = fileURLToPath(new URL('prober.js', import.meta.url))
-const PATIENCE_MS = 20_000
+const PATIENCE_MS = 60_000
+const SILENCE_MS = 200
 /** A round that starts before the nodes have applied a change is wasted. */
 const SETTLE_MS = 100
 const NODES = { 'x/a': 1, 'x/b': 2, 'y/a': 2, 'y/b': 1, 'z/a': 1, 'z/b': 2 }
@@ -69,8 +70,9 @@ export class Grid {
   }
 
   /** Makes a pod try each target once. */
-  probe(from: string, targets: readonly Target[]): Promise<Report> {
-    return json(connect(this.member(from).socket).end(JSON.stringify(targets))) as Promise<Report>
+  probe(from: string, targets: readonly Target[], silenceMs = SILENCE_MS): Promise<Report> {
+    const order: Order = { targets, silenceMs }
+    return json(connect(this.member(from).socket).end(JSON.stringify(order))) as Promise<Report>
   }
 
   /** Deletes all policies, and creates these. */
@@ -91,11 +93,15 @@ export class Grid {
    * those about which `keelson why` says something else than the packets have shown.
    */
   async mismatches(denies: Case['denies']): Promise<string[]> {
-    for (const end = performance.now() + PATIENCE_MS; ;) {
+    for (const began = performance.now(); ;) {
       await wait(SETTLE_MS)
-      const rows = await Promise.all(this.#members.map(({ name }) => this.#row(name, denies)))
+      // A pod that waits for a core looks silent too, so later rounds listen longer.
+      const silenceMs = Math.max(SILENCE_MS, (performance.now() - began) / 5)
+      const rows = await Promise.all(
+        this.#members.map(({ name }) => this.#row(name, denies, silenceMs)),
+      )
       if (rows.flat().length === 0) return this.#misjudged(denies)
-      if (performance.now() > end) return rows.flat()
+      if (performance.now() - began > PATIENCE_MS) return rows.flat()
     }
   }
 
@@ -124,9 +130,9 @@ export class Grid {
   }
 
   /** A Service must behave as its pod does, and a pod always reaches itself. */
-  async #row(from: string, denies: Case['denies']): Promise<string[]> {
+  async #row(from: string, denies: Case['denies'], silenceMs: number): Promise<string[]> {
     const cells = this.#cells()
-    const { outcomes } = await this.probe(from, cells)
+    const { outcomes } = await this.probe(from, cells, silenceMs)
     return cells.flatMap(({ to, host, protocol, port }, at) => {
       const flow: Flow = { from, to, port: `${protocol}/${port}` }
       const expected = from !== to && denies(flow) ? 'silent' : 'open'

@@ -14,18 +14,23 @@ export interface Target {
   readonly text?: string
 }
 
+/** What the pod is asked to try. */
+export interface Order {
+  readonly targets: readonly Target[]
+  /** The wait ends when no target has answered for this long. */
+  readonly silenceMs: number
+}
+
 /** A policy drops packets, so what it denies is `silent`. */
 export type Outcome = 'open' | 'refused' | 'silent'
 
-/** The answer to a list of targets. */
+/** The answer to an order. */
 export interface Report {
   readonly outcomes: readonly Outcome[]
   /** The texts of all datagrams that the pod has received. */
   readonly received: readonly string[]
 }
 
-/** The wait ends when no target has answered for this long. */
-const SILENCE_MS = 200
 const received = new Set<string>()
 
 function open({ host, port, protocol, text = '?' }: Target, settle: (outcome: Outcome) => void) {
@@ -40,7 +45,7 @@ function open({ host, port, protocol, text = '?' }: Target, settle: (outcome: Ou
   return () => void socket.close()
 }
 
-async function probe(targets: readonly Target[]): Promise<Report> {
+async function probe({ targets, silenceMs }: Order): Promise<Report> {
   const outcomes = targets.map((): Outcome => 'silent')
   await new Promise<void>((resolve) => {
     const closers = targets.map((target, at) =>
@@ -50,7 +55,7 @@ async function probe(targets: readonly Target[]): Promise<Report> {
         else finish()
       }),
     )
-    const timer = setTimeout(finish, SILENCE_MS)
+    const timer = setTimeout(finish, silenceMs)
     function finish(): void {
       clearTimeout(timer)
       for (const close of closers.splice(0)) close()
@@ -73,6 +78,6 @@ createServer({ allowHalfOpen: true }, (socket) => {
   let order = ''
   socket.on('data', (data) => (order += String(data)))
   socket.on('end', () => {
-    void probe(JSON.parse(order) as Target[]).then((report) => socket.end(JSON.stringify(report)))
+    void probe(JSON.parse(order) as Order).then((report) => socket.end(JSON.stringify(report)))
   })
 }).listen(process.argv[2])
