@@ -43,6 +43,8 @@ export interface PodScenario {
   readonly title: string
   /** Also runs where Keelson's and Kubernetes' parts are mixed. */
   readonly isCore?: true
+  /** Also runs with IPv6, and with both families. */
+  readonly usesAddresses?: true
   /** Changes a whole node, so that no other scenario may run beside it. */
   readonly isAlone?: true
   readonly run: (box: PodBox, t: Test) => Promise<void>

@@ -80,7 +80,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'what another program removes is put back': removals,
 }
 
-/** Runs the core scenarios and the network policies on two nodes of `keelson up`. */
+/** Runs the scenarios that use addresses, and the network policies, on two nodes of `up`. */
 export async function runFamilies(
   t: Test,
   families: readonly Family[],
@@ -89,8 +89,8 @@ export async function runFamilies(
   void t.test(upFlags.join(' '), await needsNodes('etcd', 'ip6tables'), async (t) => {
     const spec = { agents: 'keelson', nodes: 2, images: SCENARIO_IMAGES, upFlags } as const
     const cluster = await clusterFor(t, spec)
-    const core = SCENARIOS.filter(({ isCore }) => isCore === true)
-    await runScenarios(t, cluster, [...core, ...familyScenarios(families)])
+    const common = SCENARIOS.filter(({ usesAddresses }) => usesAddresses === true)
+    await runScenarios(t, cluster, [...common, ...familyScenarios(families)])
     await t.test('network policies', async (t) => {
       const grid = await Grid.start(t, cluster)
       for (const [title, check] of Object.entries(CHECKS)) {

@@ -17,6 +17,7 @@ export const ACCOUNTS: readonly PodScenario[] = [
   {
     title: 'a pod may do what its Role says, and can check its token against the published keys',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const metadata = { name }
       const rule = { apiGroups: [''], resources: ['configmaps'], resourceNames: [name] }

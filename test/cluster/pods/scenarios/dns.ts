@@ -18,6 +18,7 @@ export const DNS: readonly PodScenario[] = [
   {
     title: 'DNS knows every Service, also by its shortened names',
     isCore: true,
+    usesAddresses: true,
     async run(box) {
       const { namespace } = box
       const { status } = await box.start('client')

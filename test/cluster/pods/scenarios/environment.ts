@@ -161,8 +161,10 @@ export const ENVIRONMENT: readonly PodScenario[] = [
         securityContext: { runAsUser: 1001, runAsGroup: 2001 },
         containers,
       })
-      for (const [name, [, , expected]] of Object.entries(cases))
-        t.equal(await box.logs('secured', name), expected, name)
+      for (const [name, [, , expected]] of Object.entries(cases)) {
+        const { state } = box.statusOf('secured', name) ?? {}
+        t.equal(await box.logs('secured', name), expected, name, { state })
+      }
       await box.pod('root', { securityContext: { runAsNonRoot: true } })
       t.match(
         await box.waits('root', /CreateContainerConfigError/),

@@ -44,6 +44,7 @@ export const PROBES: readonly PodScenario[] = [
   {
     title: 'liveness by command or HTTP restarts a container when it fails, and only then',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const names = ['exec', 'http', 'tcp']
       const containers = [

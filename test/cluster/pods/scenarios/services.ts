@@ -56,6 +56,7 @@ export const SERVICES: readonly PodScenario[] = [
   {
     title: 'pods and nodes reach the pods of every node by TCP and UDP',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const [[a, b]] = await Promise.all([
         twoServers(box, 'any'),
@@ -197,6 +198,7 @@ export const SERVICES: readonly PodScenario[] = [
   {
     title: 'a Service answers at its name, its address and its node ports, also to its own pods',
     isCore: true,
+    usesAddresses: true,
     async run(box) {
       await Promise.all([twoServers(box, 'web'), box.start('node', { hostNetwork: true })])
       const { spec } = await box.service('web', { type: 'NodePort' })

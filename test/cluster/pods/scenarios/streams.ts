@@ -18,6 +18,7 @@ export const STREAMS: readonly PodScenario[] = [
   {
     title: 'logs have both streams, and can be cut, followed and read over WebSocket',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       // The two streams are separate pipes, so only the test can put their lines in order.
       const after = (file: string) => `until [ -e /tmp/${file} ]; do sleep 0.2; done`
@@ -47,6 +48,7 @@ export const STREAMS: readonly PodScenario[] = [
   ...Object.entries(PROTOCOLS).map(([protocol, env]): PodScenario => ({
     title: `kubectl exec, cp, attach and port-forward work over ${protocol}`,
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const asking = shell('read -r word; echo got $word', { stdin: true })
       await Promise.all([
@@ -105,6 +107,7 @@ export const STREAMS: readonly PodScenario[] = [
   {
     title: 'the API proxies to pods, Services and nodes',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       await Promise.all([box.echoServer(), box.service('echo')])
       await box.until(

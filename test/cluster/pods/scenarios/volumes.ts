@@ -314,6 +314,7 @@ export const VOLUMES: readonly PodScenario[] = [
   {
     title: 'a container gets a token that the API accepts, and can ask for another',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const sources = [
         { serviceAccountToken: { path: 'token', audience: 'vault', expirationSeconds: 600 } },
