@@ -9,6 +9,7 @@ export const QUICK = [
   'cluster/durability',
   'cluster/kube/up-objects',
   'conformance/golden',
+  'cluster/kube/up-watch',
   'cli/usage',
   'kube/apiserver/cel/conformance',
   'kube/apiserver/cel/expression',
@@ -83,7 +84,7 @@ export const QUICK = [
 export const SMOKE = [
   'kube/client/client',
   'kube/apiserver/transport/transports',
-  'cluster/kube/up-objects',
+  'cluster/kube/up-watch',
   'client/connect',
   'cli/bundle',
   'tidy/quick-loop',

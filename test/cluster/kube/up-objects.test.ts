@@ -1,49 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { request } from 'node:https'
 import { join } from 'node:path'
 import { DgramSocket } from 'node-unix-socket'
 import t from 'tap'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { freePort } from '../../../src/os/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
-import { ask, placeOf, startObjects, type ObjectPlace } from './object-client.ts'
+import { ask, placeOf } from './object-client.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
 import { httpClient } from '../../kube/client/http-client.ts'
 import { recordOf } from '../start-up.ts'
 
-// The object API as `keelson up` has it: one address, a server behind it in each member.
+// How `keelson up` and `keelson object serve` start the object API.
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
-const MEMBERS = ['m1', 'm2', 'm3']
-
-/** What a watch has told so far, and whether it still runs. */
-function watch({ url, ca, admin }: ObjectPlace): { text: string; isOpen: boolean } {
-  const seen = { text: '', isOpen: true }
-  const asked = request(`${url}${MAPS}?watch=true`, { ca, ...admin }, (response) => {
-    response.on('data', (piece: Buffer) => (seen.text += piece.toString()))
-    response.once('close', () => (seen.isOpen = false)).once('error', () => {})
-  })
-  asked.end()
-  return seen
-}
-
-void t.test('a watch outlives the leader of the store', async (t) => {
-  const place = await startObjects(t, 3)
-  const seen = watch(place)
-  const make = (name: string): Promise<unknown> =>
-    ask(place, 'POST', MAPS, { body: { metadata: { name } } })
-  await make('before')
-  await until('it is told', () => seen.text.includes('"before"'))
-  const log = (name: string): string => readFileSync(join(place.dir, `${name}.log`), 'utf8')
-  await until('each member has begun to serve objects', () =>
-    MEMBERS.every((name) => log(name).includes('"objects are ready"')),
-  )
-  const kill = startKeelson(t, ['cluster', 'kill-leader', '--data-dir', place.dir])
-  t.match(await kill.exited, { code: 0 })
-  await make('after')
-  await until('it is told, too', () => seen.text.includes('"after"'))
-  t.ok(seen.isOpen, 'by the same watch')
-})
 
 void t.test('the API server is not loaded until it is used', async (t) => {
   const dir = temporaryDir(t)
