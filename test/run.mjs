@@ -6,7 +6,8 @@
 //
 // Each file is a plain Node process that prints TAP, which is kept in artifacts/tap/. tap's own
 // runner is not used: its loader slows the start of every file and of every process they spawn.
-// Source maps cost a sixth of a file's CPU time, so only files that are chosen by a word get them.
+// Source maps and tap's async hooks only help to explain a failure, and cost much CPU time. So only
+// files that are chosen by a word get them.
 import { spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -34,7 +35,10 @@ const IN_OWN_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && ex
 
 const args = process.argv.slice(2)
 const words = args.filter((arg) => arg !== '--full' && arg !== '--smoke')
-const NODE = [process.execPath, ...(words.length > 0 ? ['--enable-source-maps'] : [])]
+const NODE = [
+  process.execPath,
+  words.length > 0 ? '--enable-source-maps' : `--require=${root}test/no-async-hooks.cjs`,
+]
 
 const say = (text) => process.stdout.write(`${text}\n`)
 const matches = (entry, name) => (entry.endsWith('/') ? name.startsWith(entry) : name === entry)
