@@ -20,10 +20,10 @@ import { exitOnSignals } from '../../../src/os/index.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { etcd, Stack, upstreamVersion } from '../../bench/index.ts'
 import { plannedOutcome, WATCHED, Witness, type Outcome } from './outcome.ts'
-import { HIGH, roundOf, type Round } from './rounds.ts'
+import { CHANGES, HIGH, roundOf, type Round } from './rounds.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
-const ROUNDS = 40
+const ROUNDS = Number(process.env['ROUNDS'] ?? CHANGES.length)
 const LIMIT_MS = 240_000
 /** Longer than any pause of a controller that still has work. */
 const STEADY_MS = 8000
@@ -36,7 +36,7 @@ const AUDIT_POLICY = {
 
 const manifestOf = (value: JsonObject) => checked({ value, origin: '' })
 
-/** Plans 40 changes, then really makes them, and compares. */
+/** Plans a change of each kind, or ROUNDS of them, then really makes them, and compares. */
 export function compareWithReality(t: Test, whose: 'keelson' | 'upstream'): void {
   const upstreamApiOn = whose === 'upstream' ? etcd('etcd') : undefined
   const isMissing =
@@ -112,7 +112,7 @@ export function compareWithReality(t: Test, whose: 'keelson' | 'upstream'): void
       const log = readFileSync(join(dir, 'audit.log'), 'utf8').trim().split('\n')
       const entries = log.map((line) => JSON.parse(line) as { verb: string; requestURI: string })
       const writes = entries.filter(({ verb }) => !['get', 'list'].includes(verb))
-      t.ok(writes.length >= 30, `the audit log has ${writes.length} writes`)
+      t.ok(writes.length >= 0.75 * ROUNDS, `the audit log has ${writes.length} writes`)
       t.strictSame(
         writes.filter(({ requestURI }) => !requestURI.includes('dryRun=All')),
         [],

@@ -28,7 +28,7 @@ export const HIGH = {
   value: 1000,
 }
 
-const CHANGES = [
+export const CHANGES = [
   'roll a Deployment',
   'roll a StatefulSet and a DaemonSet',
   'scale up',
