@@ -10,7 +10,9 @@ import type { Test } from 'tap'
 /** Of the program `keelson`. */
 export const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 const POLL_MS = 20
-const PAUSE_MS_MAX = 500
+const PAUSE_MS_MAX = 1000
+/** For what must happen at all. A file may get only a third of a core. */
+const PATIENCE_MS = 90_000
 const STOP_GRACE_MS = 10_000
 
 // What is left to do when the test process ends without its teardowns: a crash, or a signal.
@@ -82,7 +84,7 @@ export class Program {
   }
 
   /** Resolves once it has said `text` on either stream; rejects when it ends without. */
-  async says(text: string, timeoutMs = 30_000): Promise<void> {
+  async says(text: string, timeoutMs = PATIENCE_MS): Promise<void> {
     const end = performance.now() + timeoutMs
     while (!this.#stdout.includes(text) && !this.#stderr.includes(text)) {
       const said = `${this.#stdout}${this.#stderr}`.slice(-2000)
@@ -178,16 +180,16 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** Pauses as long as a check took. One that runs kubectl would else keep a core busy. */
+/** Pauses twice as long as a check took. One that runs kubectl would else keep a core busy. */
 function pauseAfter(began: number): Promise<void> {
-  return wait(Math.max(POLL_MS, Math.min(performance.now() - began, PAUSE_MS_MAX)))
+  return wait(Math.max(POLL_MS, Math.min(2 * (performance.now() - began), PAUSE_MS_MAX)))
 }
 
 /** Resolves once `condition` holds; rejects after `timeoutMs` with what was waited for. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
-  timeoutMs = 30_000,
+  timeoutMs = PATIENCE_MS,
 ): Promise<void> {
   const end = performance.now() + timeoutMs
   for (let began = performance.now(); !(await condition()); began = performance.now()) {

@@ -114,7 +114,12 @@ async function snapshotUnderLoad(t: Test, box: PodBox): Promise<number> {
     500,
   )
   await box.kubectl(['apply', '-f', `${EXAMPLES}postgres-snapshot.yaml`])
-  await box.kubectl(['wait', 'volumesnapshot/postgres', '--for=jsonpath={.status.readyToUse}=true'])
+  await box.kubectl([
+    'wait',
+    '--timeout=90s',
+    'volumesnapshot/postgres',
+    '--for=jsonpath={.status.readyToUse}=true',
+  ])
   const then = Number(await sql(box, HISTORY))
   await box.until('it goes on', async () => Number(await sql(box, HISTORY)) > then, 500)
   await box.sh('postgres-0', 'killall pgbench', 'postgres')

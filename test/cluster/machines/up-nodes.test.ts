@@ -170,7 +170,7 @@ for (const [ids, subordinate, runAsUser] of [
       },
     })
     const { status } = (await nodes.client.get(Pod, { namespace: 'default', name: 'web' })) ?? {}
-    const ask = (name: string) => nodes.inPod(name, `nc -w 1 ${status?.podIP} 8080`, 'node-2')
+    const ask = (name: string) => nodes.inPod(name, `nc -w 3 ${status?.podIP} 8080`, 'node-2')
     t.equal(await ask('friend'), `${runAsUser}\n`, 'a network policy admits its peer')
     t.match(await ask('stranger'), 'timed out', 'and no other pod')
     t.match(up.stderr, 'containers have no CPU or memory limits')

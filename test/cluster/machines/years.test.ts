@@ -122,7 +122,7 @@ void t.test('three machines', { skip }, async (t) => {
   await a.kubectl('create -f -', WEB)
   await a.kubectl(`wait daemonset/web --for=jsonpath={.status.numberReady}=3 ${WAIT}`)
   const kubeconfig = join(desk.machine.dir, 'kubeconfig')
-  const flags = [`--kubeconfig=${kubeconfig}`, '--request-timeout=1s']
+  const flags = [`--kubeconfig=${kubeconfig}`, '--request-timeout=3s']
   const impatient = kubectlWith(t, flags, desk.machine.enter())
   const kubectl = kubectlWith(t, flags.slice(0, 1), desk.machine.enter())
   const joinAgain = joinLine.slice(0, 2).concat(joinLine.slice(4, 7))
@@ -264,7 +264,7 @@ void t.test('three machines', { skip }, async (t) => {
     await t.rejects(kept.keelson('machine', 'remove', name), /claim shop\/data-db-0[^]*pass --yes/)
     await kubectl('create pdb db --selector=app=db --min-available=1')
     const remove = ['machine', 'remove', name, '--yes']
-    await t.rejects(kept.keelson(...remove, '--timeout=1s'), /shop\/db-0 waits: .*budget/)
+    await t.rejects(kept.keelson(...remove, '--timeout=3s'), /shop\/db-0 waits: .*budget/)
     await kubectl('delete pdb/db')
     await kept.keelson(...remove)
     await t.rejects(asNode(), /Unauthorized/)

@@ -34,7 +34,9 @@ void t.test('Helm installs an operator, which works', await needsNodes('go', 'he
   const says = (text: string) =>
     box.until(text, () => box.get(ConfigMap, 'a')?.data?.['text'] === text)
   const writerAt = async (generation: number): Promise<string> => {
-    await kubectl(`wait greeting/a --for=jsonpath={.status.observedGeneration}=${generation}`)
+    await kubectl(
+      `wait greeting/a --timeout=90s --for=jsonpath={.status.observedGeneration}=${generation}`,
+    )
     return kubectl('get greeting/a -o jsonpath={.status.writtenBy}')
   }
 

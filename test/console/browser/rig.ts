@@ -12,7 +12,7 @@ const CHROMIUM_FLAGS = [
   '--disable-sync',
 ]
 /** How long a locator waits. */
-const WAIT_MS = 20_000
+const WAIT_MS = 60_000
 /** Runs in each page before its own scripts, and is not subject to its policy. */
 const REPORT_VIOLATIONS = `addEventListener('securitypolicyviolation', (event) =>
   reportViolation(event.violatedDirective + ' ' + event.blockedURI))`

@@ -21,7 +21,7 @@ export type Breakages = Readonly<Record<string, (scene: Scene) => Promise<void>>
 /** `KIND/NAME`, or a pod and what it connects to. */
 type Question = string | readonly [pod: string, to: string]
 
-const PAUSE_MS = 700
+const PAUSE_MS = 1000
 
 /** A pod template whose label `app` is its name, with one container that idles by default. */
 export function template(app: string, spec: Draft<PodSpec> = {}, more: Draft<Container> = {}) {
