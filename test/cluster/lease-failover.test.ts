@@ -47,7 +47,11 @@ t.test('kill -9 of the leader: puts and leases go on, and leases end', async (t)
   await cluster.processes.start(30_000)
   await leaseIs(t, cluster, leader, long, 60, 'after a restart of all')
   t.equal(await keyCount(cluster, leader, 'lease/second'), 1, 'no client could renew it meanwhile')
-  await until('it ends', async () => (await keyCount(cluster, leader, 'lease/second')) === 0)
+  await until(
+    'it ends',
+    async () => (await keyCount(cluster, leader, 'lease/second')) === 0,
+    30_000,
+  )
   await cluster.channel(leader).unary(leaseRevoke, { ID: long })
   t.equal(await keyCount(cluster, other, 'lease/long'), 0, 'and its key goes with a lease')
 })

@@ -9,6 +9,9 @@ import { startKeelson, temporaryDir, until } from '../processes.ts'
 const SPACE = '/api/v1/namespaces/default'
 const MAPS = `${SPACE}/configmaps`
 
+/** After 30 seconds a controller's fallback would do the work, and hide a missed event. */
+const promptly = (what: string, holds: () => Promise<boolean>) => until(what, holds, 30_000)
+
 /** An API with its controllers, which know nothing of it but its address. */
 async function startApi(t: Test): Promise<{ readonly api: ObjectClient; readonly url: string }> {
   const [port] = await freePorts(1)
@@ -52,8 +55,8 @@ void t.test('controllers', async (t) => {
     await own('child', one)
     await own('shared', one, other)
     await end('one', 'Background')
-    await until('the child is gone', () => isGone(`${MAPS}/child`))
-    await until('the name of who is gone goes too', async () => {
+    await promptly('the child is gone', () => isGone(`${MAPS}/child`))
+    await promptly('the name of who is gone goes too', async () => {
       const references = metadataOf(await api.call('GET', `${MAPS}/shared`))['ownerReferences']
       return (references as readonly unknown[]).length === 1
     })
@@ -63,7 +66,7 @@ void t.test('controllers', async (t) => {
     await own('deep', await own('middle', third))
     await own('kept', third, other)
     await end('third', 'Foreground')
-    await until('the owner is gone', () => isGone(`${MAPS}/third`))
+    await promptly('the owner is gone', () => isGone(`${MAPS}/third`))
     t.ok(await isGone(`${MAPS}/middle`), 'after what it owned')
     t.ok(await isGone(`${MAPS}/deep`), 'and what that owned')
     t.notOk(await isGone(`${MAPS}/kept`), 'but not what another owns as well')
@@ -71,14 +74,14 @@ void t.test('controllers', async (t) => {
     const fourth = await own('fourth')
     await own('orphan', fourth)
     await end('fourth', 'Orphan')
-    await until('the owner is gone', () => isGone(`${MAPS}/fourth`))
+    await promptly('the owner is gone', () => isGone(`${MAPS}/fourth`))
     t.notOk(metadataOf(await api.call('GET', `${MAPS}/orphan`))['ownerReferences'])
   })
 
   await t.test('a namespace goes with all that is in it', async (t) => {
     await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'brief' } })
     const place = '/api/v1/namespaces/brief'
-    await until('what its pods trust the API by', async () => {
+    await promptly('what its pods trust the API by', async () => {
       const map = await api.call('GET', `${place}/configmaps/kube-root-ca.crt`)
       return String((map['data'] as JsonObject | undefined)?.['ca.crt']).includes('CERTIFICATE')
     })
@@ -89,11 +92,11 @@ void t.test('controllers', async (t) => {
     t.match(await api.call('POST', `${place}/secrets`, { metadata: { name: 'late' } }), {
       code: 403,
     })
-    await until('the secret is gone', () => isGone(`${place}/secrets/s`))
+    await promptly('the secret is gone', () => isGone(`${place}/secrets/s`))
     t.notOk(await isGone(place), 'it waits for whoever holds something in it')
     const free = { metadata: { finalizers: null } }
     await api.call('PATCH', `${place}/configmaps/held`, free, 'application/merge-patch+json')
-    await until('it is gone', () => isGone(place))
+    await promptly('it is gone', () => isGone(place))
   })
 
   await t.test('a fake node takes a pod', async (t) => {
@@ -110,12 +113,12 @@ void t.test('controllers', async (t) => {
     const kubeconfig = `${temporaryDir(t)}/kubeconfig`
     writeFileSync(kubeconfig, `clusters: [{cluster: {server: "${url}"}}]\nusers: [{user: {}}]\n`)
     startKeelson(t, ['object', 'fake-node', `--kubeconfig=${kubeconfig}`, '--name=n1'])
-    await until('it runs', async () => {
+    await promptly('it runs', async () => {
       return ((await pod())['status'] as JsonObject)['phase'] === 'Running'
     })
     t.match(await pod(), { spec: { nodeName: 'n1' }, status: { podIP: /^10\./ } })
     await api.call('DELETE', `${SPACE}/pods/p`)
-    await until('its node lets it go', () => isGone(`${SPACE}/pods/p`))
+    await promptly('its node lets it go', () => isGone(`${SPACE}/pods/p`))
   })
 
   await t.test('what a definition adds is collected too', async (t) => {
@@ -128,7 +131,7 @@ void t.test('controllers', async (t) => {
       spec: { group: 'test.dev', names, scope: 'Namespaced', versions: [version] },
     })
     const things = '/apis/test.dev/v1/namespaces/default/things'
-    await until('it is served', async () => (await api.call('GET', things)).code !== 404)
+    await promptly('it is served', async () => (await api.call('GET', things)).code !== 404)
     const owner = await own('owner')
     const { name, uid } = metadataOf(owner)
     const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }]
@@ -136,9 +139,9 @@ void t.test('controllers', async (t) => {
     await api.call('POST', things, { ...thing, metadata: { name: 'a', ownerReferences } })
     await api.call('POST', things, { ...thing, metadata: { name: 'b' } })
     await end('owner', 'Background')
-    await until('the thing is gone', () => isGone(`${things}/a`))
+    await promptly('the thing is gone', () => isGone(`${things}/a`))
     t.notOk(await isGone(`${things}/b`))
     await api.call('DELETE', `${definitions}/things.test.dev`)
-    await until('the definition goes after them', () => isGone(`${definitions}/things.test.dev`))
+    await promptly('the definition goes after them', () => isGone(`${definitions}/things.test.dev`))
   })
 })

@@ -70,7 +70,7 @@ export function clientIn(answer: string): string | undefined {
 export function ask(host: string, port: number, protocol: 'TCP' | 'UDP' = 'TCP'): string {
   const client =
     protocol === 'TCP'
-      ? `socat -u -T2 TCP:${hostAndPort(host, port)},connect-timeout=1 -`
+      ? `socat -u -T5 TCP:${hostAndPort(host, port)},connect-timeout=1 -`
       : `echo | socat -t1 - UDP:${hostAndPort(host, port)}`
   return `{ ${client} 2>/dev/null | grep . || echo none; }`
 }

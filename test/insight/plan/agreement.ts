@@ -20,10 +20,11 @@ import { exitOnSignals } from '../../../src/os/index.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { etcd, Stack, upstreamVersion } from '../../bench/index.ts'
 import { plannedOutcome, WATCHED, Witness, type Outcome } from './outcome.ts'
-import { CHANGES, HIGH, roundOf, type Round } from './rounds.ts'
+import { HIGH, roundOf, type Round } from './rounds.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
-const ROUNDS = Number(process.env['ROUNDS'] ?? CHANGES.length)
+/** With the default seed, these have each kind of change, and rollouts with and without room. */
+const ROUNDS = Number(process.env['ROUNDS'] ?? 18)
 const LIMIT_MS = 240_000
 /** Longer than any pause of a controller that still has work. */
 const STEADY_MS = 8000
@@ -36,7 +37,7 @@ const AUDIT_POLICY = {
 
 const manifestOf = (value: JsonObject) => checked({ value, origin: '' })
 
-/** Plans a change of each kind, or ROUNDS of them, then really makes them, and compares. */
+/** Plans changes, then really makes them, and compares. */
 export function compareWithReality(t: Test, whose: 'keelson' | 'upstream'): void {
   const upstreamApiOn = whose === 'upstream' ? etcd('etcd') : undefined
   const isMissing =
@@ -63,6 +64,10 @@ export function compareWithReality(t: Test, whose: 'keelson' | 'upstream'): void
       const cluster = new Cluster(world, agents, whose === 'upstream')
       await Promise.all(WATCHED.map((resource) => world.informers.of(resource).synced))
       const rounds = Array.from({ length: ROUNDS }, (_, index) => roundOf(SEED, index))
+      t.ok(
+        rounds.some(({ title, isTight }) => title.includes('roll') && !isTight),
+        'some rollout has room',
+      )
       await cluster.build(rounds)
 
       await stack.connectAs({ name: 'planner', groups: ['system:masters'] })

@@ -28,7 +28,7 @@ export const HIGH = {
   value: 1000,
 }
 
-export const CHANGES = [
+const CHANGES = [
   'roll a Deployment',
   'roll a StatefulSet and a DaemonSet',
   'scale up',

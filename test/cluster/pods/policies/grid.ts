@@ -18,7 +18,7 @@ import type { Case, Flow } from './cases.ts'
 import type { Order, Report, Target } from './prober.ts'
 
 const PROBER = fileURLToPath(new URL('prober.js', import.meta.url))
-const PATIENCE_MS = 60_000
+const PATIENCE_MS = 20_000
 const SILENCE_MS = 200
 /** A round that starts before the nodes have applied a change is wasted. */
 const SETTLE_MS = 100
@@ -96,7 +96,7 @@ export class Grid {
     for (const began = performance.now(); ;) {
       await wait(SETTLE_MS)
       // A pod that waits for a core looks silent too, so later rounds listen longer.
-      const silenceMs = Math.max(SILENCE_MS, (performance.now() - began) / 5)
+      const silenceMs = Math.max(SILENCE_MS, (performance.now() - began) / 3)
       const rows = await Promise.all(
         this.#members.map(({ name }) => this.#row(name, denies, silenceMs)),
       )

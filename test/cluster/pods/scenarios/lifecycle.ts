@@ -12,6 +12,7 @@ export const LIFECYCLE: readonly PodScenario[] = [
   {
     title: 'a watch sees a pod created, running, terminating and gone',
     isCore: true,
+    usesAddresses: true,
     async run(box, t) {
       const seen = new Set<string>()
       box.onPods((pod) => {
