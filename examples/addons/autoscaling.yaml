@@ -24,11 +24,11 @@ spec:
               cat >/tmp/cgi-bin/work <<'END'
               #!/bin/sh
               echo
-              # Spins for 30 ms, so that the load is about the same on any machine.
-              busybox yes >/dev/null &
-              busybox usleep 30000
-              kill $!
-              wait
+              # Spins for 30 ms of CPU time, so that the load is about the same on any machine.
+              while read -r stat </proc/self/stat; do
+                set -- $stat
+                [ $((${14} + ${15})) -lt 3 ] || exit 0
+              done
               END
               chmod +x /tmp/cgi-bin/work
               trap exit TERM
