@@ -145,6 +145,7 @@ export const ON_HOST_NETWORK = [
 
 /** These load every core or measure the machine, so no other file runs beside them. */
 export const ALONE = [
+  'cluster/addons/federation',
   'cluster/full-device',
   'cluster/server-process',
   'verify/bench/',
