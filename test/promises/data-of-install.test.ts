@@ -18,6 +18,7 @@ import {
 import { mainOf, needsRelease } from './releases.ts'
 
 const CONFIG = '/etc/keelson/config.yaml'
+const VOLUME_SAVED = /-r(\d+)\.db","volumes":1,"msg":"saved the local volumes"/g
 const skip = needsRelease('0.3.0').skip || (await needsNodes('restic')).skip
 
 void t.test('0.3.0: a service, its config file, a saved volume', { skip }, async (t) => {
@@ -35,11 +36,12 @@ void t.test('0.3.0: a service, its config file, a saved volume', { skip }, async
     const read = () => kubectl('exec old -- cat /data/file').catch(() => '')
     return until(`the volume has ${text}`, async () => (await read()) === text, PATIENCE_MS)
   }
-  const volumesSaved = (): number => host.log().match(/saved the local volumes/g)?.length ?? 0
-  const awaitBackup = (): Promise<unknown> => {
-    // The next one may have begun already.
-    const count = volumesSaved() + 2
-    return until('a backup has the volume', () => volumesSaved() >= count, PATIENCE_MS)
+  // A backup has a low priority, so one that ends now may have begun before the last writes.
+  const awaitBackup = async (mark: string): Promise<void> => {
+    const now = await kubectl(`create configmap ${mark} -o=jsonpath={.metadata.resourceVersion}`)
+    const isSaved = (): boolean =>
+      [...host.log().matchAll(VOLUME_SAVED)].some(([, revision]) => Number(revision) >= Number(now))
+    await until('a backup has the volume', isSaved, PATIENCE_MS)
   }
 
   await old(
@@ -53,7 +55,7 @@ void t.test('0.3.0: a service, its config file, a saved volume', { skip }, async
   await old('image', 'load', image)
   const written = await writeObjects(kubectl)
   await writeVolume(kubectl)
-  await awaitBackup()
+  await awaitBackup('old')
   const oldPlace = join(dir, 'old-backups')
   await host.shell(`${host.bin}/systemctl stop keelson`)
   cpSync(place, oldPlace, { recursive: true })
@@ -69,7 +71,7 @@ void t.test('0.3.0: a service, its config file, a saved volume', { skip }, async
   const isUpgraded = async () => (await listed()).machines[0].keelsonVersion === KEELSON_VERSION
   await until('machine list shows the new version', isUpgraded, PATIENCE_MS)
   t.match((await listed()).machines, [{ version: /^v1\.[\d.]+\+keelson$/ }])
-  await t.resolves(awaitBackup(), "backups go on by the file's keys, into the old repository")
+  await t.resolves(awaitBackup('new'), "backups go on by the file's keys, into the old repository")
 
   await host.keelson('reset', '--yes')
   await host.keelson('init', '--install', ...NODE_FLAGS, `--restore=${oldPlace}`, withPassword)
