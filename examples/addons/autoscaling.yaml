@@ -85,4 +85,5 @@ spec:
             - -c
             - |
               trap exit TERM
-              while :; do busybox wget -q -O /dev/null http://work:8080/cgi-bin/work; sleep 0.2; done
+              # It does not wait for answers, so a busy machine gets as many requests as an idle one.
+              while :; do busybox wget -q -O /dev/null http://work:8080/cgi-bin/work & sleep 0.23; done
