@@ -285,17 +285,21 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   async 'the added latency is measured'(t, box) {
+    // The figures mean something only when the scenario runs alone.
+    const count = process.env['SCENARIO'] === undefined ? 500 : 5000
     for (const [from, to] of [
       ['outsider', 'plain'],
       ['front', 'back'],
     ] as const) {
-      const { times, outcome } = await load(box, from, `--h1 -n5000 http://${to}/`)
+      const { times, outcome } = await load(box, from, `--h1 -n${count} http://${to}/`)
       t.same(outcome, ALL_GOOD)
-      t.comment(`${from} to ${to}: median ${times[2500]} µs, 99th percentile ${times[4950]} µs`)
-      const fresh = `for i in $(seq 100); do h2load --h1 -n1 http://${to}/; done | grep '1st byte'`
+      const [median, slow] = [50, 99].map((percent) => times[(count * percent) / 100])
+      t.comment(`${from} to ${to}: median ${median} µs, 99th percentile ${slow} µs`)
+      const once = `h2load --h1 -n1 http://${to}/`
+      const fresh = `for i in $(seq ${count / 50}); do ${once}; done | grep '1st byte'`
       const firsts = [...(await box.sh(from, fresh)).matchAll(/byte: +([\d.]+)(m?)/g)]
       const micros = firsts.map(([, amount, unit]) => Number(amount) * (unit ? 1000 : 1))
-      t.comment(`  on a new connection: median ${micros.toSorted((a, b) => a - b)[50]} µs`)
+      t.comment(`  on a new connection: median ${micros.toSorted((a, b) => a - b)[count / 100]} µs`)
     }
     const memory = `cat /proc/[0-9]*/smaps_rollup | awk '/^Pss_Anon/ { sum += $2 } END { print sum }'`
     t.comment(`a sidecar has ${await box.sh('front', memory, MESH_SIDECAR)} KiB of its own`)
