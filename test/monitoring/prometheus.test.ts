@@ -35,9 +35,14 @@ void t.test('Prometheus scrapes keelson up with the example', needs('prometheus'
   const hasRates = async (): Promise<boolean> => {
     await rollOut(cluster, `web-${round++}`)
     await wait(1000)
-    return (await query('sum_over_time(up[1m]) >= 4')).length === 6
+    // The first backup has a low priority, and its alert ends a scrape and an evaluation later.
+    const alert = 'ALERTS{alertname="KeelsonBackupTooOld"}'
+    const saved = await query(
+      `keelson_backup_last_success_timestamp_seconds > 0 unless on () ${alert}`,
+    )
+    return saved.length > 0 && (await query('sum_over_time(up[1m]) >= 4')).length === 6
   }
-  await until('each target was scraped four times', hasRates, 90_000)
+  await until('a backup and four scrapes of each target have ended', hasRates, 90_000)
 
   for (const { title, expr } of QUERIES.filter((one) => !EMPTY_WHEN_HEALTHY.test(one.expr))) {
     const hasData = (await query(expr)).some(({ value }) => Number.isFinite(Number(value[1])))

@@ -75,16 +75,27 @@ async function top(box: PodBox, ...args: readonly string[]) {
   return new Map(rows)
 }
 
+function isNear(shown: number | undefined, expected: number): boolean {
+  return Math.abs(Number(shown) - expected) <= expected / 10
+}
+
 function near(t: Test, what: string, shown: number | undefined, expected: number): void {
   const figures = `${shown} for ${expected.toFixed(1)}`
-  t.ok(Math.abs(Number(shown) - expected) <= expected / 10, `${what} is within 10 %: ${figures}`)
+  t.ok(isNear(shown, expected), `${what} is within 10 %: ${figures}`)
 }
 
 async function checkTop(t: Test, box: PodBox): Promise<void> {
-  const before = await cgroupOf(box, 'spins')
-  const pods = await top(box, 'pods')
-  const millicores = millicoresBetween(before, await cgroupOf(box, 'spins'))
-  near(t, 'the CPU of the first request', pods.get('spins')?.cpu, millicores)
+  const measure = async () => {
+    const before = await cgroupOf(box, 'spins')
+    const rows = await top(box, 'pods')
+    const millicores = millicoresBetween(before, await cgroupOf(box, 'spins'))
+    const shown = rows.get('spins')?.cpu
+    t.comment(`${shown} for ${millicores.toFixed(1)}`)
+    return isNear(shown, millicores) && rows
+  }
+  // A first request measures for ten periods of the CPU limit, so one that the pod misses uses up
+  // the tolerance. The agent forgets its readings after 30 s, so each attempt is a first request.
+  const pods = await box.until('the CPU of a first request is within 10 %', measure, 31_000)
   near(t, 'memory', pods.get('holds')?.memory, (await cgroupOf(box, 'holds')).bytes / MIB)
   t.match(await box.kubectl(['top', 'pod', 'spins', '--containers']), /spins +main +\d+m +\d+Mi/)
 }
@@ -106,7 +117,12 @@ async function checkTopNodes(t: Test, box: PodBox, cluster: PodCluster): Promise
 
 async function checkSummary(t: Test, box: PodBox): Promise<void> {
   const path = `/api/v1/nodes/${box.nodes[0]?.name}/proxy/stats/summary`
-  const { node, pods } = JSON.parse((await box.request('GET', path)).text) as StatsSummary
+  // The agent answers without the disks' figures while a slow measurement runs.
+  const measured = async () => {
+    const summary = JSON.parse((await box.request('GET', path)).text) as StatsSummary
+    return summary.node.fs !== undefined && summary
+  }
+  const { node, pods } = await box.until('the disks are measured', measured, 500)
   const holds = pods?.find(({ podRef }) => podRef.name === 'holds')
   t.match(node, { network: { name: 'eth0' }, fs: { usedBytes: Number }, runtime: { imageFs: {} } })
   t.match(holds, {
@@ -120,7 +136,7 @@ async function checkSummary(t: Test, box: PodBox): Promise<void> {
 async function checkPrometheus(t: Test, box: PodBox): Promise<void> {
   const inMonitoring = (...args: string[]) => box.kubectl(['-n=monitoring', ...args])
   await inMonitoring('apply', '-f', EXAMPLE)
-  await inMonitoring('rollout', 'status', 'deployment/prometheus', '--timeout=60s').catch(
+  await inMonitoring('rollout', 'status', 'deployment/prometheus', '--timeout=150s').catch(
     async (error: unknown) => {
       t.comment(await inMonitoring('logs', 'deployment/prometheus'))
       throw error

@@ -113,13 +113,18 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
     const lines = old.log().match(/.*saved the local volumes.*/g) ?? []
     return lines.map((line) => /keelson-\w+-\w+-r\d+\.db/.exec(line)?.[0] ?? '')
   }
-  const isLoaded = async () => Number(await sql(old, HISTORY).catch(() => 0)) > 0
-  await until('pgbench runs', isLoaded, PATIENCE_MS)
-  const acknowledged = Number(await sql(old, HISTORY))
+  // An exec fails while a backup has frozen the pod.
+  const rowsAbove = async (least: number): Promise<number> => {
+    let rows = 0
+    const hasMore = async () => (rows = Number(await sql(old, HISTORY).catch(() => 0))) > least
+    await until(`pgbench has written over ${least} rows`, hasMore, PATIENCE_MS)
+    return rows
+  }
+  const acknowledged = await rowsAbove(0)
   // The next one may have begun already.
   const count = logged().length + 2
   await until('a later backup is complete', () => logged().length >= count, 2 * PATIENCE_MS)
-  t.ok(Number(await sql(old, HISTORY)) > acknowledged, 'the load went on')
+  await t.resolves(rowsAbove(acknowledged), 'the load went on')
   await old.keelson('reset', '--yes')
 
   const first = await addHost('first')

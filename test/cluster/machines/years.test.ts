@@ -334,6 +334,8 @@ void t.test('three machines', { skip }, async (t) => {
     await fresh.keelson(...init, `--restore=${backups}`)
     await t.rejects(fresh.keelson(...init, `--restore=${backups}`), /never overwrites/)
     await t.rejects(fresh.keelson(...init, `--restore=${DIR}/backups`), /copy it elsewhere/)
+    // A refused install restarts the service, and does not wait for it.
+    await soon('the API is back', () => kubectl('get widget/first'))
     await checkObjects(t, kubectl, written)
     await checkToken(t, kubectl, written)
     await fresh.keelson('image', 'load', await writeImage(fresh.machine.dir))

@@ -7,7 +7,7 @@ import {
   ResourceQuota,
 } from '../../../../src/kube/api/generated/core.ts'
 import { TOOLS } from '../images.ts'
-import { template, type Breakages } from './scene.ts'
+import { template, type Breakages, type Scene } from './scene.ts'
 
 const WEB = 'deployment/web'
 const metadata = { name: 'web' }
@@ -15,17 +15,23 @@ const selector = { matchLabels: { app: 'web' } }
 const once = (script: string) =>
   template('web', { restartPolicy: 'Never' }, { command: ['sh', '-c', script] })
 
+/** Admission reads a quota's status, so a pod that comes before the status is admitted. */
+async function setQuota({ box }: Scene, hard: Record<string, string>): Promise<void> {
+  await box.create(ResourceQuota, { metadata, spec: { hard } })
+  await box.until('the quota applies', () => box.get(ResourceQuota, 'web')?.status.used)
+}
+
 /** Controllers that cannot go on, and deletions that hang. */
 export const WORKLOADS: Breakages = {
   // Seen in https://github.com/ministryofjustice/cloud-platform/issues/590
   async 'a quota that is used up'(scene) {
-    await scene.box.create(ResourceQuota, { metadata, spec: { hard: { pods: '0' } } })
+    await setQuota(scene, { pods: '0' })
     await scene.deploy({})
     await scene.finds(WEB, /^The ResourceQuota web is used up: it allows pods=0/)
   },
   // Seen in https://github.com/kubernetes/kubernetes/issues/96634
   async 'a quota on CPU, and a pod without requests'(scene) {
-    await scene.box.create(ResourceQuota, { metadata, spec: { hard: { 'requests.cpu': '1' } } })
+    await setQuota(scene, { 'requests.cpu': '1' })
     await scene.deploy({})
     await scene.finds(WEB, /^The ResourceQuota web admits only pods that specify requests.cpu/)
   },
