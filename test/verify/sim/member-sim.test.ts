@@ -60,6 +60,12 @@ t.test('seeds with faults and workloads as they are drawn, some of them twice', 
   })
 })
 
+t.test('a run begins although its first two votes are split', async (t) => {
+  const seed = 910_002_259
+  const { violations } = await runMemberSeed(seed, { ...drawMemberRun(seed), lifeMs: 2_000 })
+  t.strictSame(violations, [])
+})
+
 t.test('seeds that have found a fault pass', async (t) => {
   // A read that met damage; a watch that was to begin with a write that never came.
   for (const seed of [73_500_031, 73_500_076]) {

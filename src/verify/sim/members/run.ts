@@ -54,6 +54,8 @@ const QUIET_MS = 60_000
 const TOLD_MS = 30_000
 const DEADLINE_MS = 10_000
 const START_MS = 5_000
+/** Two members that start together split one vote in ten, and each attempt takes up to 2 s. */
+const FIRST_ELECTION_MS = 15_000
 const TRACE_LINES = 1_000_000
 /**
  * Three seeds of four treat the workloads' values as large: about half of all batches then go to
@@ -78,7 +80,7 @@ export async function runMemberSeed(
     ...(seed % 4 !== 0 && { valueLimits: SMALL_VALUES }),
   })
   const cluster = new MemberCluster(world, options)
-  await world.runUntil(() => cluster.leader() !== undefined, START_MS)
+  await world.runUntil(() => cluster.leader() !== undefined, FIRST_ELECTION_MS)
   for (let more = 0; more < added; more++) await grow(world, cluster)
   const observer = new MemberObserver(world, cluster)
   const load = new MemberLoad(world, cluster, options.load)
