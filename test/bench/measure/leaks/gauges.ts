@@ -6,14 +6,16 @@ import { PROBE_FILE, PROBE_SIGNAL, type Reading } from './probe-file.ts'
 export type Gauges = Readonly<Record<string, number>>
 
 const STORE = `${DISK}/machine/store`
-const LOG_VALUES = '*/log/*.val'
+const LOG_FILES = '*/log/*'
+const LOG_VALUES = `${LOG_FILES}.val`
 
 /** Shell commands that print one figure of a machine each. */
 const OF_MACHINE = {
   'lines of nft': 'nft --stateless list ruleset | wc -l',
   // One of these takes about eighty rounds to fill, and is freed whole. Its size would be a ramp.
   'value files of the log': `find ${STORE} -path '${LOG_VALUES}' | wc -l`,
-  'rest of the store, KB': `du -sk --exclude='${LOG_VALUES}' ${STORE} | cut -f1`,
+  'tables of the log, KB': `du -sk --exclude='${LOG_VALUES}' $(find ${STORE} -type d -name log)`,
+  'rest of the store, KB': `du -sk --exclude='${LOG_FILES}' ${STORE} | cut -f1`,
   'other disk, KB': `du -skxc --exclude=${STORE} ${DISK} /var/lib/cni /var/log/pods | tail -1`,
 }
 

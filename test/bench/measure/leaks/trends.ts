@@ -6,7 +6,13 @@ import { PLANTED_ON } from './probe-file.ts'
 export const PLANTED: string = `${PLANTED_ON} console: heap, KB`
 
 /** The share by which a figure may grow in the second half of a run. */
-export const GROWTH_MAX = 0.05
+const GROWTH_MAX = 0.05
+
+/**
+ * The log compacts its LevelDB after this many KB of truncated entries, which take about an hour of
+ * churn. A run sees one tooth of that saw, so the tables are judged by their size.
+ */
+const LOG_TABLES_KB_MAX = 32 * 1024
 
 /** Code is compiled and history reaches its size in this share of a run, which is not judged. */
 const WARM_UP = 0.2
@@ -53,9 +59,14 @@ function growthOf(from: number, to: number): number {
   return (to - from) / Math.max(1, from)
 }
 
+/** Whether a figure has grown more than it may. */
+export function isLeaking({ name, growth, atEnd }: Trend): boolean {
+  return name.includes('tables of the log') ? atEnd > LOG_TABLES_KB_MAX : growth > GROWTH_MAX
+}
+
 /** The figures that are wrong: those that grew, and the planted leak if it did not. */
 export function findingsOf(trends: readonly Trend[]): readonly string[] {
-  const grown = trends.filter(({ growth }) => growth > GROWTH_MAX).map(({ name }) => name)
+  const grown = trends.filter(isLeaking).map(({ name }) => name)
   const leaks = grown.filter((name) => name !== PLANTED)
   return grown.includes(PLANTED) ? leaks : [...leaks, `the planted leak was not found: ${PLANTED}`]
 }

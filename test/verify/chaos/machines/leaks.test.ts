@@ -16,10 +16,12 @@ void t.test('steady growth counts, and no warm-up, cycle or spike does', async (
     warmUp: Math.min(at, 12),
     cycle: 100 + (at % 20),
     unevenTeeth: 100 + (at % 6) * (at < 36 ? 20 : 30),
+    'slow: tables of the log': 200 * at,
+    'fast: tables of the log': 700 * at,
     spike: at === 59 ? 900 : 100,
   }))
   const planted = samples.map((sample) => ({ ...sample, [PLANTED]: sample.leak }))
-  t.strictSame(findingsOf(trendsOf(planted)), ['leak', 'leakUnderCycle'])
+  t.strictSame(findingsOf(trendsOf(planted)), ['leak', 'leakUnderCycle', 'fast: tables of the log'])
   t.match(findingsOf(trendsOf(samples)).at(-1), 'the planted leak was not found')
 })
 
@@ -34,6 +36,6 @@ void t.test('one round on one machine reads every figure', { skip }, async (t) =
   const least = (name: unknown) => (name === 'machine-1 console: timers' ? 0 : 1)
   const unread = rows.filter(([name, , atEnd]) => !(Number(atEnd) >= least(name)))
   t.strictSame(unread, [])
-  t.equal(rows.length, 17, 'three of each Node process, one of containerd, four of the machine')
+  t.equal(rows.length, 18, 'three of each Node process, one of containerd, five of the machine')
   t.match(readFileSync(page, 'utf8'), /machine-1 controlPlane: heap, KB: \d+/)
 })
