@@ -57,8 +57,10 @@ export function shell(script: string, more: Draft<Container> = {}): Draft<Contai
 
 /** Shell text that starts socat in the background, for IPv6 too if the pod has such an address. */
 export function listening(address: string, handler: string): string {
-  const ipv6 = `socat ${address},pf=ip6,ipv6only=1 ${handler}`
-  return `socat ${address} ${handler} &\ngrep -qs ^fd /proc/net/if_inet6 && ${ipv6} &`
+  // By default socat ends a handler half a second after the client has finished sending.
+  const socat = address.startsWith('TCP') ? 'socat -t30' : 'socat'
+  const ipv6 = `${socat} ${address},pf=ip6,ipv6only=1 ${handler}`
+  return `${socat} ${address} ${handler} &\ngrep -qs ^fd /proc/net/if_inet6 && ${ipv6} &`
 }
 
 /** The client's address in an answer from port 8081. socat prints every digit of IPv6. */
