@@ -61,15 +61,28 @@ async function checkStore(t: Test, old: Up, today: Up): Promise<void> {
   t.strictSame(gone, [], 'up --json has all its fields')
 }
 
-void t.test('0.1.0: three members, a snapshot', needsRelease('0.1.0'), async (t) => {
+/** Has 0.1.0 write a directory and a snapshot. None of today's code runs here. */
+async function writeWithFirstRelease(t: Test) {
   const dir = temporaryDir(t)
   const backup = join(temporaryDir(t), 'backup.db')
   const old = await up(t, mainOf('0.1.0'), dir, [])
-  const kubectl = withCopiedKubeconfig(t, dir)
-  const written = await writeObjects(kubectl)
-  await old.ctl('put', 'plain', 'value')
-  await old.ctl('snapshot', 'save', backup)
-  await old.program.end('SIGINT')
+  try {
+    const kubectl = withCopiedKubeconfig(t, dir)
+    const written = await writeObjects(kubectl)
+    await old.ctl('put', 'plain', 'value')
+    await old.ctl('snapshot', 'save', backup)
+    return { dir, backup, old, kubectl, written }
+  } finally {
+    await old.program.end('SIGINT')
+  }
+}
+
+void t.test('0.1.0: three members, a snapshot', needsRelease('0.1.0'), async (t) => {
+  // Its `up` ends if its first put fails, as after an election on a busy host.
+  const { dir, backup, old, kubectl, written } = await writeWithFirstRelease(t).catch((error) => {
+    t.comment(`0.1.0 has failed, and starts again in a new directory: ${error}`)
+    return writeWithFirstRelease(t)
+  })
 
   const today = await up(t, MAIN, dir, ['--runtime=simulated'])
   await checkStore(t, old, today)
