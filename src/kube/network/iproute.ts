@@ -32,3 +32,12 @@ export function hasAddress(link: Link, address: string): boolean {
 export async function query<Row>(program: 'ip' | 'bridge', ...args: string[]): Promise<Row[]> {
   return JSON.parse((await runProgram([program, '-json', ...args])) || '[]') as Row[]
 }
+
+/** A line that fails does not stop the later ones, so one unreachable node blocks no other. */
+export async function runBatch(
+  command: readonly string[],
+  lines: readonly string[],
+): Promise<void> {
+  if (lines.length === 0) return
+  await runProgram([...command, '-force', '-batch', '-'], { input: `${lines.join('\n')}\n` })
+}

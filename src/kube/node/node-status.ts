@@ -5,6 +5,7 @@ import type { Labels } from '../api/objects/selectors.ts'
 import { formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
 import { timeText } from '../api/times.ts'
 import type { Health, NodeHealth } from './node-health.ts'
+import { POD_NETWORK_DEGRADED } from '../api/objects/pod-network.ts'
 
 const KUBELET_PORT = 10_250
 
@@ -45,11 +46,14 @@ export function nodeStatus(
 ): Draft<NodeStatus> {
   const { name, capacity, nodeInfo, machine, health, features, runtimeHandlers } = profile
   const ips = machine?.ips ?? profile.hostIps
+  const stored: readonly NodeCondition[] = (status?.conditions ?? []).filter(
+    ({ type }) => type !== POD_NETWORK_DEGRADED || health?.current.pathProblem !== undefined,
+  )
   const conditions = conditionsOf(health?.current ?? {}).reduce((all, next) => {
     const old = conditionOf(all, next.type)
     if (old?.status === next.status && old.message === next.message) return all
     return withCondition(all, { ...next, lastHeartbeatTime: timeText(now) }, now)
-  }, status?.conditions ?? [])
+  }, stored)
   const devices = Object.entries(health?.current.devices ?? {})
   const counts = (field: 'capacity' | 'allocatable'): Quantities =>
     Object.fromEntries(
@@ -83,7 +87,7 @@ export function nodeStatus(
 }
 
 function conditionsOf(health: Health): readonly NodeCondition[] {
-  const { runtimeProblem, networkProblem, pressures = [] } = health
+  const { runtimeProblem, networkProblem, pathProblem, pressures = [] } = health
   const problem = health.isShuttingDown
     ? 'node is shutting down'
     : (runtimeProblem ?? networkProblem)
@@ -108,6 +112,7 @@ function conditionsOf(health: Health): readonly NodeCondition[] {
     problem === undefined
       ? ['Ready', 'True', 'KubeletReady', 'kubelet is posting ready status']
       : ['Ready', 'False', 'KubeletNotReady', problem],
+    ...(pathProblem ? [[POD_NETWORK_DEGRADED, 'True', 'ProbesUnanswered', pathProblem]] : []),
   ]
   return rows.map(([type = '', status = '', reason, message]) => ({
     type,

@@ -50,6 +50,8 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
   readonly ip: string
   /** True if Keelson has configured the containerd, with its mirrors and their credentials. */
   readonly hasOwnRuntime?: boolean
+  /** The ranges of Services, where the cluster's settings tell them. */
+  readonly serviceCidr?: string | undefined
   readonly podTokens?: PodTokens
 }
 
@@ -136,6 +138,11 @@ export class RealNode {
     void this.#check?.check()
   }
 
+  /** Reports the paths to other nodes that fail, or that none does. */
+  onPaths(pathProblem: string | undefined): void {
+    this.#health.update({ pathProblem })
+  }
+
   /** Without a directory there are none, and the mirrors of earlier ones are deleted. */
   async #staticPods(runtime: CriRuntime): Promise<StaticPods> {
     const {
@@ -205,7 +212,7 @@ export class RealNode {
       nodeName,
       stateDir: flags.rootDir,
       dnsAddress: flags.dns ? nodeDnsAddress(flags) : undefined,
-      hasTunnel: flags.podNetwork === 'vxlan',
+      hasTunnel: flags.podNetwork === 'vxlan' || flags.podNetwork === 'auto',
       families: podFamilies(flags),
       listAttachments: attachmentLister(this.#cri),
     })

@@ -89,7 +89,16 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
     { ...setup, ips: nodeIps },
     hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined,
   )
-  const network = { nodeName, nodeIps, clusterCidr, cniConfDir, onReady: () => node.onNetwork() }
+  const network = {
+    nodeName,
+    nodeIps,
+    clusterCidr,
+    cniConfDir,
+    stateDir: flags.rootDir,
+    serviceCidr: flags.serviceProxy ? setup.serviceCidr : undefined,
+    onReady: () => node.onNetwork(),
+    onProblem: (problem: string | undefined) => node.onPaths(problem),
+  }
   await Promise.all([
     node.run(),
     backend !== 'none' &&

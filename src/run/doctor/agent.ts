@@ -5,6 +5,7 @@ import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { readFailures } from '../../kube/network/host/failures.ts'
 import type { NodeRecord } from '../machine/machine-dir.ts'
 import { verdictsOf, type Finding } from './finding.ts'
+import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 
 const READ_LOG = "see the agent's log: journalctl -u keelson"
 
@@ -13,6 +14,8 @@ export interface AgentFacts {
   readonly name: string
   /** The failures of host programs, in their own words. */
   readonly failures: readonly string[]
+  /** The paths to other nodes that fail. */
+  readonly pathProblem?: string | undefined
   readonly node:
     { readonly isReady: boolean; readonly message: string } | { readonly error: string }
 }
@@ -22,8 +25,10 @@ export async function gatherAgent(
   { name, rootDir }: NodeRecord,
   client: KubeClient | undefined,
 ): Promise<AgentFacts> {
+  let pathProblem: string | undefined
   const node = await client?.get(Node, { name }).then(
     (found) => {
+      pathProblem = found && pathProblemOf(found)
       const ready = found?.status.conditions?.find(({ type }) => type === 'Ready')
       return {
         isReady: ready?.status === 'True',
@@ -32,17 +37,28 @@ export async function gatherAgent(
     },
     (error: unknown) => ({ error: errorText(error) }),
   )
-  return { name, failures: readFailures(rootDir), node: node ?? { error: 'no API server answers' } }
+  return {
+    name,
+    failures: readFailures(rootDir),
+    pathProblem,
+    node: node ?? { error: 'no API server answers' },
+  }
 }
 
 /** The agent retries by itself, so each finding goes once its cause is mended. */
-export function judgeAgent({ name, failures, node }: AgentFacts): Finding[] {
+export function judgeAgent({ name, failures, pathProblem, node }: AgentFacts): Finding[] {
   const { ok, warning, failure } = verdictsOf('node')
   const failed = failures.map((text) =>
     failure(`the agent ${text.replace(/\n[^]*/, '')}`, READ_LOG),
   )
+  if (pathProblem !== undefined) failed.push(judgePaths(name, pathProblem))
   if ('error' in node)
     return [...failed, warning(`cannot tell whether ${name} is Ready: ${node.error}`, READ_LOG)]
   if (!node.isReady) return [...failed, failure(`${name} is not Ready: ${node.message}`, READ_LOG)]
   return failed.length > 0 ? failed : [ok(`${name} is Ready`)]
+}
+
+/** The finding for a Node's own words about its paths, which have their remedy in them. */
+export function judgePaths(name: string, problem: string): Finding {
+  return { check: 'network', level: 'failure', message: `${name}: ${problem}` }
 }

@@ -1,4 +1,3 @@
-import { TUNNEL_PORT } from '../../kube/network/pod-network/routes.ts'
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { PORTS } from '../machine/machine.ts'
@@ -11,6 +10,7 @@ import { gatherPrograms, judgePrograms, type ProgramNeeds } from './programs.ts'
 import { gatherRuntime, judgeRuntime } from './runtime.ts'
 import * as system from './system.ts'
 import { gatherTrials, judgeTrials } from './trials.ts'
+import { TUNNELS } from '../../kube/network/pod-network/backends.ts'
 
 /** The state of the clock is not worth a longer wait. */
 const PATIENCE_MS = 5000
@@ -54,7 +54,10 @@ export async function checkHost(plan: MachinePlan): Promise<Finding[]> {
     hostRuntime === undefined ? [] : checkRuntime(hostRuntime, flags),
   ])
   const ports = tcpPortsOf(plan).map((number): Port => ({ number, protocol: 'tcp' }))
-  if (flags.podNetwork === 'vxlan') ports.push({ number: TUNNEL_PORT, protocol: 'udp' })
+  // With `auto`, the probes name the port of a tunnel that is needed.
+  if (flags.podNetwork === 'vxlan' || flags.podNetwork === 'wireguard') {
+    ports.push({ number: TUNNELS[flags.podNetwork].port, protocol: 'udp' })
+  }
   return [
     system.judgeKernel(system.gatherKernel()),
     ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
@@ -107,6 +110,7 @@ function programsOf({ hostRuntime, flags }: MachinePlan): ProgramNeeds {
     required: [
       ...(hasOwnRuntime ? (['containerd', 'runc'] as const) : []),
       ...(hasNetwork ? (['ip'] as const) : []),
+      ...(flags.podNetwork === 'wireguard' ? (['wg'] as const) : []),
       ...(hasNetwork || flags.serviceProxy ? (['nft'] as const) : []),
       ...(hasNetwork && hasOwnRuntime ? (['the CNI plugins'] as const) : []),
     ],

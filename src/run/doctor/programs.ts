@@ -24,6 +24,7 @@ const PACKAGES = {
   iptables: { apt: 'iptables', dnf: 'iptables-nft', pacman: 'iptables-nft' },
   conntrack: { apt: 'conntrack', dnf: 'conntrack-tools', pacman: 'conntrack-tools' },
   arping: { apt: 'iputils-arping', dnf: 'iputils', pacman: 'iputils' },
+  wg: { apt: 'wireguard-tools' },
   restic: { apt: 'restic' },
   slirp4netns: { apt: 'slirp4netns' },
   newuidmap: { apt: 'uidmap', dnf: 'shadow-utils', pacman: 'shadow' },

@@ -116,6 +116,16 @@ function networkTrials(apart: readonly string[], subnets: readonly Subnet[]): Tr
       run: () => runProgram([...apart, findProgram('ip') ?? 'ip', '-batch', '-'], { input }),
     },
     {
+      program: 'wg',
+      task: 'get a WireGuard link',
+      isVital: true,
+      remedy: 'install wireguard-go',
+      run: async () => {
+        if (findProgram('wireguard-go') !== undefined) return
+        await runProgram([...apart, findProgram('ip') ?? 'ip', 'link', 'add', 'type', 'wireguard'])
+      },
+    },
+    {
       program: 'nft',
       task: 'write the rules for pods and Services',
       isVital: true,

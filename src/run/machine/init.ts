@@ -19,6 +19,9 @@ import { NO_SETTINGS, valuesIn, type Values } from './settings/values.ts'
 /** These are remembered like an operator's flags, so that older clusters stay as they are. */
 const NEW_CLUSTER: Given = { addons: ['*'] }
 
+/** A restored cluster keeps its own. */
+const NEW_SETTINGS: Values = { 'pod-network': 'auto' }
+
 /** A restored cluster may be a drill, whose backups must not mix with those of its original. */
 const NO_BACKUP_SETTINGS: Values = Object.fromEntries(
   Object.keys(BACKUP_SETTINGS).map((name) => [name, null]),
@@ -61,6 +64,7 @@ async function createCluster(opened: Machine, flags: InitSettings): Promise<Mach
   const member = { name, ip, given, apiAddress, peers: [], isLearner: false }
   const asked = valuesIn(CLUSTER_SETTINGS, { ...flags.given, ...chosen })
   const pending = {
+    ...(!backup?.contents.hasObjects && NEW_SETTINGS),
     ...(backup && NO_BACKUP_SETTINGS),
     ...asked,
     ...valuesIn(CLUSTER_SETTINGS, rangesGiven(ranges)),

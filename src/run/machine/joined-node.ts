@@ -9,6 +9,7 @@ import { NodeCertificates } from './certificates/node-certificates.ts'
 import type { Machine } from './machine.ts'
 import { FILES } from './machine-dir.ts'
 import { followSettings } from './settings/follower.ts'
+import { inForce } from './settings/values.ts'
 
 /** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
 export interface AgentCalls {
@@ -31,7 +32,9 @@ async function runJoinedNode(machine: Machine, url: string): Promise<void> {
     const hasOwnRuntime = machine.containerdDir !== undefined
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
     const { podTokens } = rotation
-    await runNode(deps, { ...machine, ...certificates.serving(), hasOwnRuntime, podTokens })
+    const serviceCidr = inForce(machine.settings)['service-cluster-ip-range'] ?? undefined
+    const own = { hasOwnRuntime, podTokens, serviceCidr }
+    await runNode(deps, { ...machine, ...certificates.serving(), ...own })
   }
   await Promise.all([
     // A member signs for itself: it has the CA, and its address would never be approved.

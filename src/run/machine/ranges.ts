@@ -8,9 +8,10 @@ import {
   type Subnet,
 } from '../../kube/network/subnets.ts'
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
-import { ROUTE_PROTOCOL, TUNNEL } from '../../kube/network/pod-network/routes.ts'
+import { ROUTE_PROTOCOL } from '../../kube/network/pod-network/routes.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 import type { Given } from '../settings/setting.ts'
+import { OWN_LINKS } from '../../kube/network/pod-network/backends.ts'
 
 /** The values of `--cluster-cidr` and `--service-cluster-ip-range`: one CIDR, or two. */
 export interface Ranges {
@@ -74,7 +75,8 @@ export async function hostNetworks(): Promise<readonly HostNetwork[]> {
 /** The networks in a routing table and in the text of a resolv.conf. */
 export function networksIn(routes: readonly Route[], resolvConf: string): readonly HostNetwork[] {
   const foreign = routes.filter(({ dev, protocol, type }) => {
-    return dev !== BRIDGE && dev !== TUNNEL && protocol !== ROUTE_PROTOCOL && type !== 'broadcast'
+    const isOwn = [BRIDGE, ...OWN_LINKS].includes(dev ?? '') || protocol === ROUTE_PROTOCOL
+    return !isOwn && type !== 'broadcast'
   })
   const servers = [...resolvConf.matchAll(/^nameserver\s+(\S+)/gm)]
   return [

@@ -19,6 +19,11 @@ import { adminClient, storeAccess, withStore, type StoreAccess } from './clients
 import type { OwnCluster } from './find.ts'
 import { judgeBackups, judgeMembers, judgeNodes, judgeQuorum } from './health.ts'
 import type { BackupFact, MemberFact, NodeFact } from './health.ts'
+import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
+import { judgePaths } from '../doctor/agent.ts'
+
+/** One broken node shows on all of its peers. */
+const PATH_FINDINGS_MAX = 5
 
 /** The verdicts, and the facts behind them. */
 export interface Health {
@@ -130,6 +135,7 @@ async function checkNodes(
     return {
       findings: [
         judgeNodes(nodes, realClock.wallTime()),
+        ...checkPaths(items, nodes),
         ...checkSettings(items),
         ...(await checkVolumes(cluster, client)),
       ],
@@ -139,6 +145,16 @@ async function checkNodes(
     const message = `the Kubernetes API does not list them: ${errorText(error)}`
     return { findings: [failure(message, 'run keelson doctor')], nodes: [] }
   }
+}
+
+/** While a node is silent, the paths to it may fail for that reason alone. */
+function checkPaths(nodes: readonly Node[], facts: readonly NodeFact[]): Finding[] {
+  const level = judgeNodes(facts, realClock.wallTime()).level === 'ok' ? 'failure' : 'warning'
+  const findings = nodes.flatMap((node): Finding | [] => {
+    const problem = pathProblemOf(node)
+    return problem === undefined ? [] : { ...judgePaths(node.metadata.name, problem), level }
+  })
+  return findings.slice(0, PATH_FINDINGS_MAX)
 }
 
 /** A follower that cannot take backups shows nowhere else until it leads. */

@@ -45,6 +45,10 @@ const MACHINE_KEYS = {
     NODE_SETTINGS['runtime-endpoint'],
     "socket of the host's containerd (default: Keelson runs its own)",
   ),
+  'pod-network': chosen(
+    NODE_SETTINGS['pod-network'],
+    `${NODE_SETTINGS['pod-network'].help} (default: auto in a new cluster)`,
+  ),
   ...RUNTIME_SETTINGS,
   ...MEMBER_MACHINE_SETTINGS,
   ...HISTORY_SETTINGS,

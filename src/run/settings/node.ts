@@ -70,8 +70,10 @@ export const NODE_SETTINGS = {
       "the node's address, or one of each IP family (default: of the default route)",
     ),
     'pod-network': oneOf(
+      'auto',
       'routes',
       'vxlan',
+      'wireguard',
       'none',
     )('routes', 'how pods reach other nodes; none leaves it to a CNI add-on'),
     'cloud-provider': oneOf('external')(

@@ -2,6 +2,7 @@
 // and does what its parent asks for.
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
 import { connect, createServer, isIPv6 } from 'node:net'
 import { errorText, seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
 import { runProgram } from '../../../src/os/index.ts'
@@ -19,6 +20,7 @@ const clock: Clock = {
   defer: (fire) => void setImmediate(fire),
 }
 const warnings: string[] = []
+let problem: string | undefined
 let running = new AbortController()
 let held: ReturnType<typeof connect> | undefined
 
@@ -34,6 +36,7 @@ function failure(error: NodeJS.ErrnoException): string {
 const commands = {
   run: (argv: string[], input?: string) => runProgram(argv, { input }),
   warnings: async () => warnings.splice(0),
+  problem: async () => problem,
 
   /** Answers each line and each datagram on port 8080 with `NAME CLIENT_ADDRESS`. */
   async serve(name: string, host = '0.0.0.0'): Promise<void> {
@@ -91,7 +94,7 @@ const commands = {
 
   stopAgent: async () => running.abort(),
 
-  async startAgent(url: string, options: PodNetworkOptions): Promise<void> {
+  async startAgent(url: string, options: Omit<PodNetworkOptions, 'stateDir'>): Promise<void> {
     const { withInformers } = await import('../../../src/kube/client/cache/informers.ts')
     const { KubeClient } = await import('../../../src/kube/client/kube-client.ts')
     const { runPodNetwork } = await import('../../../src/kube/network/pod-network/pod-network.ts')
@@ -108,7 +111,13 @@ const commands = {
     })
     const world = withHostWatch(informed, options.nodeName, options.cniConfDir)
     void runServiceProxy(world, options)
-    await new Promise<void>((onReady) => void runPodNetwork(world, { ...options, onReady }))
+    const own = {
+      ...options,
+      stateDir: options.cniConfDir,
+      onProblem: (text?: string) => void (problem = text),
+    }
+    mkdirSync(own.stateDir, { recursive: true })
+    await new Promise<void>((onReady) => void runPodNetwork(world, { ...own, onReady }))
   },
 }
 

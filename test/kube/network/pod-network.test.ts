@@ -3,12 +3,13 @@ import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { NetworkDeps } from '../../../src/kube/network/host/host-watch.ts'
 import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
-import { peersOf, subnetWarnings } from '../../../src/kube/network/pod-network/peers.ts'
+import { peersOf, subnetWarnings, type Peer } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
 import { pathCommands, pathsTo } from '../../../src/kube/network/pod-network/routes.ts'
+import type { Carrier } from '../../../src/kube/network/pod-network/backends.ts'
+import { SELF } from './self.ts'
 
 const CLUSTER = parseClusterCidr('10.244.0.0/16')
-const SELF = { address: '10.243.0.11', subnet: parseClusterCidr('10.244.1.0/24') }
 
 function node(podCIDR: string | undefined, address?: string, labels = {}): Node {
   const addresses = address === undefined ? [] : [{ type: 'InternalIP', address }]
@@ -29,9 +30,9 @@ void t.test(
       node('fd00::/64', '10.243.0.17'),
       node('10.244.8.0/24', '10.243.0.18\nlink del eth0'),
     ]
-    const peers = peersOf(nodes, SELF, CLUSTER)
+    const peers = peersOf(nodes, SELF)
     t.strictSame(
-      peers.map(({ address, subnet }) => [address, subnet.cidr]),
+      peers.map(({ address, hops }) => [address, hops[0]?.subnet.cidr]),
       [['10.243.0.12', '10.244.2.0/24']],
     )
   },
@@ -49,18 +50,23 @@ void t.test('a subnet that cannot be routed is reported', async (t) => {
 })
 
 void t.test('paths change by difference', async (t) => {
-  const peers = (...nodes: Node[]) => peersOf(nodes, SELF, CLUSTER)
+  const peers = (...nodes: Node[]) => peersOf(nodes, SELF)
+  const paths = (all: Peer[], carrier: Carrier) =>
+    pathsTo(
+      { ...SELF, backend: carrier },
+      all.map((peer) => ({ peer, path: { carrier, mtu: 1500 }, open: [carrier] })),
+    )
   const kept = node('10.244.2.0/24', '10.243.0.12')
   const before = peers(kept, node('10.244.3.0/24', '10.243.0.13'))
   const after = peers(kept, node('10.244.4.0/24', '10.243.0.14'))
-  t.strictSame(pathCommands(pathsTo(before, 'routes'), pathsTo(after, 'routes')), {
+  t.strictSame(pathCommands(paths(before, 'routes'), paths(after, 'routes')), {
     ip: [
       'route del 10.244.3.0/24 proto 107',
       'route replace 10.244.4.0/24 via 10.243.0.14 proto 107',
     ],
     bridge: [],
   })
-  t.strictSame(pathCommands(pathsTo(before, 'vxlan'), pathsTo(after, 'vxlan')).bridge, [
+  t.strictSame(pathCommands(paths(before, 'vxlan'), paths(after, 'vxlan')).bridge, [
     'fdb del 02:6b:0a:f3:00:0d dev keelson-vxlan',
     'fdb replace 02:6b:0a:f3:00:0e dst 10.243.0.14 dev keelson-vxlan',
   ])
@@ -71,6 +77,7 @@ void t.test('two cluster ranges of one family are refused', async (t) => {
   await t.rejects(
     runPodNetwork({} as NetworkDeps, {
       ...options,
+      stateDir: options.cniConfDir,
       backend: 'routes',
       clusterCidr: 'fd00::/48,fd01::/48',
     }),

@@ -3,7 +3,7 @@ import { HTTPRoute } from '../../../kube/addons/gateway-api/types.ts'
 import { isMember } from '../../../kube/addons/mesh/members.ts'
 import { serviceParents } from '../../../kube/addons/mesh/routes.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
-import { Pod, Service, type ServicePort } from '../../../kube/api/generated/core.ts'
+import { Node, Pod, Service, type ServicePort } from '../../../kube/api/generated/core.ts'
 import { isNodeDns } from '../../../kube/api/objects/cluster-dns.ts'
 import { isTerminal, podIpsOf } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
@@ -18,6 +18,7 @@ import { isStop, type Flow, type Passage } from './flow.ts'
 import { meshPassage } from './mesh.ts'
 import { namePassage, unknownName } from './names.ts'
 import { NODE_DNS_ADDRESS, policyPassage, sourceOf } from './policies.ts'
+import { pathProblemOf, POD_NETWORK_DEGRADED } from '../../../kube/api/objects/pod-network.ts'
 
 /** The stages that a connection passes, and what stops it after them, if anything does. */
 export interface Path {
@@ -128,9 +129,28 @@ function* betweenEnds(flow: Flow, evidence: Evidence): Stages {
     return yield { code: 'FamilyMissing', cause }
   }
   yield policyPassage(flow, 'egress', evidence)
+  const cut = evidence.ifReadable(() => brokenPath(flow, evidence))
+  if (cut !== undefined) yield cut
   yield policyPassage(flow, 'ingress', evidence)
   const mesh = meshPassage(flow, evidence)
   if (mesh !== undefined) yield mesh
+}
+
+/** A node's message names only a few peers. So both ends are asked. */
+function brokenPath({ from, to }: Flow, evidence: Evidence): Finding | undefined {
+  const names = new Set([from, to].flatMap((pod) => pod?.spec.nodeName ?? []))
+  if (names.size < 2) return undefined
+  const [near, far] = [...names].map((name) => evidence.get(Node, { name }))
+  if (near === undefined || far === undefined) return undefined
+  const problem = problemBetween(near, far) ?? problemBetween(far, near)
+  if (problem === undefined) return undefined
+  const cause = `The nodes ${[...names].join(' and ')} are not connected. ${problem}`
+  return { code: POD_NETWORK_DEGRADED, cause, look: on(near, 'describe') }
+}
+
+function problemBetween(node: Node, peer: Node): string | undefined {
+  const problem = pathProblemOf(node)
+  return problem?.includes(` ${peer.metadata.name} (`) ? problem : undefined
 }
 
 /** A route chooses its backends by each request, which a connection does not tell. */

@@ -7,8 +7,15 @@ import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { on } from '../commands.ts'
 import type { Evidence } from '../evidence.ts'
 import { nameOf, suspect, via, type Finding } from '../finding.ts'
+import { POD_NETWORK_DEGRADED } from '../../../kube/api/objects/pod-network.ts'
 
-const TROUBLES = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
+const TROUBLES = [
+  'MemoryPressure',
+  'DiskPressure',
+  'PIDPressure',
+  'NetworkUnavailable',
+  POD_NETWORK_DEGRADED,
+]
 
 /** Why a node takes no pods. */
 export function nodeFinding(node: Node, evidence: Evidence): Finding | undefined {
@@ -35,7 +42,7 @@ export function outageOf(node: Node): Finding | undefined {
   }
 }
 
-/** A shortage that the node reports. */
+/** A shortage or a fault that the node reports. */
 export function troubleOf(node: Node): Finding | undefined {
   const found = node.status.conditions?.find(({ type, status }) => {
     return status === 'True' && TROUBLES.includes(type)

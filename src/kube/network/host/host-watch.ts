@@ -174,7 +174,8 @@ export class HostWatch {
     const tell = (event?: string): void => {
       for (const listener of this.#linkListeners) listener(event)
     }
-    const command = ['ip', '-oneline', 'monitor', 'label', 'link', 'address', 'route', 'neigh']
+    const objects = ['link', 'address', 'route', 'neigh', 'rule']
+    const command = ['ip', '-oneline', 'monitor', 'label', ...objects]
     this.#monitor('changes of links and routes', command, { onLine: tell, onGap: () => tell() })
   }
 }

@@ -3,7 +3,6 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { ifExists } from '../../../os/index.ts'
 import type { Family } from '../../api/addresses.ts'
 import { BRIDGE } from './node-config.ts'
-import { TUNNEL } from './routes.ts'
 
 const NET = '/proc/sys/net'
 const BRIDGE_FILTER = {
@@ -11,7 +10,7 @@ const BRIDGE_FILTER = {
   IPv6: 'bridge/bridge-nf-call-ip6tables',
 }
 /** No router is behind these, and a pod must not pose as one. New links inherit from `default`. */
-const NO_UPLINK = new RegExp(`^(all|default|lo|${BRIDGE}|${TUNNEL}|veth[\\da-f]{8})$`)
+const NO_UPLINK = new RegExp(`^(all|default|lo|${BRIDGE}|keelson-.*|veth[\\da-f]{8})$`)
 
 /** Turns on forwarding and, if the kernel has br_netfilter, the filtering of bridged packets. */
 export async function turnOnForwarding(family: Family): Promise<void> {

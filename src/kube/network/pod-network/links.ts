@@ -1,109 +1,98 @@
-import { runProgram } from '../../../os/index.ts'
 import { ADDRESS_BITS, addressText, familyOf, type Family } from '../../api/addresses.ts'
-import { hasAddress, listLinks, query, type Link } from '../iproute.ts'
-import type { Subnet } from '../subnets.ts'
-import { wiredSandboxes, type WiredSandbox } from './cni-cache.ts'
+import { hasAddress, runBatch, type Link } from '../iproute.ts'
+import { parseSubnet, type Subnet } from '../subnets.ts'
+import { innerMtu, OWN_LINKS, PROBE_LINK, PROBE_PORTS, TUNNELS } from './backends.ts'
+import type { WiredSandbox } from './cni-cache.ts'
 import { BRIDGE } from './node-config.ts'
-import type { Peer } from './peers.ts'
-import {
-  hasPaths,
-  pathCommands,
-  pathsTo,
-  ROUTE_PROTOCOL,
-  TUNNEL,
-  TUNNEL_PORT,
-  tunnelMac,
-} from './routes.ts'
-import type { Backend, Paths } from './routes.ts'
+import type { Self } from './peers.ts'
+import { tunnelMac } from './routes.ts'
+import { addWireguardLink } from './wireguard.ts'
 
-/** This node: its address of the primary family, which the tunnel uses, and its pods' subnets. */
-export interface Self {
-  readonly address: string
-  readonly subnets: readonly Subnet[]
-}
-
-/** A route, a neighbour or a forwarding entry, as `ip -json` and `bridge -json` print it. */
-type Row = Readonly<Partial<Record<'dst' | 'gateway' | 'dev' | 'lladdr' | 'mac', string>>>
-
-/** The outer IP, UDP and VXLAN headers, and the inner Ethernet header. */
-const TUNNEL_OVERHEAD = { IPv4: 50, IPv6: 70 }
 const ETHERNET_MTU = 1500
+/** The largest IP packet. */
+const MTU_MAX = 65_535
 
-const OWN_LINK = new RegExp(`^\\[LINK\\](Deleted )?\\d+: (${BRIDGE}|${TUNNEL}):`)
+const OWN_LINK = new RegExp(`^\\[LINK\\](Deleted )?\\d+: (${[BRIDGE, ...OWN_LINKS].join('|')}):`)
+const LOST_RULE = new RegExp(`^\\[RULE\\]Deleted .* (${Object.values(PROBE_PORTS).join('|')})\\b`)
 const CHANGE = {
   IPv4: /^\[(ROUTE|ADDR)\].*\d+\.\d+\.\d+\.\d+/,
   // Each pod's veth brings link-local and multicast routes, which lead to no node.
   IPv6: /^\[(ROUTE|ADDR)\](?!.* (dev )?veth).*[\da-f]:[\da-f]*:/,
 }
-const FAMILY_FLAG = { IPv4: '-4', IPv6: '-6' }
 
 /**
  * Whether a line of `ip monitor label` can concern the links or the paths. Any route can: the
  * kernel silently drops ours when their link goes down, and they can return only after the link's.
  */
 export function concernsPodNetwork(event: string, families: readonly Family[]): boolean {
-  if (event.startsWith('[NEIGH]')) return event.includes(TUNNEL)
+  if (event.startsWith('[NEIGH]')) return event.includes(TUNNELS.vxlan.link)
+  if (LOST_RULE.test(event)) return true
   return OWN_LINK.test(event) || families.some((family) => CHANGE[family].test(event))
 }
 
-/**
- * Makes or removes the tunnel, as the backend needs it, and mends the bridge. Resolves with the
- * MTU for pods, and the links that it has changed. A link that is right causes no event.
- */
-export async function prepareLinks(
-  self: Self,
-  backend: Backend,
-): Promise<{ readonly mtu: number; readonly changed: readonly string[] }> {
-  // In the other order, a pod that is wired between the two reads would look unplugged.
-  const sandboxes = await wiredSandboxes()
-  const links = await listLinks()
-  // The address may be on loopback or behind NAT. Then the MTU of the path is not known.
-  const uplink = links.find((link) => link.ifname !== 'lo' && hasAddress(link, self.address))
-  const overhead = backend === 'vxlan' ? TUNNEL_OVERHEAD[familyOf(self.address)] : 0
-  const mtu = (uplink?.mtu ?? ETHERNET_MTU) - overhead
-  const tunnel = links.find(({ ifname }) => ifname === TUNNEL)
-  const removal = tunnel === undefined ? [] : [`link del ${TUNNEL}`]
-  const commands = {
-    [TUNNEL]: backend === 'vxlan' ? tunnelCommands(self, tunnel, uplink, mtu) : removal,
-    [BRIDGE]: bridgeCommands(self, links, sandboxes, mtu),
-  }
-  await runBatch('ip', Object.values(commands).flat())
-  const changed = Object.entries(commands).flatMap(([name, lines]) =>
-    lines.length > 0 ? name : [],
-  )
-  return { mtu, changed }
+/** What the host's links say about a node with this address. */
+export function uplinkFacts(
+  address: string,
+  links: readonly Link[],
+): Pick<Self, 'uplink' | 'mtu' | 'networks'> {
+  const outer = links.filter(({ ifname }) => !['lo', BRIDGE, ...OWN_LINKS].includes(ifname))
+  const uplink = outer.find((link) => hasAddress(link, address))
+  const networks = outer
+    .flatMap((link) => link.addr_info)
+    .flatMap(({ local, prefixlen }) => parseSubnet(`${local}/${prefixlen}`) ?? [])
+  return { uplink: uplink?.ifname, mtu: Math.min(uplink?.mtu ?? ETHERNET_MTU, MTU_MAX), networks }
 }
 
-function tunnelCommands(
+/** The MTU of the pods' links. With `auto` the routes narrow it for each peer. */
+export function podMtu({ backend, mtu, subnets }: Self): number {
+  const families = subnets.map(({ family }) => family)
+  return backend === 'auto' ? mtu : innerMtu(backend, mtu, families)
+}
+
+/**
+ * Makes, mends or removes one of the agent's own links. Resolves with whether it had to. A link
+ * that is right causes no event.
+ */
+export async function keepLink(
+  name: string,
+  isWanted: boolean,
   self: Self,
-  tunnel: Link | undefined,
-  uplink: Link | undefined,
-  mtu: number,
-): string[] {
-  const mac = tunnelMac(self.address)
-  const setUp = `link set ${TUNNEL} mtu ${mtu} up`
-  if (
-    tunnel?.address === mac &&
-    self.subnets.every((one) => hasAddress(tunnel, one.firstAddress))
-  ) {
-    return tunnel.mtu === mtu && tunnel.flags.includes('UP') ? [] : [setUp]
-  }
+  links: readonly Link[],
+): Promise<boolean> {
+  const link = links.find(({ ifname }) => ifname === name)
+  const isVxlan = name === TUNNELS.vxlan.link
+  const isKept =
+    isWanted &&
+    link !== undefined &&
+    (!isVxlan || link.address === tunnelMac(self.address)) &&
+    self.subnets.every(({ firstAddress }) => hasAddress(link, firstAddress))
+  if (link !== undefined && !isKept) await runBatch(['ip'], [`link del ${name}`])
+  if (!isWanted) return link !== undefined
+  const backend = isVxlan ? 'vxlan' : 'wireguard'
+  const mtu = name === PROBE_LINK ? ETHERNET_MTU : podMtu({ ...self, backend })
+  if (isKept && link.mtu === mtu && link.flags.includes('UP')) return false
+  if (!isKept) await addLink(name, self)
+  const addresses = self.subnets.map(({ family, firstAddress }) => {
+    const flags = family === 'IPv6' ? ' nodad' : ''
+    return `address replace ${firstAddress}/${ADDRESS_BITS[family]} dev ${name}${flags}`
+  })
+  await runBatch(['ip'], [...addresses, `link set ${name} mtu ${mtu} up`])
+  return true
+}
+
+function addLink(name: string, { address, uplink }: Self): Promise<void> {
+  if (name === TUNNELS.wireguard.link) return addWireguardLink()
+  // Every kernel that runs pods has bridges, but not every one has dummy links.
+  if (name === PROBE_LINK) return runBatch(['ip'], [`link add ${name} type bridge`])
   // The kernel takes the tunnel's family from this address, and IPv4 without one.
-  const unbound = familyOf(self.address) === 'IPv6' ? 'local ::' : ''
-  const local = uplink === undefined ? unbound : `local ${self.address}`
-  return [
-    ...(tunnel === undefined ? [] : [`link del ${TUNNEL}`]),
-    `link add ${TUNNEL} address ${mac} type vxlan id 1 ${local} dstport ${TUNNEL_PORT} nolearning`,
-    ...self.subnets.map(({ family, firstAddress }) => {
-      const flags = family === 'IPv6' ? ' nodad' : ''
-      return `address replace ${firstAddress}/${ADDRESS_BITS[family]} dev ${TUNNEL}${flags}`
-    }),
-    setUp,
-  ]
+  const unbound = familyOf(address) === 'IPv6' ? 'local ::' : ''
+  const local = uplink === undefined ? unbound : `local ${address}`
+  const type = `vxlan id 1 ${local} dstport ${TUNNELS.vxlan.port} nolearning`
+  return runBatch(['ip'], [`link add ${name} address ${tunnelMac(address)} type ${type}`])
 }
 
 /** The bridge plugin makes the bridge for the next pod, but does not mend it for those that run. */
-function bridgeCommands(
+export function bridgeCommands(
   { subnets }: Self,
   links: readonly Link[],
   sandboxes: readonly WiredSandbox[],
@@ -139,50 +128,4 @@ function bridgeCommands(
 
 function gatewayOf({ family, first }: Subnet): string {
   return addressText({ family, value: first + 1n })
-}
-
-/**
- * Makes the kernel's paths lead to exactly these peers. Entries that are right stay untouched.
- * Resolves with the peers whose path was not complete.
- */
-export async function routeTo(
-  peers: readonly Peer[],
-  backend: Backend,
-  families: readonly Family[],
-): Promise<Peer[]> {
-  const present = await readPaths(backend, families)
-  const { ip, bridge } = pathCommands(present, pathsTo(peers, backend))
-  try {
-    await runBatch('bridge', bridge)
-  } finally {
-    await runBatch('ip', ip)
-  }
-  return peers.filter((peer) => !hasPaths(present, pathsTo([peer], backend)))
-}
-
-/** Asks only for the cluster's families, since the kernel may lack IPv6. */
-async function readPaths(backend: Backend, families: readonly Family[]): Promise<Paths> {
-  const rows = async (...args: string[]): Promise<Row[]> => {
-    const lists = families.map((family) => query<Row>('ip', FAMILY_FLAG[family], ...args))
-    return (await Promise.all(lists)).flat()
-  }
-  const hasTunnel = backend === 'vxlan'
-  const [routes, neighbours, forwarding] = await Promise.all([
-    rows('route', 'show', 'proto', ROUTE_PROTOCOL),
-    hasTunnel ? rows('neigh', 'show', 'dev', TUNNEL, 'nud', 'permanent') : [],
-    hasTunnel ? query<Row>('bridge', 'fdb', 'show', 'dev', TUNNEL) : [],
-  ])
-  const nextHop = ({ gateway, dev }: Row): string =>
-    dev === TUNNEL ? `via ${gateway} dev ${TUNNEL} onlink` : `via ${gateway}`
-  return {
-    routes: new Map(routes.map((route) => [route.dst ?? '', nextHop(route)])),
-    neighbours: new Map(neighbours.map(({ dst = '', lladdr }) => [dst, `lladdr ${lladdr}`])),
-    forwarding: new Map(forwarding.map(({ mac = '', dst }) => [mac, `dst ${dst}`])),
-  }
-}
-
-/** A line that fails does not stop the later ones, so one unreachable node blocks no other. */
-async function runBatch(program: string, lines: readonly string[]): Promise<void> {
-  if (lines.length === 0) return
-  await runProgram([program, '-force', '-batch', '-'], { input: `${lines.join('\n')}\n` })
 }

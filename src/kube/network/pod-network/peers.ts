@@ -3,11 +3,34 @@ import type { Node } from '../../api/generated/core.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
 import { warning, type EventDraft } from '../../client/events.ts'
 import { contains, parseSubnet, type Subnet } from '../subnets.ts'
+import { isReady } from '../../api/objects/pods.ts'
+import { offerOf, type Offer } from './paths/offer.ts'
 
-/** A subnet of a node's pods, and the address of the node by which it is reached. */
-export interface Peer {
+/** This node. Each list of ranges has the primary family first. */
+export interface Self extends Offer {
+  /** Of the primary family. One tunnel between such addresses carries both families. */
   readonly address: string
-  readonly subnet: Subnet
+  /** The link that has the address. There is none if that is on loopback or behind NAT. */
+  readonly uplink: string | undefined
+  /** The ranges that the host's own links reach without a router. */
+  readonly networks: readonly Subnet[]
+  readonly clusters: readonly [Subnet, ...Subnet[]]
+  readonly subnets: readonly [Subnet, ...Subnet[]]
+  /** The ranges of Services that no default route covers. */
+  readonly unrouted: readonly Subnet[]
+}
+
+/** Another real node. */
+export interface Peer {
+  readonly name: string
+  /** Of the primary family. */
+  readonly address: string
+  /** Each subnet of its pods, with the node's address in that family. */
+  readonly hops: readonly { readonly subnet: Subnet; readonly via: string | undefined }[]
+  readonly offer: Offer | undefined
+  readonly probeAddress: string
+  readonly answersProbes: boolean
+  readonly isReady: boolean
 }
 
 /** The subnet of a node's pods in one family, once it has one. */
@@ -40,20 +63,24 @@ export function addressOf(node: Node, family: Family): string | undefined {
   return value === undefined ? undefined : addressText({ family, value })
 }
 
-/**
- * The subnets in `cluster` that `self` needs a route to, by addresses of the family `via`. A Node
- * cannot attract traffic for other ranges.
- */
+/** The nodes that `self` needs a path to. A Node cannot attract traffic for other ranges. */
 export function peersOf(
   nodes: readonly Node[],
-  self: Peer,
-  cluster: Subnet,
-  via: Family = cluster.family,
+  { clusters, subnets }: Pick<Self, 'clusters' | 'subnets'>,
 ): Peer[] {
   return nodes.flatMap((node) => {
-    const address = addressOf(node, via)
-    const subnet = subnetOf(node, cluster.family)
-    if (address === undefined || subnet === undefined || address === self.address) return []
-    return contains(cluster, subnet) && !contains(self.subnet, subnet) ? { address, subnet } : []
+    const hops = subnets.flatMap((own) => {
+      const subnet = subnetOf(node, own.family)
+      if (subnet === undefined || contains(own, subnet)) return []
+      const isInside = clusters.some((cluster) => contains(cluster, subnet))
+      return isInside ? { subnet, via: addressOf(node, own.family) } : []
+    })
+    const address = addressOf(node, clusters[0].family)
+    const probeAddress = hops[0]?.subnet.firstAddress
+    if (address === undefined || probeAddress === undefined) return []
+    const offer = offerOf(node)
+    const answersProbes = offer !== undefined && offer.by === node.status.nodeInfo?.kubeletVersion
+    const { name } = node.metadata
+    return { name, address, hops, offer, probeAddress, answersProbes, isReady: isReady(node) }
   })
 }

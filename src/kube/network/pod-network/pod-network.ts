@@ -10,10 +10,18 @@ import { parseClusterCidrs, type Subnet } from '../subnets.ts'
 import { transact } from '../nft.ts'
 import { filtersBridge, turnOnForwarding } from './forwarding.ts'
 import { keepHostPorts } from './host-ports.ts'
-import { concernsPodNetwork, prepareLinks, routeTo, type Self } from './links.ts'
-import { cniConfig, podRules, podTable } from './node-config.ts'
-import { addressOf, peersOf, subnetOf, subnetWarnings, type Peer } from './peers.ts'
-import type { Backend } from './routes.ts'
+import { isReady } from '../../api/objects/pods.ts'
+import { listLinks, runBatch } from '../iproute.ts'
+import { isSteered, type Backend } from './backends.ts'
+import { wiredSandboxes } from './cni-cache.ts'
+import { hasDefaultRoute } from './kernel-paths.ts'
+import { bridgeCommands, concernsPodNetwork, podMtu, uplinkFacts } from './links.ts'
+import { BRIDGE, cniConfig, podRules, podTable } from './node-config.ts'
+import { PathKeeper } from './path-keeper.ts'
+import { OFFER, type Offer } from './paths/offer.ts'
+import { addressOf, peersOf, subnetOf, subnetWarnings, type Self } from './peers.ts'
+import { openKeys } from './wireguard.ts'
+import { nodeAnnotator } from '../host/node-annotator.ts'
 
 /** The name of the CNI configuration that the agent writes. */
 export const CNI_CONFIG_FILE = '10-keelson.conflist'
@@ -27,18 +35,18 @@ export interface PodNetworkOptions {
   readonly clusterCidr: string
   readonly backend: Backend
   readonly cniConfDir: string
+  /** A directory that outlives the agent. */
+  readonly stateDir: string
+  /** The ranges of Services, in the form of `clusterCidr`, if they are known. */
+  readonly serviceCidr?: string | undefined
   /** Whether pods get a route to the load balancers of `keelson up`. */
   readonly hasLoopbackBalancers?: boolean | undefined
   /** Where the node serves the cluster's DNS, if it does. */
   readonly dnsAddress?: string | undefined
   /** Called when the CNI configuration for the node's subnet is in place. */
   readonly onReady?: (() => void) | undefined
-}
-
-/** The node's part of the cluster in one family. */
-interface Stack {
-  readonly cluster: Subnet
-  readonly subnet: Subnet
+  /** Gets the words for the paths that fail, and nothing once none does. */
+  readonly onProblem?: ((problem: string | undefined) => void) | undefined
 }
 
 /**
@@ -49,50 +57,43 @@ export async function runPodNetwork(deps: NetworkDeps, options: PodNetworkOption
   const { backend, nodeName } = options
   const clusters = parseClusterCidrs(options.clusterCidr)
   const families = clusters.map(({ family }) => family)
-  const primary = clusters[0].family
-  const address = ownAddress(options, primary)
+  const address = ownAddress(options, clusters[0].family)
   const nodes = deps.informers.of(Node)
   const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
+  const keys = isSteered(backend) ? await openKeys(options.stateDir) : undefined
+  const publish = nodeAnnotator(deps, nodeName, OFFER)
   let configuredCidrs: string | undefined
-  let routed = new Set<string>()
-  const mend = async (self: Self, stacks: readonly Stack[]): Promise<void> => {
-    const lost = await findLost(stacks.map(({ subnet }) => podTable(subnet.family)))
-    if (lost.length > 0) {
-      // If this fails, the retry configures everything.
-      configuredCidrs = undefined
-      await writeRules(stacks, options)
-      configuredCidrs = cidrsOf(self)
-      deps.host.reportRestored(lost.map((table) => `table ${table}`))
-    }
-    const { changed } = await prepareLinks(self, backend)
-    deps.host.reportRestored(changed.map((name) => `link ${name}`))
-  }
-  const peersIn = ({ cluster, subnet }: Stack): Peer[] => {
-    // One tunnel carries both families.
-    const via = backend === 'vxlan' ? primary : cluster.family
-    return peersOf(nodes.cache.list(), { address: ownAddress(options, via), subnet }, cluster, via)
+  const configure = async (self: Self): Promise<void> => {
+    const lost = await findLost(self.subnets.map(({ family }) => podTable(family)))
+    const isNew = configuredCidrs !== cidrsOf(self)
+    if (!isNew && lost.length === 0) return
+    // If this fails, the retry configures everything.
+    configuredCidrs = undefined
+    await writeRules(self, options)
+    if (isNew) await writeCniConfig(self, options)
+    configuredCidrs = cidrsOf(self)
+    if (isNew) options.onReady?.()
+    else deps.host.reportRestored(lost.map((table) => `table ${table}`))
   }
   const requestSync = deps.host.syncOnDemand('the pod network', async () => {
     const node = nodes.cache.get(nodeName)
-    const stacks = clusters.flatMap((cluster) => {
-      const subnet = node && subnetOf(node, cluster.family)
-      return subnet === undefined ? [] : { cluster, subnet }
-    })
-    if (stacks.length === 0) return
-    const self = { address, subnets: stacks.map(({ subnet }) => subnet) }
-    if (configuredCidrs === cidrsOf(self)) await mend(self, stacks)
-    else {
-      await configureNode(self, stacks, options)
-      configuredCidrs = cidrsOf(self)
-      options.onReady?.()
-    }
-    const peers = stacks.flatMap(peersIn)
-    const added = await routeTo(peers, backend, families)
-    if (added.some((peer) => routed.has(idOf(peer)))) {
-      deps.host.reportRestored(['the routes to other nodes'])
-    }
-    routed = new Set(peers.map(idOf))
+    const [first, ...others] = families.flatMap((family) => (node && subnetOf(node, family)) ?? [])
+    if (first === undefined) return
+    // In the other order, a pod that is wired between the two reads would look unplugged.
+    const sandboxes = await wiredSandboxes()
+    const [links, unrouted] = await Promise.all([listLinks(), unroutedServices(options)])
+    const subnets = [first, ...others] as const
+    const own = { address, backend, key: keys?.publicKey, clusters, subnets, unrouted }
+    const self = { ...own, ...uplinkFacts(address, links) }
+    const repairs = bridgeCommands(self, links, sandboxes, podMtu(self))
+    await runBatch(['ip'], repairs)
+    if (repairs.length > 0 && configuredCidrs) deps.host.reportRestored([`link ${BRIDGE}`])
+    await configure(self)
+    const by = node?.status.nodeInfo?.kubeletVersion
+    publish(JSON.stringify({ backend, mtu: self.mtu, key: self.key, by } satisfies Offer))
+    await paths.sync(self, peersOf(nodes.cache.list(), self), links)
   })
+  const paths = new PathKeeper(deps, { keys, requestSync, onProblem: options.onProblem })
   const findLost = deps.host.watchTables(requestSync)
   deps.host.watchLinks((event) => concernsPodNetwork(event, families), requestSync)
   keepHostPorts(deps, families)
@@ -100,7 +101,7 @@ export async function runPodNetwork(deps: NetworkDeps, options: PodNetworkOption
   nodes.subscribe((now, before) => {
     if (routingFacts(now, families) === routingFacts(before, families)) return
     requestSync()
-    if (now?.metadata.name !== nodeName) return
+    if (now?.metadata.name !== nodeName || now.spec.podCIDR === before?.spec.podCIDR) return
     for (const notice of subnetWarnings(now, clusters)) events.record(now, notice)
   })
   await aborted(deps.signal).catch(() => undefined)
@@ -116,35 +117,36 @@ function cidrsOf({ subnets }: Self): string {
   return subnets.map(({ cidr }) => cidr).join()
 }
 
-function idOf({ address, subnet }: Peer): string {
-  return `${address} ${subnet.cidr}`
+async function unroutedServices({ serviceCidr }: PodNetworkOptions): Promise<Subnet[]> {
+  const ranges = serviceCidr === undefined ? [] : parseClusterCidrs(serviceCidr)
+  const areRouted = await Promise.all(ranges.map(({ family }) => hasDefaultRoute(family)))
+  return ranges.filter((_, at) => !areRouted[at])
 }
 
 /** The subnets of a Node are set together, and once. */
 function routingFacts(node: Node | undefined, families: readonly Family[]): string {
   if (node === undefined) return ''
-  return `${node.spec.podCIDR} ${families.map((family) => addressOf(node, family)).join()}`
+  const { metadata, spec, status } = node
+  const addresses = families.map((family) => addressOf(node, family))
+  const agent = [metadata.annotations?.[OFFER], status.nodeInfo?.kubeletVersion, isReady(node)]
+  return [spec.podCIDR, ...addresses, ...agent].join()
 }
 
-async function configureNode(
-  self: Self,
-  stacks: readonly Stack[],
-  options: PodNetworkOptions,
-): Promise<void> {
-  const { backend, cniConfDir, hasLoopbackBalancers = false } = options
-  const [{ mtu }] = await Promise.all([prepareLinks(self, backend), writeRules(stacks, options)])
+async function writeCniConfig(self: Self, options: PodNetworkOptions): Promise<void> {
+  const { cniConfDir, hasLoopbackBalancers = false } = options
   // containerd loads the file at once, so it must never see a part of it.
   const path = join(cniConfDir, CNI_CONFIG_FILE)
   await mkdir(cniConfDir, { recursive: true })
-  await writeFile(`${path}.new`, cniConfig(self.subnets, mtu, hasLoopbackBalancers))
+  await writeFile(`${path}.new`, cniConfig(self.subnets, podMtu(self), hasLoopbackBalancers))
   await rename(`${path}.new`, path)
 }
 
 async function writeRules(
-  stacks: readonly Stack[],
+  { clusters, subnets }: Self,
   { dnsAddress }: PodNetworkOptions,
 ): Promise<void> {
-  const tables = stacks.map(async ({ cluster, subnet }) => {
+  const tables = subnets.map(async (subnet) => {
+    const cluster = clusters.find(({ family }) => family === subnet.family) ?? clusters[0]
     await turnOnForwarding(subnet.family)
     return podRules(subnet, cluster, await filtersBridge(subnet.family), dnsAddress)
   })

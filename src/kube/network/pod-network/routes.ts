@@ -1,15 +1,12 @@
 import { createHash } from 'node:crypto'
 import { familyOf } from '../../api/addresses.ts'
-import type { Peer } from './peers.ts'
+import { innerMtu, isSteered, PROBE_PORTS, TUNNELS, type Carrier } from './backends.ts'
+import type { Path } from './paths/choice.ts'
+import type { Peer, Self } from './peers.ts'
 
-/** How packets reach other nodes: `routes` needs all nodes on one link, `vxlan` only UDP. */
-export type Backend = 'routes' | 'vxlan'
-
-/** The name of the VXLAN device. */
-export const TUNNEL = 'keelson-vxlan'
-
-/** The UDP port of VXLAN. */
-export const TUNNEL_PORT = 4789
+const VXLAN = TUNNELS.vxlan.link
+/** Puts the route to the Services after any that the host has for that range. */
+const SERVICE_METRIC = 10_700
 
 /** Marks our routes, so that a restarted agent finds the stale ones. No routing daemon uses it. */
 export const ROUTE_PROTOCOL = '107'
@@ -24,6 +21,26 @@ export interface Paths {
   readonly forwarding: Entries
 }
 
+/** What the kernel needs for one peer. */
+export interface PeerPlan {
+  readonly peer: Peer
+  /** What the pods use. */
+  readonly path: Path
+  /** What the probes may try. */
+  readonly open: readonly Carrier[]
+}
+
+/** A route, as `ip -json` prints it. */
+export interface Route {
+  readonly dst: string
+  readonly type?: string
+  readonly table?: string
+  readonly gateway?: string
+  readonly dev?: string
+  readonly metric?: number
+  readonly metrics?: readonly { readonly mtu?: number }[]
+}
+
 /** The hardware address of a node's tunnel. Peers compute it, so it need not be published. */
 export function tunnelMac(nodeAddress: string): string {
   if (familyOf(nodeAddress) === 'IPv6') {
@@ -35,38 +52,101 @@ export function tunnelMac(nodeAddress: string): string {
   return `02:6b:${bytes.join(':')}`
 }
 
-/** The paths to the peers. A tunnel has the first address of its subnet, which no pod gets. */
-export function pathsTo(peers: readonly Peer[], backend: Backend): Paths {
-  const routes = new Map<string, string>()
+/** The entries for these plans. A node with this node's address can have none. */
+export function pathsTo(self: Self, all: readonly PeerPlan[]): Paths {
+  const plans = all.filter(({ peer }) => peer.address !== self.address)
+  const routes = [
+    ...plans.flatMap((plan) => podRoutes(self, plan)),
+    ...(isSteered(self.backend) ? plans.flatMap((plan) => probeRoutes(self, plan)) : []),
+    ...rangeRoutes(self),
+  ]
   const neighbours = new Map<string, string>()
   const forwarding = new Map<string, string>()
-  for (const { address, subnet } of peers) {
-    if (backend === 'routes') {
-      routes.set(subnet.cidr, `via ${address}`)
-      continue
-    }
-    routes.set(subnet.cidr, `via ${subnet.firstAddress} dev ${TUNNEL} onlink`)
-    neighbours.set(subnet.firstAddress, `lladdr ${tunnelMac(address)}`)
-    forwarding.set(tunnelMac(address), `dst ${address}`)
+  for (const { peer } of plans.filter(({ open }) => open.includes('vxlan'))) {
+    const mac = tunnelMac(peer.address)
+    for (const { subnet } of peer.hops) neighbours.set(subnet.firstAddress, `lladdr ${mac}`)
+    forwarding.set(mac, `dst ${peer.address}`)
   }
-  return { routes, neighbours, forwarding }
+  return { routes: new Map(routes.map(routeEntry)), neighbours, forwarding }
+}
+
+function podRoutes(self: Self, { peer, path: { carrier, mtu } }: PeerPlan): Route[] {
+  const families = self.subnets.map(({ family }) => family)
+  const isNarrow = isSteered(self.backend) && mtu < innerMtu(carrier, self.mtu, families)
+  const metrics = isNarrow ? [{ mtu }] : []
+  return routesBy(carrier, peer.hops).map((route) => ({ ...route, metrics }))
+}
+
+/** They have no MTU, so that larger packets can be tried. A probe must not reach the main table. */
+function probeRoutes({ clusters }: Self, { peer, open }: PeerPlan): Route[] {
+  return open.flatMap((carrier) => {
+    const routes = [...routesBy(carrier, peer.hops.slice(0, 1)), unreachable(clusters[0].cidr)]
+    return routes.map((route) => ({ ...route, table: String(PROBE_PORTS[carrier]) }))
+  })
+}
+
+function rangeRoutes({ backend, clusters, unrouted, uplink: dev }: Self): Route[] {
+  return [
+    // Without its link, the default route would carry the pods' packets in plain text.
+    ...(backend === 'wireguard' ? clusters.map(({ cidr }) => unreachable(cidr)) : []),
+    // The kernel wants a route before it translates the address.
+    ...unrouted.flatMap(({ cidr }) => (dev ? { dst: cidr, dev, metric: SERVICE_METRIC } : [])),
+  ]
+}
+
+function unreachable(dst: string): Route {
+  return { type: 'unreachable', dst }
+}
+
+function routesBy(carrier: Carrier, hops: Peer['hops']): Route[] {
+  return hops.flatMap(({ subnet: { cidr: dst, firstAddress }, via }): Route | [] => {
+    if (carrier === 'wireguard') return { dst, dev: TUNNELS.wireguard.link }
+    if (carrier === 'vxlan') return { dst, gateway: firstAddress, dev: VXLAN }
+    return via === undefined ? [] : { dst, gateway: via }
+  })
+}
+
+/** A route in the words of `ip`, without those that the kernel adds. */
+export function routeEntry(route: Route): readonly [string, string] {
+  const { type, dst, table, gateway, dev, metric, metrics } = route
+  const words = (...all: unknown[]): string => all.filter(Boolean).join(' ')
+  const key = words(
+    type,
+    dst,
+    table && `table ${table}`,
+    metric === SERVICE_METRIC && `metric ${metric}`,
+  )
+  if (type !== undefined) return [key, '']
+  const mtu = metrics?.[0]?.mtu
+  const hop = gateway === undefined ? `dev ${dev}` : `via ${gateway}`
+  return [key, words(hop, dev === VXLAN && `dev ${VXLAN} onlink`, mtu && `mtu ${mtu}`)]
+}
+
+/** The path by which these routes lead pods to a peer. */
+export function pathIn(routes: readonly Route[], { hops }: Peer): Partial<Path> | undefined {
+  const route = routes.find(({ dst, table }) => dst === hops[0]?.subnet.cidr && table === undefined)
+  if (route === undefined) return undefined
+  const tunnel = (['vxlan', 'wireguard'] as const).find((one) => TUNNELS[one].link === route.dev)
+  return { ...route.metrics?.[0], carrier: tunnel ?? 'routes' }
 }
 
 /** The input for `ip -batch` and for `bridge -batch` that turns one set of paths into another. */
 export function pathCommands(present: Paths, wanted: Paths): { ip: string[]; bridge: string[] } {
   return {
     ip: [
-      ...commands('neigh', `dev ${TUNNEL}`, present.neighbours, wanted.neighbours),
+      ...commands('neigh', `dev ${VXLAN}`, present.neighbours, wanted.neighbours),
       ...commands('route', `proto ${ROUTE_PROTOCOL}`, present.routes, wanted.routes),
     ],
-    bridge: commands('fdb', `dev ${TUNNEL}`, present.forwarding, wanted.forwarding),
+    bridge: commands('fdb', `dev ${VXLAN}`, present.forwarding, wanted.forwarding),
   }
 }
 
-/** Whether every wanted entry is present. */
-export function hasPaths(present: Paths, wanted: Paths): boolean {
-  return (['routes', 'neighbours', 'forwarding'] as const).every((table) =>
-    [...wanted[table]].every(([key, value]) => present[table].get(key) === value),
+/** Whether an entry that was written, and is still wanted, is not present. */
+export function hasLost(written: Paths, present: Paths, wanted: Paths): boolean {
+  return (['routes', 'neighbours', 'forwarding'] as const).some((table) =>
+    [...wanted[table]].some(
+      ([key, value]) => written[table].get(key) === value && present[table].get(key) !== value,
+    ),
   )
 }
 

@@ -4,9 +4,9 @@
 import { addressText, familyOf, type Family } from '../../api/addresses.ts'
 import { chain, NFT } from '../nft.ts'
 import { BRIDGE, DNS_LISTEN_PORT } from '../pod-network/node-config.ts'
-import { TUNNEL_PORT } from '../pod-network/routes.ts'
 import type { Direction, Grant, Grants, NodeRules, PodRules } from './model.ts'
 import { rangeText, type Range } from './ranges.ts'
+import { TUNNELS } from '../pod-network/backends.ts'
 
 /** IPv6's counterpart of ARP. The hop limit shows that no router has passed the packet on. */
 export const NEIGHBOUR_DISCOVERY =
@@ -46,7 +46,7 @@ export function filterHooks(table: string, { subnet, hasTunnel }: NodeRules): st
   const states = [...discovery, 'ct state invalid,untracked drop', 'ct state related accept']
   const forwarded = [`${ip} saddr != ${cidr} ${ip} daddr != ${cidr} accept`, ...states]
   // A node would unwrap such a packet, and believe the source address inside it.
-  const wrapped = `iifname "${BRIDGE}" udp dport ${TUNNEL_PORT} ct direction original drop`
+  const wrapped = `iifname "${BRIDGE}" udp dport ${TUNNELS.vxlan.port} ct direction original drop`
   const tunnel = hasTunnel ? [wrapped] : []
   return [
     ...hook('from-pods', 'forward', [

@@ -68,7 +68,7 @@ export interface NodeRules {
   readonly pods: readonly PodRules[]
   /** Also those whose pod is unknown. */
   readonly attachments: readonly Attachment[]
-  /** Whether VXLAN joins the nodes. */
+  /** Whether VXLAN may join the nodes. */
   readonly hasTunnel: boolean
   /** Where the node serves the cluster's DNS, if it does. */
   readonly dnsAddress?: string | undefined

@@ -8,10 +8,12 @@ import { hasAddress, listLinks } from '../../../kube/network/iproute.ts'
 import { listTables, transact } from '../../../kube/network/nft.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
-import { ROUTE_PROTOCOL, TUNNEL } from '../../../kube/network/pod-network/routes.ts'
+import { ROUTE_PROTOCOL } from '../../../kube/network/pod-network/routes.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
 import { nodeDnsAddress, podFamilies } from '../../agent/addresses.ts'
 import type { NodeRecord } from '../machine-dir.ts'
+import { OWN_LINKS } from '../../../kube/network/pod-network/backends.ts'
+import { writeProbeRules } from '../../../kube/network/pod-network/kernel-paths.ts'
 
 /** The IPAM plugin's record of the network `keelson`, and its parents. */
 const CNI_STATE = [
@@ -33,10 +35,11 @@ export async function removeNetwork(node: NodeRecord): Promise<void> {
   for (const { address, link } of await heldAddresses()) await releaseAddress(address, link)
   const links = await listLinks()
   // With a network add-on, a bridge of that name is the add-on's.
-  const own = existsSync(join(cniConfDir, CNI_CONFIG_FILE)) ? [BRIDGE, TUNNEL] : [TUNNEL]
+  const own = existsSync(join(cniConfDir, CNI_CONFIG_FILE)) ? [BRIDGE, ...OWN_LINKS] : OWN_LINKS
   for (const { ifname } of links) if (own.includes(ifname)) await ip('link', 'delete', ifname)
   await ip('-4', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
   if (hasIpv6) await ip('-6', 'route', 'flush', 'table', 'all', 'proto', ROUTE_PROTOCOL)
+  for (const family of podFamilies(node)) await writeProbeRules([], family)
   const hasDns = links.some((link) => link.ifname === 'lo' && hasAddress(link, clusterDns))
   const dns = `${clusterDns}/${ADDRESS_BITS[familyOf(clusterDns)]}`
   if (hasDns) await ip('address', 'delete', dns, 'dev', 'lo')

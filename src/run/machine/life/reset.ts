@@ -33,6 +33,7 @@ const IN_ROOT_DIR = [
   'owned-tables.nft',
   'host-failures.json',
   'keelson-pulls',
+  'wireguard.key',
 ]
 const ROOT_MARK = 'keelson-agent'
 

@@ -1,0 +1,142 @@
+import { normal, warning } from '../../client/events.ts'
+import { POD_NETWORK_DEGRADED } from '../../api/objects/pod-network.ts'
+import { ProgramError } from '../../../os/index.ts'
+import type { FindLost, NetworkDeps } from '../host/host-watch.ts'
+import type { Link } from '../iproute.ts'
+import { transact } from '../nft.ts'
+import type { Subnet } from '../subnets.ts'
+import { CARRIERS, isSteered, PROBE_LINK, TUNNELS, type Carrier } from './backends.ts'
+import { readRoutes, writePaths, writeProbeRules } from './kernel-paths.ts'
+import { keepLink } from './links.ts'
+import { PATH_TABLE, pathRules } from './paths/path-table.ts'
+import { ProbeSockets } from './paths/probe-sockets.ts'
+import { Prober } from './paths/prober.ts'
+import type { Peer, Self } from './peers.ts'
+import { hasLost, pathIn, pathsTo, type Paths, type PeerPlan } from './routes.ts'
+import { configureWireguard, type WireguardKeys } from './wireguard.ts'
+
+/** Options of {@link PathKeeper}. */
+export interface PathKeeperOptions {
+  readonly keys: WireguardKeys | undefined
+  readonly requestSync: () => void
+  readonly onProblem: ((problem: string | undefined) => void) | undefined
+}
+
+/** Keeps the links, routes and rules that lead to a node's peers, as the probes choose them. */
+export class PathKeeper {
+  readonly #deps: NetworkDeps
+  readonly #options: PathKeeperOptions
+  readonly #prober: Prober
+  readonly #findLost: FindLost
+  #sockets: ProbeSockets | undefined
+  /** What this agent has last put into the kernel. It tells a loss from a change of the plan. */
+  readonly #links = new Set<string>()
+  #paths: Paths | undefined
+  #rules: string | undefined
+  #wireguardPeers: string | undefined
+
+  constructor(deps: NetworkDeps, options: PathKeeperOptions) {
+    this.#deps = deps
+    this.#options = options
+    this.#findLost = deps.host.watchTables(options.requestSync)
+    this.#prober = new Prober(deps, {
+      send: (to, path) => this.#sockets?.send(to, path),
+      onChange: options.requestSync,
+      onProblem: (problem) => this.#report(problem),
+    })
+    deps.signal.addEventListener('abort', () => this.#sockets?.close(), { once: true })
+  }
+
+  /** Runs every step even if one fails, so that a missing tunnel costs only the peers behind it. */
+  async sync(self: Self, peers: readonly Peer[], links: readonly Link[]): Promise<void> {
+    const { backend, clusters } = self
+    const families = clusters.map(({ family }) => family)
+    const isFirst = this.#paths === undefined
+    const present = isFirst && isSteered(backend) ? await readRoutes(families) : []
+    const plans = this.#prober.plan(self, peers, (peer) => pathIn(present, peer))
+    const open = CARRIERS.filter((one) => one === backend || peersOn(one, plans).length > 0)
+    const probed = peers.some(({ answersProbes }) => answersProbes) ? open : []
+    const steps = [
+      () => this.#keepTable(pathRules(self, plans)),
+      () => this.#keepLink(TUNNELS.vxlan.link, open.includes('vxlan'), self, links),
+      () => this.#keepLink(TUNNELS.wireguard.link, open.includes('wireguard'), self, links),
+      () => this.#keepWireguard(peersOn('wireguard', plans)),
+      () => this.#keepRoutes(self, plans),
+      () => this.#keepLink(PROBE_LINK, probed.length > 0, self, links),
+      async () => {
+        const steered = isSteered(backend) ? probed : []
+        if (isFirst || isSteered(backend)) await writeProbeRules(steered, clusters[0].family)
+        await this.#listen(self.subnets[0], probed)
+      },
+    ]
+    const failures: unknown[] = []
+    for (const step of steps) await step().catch((error: unknown) => failures.push(error))
+    this.#prober.start()
+    if (failures.length > 0) throw failures[0]
+  }
+
+  async #keepTable(rules: readonly string[]): Promise<void> {
+    const lost = await this.#findLost(this.#rules ? [PATH_TABLE] : [])
+    if (lost.length === 0 && rules.join() === this.#rules) return
+    this.#rules = undefined
+    await transact([`add table ${PATH_TABLE}`, `delete table ${PATH_TABLE}`, ...rules])
+    this.#rules = rules.join()
+    this.#deps.host.reportRestored(lost.map((table) => `table ${table}`))
+  }
+
+  async #keepLink(
+    name: string,
+    isWanted: boolean,
+    self: Self,
+    links: readonly Link[],
+  ): Promise<void> {
+    const wasThere = this.#links.delete(name)
+    const hasChanged = await keepLink(name, isWanted, self, links)
+    if (hasChanged && name === TUNNELS.wireguard.link) this.#wireguardPeers = undefined
+    if (!isWanted) return
+    this.#links.add(name)
+    if (hasChanged && wasThere) this.#deps.host.reportRestored([`link ${name}`])
+  }
+
+  async #keepWireguard(peers: readonly Peer[]): Promise<void> {
+    const { keys } = this.#options
+    const facts = peers.map((peer) => [peer.offer?.key, peer.address, peer.probeAddress]).join()
+    if (!this.#links.has(TUNNELS.wireguard.link) || facts === this.#wireguardPeers) return
+    if (keys === undefined) throw new ProgramError('wg was not installed when the agent started')
+    await configureWireguard(keys, peers, this.#deps.clock.wallTime())
+    this.#wireguardPeers = facts
+  }
+
+  async #keepRoutes(self: Self, plans: readonly PeerPlan[]): Promise<void> {
+    const wanted = pathsTo(self, plans)
+    const families = self.clusters.map(({ family }) => family)
+    const present = await writePaths(wanted, families, this.#links.has(TUNNELS.vxlan.link))
+    if (this.#paths !== undefined && hasLost(this.#paths, present, wanted)) {
+      this.#deps.host.reportRestored(['the routes to other nodes'])
+    }
+    this.#paths = wanted
+  }
+
+  async #listen(subnet: Subnet, carriers: readonly Carrier[]): Promise<void> {
+    if (carriers.length === 0 || this.#deps.signal.aborted) return
+    if (this.#sockets?.subnet.cidr !== subnet.cidr) {
+      this.#sockets?.close()
+      this.#sockets = new ProbeSockets(subnet, (...packet) => this.#prober.receive(...packet))
+    }
+    for (const carrier of carriers) await this.#sockets.open(carrier)
+  }
+
+  #report(problem: string | undefined): void {
+    const { host, log } = this.#deps
+    this.#options.onProblem?.(problem)
+    if (problem === undefined) {
+      return host.record(normal('PodNetworkRecovered', 'No path to a Ready node fails any more'))
+    }
+    log.warn('the pod network is degraded', { problem })
+    host.record(warning(POD_NETWORK_DEGRADED, problem))
+  }
+}
+
+function peersOn(carrier: Carrier, plans: readonly PeerPlan[]): readonly Peer[] {
+  return plans.flatMap(({ peer, open }) => (open.includes(carrier) ? peer : []))
+}

@@ -1,0 +1,142 @@
+import { assert } from '../../../../base/index.ts'
+import type { ClientDeps } from '../../../client/deps.ts'
+import type { Peer, Self } from '../peers.ts'
+import type { PeerPlan } from '../routes.ts'
+import { afterRound, candidatesOf, openCarriers, probesOf, rankOf, startOn } from './choice.ts'
+import type { Path, PathState } from './choice.ts'
+import { describeBroken, isBroken, type Probed } from './problems.ts'
+
+const ROUND_MS = 1000
+/** Bounds the cost in a large cluster, whose peers take turns. Half may go to failing paths. */
+const PEERS_PER_ROUND = 16
+
+/** How a {@link Prober} acts on its node. */
+export interface ProberHooks {
+  readonly send: (to: string, path: Path) => void
+  /** The plan for a peer has changed. */
+  readonly onChange: () => void
+  readonly onProblem: (problem: string | undefined) => void
+}
+
+/** The path of the kernel's route to a peer. One without an MTU takes full packets. */
+export type FindPath = (peer: Peer) => Partial<Path> | undefined
+
+interface Watched extends Probed {
+  peer: Peer
+  candidates: readonly Path[]
+  state: PathState
+  /** What has arrived since the peer's last round. Each has a candidate at most once. */
+  answers: Path[]
+  probes: Path[]
+}
+
+/** Probes the paths to a node's peers in rounds, and chooses among them. */
+export class Prober {
+  readonly #deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>
+  readonly #hooks: ProberHooks
+  #self: Self | undefined
+  /** By the address of their probes. */
+  #peers = new Map<string, Watched>()
+  /** Those that answer probes. The one that has waited longest comes first. */
+  #queue: readonly Watched[] = []
+  #asked: readonly Watched[] = []
+  #isRunning = false
+  #problem: string | undefined
+
+  constructor(deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>, hooks: ProberHooks) {
+    this.#deps = deps
+    this.#hooks = hooks
+  }
+
+  /** Takes the current peers, and returns what the kernel needs for each. */
+  plan(self: Self, peers: readonly Peer[], findPath?: FindPath): PeerPlan[] {
+    const all = peers.map((peer) => this.#watch(peer, candidatesOf(self, peer), findPath?.(peer)))
+    const answering = new Set(all.filter(({ peer }) => peer.answersProbes))
+    this.#self = self
+    this.#peers = new Map(all.map((one) => [one.peer.probeAddress, one]))
+    this.#queue = [...new Set([...this.#queue, ...answering])].filter((one) => answering.has(one))
+    return all.map(planOf)
+  }
+
+  /** Call it when the kernel has a plan. A node without peers sets no timer. */
+  start(): void {
+    if (!this.#isRunning) this.#runRound()
+  }
+
+  /** Notes a probe or an answer. Returns whether it is a peer's. */
+  receive(from: string, path: Path, isAnswer: boolean): boolean {
+    const watched = this.#peers.get(from)
+    if (watched === undefined) return false
+    const candidate = watched.candidates[rankOf(path, watched.candidates)]
+    const arrived = isAnswer ? watched.answers : watched.probes
+    if (candidate !== undefined && !arrived.includes(candidate)) arrived.push(candidate)
+    return true
+  }
+
+  /** A restarted agent goes on with the path that the pods are using. */
+  #watch(peer: Peer, candidates: readonly Path[], present: ReturnType<FindPath>): Watched {
+    const known = this.#peers.get(peer.probeAddress)
+    if (known?.peer.address === peer.address && rankOf(known.state.path, candidates) < Infinity) {
+      return Object.assign(known, { peer, candidates })
+    }
+    const used = candidates.find(
+      ({ carrier, mtu }) => carrier === present?.carrier && mtu === (present.mtu ?? mtu),
+    )
+    const path = used ?? candidates[0]
+    assert(path !== undefined, 'each peer has a candidate')
+    return { peer, candidates, state: startOn(path, used !== undefined), answers: [], probes: [] }
+  }
+
+  #runRound(): void {
+    if (this.#deps.signal.aborted) return
+    for (const watched of this.#asked) this.#judge(watched)
+    this.#report()
+    this.#asked = this.#takeTurn()
+    for (const { peer, state, candidates } of this.#asked) {
+      for (const path of probesOf(state, candidates)) this.#hooks.send(peer.probeAddress, path)
+    }
+    this.#isRunning = this.#asked.length > 0
+    if (this.#isRunning) this.#deps.clock.after(ROUND_MS, () => this.#runRound())
+  }
+
+  #judge(watched: Watched): void {
+    const { peer, candidates, state: before } = watched
+    const after = afterRound(before, candidates, watched)
+    // The silence of a node that is down says nothing about the network.
+    watched.state = peer.isReady ? after : { ...after, missed: 0 }
+    watched.answers = []
+    watched.probes = []
+    const { path } = watched.state
+    if (path !== before.path) this.#deps.log.info('found a path', { to: peer.name, ...path })
+    const open = (state: PathState): string => openCarriers(state, candidates).join()
+    if (path !== before.path || open(before) !== open(watched.state)) this.#hooks.onChange()
+  }
+
+  #takeTurn(): readonly Watched[] {
+    const queue = this.#queue
+    if (queue.length <= PEERS_PER_ROUND) return queue
+    const urgent = queue.filter(({ peer, state, candidates, probes }) => {
+      const isHinted = probes.some(
+        (one) => rankOf(one, candidates) < rankOf(state.path, candidates),
+      )
+      return peer.isReady && (state.missed > 0 || !state.isProven || state.hasHint || isHinted)
+    })
+    const order = [...new Set([...urgent.slice(0, PEERS_PER_ROUND / 2), ...queue])]
+    const turn = order.splice(0, PEERS_PER_ROUND)
+    this.#queue = [...order, ...turn]
+    return turn
+  }
+
+  #report(): void {
+    const self = this.#self
+    if (self === undefined) return
+    const broken = this.#queue.filter((one) => isBroken(self, one))
+    const problem = broken.length === 0 ? undefined : describeBroken(self, broken)
+    if (problem !== this.#problem) this.#hooks.onProblem(problem)
+    this.#problem = problem
+  }
+}
+
+function planOf({ peer, state, candidates }: Probed): PeerPlan {
+  return { peer, path: state.path, open: openCarriers(state, candidates) }
+}

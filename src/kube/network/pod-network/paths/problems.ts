@@ -1,0 +1,60 @@
+// The words for paths that fail. Pure.
+import { groupBy } from '../../../../base/index.ts'
+import { isSteered, PROBE_PORTS, TUNNELS } from '../backends.ts'
+import type { Peer, Self } from '../peers.ts'
+import { rankOf, type Path, type PathState } from './choice.ts'
+
+/** Longer than the restart of an agent, and than the search for a first path. */
+const ROUNDS_TO_REPORT = 15
+const NAMES_MAX = 3
+const USE_AUTO = 'run keelson settings set pod-network=auto'
+
+/** A peer, with what the probes have found. */
+export interface Probed {
+  readonly peer: Peer
+  readonly candidates: readonly Path[]
+  readonly state: PathState
+}
+
+/** Whether a path deserves a report. A peer that is not Ready says so itself. */
+export function isBroken({ backend }: Self, { peer, candidates, state }: Probed): boolean {
+  if (!peer.isReady || !peer.answersProbes) return false
+  if (state.missed >= ROUNDS_TO_REPORT) return true
+  return !isSteered(backend) && rankOf(state.path, candidates) > 0
+}
+
+/** A sentence for each cause, with its remedy. Undefined if no path is broken. */
+export function describeBroken(self: Self, broken: readonly Probed[]): string | undefined {
+  const sentences = [...groupBy(broken, (one) => causeOf(self, one))].map(([cause, some]) => {
+    const names = some.map(({ peer }) => `${peer.name} (${peer.address})`).toSorted()
+    const more = names.length > NAMES_MAX ? ' and others' : ''
+    return `The path to the pods of ${names.slice(0, NAMES_MAX).join(', ')}${more} ${cause}.`
+  })
+  return sentences.toSorted().join(' ') || undefined
+}
+
+function causeOf(self: Self, { peer, candidates, state }: Probed): string {
+  if (state.missed < ROUNDS_TO_REPORT) {
+    return `takes packets of ${state.path.mtu} bytes, but not full ones; lower the MTU, or ${USE_AUTO}`
+  }
+  return `fails; ${remedyOf(self, peer, candidates)}`
+}
+
+function remedyOf(self: Self, { address, offer }: Peer, candidates: readonly Path[]): string {
+  const { backend } = self
+  if (address === self.address) return 'this node has that address too, so pass --node-ip'
+  if (backend !== 'auto' && offer?.backend !== 'auto' && offer?.backend !== backend) {
+    return `this node has --pod-network ${backend}, and the other ${offer?.backend}`
+  }
+  const ports = [...new Set(candidates.map(({ carrier }) => carrier))].flatMap((carrier) =>
+    carrier === 'routes' ? [] : `${TUNNELS[carrier].port} (${carrier})`,
+  )
+  if (ports.length === 0) {
+    const probes = `UDP port ${PROBE_PORTS.routes}`
+    return `if that agent runs, let the pods' addresses and ${probes} pass, or ${USE_AUTO}`
+  }
+  const open = `if that agent runs, open UDP port ${ports.join(' or ')} between the nodes`
+  if (backend === 'vxlan' || (self.key && offer?.key)) return open
+  const install = 'install wireguard-tools on both nodes, and restart Keelson'
+  return backend === 'auto' ? `${open}, or behind NAT ${install}` : install
+}

@@ -1,0 +1,133 @@
+// The prober on a made-up network and clock. cluster/machines/networks has the real packets.
+import t from 'tap'
+import { seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
+import type { Node } from '../../../src/kube/api/generated/core.ts'
+import type { Path } from '../../../src/kube/network/pod-network/paths/choice.ts'
+import { OFFER, offerOf } from '../../../src/kube/network/pod-network/paths/offer.ts'
+import { Prober } from '../../../src/kube/network/pod-network/paths/prober.ts'
+import { peersOf, type Self } from '../../../src/kube/network/pod-network/peers.ts'
+import { SELF } from './self.ts'
+
+const KEY = Buffer.alloc(32, 7).toString('base64')
+
+type Passes = (path: Path, to: string) => boolean
+
+function node(number: number, offer: unknown, isReady = true): Node {
+  return {
+    metadata: { name: `n${number}`, annotations: { [OFFER]: JSON.stringify(offer) } },
+    spec: { podCIDR: `10.${245 + (number >> 8)}.${number & 255}.0/24` },
+    status: {
+      addresses: [{ type: 'InternalIP', address: '10.243.0.12' }],
+      conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }],
+    },
+  } as never
+}
+
+function start(
+  own: Partial<Self> = {},
+  nodes = [node(0, { ...own, backend: own.backend ?? 'auto', mtu: 1500 })],
+  present?: Path,
+) {
+  const self = { ...SELF, ...own }
+  const seen = { sent: 0, changes: 0, problem: undefined as string | undefined }
+  let inFlight: [string, Path][] = []
+  let nextRound = () => {}
+  const clock = { after: (_: number, fire: () => void) => (nextRound = fire) } as unknown as Clock
+  const prober = new Prober(
+    { clock, log: SILENT_LOG, signal: new AbortController().signal },
+    {
+      send: (to, path) => void inFlight.push([to, path]),
+      onChange: () => void seen.changes++,
+      onProblem: (problem) => void (seen.problem = problem),
+    },
+  )
+  const plan = () => prober.plan(self, peersOf(nodes, self), () => present)[0]
+  plan()
+  prober.start()
+  const run = (rounds: number, passes: Passes) => {
+    for (let round = 0; round < rounds; round++) {
+      for (const [to, path] of inFlight) if (passes(path, to)) prober.receive(to, path, true)
+      seen.sent += inFlight.length
+      inFlight = []
+      nextRound()
+    }
+    return plan()
+  }
+  return { seen, run }
+}
+
+const only =
+  (wanted: string): Passes =>
+  ({ carrier }) =>
+    carrier === wanted
+
+void t.test('a LAN gets routes, one probe a round and no tunnel', async (t) => {
+  const { seen, run } = start({ key: KEY })
+  t.has(
+    run(100, () => true),
+    { path: { carrier: 'routes', mtu: 1500 } },
+  )
+  t.strictSame(seen, { sent: 100, changes: 0, problem: undefined })
+})
+
+void t.test('the best path that answers is taken, and a better one later', async (t) => {
+  const { seen, run } = start({ key: KEY })
+  t.strictSame(run(12, only('wireguard'))?.path, { carrier: 'wireguard', mtu: 1440 })
+  const narrow: Passes = ({ carrier, mtu }) => carrier !== 'routes' && mtu <= 1350
+  t.strictSame(run(5, narrow)?.path, { carrier: 'vxlan', mtu: 1350 })
+  t.strictSame(run(40, () => true)?.open, ['routes'])
+  t.equal(seen.problem, undefined)
+})
+
+void t.test('silence changes no path, and is reported with the port', async (t) => {
+  const { seen, run } = start()
+  run(1, () => true)
+  run(14, () => false)
+  t.equal(seen.problem, undefined, 'an agent may restart')
+  t.equal(run(100, () => false)?.path.carrier, 'routes')
+  t.match(seen.problem, /n0 \(10.243.0.12\) fails; .* UDP port 4789 .* install wireguard-tools/)
+  run(1, () => true)
+  t.equal(seen.problem, undefined)
+})
+
+void t.test('a node that is down, older or rolled back is not blamed', async (t) => {
+  const offer = { backend: 'auto', mtu: 1500 }
+  for (const peer of [node(0, offer, false), node(0, undefined), node(0, { ...offer, by: 'v2' })]) {
+    const { seen, run } = start({}, [peer])
+    t.strictSame([run(100, () => false)?.open, seen.problem], [['routes'], undefined])
+  }
+})
+
+void t.test('a restarted agent keeps the path of the kernel', async (t) => {
+  const path = { carrier: 'vxlan', mtu: 1230 } as const
+  t.strictSame(start({}, undefined, path).run(0, () => false)?.path, path)
+})
+
+void t.test('fixed routes report a path that drops full packets', async (t) => {
+  const { seen, run } = start({ backend: 'routes' })
+  run(5, ({ mtu }) => mtu <= 1400)
+  t.match(seen.problem, /takes packets of 1400 bytes, but not full ones/)
+})
+
+void t.test('an hour with 5 % loss each way changes nothing (seed 1)', async (t) => {
+  const { seen, run } = start()
+  const random = seededRandom(1)
+  run(3600, () => random.next() < 0.95 ** 2)
+  t.has(seen, { changes: 0, problem: undefined })
+})
+
+void t.test('500 peers take turns, and one that fails is found', async (t) => {
+  const nodes = Array.from({ length: 500 }, (_, at) => node(at, { backend: 'auto', mtu: 1500 }))
+  const { seen, run } = start({}, nodes)
+  run(100, () => true)
+  t.equal(seen.sent, 1600)
+  run(50, (_, to) => to !== '10.245.77.0')
+  t.match(seen.problem, /pods of n77 \(\S+\) fails/)
+})
+
+void t.test("a peer's offer is checked", async (t) => {
+  for (const bad of [null, 7, [], { backend: 'x', mtu: 1500 }, { backend: 'auto', mtu: '1\nx' }]) {
+    t.equal(offerOf(node(0, bad)), undefined)
+  }
+  t.equal(offerOf(node(0, { backend: 'auto', mtu: 1500, key: `${KEY}\n[Peer]` }))?.key, undefined)
+})
