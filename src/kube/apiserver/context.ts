@@ -8,6 +8,7 @@ import type { BearerReader } from './authn/bearer.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
 import type { Policy } from './authz/policy.ts'
 import { writeCheckOf } from './authz/write-check.ts'
+import type { NodeTunnels } from './connect/node-tunnels.ts'
 import { splitSelection } from './crd/converted-selection.ts'
 import type { ObjectTls } from './transport/http-server.ts'
 import { viewOf } from './registry/subresources.ts'
@@ -30,6 +31,7 @@ export interface ApiContext extends WriteContext {
   readonly frontProxy: FrontProxy
   /** The credentials for requests to nodes. Undefined if no node can be called. */
   readonly nodeClient: (() => ObjectTls) | undefined
+  readonly tunnels: NodeTunnels
   readonly servesMetrics: boolean
 }
 

@@ -21,6 +21,7 @@ import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
 import { objectStorage, type ObjectStorage, type StorageOptions } from './storage/object-storage.ts'
 import { homeOf } from './storage/registry-path.ts'
 import type { ObjectTls } from './transport/http-server.ts'
+import { NodeTunnels } from './connect/node-tunnels.ts'
 
 /** kube-apiserver's default `--etcd-prefix`. */
 const ROOT = '/registry/'
@@ -87,6 +88,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     frontProxy,
     nodeClient,
     dial,
+    tunnels: new NodeTunnels(clock),
     servesMetrics,
     policy,
     authorize: options.allowsEverything

@@ -25,6 +25,8 @@ import type { ObjectStorage } from './storage/object-storage.ts'
 import { kindWarnings } from './validation/warnings.ts'
 import { markAnswer } from './verbs/revision-mark.ts'
 import { serveWatch } from './verbs/watch/serve-watch.ts'
+import { TUNNEL_PATH } from '../api/objects/node-tunnel.ts'
+import { nodeOf } from './authz/node/node-user.ts'
 
 /** How long a request waits for the cache to load, so that early clients need not retry. */
 const LOADING_MS = 2000
@@ -70,6 +72,9 @@ export class Dispatcher {
     if (other !== undefined) return this.#others.forward(other, request, { url, user, deadline })
     if (target?.apiVersion === METRICS_VERSION) return await this.#serveMetrics(accepted, target)
     if (target !== undefined) return await this.#serveResource(accepted, target)
+    if (url.pathname === TUNNEL_PATH) {
+      return this.#context.tunnels.accept(nodeOf(user), info.query.get('run') ?? '', request)
+    }
     // The revisions of Leases in another store say nothing about the objects.
     if (url.pathname === MARK_PATH && !this.#elsewhere.has(LEASES)) {
       if (request.method !== 'GET') throw notAllowed()

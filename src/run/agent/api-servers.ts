@@ -21,7 +21,11 @@ const SLICES = { namespace: 'default', labelSelector: 'kubernetes.io/service-nam
  * endpoints of the Service `kubernetes`, and remembers them in `dir` for a start at which its own
  * server is down.
  */
-export function failoverDeps(access: ApiAccess, dir: string): RemoteDeps {
+export function failoverDeps(
+  access: ApiAccess,
+  dir: string,
+  onServers?: (origins: readonly string[]) => void,
+): RemoteDeps {
   const basics = { log: kubeLog(), signal: abortOnSignals() }
   basics.log.info('connecting', { server: access.url })
   // Only the cluster's CA can tell whether an endpoint may be trusted.
@@ -30,7 +34,10 @@ export function failoverDeps(access: ApiAccess, dir: string): RemoteDeps {
   }
   const failover = new Failover(access, { ...basics, clock: realClock, random: realRandom() })
   const deps = remoteDeps(access, 'kubelet', basics, failover.transport)
-  followApiServers(deps, join(dir, FILE), (origins) => failover.setServers(origins))
+  followApiServers(deps, join(dir, FILE), (origins) => {
+    failover.setServers(origins)
+    onServers?.(origins)
+  })
   return deps
 }
 

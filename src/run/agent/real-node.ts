@@ -43,7 +43,7 @@ type BackupHandler = NonNullable<AgentApiOptions['volumeBackups']>
 type NetworkSysctls = ConfigurerOptions['networkSysctls']
 
 /** The flags, and what stands for those that were left out. */
-export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'> {
+export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate' | 'onServing'> {
   readonly flags: NodeSettings
   readonly name: string
   /** The node's primary address, at which the agent listens. */
@@ -220,7 +220,7 @@ export class RealNode {
   }
 
   #serve(runtime: CriRuntime): Promise<number> {
-    const { flags, name: nodeName, ip: address, tls, onCertificate } = this.#setup
+    const { flags, name: nodeName, ip: address, tls, onCertificate, onServing } = this.#setup
     const pods: AgentApiOptions['pods'] = () => this.#pods?.pods() ?? []
     return serveAgentApi(this.#deps, {
       nodeName,
@@ -228,6 +228,7 @@ export class RealNode {
       port: flags.port,
       tls,
       onCertificate,
+      onServing,
       onRevocations: (listener) => {
         this.#deps.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
       },

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { errorText } from '../../base/index.ts'
 import { endpointUrl, hostAndPort, hostOfUrl } from '../../base/index.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
@@ -14,8 +15,9 @@ import { textOrEmpty } from '../../os/index.ts'
 import { knownApiServers } from '../agent/api-servers.ts'
 import { commandClient } from '../machine/discovery.ts'
 import { FILES, readCa, readMemberRecord, readPair } from '../machine/machine-dir.ts'
-import { PORTS, urlOf } from '../machine/machine.ts'
+import { PORTS, urlOf, type MemberRecord } from '../machine/machine.ts'
 import { verdictsOf, type Finding } from './finding.ts'
+import { httpTransport } from '../../kube/client/http/http-transport.ts'
 
 const CONNECT_MS = 3000
 const DAY_MS = 86_400_000
@@ -33,11 +35,15 @@ export interface Target {
   readonly what: 'API server' | 'store peer' | 'agent'
   readonly host: string
   readonly port: number
+  /** The name of an agent's node. */
+  readonly node?: string
 }
 
 /** Whether a port took a connection. */
 export interface ReachFact extends Target {
   readonly outcome: 'open' | 'refused' | 'silent'
+  /** The API server reaches this agent all the same, by a connection that the agent has opened. */
+  readonly isTunnelled?: boolean
 }
 
 /** Reads the certificates that a machine's directory has. */
@@ -100,7 +106,12 @@ export async function gatherReach(dir: string, rootDir: string): Promise<ReachFa
   const peers = servers.map(({ host }): Target => ({ what: 'store peer', host, port: PORTS.peer }))
   const client = await clientOf(dir, reached)
   const agents = client ? await agentsOf(client).catch(() => []) : []
-  return [...reached, ...(await Promise.all([...peers, ...agents].map(reach)))]
+  const others = [...peers, ...agents].map(async (target) => {
+    const fact = await reach(target)
+    if (fact.node === undefined || fact.outcome === 'open') return fact
+    return { ...fact, isTunnelled: await answersApi(dir, member, fact.node).catch(() => false) }
+  })
+  return [...reached, ...(await Promise.all(others))]
 }
 
 /** A cluster works without some of its machines, but no node works without any API server. */
@@ -115,10 +126,11 @@ export function judgeReach(facts: readonly ReachFact[]): Finding[] {
     ]
   }
   const hasApi = facts.some(({ what, outcome }) => what === 'API server' && outcome === 'open')
-  const findings = facts.flatMap(({ what, host, port, outcome }) => {
+  const findings = facts.flatMap(({ what, host, port, outcome, isTunnelled }) => {
     if (outcome === 'open') return []
     const verdict = what === 'API server' && !hasApi ? failure : warning
     const target = `the ${what} at ${hostAndPort(host, port)}`
+    if (isTunnelled) return []
     return outcome === 'refused'
       ? verdict(`${target} refuses connections`, `start Keelson on ${host}`)
       : verdict(
@@ -153,8 +165,19 @@ async function agentsOf(client: KubeClient): Promise<Target[]> {
     // An agent listens at its node's first address.
     const host = addressOf(node, familyOf(node.status.addresses?.[0]?.address ?? ''))
     const port = node.status.daemonEndpoints?.kubeletEndpoint?.Port
-    return host !== undefined && port ? { what: 'agent' as const, host, port } : []
+    return host !== undefined && port
+      ? { what: 'agent' as const, host, port, node: node.metadata.name }
+      : []
   })
+}
+
+async function answersApi(dir: string, member: MemberRecord, node: string): Promise<boolean> {
+  const { ownAccess } = await import('../machine/certificates/member-credentials.ts')
+  const send = httpTransport(await ownAccess(dir, member))
+  const path = `/api/v1/nodes/${node}/proxy/healthz`
+  const signal = AbortSignal.timeout(CONNECT_MS)
+  const { body } = await send({ method: 'GET', path, headers: {}, signal })
+  return (await text(body)) === 'ok'
 }
 
 async function reach(target: Target): Promise<ReachFact> {

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { serveParent, tellParent } from '../../os/index.ts'
 import { failoverDeps } from '../agent/api-servers.ts'
+import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
 import { awaitContainerd } from '../containerd/own-containerd.ts'
 import { NodeCertificates } from './certificates/node-certificates.ts'
@@ -10,6 +11,8 @@ import type { Machine } from './machine.ts'
 import { FILES } from './machine-dir.ts'
 import { followSettings } from './settings/follower.ts'
 import { inForce } from './settings/values.ts'
+import { Live } from '../supervisor/live.ts'
+import { keepTunnels } from '../../kube/node/streams/tunnels.ts'
 
 /** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
 export interface AgentCalls {
@@ -27,13 +30,23 @@ export function runNodeChild(): Promise<never> {
 async function runJoinedNode(machine: Machine, url: string): Promise<void> {
   const certificates = await NodeCertificates.open(machine)
   const { rotation } = certificates
-  const deps = failoverDeps(certificates.access(url), machine.flags.rootDir)
+  const access = certificates.access(url)
+  const servers = new Live<readonly string[]>([])
+  const deps = failoverDeps(access, machine.flags.rootDir, (origins) => servers.set(origins))
+  const onServing: NodeSetup['onServing'] = (serve) => {
+    const setServers = keepTunnels(deps, access, serve)
+    const first = new URL(url).origin
+    void servers.follow(String, deps.signal, async (origins) => {
+      // A member's own server always reaches the port.
+      setServers([...(machine.member ? [] : [url]), ...origins.filter((one) => one !== first)])
+    })
+  }
   const run = async (): Promise<void> => {
     const hasOwnRuntime = machine.containerdDir !== undefined
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
     const { podTokens } = rotation
     const serviceCidr = inForce(machine.settings)['service-cluster-ip-range'] ?? undefined
-    const own = { hasOwnRuntime, podTokens, serviceCidr }
+    const own = { hasOwnRuntime, podTokens, serviceCidr, onServing }
     await runNode(deps, { ...machine, ...certificates.serving(), ...own })
   }
   await Promise.all([

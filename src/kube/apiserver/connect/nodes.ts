@@ -31,7 +31,7 @@ export async function agentOf(context: ApiContext, name: string): Promise<Backen
   }
   const serverRules = { names: [`system:node:${name}`] }
   const tls = tlsClientOptions({ ...identity, serverName: host, serverRules })
-  return { host, port, dial: context.dial, tls }
+  return { host, port, dial: context.tunnels.dialerOf(name, context.dial), tls }
 }
 
 function addressOf(node: JsonObject): string {

@@ -154,9 +154,13 @@ export class Failover {
   }
 
   #open(url: string): Link {
-    const own = this.#access
-    const access = url === own.url ? own : { ...own, url, serverName: SERVICE_NAME }
+    const access = accessAt(this.#access, url)
     const send = this.#connect(access, this.#hasSpare ? QUICK_PING_MS : undefined)
     return { url, send, watches: new Set() }
   }
+}
+
+/** The access to another API server of the same cluster. */
+export function accessAt(own: ApiAccess, url: string): ApiAccess {
+  return url === own.url ? own : { ...own, url, serverName: SERVICE_NAME }
 }

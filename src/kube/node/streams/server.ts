@@ -37,6 +37,8 @@ export interface AgentApiOptions extends AgentState {
   readonly volumeBackups?: (request: IncomingMessage) => Promise<object>
   /** Registers a listener for new serving certificates and CAs, which later connections get. */
   readonly onCertificate?: ((listener: (tls: AgentApiOptions['tls']) => void) => void) | undefined
+  /** Gets the function that serves a connection which did not come through the port. */
+  readonly onServing?: ((serve: (socket: Socket) => void) => void) | undefined
   /** Registers a listener for the cluster's revocations. */
   readonly onRevocations?: (listener: (data: RevocationData | undefined) => void) => void
 }
@@ -89,6 +91,7 @@ export async function serveAgentApi(deps: ClientDeps, options: AgentApiOptions):
   deps.signal.addEventListener('abort', () => sockets.forEach((socket) => socket.destroy()))
   await once(server.listen({ host, port, signal: deps.signal }), 'listening')
   server.on('error', (error) => deps.log.warn('cannot accept', { error: errorText(error) }))
+  options.onServing?.((socket) => server.emit('connection', socket))
   return (server.address() as AddressInfo).port
 }
 

@@ -3,6 +3,7 @@ import type { Authorizer, Decision } from '../action.ts'
 import { ALLOWED, IF_RELATED, NODE_RULES } from './node-rules.ts'
 import { nodeOf } from './node-user.ts'
 import { NodeRelations } from './relations.ts'
+import { TUNNEL_PATH } from '../../../api/objects/node-tunnel.ts'
 
 const ALLOW: Decision = { isAllowed: true, reason: '' }
 const NO_OPINION: Decision = { isAllowed: false, reason: '' }
@@ -16,7 +17,8 @@ export function nodeAuthorizer(cache: Pick<ObjectCache, 'index'>): Authorizer {
   return (user, action) => {
     const node = nodeOf(user)
     if (node === '') return { isAllowed: false, reason: `unknown node for user "${user.name}"` }
-    if (node === undefined || action.type === 'path') return NO_OPINION
+    if (node === undefined) return NO_OPINION
+    if (action.type === 'path') return action.path === TUNNEL_PATH ? ALLOW : NO_OPINION
     const verdict = NODE_RULES.get(`${action.group}/${action.resource}`)?.(action, node) ?? ''
     if (verdict === ALLOWED) return ALLOW
     if (verdict !== IF_RELATED) return { isAllowed: false, reason: verdict }
