@@ -96,8 +96,10 @@ export class PodConfigurer {
   }
 
   /** Warnings about the parts of a pod that have no effect on this node. */
-  review(pod: Pod): readonly EventDraft[] {
-    return [...ignoredFields(pod, this.#features), ...podResolver(pod, this.#dns()).events]
+  review(pod: Pod, runtime: RuntimeFeatures = {}): readonly EventDraft[] {
+    const hasSeLinux = this.#features.hasSeLinux && runtime.hasSeLinux === true
+    const features = { ...this.#features, hasSeLinux }
+    return [...ignoredFields(pod, features), ...podResolver(pod, this.#dns()).events]
   }
 
   /** The request for a new sandbox. */

@@ -7,11 +7,12 @@ export interface NodeFeatures {
   readonly hasSeLinux: boolean
 }
 
-/** What only newer container runtimes can do. */
+/** What not every container runtime can do. */
 export interface RuntimeFeatures {
   readonly hasCdi?: boolean | undefined
   readonly hasImageVolumes?: boolean | undefined
   readonly hasRecursiveReadOnly?: boolean | undefined
+  readonly hasSeLinux?: boolean | undefined
   readonly hasStrictGroups?: boolean | undefined
   readonly hasUserNamespaces?: boolean | undefined
 }
@@ -107,7 +108,10 @@ function commonFindings(
   }
   const { seLinuxOptions, windowsOptions } = owner.securityContext ?? {}
   if (!hasSeLinux && hasFields(seLinuxOptions)) {
-    found.push(['securityContext.seLinuxOptions', 'the node does not run SELinux'])
+    found.push([
+      'securityContext.seLinuxOptions',
+      'SELinux is off on the node or in its containerd',
+    ])
   }
   if (hasFields(windowsOptions))
     found.push(['securityContext.windowsOptions', 'the node runs Linux'])

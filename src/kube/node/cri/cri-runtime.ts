@@ -119,7 +119,7 @@ export class CriRuntime implements Runtime {
         error: errorText(error),
       })
     })
-    return this.#parts.config.review(pod)
+    return this.#parts.config.review(pod, this.#parts.features)
   }
 
   async releaseVolumes(podUid: string): Promise<void> {

@@ -13,6 +13,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ppc64: '
 interface ShownConfig {
   readonly disableCgroup?: boolean
   readonly enableCDI?: boolean
+  readonly enableSelinux?: boolean
   readonly containerd?: {
     readonly defaultRuntimeName?: string
     readonly runtimes?: Record<string, { readonly options?: { readonly SystemdCgroup?: boolean } }>
@@ -56,12 +57,13 @@ export async function readFeatures(call: Call): Promise<RuntimeFeatures> {
   const { runtimeVersion = '' } = await call('Version', {})
   const { info, features, runtimeHandlers } = await call('Status', { verbose: true })
   const [major = 0, minor = 0] = runtimeVersion.match(/\d+/g)?.map(Number) ?? []
-  const { enableCDI } = JSON.parse(info?.['config'] ?? '{}') as ShownConfig
+  const { enableCDI, enableSelinux } = JSON.parse(info?.['config'] ?? '{}') as ShownConfig
   const usual = runtimeHandlers?.find(({ name }) => !name)?.features
   return {
     hasCdi: enableCDI ?? major >= 2,
     hasImageVolumes: major > 2 || (major === 2 && minor >= 1),
     hasRecursiveReadOnly: usual?.recursiveReadOnlyMounts,
+    hasSeLinux: enableSelinux,
     hasStrictGroups: features?.supplementalGroupsPolicy,
     hasUserNamespaces: usual?.userNamespaces,
   }
