@@ -27,7 +27,8 @@ export async function registerNode(deps: ClientDeps, profile: NodeProfile): Prom
       const status = nodeStatus(profile, undefined, clock.wallTime())
       const provided = providedIp === undefined ? undefined : { [PROVIDED_NODE_IP]: providedIp }
       const annotations = { ...profile.annotations, ...provided }
-      const spec = provided && { taints: [UNINITIALIZED_TAINT] }
+      const taints = [...(machine?.taints ?? []), ...(provided ? [UNINITIALIZED_TAINT] : [])]
+      const spec = taints.length > 0 ? { taints } : undefined
       return await client.create(Node, { metadata: { name, labels, annotations }, spec, status })
     }
     const isCurrent =

@@ -1,4 +1,4 @@
-import type { Node, NodeCondition, NodeStatus } from '../api/generated/core.ts'
+import type { Node, NodeCondition, NodeStatus, Taint } from '../api/generated/core.ts'
 import { conditionOf, withCondition } from '../api/objects/conditions.ts'
 import type { Draft } from '../api/objects/resource.ts'
 import type { Labels } from '../api/objects/selectors.ts'
@@ -20,6 +20,8 @@ export interface MachineFacts {
   readonly nodeInfo: Draft<NodeStatus['nodeInfo']>
   /** Whether a cloud provider sets the node's addresses and `providerID`. */
   readonly hasProvider?: boolean | undefined
+  /** A node may set its taints only when it creates its Node. */
+  readonly taints?: readonly Taint[] | undefined
   /** What pods cannot request of each resource, in bytes or millicores. */
   readonly reserved: Readonly<Record<string, number>>
 }

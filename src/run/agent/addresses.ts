@@ -1,10 +1,14 @@
 // The addresses of a node, and of its DNS, in the families of its cluster.
+import { createSocket } from 'node:dgram'
+import { lookup } from 'node:dns/promises'
+import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
-import { UsageError } from '../../base/index.ts'
+import { hostOfUrl, UsageError } from '../../base/index.ts'
 import { addressText, familyOf, type Family } from '../../kube/api/addresses.ts'
 import { parseClusterCidrs } from '../../kube/network/subnets.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { NODE_DNS_IP, NODE_DNS_IPV6, type NodeSettings } from '../settings/node.ts'
+import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 
 /** The flags of /proc/net/if_inet6 for a temporary, a duplicate and a deprecated address. */
 const UNFIT = 0x01 | 0x08 | 0x20
@@ -66,6 +70,35 @@ export function routedAddress(family: Family): string | undefined {
   const all = networkInterfaces()[device ?? '']?.filter((one) => one.family === 'IPv4') ?? []
   // A /32 beside another address is a virtual IP, such as a load balancer's.
   return (all.find(({ cidr }) => !cidr?.endsWith('/32')) ?? all[0])?.address
+}
+
+/** The IPv4 address of a host that has just one, apart from those that Keelson has added. */
+export function onlyAddress(): string | undefined {
+  const all = Object.entries(networkInterfaces())
+    .flatMap(([link, addresses = []]) => (link === BRIDGE ? [] : addresses))
+    .filter(
+      ({ family, internal, cidr }) => family === 'IPv4' && !internal && !cidr?.endsWith('/32'),
+    )
+  return all.length === 1 ? all[0]?.address : undefined
+}
+
+/**
+ * The IPv4 address from which this host reaches a server, unless that is on loopback. It sends the
+ * server nothing. For IPv6 the kernel may choose an address that changes daily.
+ */
+export async function addressTowards(url: string): Promise<string | undefined> {
+  const socket = createSocket('udp4')
+  try {
+    const server = await lookup(hostOfUrl(url), 4)
+    socket.connect(1, server.address)
+    await once(socket, 'connect')
+    const { address } = socket.address()
+    return address.startsWith('127.') ? undefined : address
+  } catch {
+    return undefined
+  } finally {
+    socket.close()
+  }
 }
 
 /** From the texts of /proc/net/ipv6_route and if_inet6. A temporary address would change daily. */

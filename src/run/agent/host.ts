@@ -16,7 +16,7 @@ import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/up
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { ROOT_DIR, type AgentSettings, type NodeSettings } from '../settings/node.ts'
-import { routedAddress } from './addresses.ts'
+import { onlyAddress, routedAddress } from './addresses.ts'
 
 /** containerd may be starting together with the agent. */
 const SOCKET_WAIT_MS = 10_000
@@ -80,9 +80,9 @@ export function defaultName(): string {
   return hostname().toLowerCase()
 }
 
-/** The address of the interface that has the default route, IPv4 first. Throws if there is none. */
+/** The address on the default route, IPv4 first, or else the only one. Throws if there is none. */
 export function defaultAddress(): string {
-  const found = routedAddress('IPv4') ?? routedAddress('IPv6')
+  const found = routedAddress('IPv4') ?? routedAddress('IPv6') ?? onlyAddress()
   if (found !== undefined) return found
   throw new Error('the machine has no default route; pass --node-ip')
 }
@@ -142,7 +142,14 @@ export function describeMachine(
   const hasProvider = flags.cloudProvider === 'external'
   return {
     capacity,
-    machine: { ips, port, reserved: Object.fromEntries(reserved), nodeInfo, hasProvider },
+    machine: {
+      ips,
+      port,
+      reserved: Object.fromEntries(reserved),
+      nodeInfo,
+      hasProvider,
+      taints: flags.taint,
+    },
   }
 }
 

@@ -23,6 +23,8 @@ import type { AgentSettings, NodeSettings } from '../settings/node.ts'
 import { nodeAddresses, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } from './host.ts'
 import { RealNode, type NodeSetup } from './real-node.ts'
+import { ownPorts } from '../machine/ports.ts'
+import { serveLoopbackPorts } from '../../kube/network/proxy/loopback-ports.ts'
 
 /** `keelson agent`: runs a node with the credentials of a kubeconfig, until SIGINT or SIGTERM. */
 export async function runAgent(given: AgentSettings): Promise<void> {
@@ -99,12 +101,20 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
     onReady: () => node.onNetwork(),
     onProblem: (problem: string | undefined) => node.onPaths(problem),
   }
+  const reservedPorts = flags.nodeLoadBalancers ? ownPorts(flags) : undefined
+  if (flags.serviceProxy) serveLoopbackPorts(deps, setup.ip)
   await Promise.all([
     node.run(),
     backend !== 'none' &&
       runPodNetwork(deps, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
     flags.serviceProxy &&
-      runServiceProxy(deps, { nodeName, clusterCidr, dns, metricsAddress: setup.ip }),
+      runServiceProxy(deps, {
+        nodeName,
+        clusterCidr,
+        dns,
+        metricsAddress: setup.ip,
+        reservedPorts,
+      }),
     flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(deps, { nodeName, nodeIp: ipv4 }),
     dns &&
       runClusterDns(deps, {

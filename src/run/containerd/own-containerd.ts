@@ -68,13 +68,14 @@ export function keepContainerd(
   dir: string,
   { httpsProxy, proxyBypass = [] }: Partial<RuntimeSettings>,
   deps: { readonly log: Log; readonly signal: AbortSignal },
+  level: 'warn' | 'fatal' = 'warn',
 ): Promise<void> {
   const bypass = ['localhost', '127.0.0.0/8', ...proxyBypass].join()
   const proxy = httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy, NO_PROXY: bypass }
   const env = { ...process.env, ...proxy, NOTIFY_SOCKET: undefined }
   const program = findProgram('containerd') ?? 'containerd'
   const run = async (): Promise<string> => {
-    const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), '--log-level=warn']
+    const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), `--log-level=${level}`]
     const child = spawn('setpriv', args, { env, stdio: ['ignore', 'ignore', 'inherit'] })
     try {
       const [code, signal] = await once(child, 'exit', { signal: deps.signal })

@@ -16,7 +16,7 @@ import { requestCertificate, SigningRefusal } from './signing-request.ts'
 const APPROVAL_MS = 300_000
 
 interface Newcomer extends Pick<Machine, 'dir' | 'name' | 'ip'> {
-  readonly flags?: Pick<Machine['flags'], 'cloudProvider'>
+  readonly flags?: Pick<Machine['flags'], 'cloudProvider' | 'taint'>
 }
 
 /** Trades the token for the node's client certificate, keeps that, and claims the node's name. */
@@ -60,7 +60,8 @@ async function firstCertificate(access: ApiAccess, name: string): Promise<KeyPai
 async function claimName(access: ApiAccess, { name, ip, flags }: Newcomer): Promise<boolean> {
   const status = { addresses: [{ type: 'InternalIP', address: ip }] } as const
   // A node may set its taints only when it creates its Node.
-  const spec = flags?.cloudProvider === 'external' ? { taints: [UNINITIALIZED_TAINT] } : undefined
+  const waiting = flags?.cloudProvider === 'external' ? [UNINITIALIZED_TAINT] : []
+  const spec = { taints: [...(flags?.taint ?? []), ...waiting] }
   try {
     await commandClient(access).create(Node, { metadata: { name }, spec, status })
     return true
@@ -71,6 +72,6 @@ async function claimName(access: ApiAccess, { name, ip, flags }: Newcomer): Prom
 }
 
 function nameTaken(name: string): Error {
-  const advice = `pass another --name, or run kubectl delete node ${name} if that machine is gone`
+  const advice = `pass another --name, or if that machine is gone run keelson machine remove ${name} on a member`
   return new Error(`the name ${name} is taken by a Node of the cluster; ${advice}`)
 }

@@ -15,12 +15,13 @@ import { assertFree, chooseRanges, givenRanges, hostNetworks } from './ranges.ts
 import { RANGE_FLAGS, rangesGiven, widens, type Ranges } from './ranges.ts'
 import { withSettings } from './settings/apply.ts'
 import { NO_SETTINGS, valuesIn, type Values } from './settings/values.ts'
+import { describePorts } from './ports.ts'
 
 /** These are remembered like an operator's flags, so that older clusters stay as they are. */
 const NEW_CLUSTER: Given = { addons: ['*'] }
 
 /** A restored cluster keeps its own. */
-const NEW_SETTINGS: Values = { 'pod-network': 'auto' }
+const NEW_SETTINGS: Values = { 'pod-network': 'auto', 'node-load-balancers': 'true' }
 
 /** A restored cluster may be a drill, whose backups must not mix with those of its original. */
 const NO_BACKUP_SETTINGS: Values = Object.fromEntries(
@@ -75,6 +76,7 @@ async function createCluster(opened: Machine, flags: InitSettings): Promise<Mach
   await checkNewMember(machine, flags)
   await backup?.restoreStore()
   await createKeys(dir)
+  console.error(describePorts(machine))
   return machine
 }
 

@@ -42,6 +42,7 @@ export interface NodeRecord extends Pick<
   'rootDir' | 'podLogsDir' | 'cniConfDir' | 'runtimeEndpoint' | 'clusterCidr' | 'clusterDns'
 > {
   readonly name: string
+  readonly foundIp?: string | undefined
   /** Missing before 0.4.0, and after a rollback. */
   readonly settings?: KnownSettings
 }
@@ -81,10 +82,11 @@ export function readNodeRecord(dir: string): Promise<NodeRecord | undefined> {
 }
 
 /** Stores a machine durably. Its member goes last, since that file makes the machine a member. */
-export async function writeMachine({ dir, name, flags, member, settings }: Machine): Promise<void> {
+export async function writeMachine(machine: Machine): Promise<void> {
+  const { dir, name, flags, member, settings, foundIp } = machine
   const { rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns } = flags
   const node = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
-  await writeJson(join(dir, FILES.node), { ...node, settings } satisfies NodeRecord)
+  await writeJson(join(dir, FILES.node), { ...node, foundIp, settings } satisfies NodeRecord)
   if (member === undefined) return
   const { given, ...others } = member
   const stored: StoredMember = { ...others, serverFlags: flagsOf(given) }

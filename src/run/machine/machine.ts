@@ -15,6 +15,8 @@ export interface Machine {
   readonly dir: string
   readonly name: string
   readonly ip: string
+  /** Equal to `ip` if that is the address from which a node reaches its cluster. */
+  readonly foundIp?: string | undefined
   /** The settings in force. `flags.given` has only the machine's own. */
   readonly flags: NodeSettings & RuntimeSettings
   /** The folder of the machine's own containerd. Undefined if it uses the host's. */

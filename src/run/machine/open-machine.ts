@@ -6,7 +6,7 @@ import { UsageError } from '../../base/index.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
 import { hostAddresses, textOrEmpty } from '../../os/index.ts'
-import { routedAddress } from '../agent/addresses.ts'
+import { addressTowards, routedAddress } from '../agent/addresses.ts'
 import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
 import { readLogins } from '../containerd/logins.ts'
@@ -28,7 +28,7 @@ export interface OpenMachine {
 }
 
 /** A machine keeps the name under which it joined, even if its host name changes. */
-export async function openMachine(given: MachineSettings): Promise<OpenMachine> {
+export async function openMachine(given: MachineSettings, server?: string): Promise<OpenMachine> {
   const checked = checkedFlags(given)
   assertRoot()
   const dir = resolve(checked.dataDir)
@@ -40,8 +40,13 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
-    const ip = checked.nodeIp?.[0] ?? (record ? memberAddress(record) : defaultAddress())
     const node = await readNodeRecord(dir)
+    // A node that an older release has joined stays on its default route.
+    const foundIp =
+      checked.nodeIp || record || !server || (known && !node?.foundIp)
+        ? undefined
+        : await nodeAddress(server, known && node?.foundIp)
+    const ip = checked.nodeIp?.[0] ?? foundIp ?? (record ? memberAddress(record) : defaultAddress())
     const flags = {
       ...checked,
       clusterCidr: node?.clusterCidr ?? checked.clusterCidr,
@@ -51,7 +56,15 @@ export async function openMachine(given: MachineSettings): Promise<OpenMachine> 
     }
     // What an attempt to make or join a cluster has left is not that of the next one.
     const settings = (known === undefined ? undefined : node?.settings) ?? NO_SETTINGS
-    const machine = { dir, name, ip, ...runtimeOf(dir, flags, known), member: record, settings }
+    const machine = {
+      dir,
+      name,
+      ip,
+      foundIp,
+      ...runtimeOf(dir, flags, known),
+      member: record,
+      settings,
+    }
     return { machine: withSettings(machine, settings), unlock }
   } catch (error) {
     await unlock()
@@ -94,6 +107,12 @@ function memberAddress({ ip, peers }: MemberRecord): string {
   if (next !== undefined) return next
   const advice = 'to move it, pass --node-ip with the new one'
   throw new Error(`this machine does not have the member's address ${ip}; ${advice}`)
+}
+
+/** At a boot the server's name may not resolve yet. The node then keeps its earlier address. */
+async function nodeAddress(server: string, earlier: string | undefined): Promise<string> {
+  const isKept = earlier !== undefined && hostAddresses().includes(earlier)
+  return (await addressTowards(server)) ?? (isKept ? earlier : defaultAddress())
 }
 
 async function certifiedName(dir: string): Promise<string | undefined> {

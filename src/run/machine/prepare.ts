@@ -36,7 +36,7 @@ export async function prepare(
   server: string | undefined,
   enrol: (machine: Machine) => Promise<Machine>,
 ): Promise<Prepared> {
-  const { machine: opened, unlock } = await openMachine(flags)
+  const { machine: opened, unlock } = await openMachine(flags, server)
   try {
     const machine = await (opened.member
       ? resumeMember(opened, opened.member, flags)

@@ -94,7 +94,8 @@ function keepAgent(
     return isEnding || signal.aborted ? undefined : cause
   }
   const ofNode = ({ flags, member }: Machine): unknown => {
-    return [flags.podNetwork, flags.clusterDomain, flags.clusterCidr, member?.isLearner]
+    const { podNetwork, clusterDomain, clusterCidr, nodeLoadBalancers } = flags
+    return [podNetwork, clusterDomain, clusterCidr, nodeLoadBalancers, member?.isLearner]
   }
   return machine.follow(ofNode, stopping, async ({ member }, signal) => {
     if (member?.isLearner) return

@@ -49,6 +49,10 @@ const MACHINE_KEYS = {
     NODE_SETTINGS['pod-network'],
     `${NODE_SETTINGS['pod-network'].help} (default: auto in a new cluster)`,
   ),
+  'node-load-balancers': chosen(
+    NODE_SETTINGS['node-load-balancers'],
+    `${NODE_SETTINGS['node-load-balancers'].help} (default: true in a new cluster)`,
+  ),
   ...RUNTIME_SETTINGS,
   ...MEMBER_MACHINE_SETTINGS,
   ...HISTORY_SETTINGS,
@@ -76,6 +80,7 @@ export const CLUSTER_SETTINGS = {
   'service-cluster-ip-range': MACHINE_KEYS['service-cluster-ip-range'],
   'service-node-port-range': MACHINE_KEYS['service-node-port-range'],
   'pod-network': MACHINE_KEYS['pod-network'],
+  'node-load-balancers': MACHINE_KEYS['node-load-balancers'],
   'cluster-domain': MACHINE_KEYS['cluster-domain'],
   'node-failover-time': MACHINE_KEYS['node-failover-time'],
   addons: MACHINE_KEYS.addons,

@@ -1,3 +1,4 @@
+import type { Taint } from '../../kube/api/generated/core.ts'
 import { parseQuantity } from '../../kube/api/quantity.ts'
 import { parseAllowedSysctl } from '../../kube/node/config/sysctls.ts'
 import {
@@ -30,11 +31,17 @@ export const NODE_DNS_IPV6 = 'fd6b:6565:6c73::a'
 /** The agent's directory, unless `--root-dir` names another. */
 export const ROOT_DIR = '/var/lib/keelson'
 
+const WORD = '[A-Za-z0-9](?:[\\w.-]{0,61}[A-Za-z0-9])?'
+const DOMAIN = '[a-z0-9]+(?:(?:-+|\\.)[a-z0-9]+)*'
+const EFFECT = 'NoSchedule|PreferNoSchedule|NoExecute'
+const TAINT = new RegExp(`^((?:${DOMAIN}/)?${WORD})(?:=(${WORD})?)?:(${EFFECT})$`)
+
 type Pairs = Readonly<Record<string, string>>
 
 const dir = declare({ form: '<dir>', parse: (given) => given, absolute: absolutePath })
 const percent = between(0, 100)
 const pairs = declare({ form: '<key=value>', parse: addPair })
+const taints = declare({ form: '<key=value:effect>', parse: addTaint })
 const quantities = declare({ form: '<resource=quantity>', parse: addQuantity })
 const thresholds = declare({ form: '<list>', parse: (given) => parseThresholds(given) })
 const gracePeriods = declare({ form: '<list>', parse: (given) => parseGracePeriods(given) })
@@ -53,6 +60,7 @@ const period = declare({
 export const NODE_SETTINGS = {
   name: named('<name>')(undefined, 'name of the node (default: the host name)'),
   label: pairs(undefined, 'a label of the node; repeatable'),
+  taint: taints(undefined, 'a taint with which the node registers; repeatable'),
   'runtime-endpoint': named('<path>')('/run/containerd/containerd.sock', {
     help: "containerd's socket",
     formerly: 'container-runtime-endpoint',
@@ -76,6 +84,10 @@ export const NODE_SETTINGS = {
       'wireguard',
       'none',
     )('routes', 'how pods reach other nodes; none leaves it to a CNI add-on'),
+    'node-load-balancers': toggle(
+      'false',
+      "without a pool, serve load balancers at the node's own addresses",
+    ),
     'cloud-provider': oneOf('external')(
       undefined,
       "run no pod until a cloud controller manager has set the node's addresses",
@@ -159,6 +171,13 @@ export type AgentSettings = Settings<typeof AGENT_SETTINGS>
 function addPair(given: string, earlier: Pairs = {}): Pairs {
   const [, key = want('KEY=VALUE'), value = ''] = /^([^=]+)=(.*)$/.exec(given) ?? []
   return { ...earlier, [key]: value }
+}
+
+function addTaint(given: string, earlier: readonly Taint[] = []): readonly Taint[] {
+  const [, key = want('KEY[=VALUE]:EFFECT, such as gpu=yes:NoSchedule'), value, effect] =
+    TAINT.exec(given) ?? []
+  const others = earlier.filter((one) => one.key !== key || one.effect !== effect)
+  return [...others, { key, value, effect } as Taint]
 }
 
 function readReservation(given: string): Pairs {

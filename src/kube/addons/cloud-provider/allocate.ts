@@ -1,5 +1,5 @@
 import type { Service } from '../../api/generated/core.ts'
-import { CLOUD_SETTINGS } from '../../api/objects/cloud.ts'
+import { CLOUD_SETTINGS, isAtNodes } from '../../api/objects/cloud.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { addressesIn, isInPool, type Pool } from './pool.ts'
 import type { Balancer } from './provider.ts'
@@ -18,7 +18,7 @@ export function allocate(
   const taken = new Set<string>()
   const held = new Map<Service, string>()
   for (const service of services) {
-    const address = service.status.loadBalancer.ingress?.[0]?.ip
+    const address = isAtNodes(service) ? undefined : service.status.loadBalancer.ingress?.[0]?.ip
     // Of two Services with one address, as after a restore of objects, the older keeps it.
     if (address === undefined || taken.has(address)) continue
     held.set(service, address)

@@ -1,6 +1,12 @@
 import { parseAddress } from '../../api/addresses.ts'
 import { ConfigMap, Node, Service } from '../../api/generated/core.ts'
-import { CLOUD_SETTINGS, PROVIDED_NODE_IP } from '../../api/objects/cloud.ts'
+import {
+  CLOUD_SETTINGS,
+  hasOwnAddress,
+  isAtNodes,
+  PROVIDED_NODE_IP,
+  servedPortsOf,
+} from '../../api/objects/cloud.ts'
 import { areAllSimulated } from '../../api/objects/simulated.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { View } from '../../client/cache/view.ts'
@@ -9,11 +15,13 @@ import { selectionByName } from '../../client/kube-client.ts'
 import { allocate } from './allocate.ts'
 import { parsePool } from './pool.ts'
 import type { Balancer, CloudProvider, Instance } from './provider.ts'
+import { shareNodes } from './at-nodes.ts'
 
 const SETTINGS = narrowed(ConfigMap, selectionByName(CLOUD_SETTINGS))
 const POOL_KEY = 'addresses'
 /** Followed by a node's name. The value is the node's external address, or empty. */
 const NODE_KEY = 'node.'
+const NO_POOL: Balancer = { address: undefined, problem: 'NoPool', message: 'there is no pool' }
 
 /** Knows only what its ConfigMap lists, and leaves all else to another provider. */
 export const BUILT_IN_PROVIDER: CloudProvider = {
@@ -58,11 +66,17 @@ function instanceOf({ metadata, status }: Node, view: View): Instance | undefine
 }
 
 function balancersOf(services: readonly Service[], view: View): ReadonlyMap<Service, Balancer> {
-  const text = view.get(SETTINGS, CLOUD_SETTINGS)?.data?.[POOL_KEY] ?? ''
-  if (text.trim() === '') return new Map()
+  const text = view.get(SETTINGS, CLOUD_SETTINGS)?.data?.[POOL_KEY]
+  const nodes = view.list(Node)
+  if (text === undefined && nodes.some((node) => servedPortsOf(node) !== undefined)) {
+    return shareNodes(
+      services.filter((service) => !hasOwnAddress(service)),
+      nodes,
+    )
+  }
+  if (!text?.trim()) return new Map(services.filter(isAtNodes).map((service) => [service, NO_POOL]))
   const ours = new Set(services)
   const others = view.list(Service).filter((service) => !ours.has(service))
-  const nodes = view.list(Node)
   const balancers = allocate(services, parsePool(text), [
     ...others
       .flatMap(({ status }) => status.loadBalancer.ingress ?? [])

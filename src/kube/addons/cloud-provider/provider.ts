@@ -27,6 +27,8 @@ export interface Instance {
 /** The state of a load balancer. One that has a problem may still have its earlier address. */
 export interface Balancer {
   readonly address: string | undefined
+  /** The addresses of nodes, for one without an address of its own. */
+  readonly shared?: readonly string[] | undefined
   /** The reason of its condition, if it is not as the Service asks. */
   readonly problem?: string | undefined
   readonly message: string

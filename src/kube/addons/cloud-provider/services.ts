@@ -1,5 +1,10 @@
 import { Node, Service, type ServiceStatus } from '../../api/generated/core.ts'
-import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
+import {
+  ADDRESS_ASSIGNED,
+  AT_NODES,
+  servedPortsOf,
+  wantsBalancer,
+} from '../../api/objects/cloud.ts'
 import { conditionOf, withCondition, withoutCondition } from '../../api/objects/conditions.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
@@ -12,8 +17,7 @@ import {
 } from '../../client/runner/controller.ts'
 import { update, type Write } from '../../client/runner/writes.ts'
 import type { Balancer, CloudProvider } from './provider.ts'
-
-/** It also marks the Services that are this controller's. */
+import { isReady } from '../../api/objects/pods.ts'
 
 /**
  * Writes a provider's load balancers into the statuses of Services. It has one key, so each plan
@@ -25,7 +29,9 @@ export function serviceController(provider: CloudProvider): Controller {
     component: 'service-controller',
     watches: [
       watch(Service, (now, before) => (matters(now) || matters(before) ? [SINGLETON_KEY] : [])),
-      watch(Node, (now, before) => (now && before ? [] : [SINGLETON_KEY])),
+      watch(Node, (now, before) =>
+        now && before && isSame(offerOf(now), offerOf(before)) ? [] : [SINGLETON_KEY],
+      ),
       watch(provider.settings, () => [SINGLETON_KEY]),
     ],
     plan(context) {
@@ -46,6 +52,11 @@ export function serviceController(provider: CloudProvider): Controller {
       }
     },
   })
+}
+
+function offerOf(node: Node): unknown {
+  const ports = servedPortsOf(node)
+  return ports && [ports, isReady(node), node.status.addresses]
 }
 
 function matters(service: Service | undefined): boolean {
@@ -70,18 +81,26 @@ function unmark(service: Service): Write {
 }
 
 function report(service: Service, balancer: Balancer, now: number): readonly Write[] {
-  const { address: ip, problem, message } = balancer
+  const { address: ip, shared = [], problem, message } = balancer
+  // With the mode VIP, every node would catch its own connections to that port of the others.
+  const ingress =
+    ip === undefined
+      ? shared.map((one) => ({ ip: one, ipMode: 'Proxy' as const }))
+      : [{ ip, ipMode: 'VIP' as const }]
   const condition = {
     type: ADDRESS_ASSIGNED,
     status: problem === undefined ? 'True' : 'False',
-    reason: problem ?? 'Assigned',
+    reason: problem ?? (ip === undefined ? AT_NODES.served : 'Assigned'),
     message,
   } as const
   const status: ServiceStatus = {
-    loadBalancer: ip === undefined ? {} : { ingress: [{ ip, ipMode: 'VIP' }] },
+    loadBalancer: ingress.length === 0 ? {} : { ingress },
     conditions: withCondition(service.status.conditions, condition, now),
   }
   if (isSame(status, service.status)) return []
+  if (problem === AT_NODES.waiting) {
+    return [writeStatus(service, status, normal('EnsuringLoadBalancer', 'Ensuring load balancer'))]
+  }
   const event =
     problem === undefined
       ? normal('EnsuredLoadBalancer', `Ensured load balancer: ${message}`)

@@ -111,5 +111,7 @@ function addressesOf(service: Service): readonly string[] {
   const { conditions = [], loadBalancer } = service.status ?? {}
   if (!wantsBalancer(service) || !conditions.some(({ type }) => type === ADDRESS_ASSIGNED))
     return []
-  return (loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])
+  return (loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+    ip && ipMode !== 'Proxy' ? ip : [],
+  )
 }

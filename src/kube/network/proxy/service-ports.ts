@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net'
 import { addressText, familyOf, parseAddress, type Family } from '../../api/addresses.ts'
 import type { Service, ServicePort } from '../../api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
-import { LOOPBACK_BALANCER_PREFIX } from '../../api/objects/cloud.ts'
+import { isAtNodes, LOOPBACK_BALANCER_PREFIX, portName } from '../../api/objects/cloud.ts'
 import { GATEWAY_ENDPOINTS, isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { hasLabels } from '../../api/objects/selectors.ts'
@@ -28,6 +28,8 @@ export interface ProxyNode {
   readonly zone?: string | undefined
   /** Where it serves the cluster's DNS, if it does. */
   readonly dns?: Pick<Target, 'address' | 'port'> | undefined
+  /** The ports, as `80/TCP`, that load balancers may have at its addresses. */
+  readonly freePorts?: Pick<ReadonlySet<string>, 'has'> | undefined
 }
 
 /** A target with the hints of its slice. */
@@ -45,7 +47,9 @@ export interface ProxiedPort {
   readonly clusterIp: string
   readonly externalIps: readonly string[]
   readonly balancerIps: readonly string[]
-  /** The clients that may use `balancerIps`. Undefined allows all. */
+  /** Whether the load balancer is at this node's own addresses. */
+  readonly isAtNode?: boolean
+  /** The clients that may use the load balancer. Undefined allows all. */
   readonly sourceRanges: readonly string[] | undefined
   readonly isInternalLocal: boolean
   readonly isExternalLocal: boolean
@@ -111,6 +115,7 @@ export function proxiedPorts(
       protocol: port.protocol.toLowerCase(),
       port: port.port,
       nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
+      ...(node.freePorts?.has(portName(port)) && isAtNodes(service) && { isAtNode: true }),
       targets: isOwnDns
         ? [{ ...dns, isLocal: true, isReady: true }]
         : byHints(targetsOf(port, slices, node.name, family), node),

@@ -18,8 +18,11 @@ import {
   type ProxiedPort,
   type ProxyNode,
 } from './service-ports.ts'
-import { serviceRules } from './service-rules.ts'
+import { hasLocalEndpoint, serviceRules } from './service-rules.ts'
 import { udpFlowCleaner } from './udp-flows.ts'
+import { portName, SERVED_PORTS } from '../../api/objects/cloud.ts'
+import { FreePorts } from './free-ports.ts'
+import { nodeAnnotator } from '../host/node-annotator.ts'
 
 /** Options of {@link runServiceProxy}. */
 export interface ServiceProxyOptions {
@@ -30,6 +33,8 @@ export interface ServiceProxyOptions {
   readonly dns?: ProxyNode['dns']
   /** The address at which metrics are served, once a Service asks for them. */
   readonly metricsAddress?: string
+  /** With these, load balancers get all other ports that the host leaves free. */
+  readonly reservedPorts?: readonly string[] | undefined
 }
 
 /**
@@ -38,7 +43,7 @@ export interface ServiceProxyOptions {
  */
 export async function runServiceProxy(
   deps: NetworkDeps,
-  { nodeName, clusterCidr, dns, metricsAddress }: ServiceProxyOptions,
+  { nodeName, clusterCidr, dns, metricsAddress, reservedPorts: reserved }: ServiceProxyOptions,
 ): Promise<void> {
   const clusters = parseClusterCidrs(clusterCidr)
   const events = new EventRecorder(deps, { component: 'kube-proxy', host: nodeName })
@@ -57,23 +62,43 @@ export async function runServiceProxy(
     events.record(now, warning('UnsupportedIPFamily', message))
   })
   const nodes = deps.informers.of(Node)
-  const node = (): ProxyNode => ({ name: nodeName, zone: zoneOf(nodes.cache.get(nodeName)), dns })
+  const freePorts = reserved && new FreePorts(deps, { nodeName, reserved })
+  const node = (): ProxyNode => ({
+    name: nodeName,
+    zone: zoneOf(nodes.cache.get(nodeName)),
+    dns,
+    freePorts,
+  })
   const proxies = clusters.map((cluster) => new ServiceProxy(deps, node, cluster))
-  for (const proxy of proxies) keepRules(deps, nodeName, proxy)
+  const publish = nodeAnnotator(deps, nodeName, SERVED_PORTS)
+  const served = (): string[] => [...new Set(proxies.flatMap((proxy) => proxy.servedAtNode))]
+  const onSynced = (): void => publish(freePorts && (served().toSorted().join() || 'none'))
+  const markers: MarkChanged[] = []
+  await freePorts?.follow((keys) => markers.forEach((mark) => mark(keys)))
+  markers.push(...proxies.map((proxy) => keepRules(deps, nodeName, proxy, onSynced)))
   if (metricsAddress !== undefined) {
     keepProxyMetrics(deps, metricsAddress, () => proxies.map(({ figures }) => figures))
   }
   await aborted(deps.signal).catch(() => undefined)
 }
 
+/** Takes the keys of the Services whose rules may be out of date. */
+type MarkChanged = (keys: readonly string[]) => void
+
 /** Each family has its own table and loop, so a failure in one does not hold up the other. */
-function keepRules(deps: NetworkDeps, nodeName: string, proxy: ServiceProxy): void {
+function keepRules(
+  deps: NetworkDeps,
+  nodeName: string,
+  proxy: ServiceProxy,
+  onSynced: () => void,
+): MarkChanged {
   const requestSync = deps.host.syncOnDemand(
     `the rules for ${proxy.figures.family} Services`,
     async () => {
       const lost = await findLost(proxy.tables)
       if (lost.length > 0) proxy.forgetTable()
       await proxy.sync()
+      onSynced()
       deps.host.reportRestored(lost.map((table) => `table ${table}`))
     },
   )
@@ -93,6 +118,7 @@ function keepRules(deps: NetworkDeps, nodeName: string, proxy: ServiceProxy): vo
     markChanged(keysOf(deps.informers.of(Service).cache.list()))
   })
   requestSync()
+  return markChanged
 }
 
 function zoneOf(node: Node | undefined): string | undefined {
@@ -123,6 +149,13 @@ class ServiceProxy {
 
   get figures(): SyncFigures {
     return { family: this.#cluster.family, syncedAt: this.#syncedAt, failures: this.#failures }
+  }
+
+  /** The ports of load balancers that a client gets an answer from at this node's addresses. */
+  get servedAtNode(): string[] {
+    const isServed = (port: ProxiedPort): boolean =>
+      port.isAtNode === true && (!port.isExternalLocal || hasLocalEndpoint(port))
+    return [...this.#applied.values()].flatMap((ports) => ports.filter(isServed).map(portName))
   }
 
   get tables(): string[] {

@@ -39,7 +39,8 @@ export function serviceRules(ports: readonly ProxiedPort[], clusterCidr: string)
 
 function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string): void {
   const { id, protocol, nodePort, externalIps, balancerIps, sourceRanges } = port
-  if (nodePort === undefined && externalIps.length + balancerIps.length === 0) return
+  if (nodePort === undefined && !port.isAtNode && externalIps.length + balancerIps.length === 0)
+    return
   const { ip } = NFT[port.family]
   const toAll = balance(rules, port, 'all')
   // The policy Local is for clients outside the cluster. Pods and the node reach every endpoint.
@@ -54,14 +55,28 @@ function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string
   if (nodePort !== undefined) {
     rules.elements.push({ set: 'node-ports', key: `${protocol} . ${nodePort}`, verdict })
   }
-  const allowed = sourceRanges?.map((range) => `${ip} saddr ${range} ${verdict}`)
+  const guard = (name: string, next: string): string => {
+    const allowed = sourceRanges?.map((range) => `${ip} saddr ${range} ${next}`)
+    return allowed ? addChain(rules, `${name}/${id}`, [...allowed, 'drop']) : next
+  }
+  if (port.isAtNode) {
+    // Only an endpoint on this node can see the client's address.
+    const next = hasLocalEndpoint(port) ? balance(rules, port, 'local') : verdict
+    const key = `${protocol} . ${port.port}`
+    rules.elements.push({ set: 'shared-ports', key, verdict: guard('node-sources', next) })
+  }
   for (const address of balancerIps) {
-    const guarded = allowed ? addChain(rules, `sources/${id}`, [...allowed, 'drop']) : verdict
+    const guarded = guard('sources', verdict)
     rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict: guarded })
   }
   for (const address of externalIps) {
     rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict })
   }
+}
+
+/** Whether this node has a ready endpoint of the port. */
+export function hasLocalEndpoint({ targets }: ProxiedPort): boolean {
+  return targets.some(({ isLocal, isReady }) => isLocal && isReady)
 }
 
 /**

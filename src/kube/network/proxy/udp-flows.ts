@@ -18,6 +18,7 @@ export function udpFrontends(ports: readonly ProxiedPort[]): Frontends {
     for (const address of [each.clusterIp, ...each.externalIps, ...each.balancerIps]) {
       frontends.set(`${address}:${each.port}`, targets)
     }
+    if (each.isAtNode) frontends.set(`node:${each.port}`, targets)
     if (each.nodePort !== undefined) frontends.set(`node:${each.nodePort}`, targets)
   }
   return frontends

@@ -44,7 +44,7 @@ export async function removePods(
     stopping.abort(new Error('containerd does not start')),
   )
   const log = { ...SILENT_LOG, error: tell }
-  const running = keepContainerd(ownContainerd, {}, { log, signal: stopping.signal })
+  const running = keepContainerd(ownContainerd, {}, { log, signal: stopping.signal }, 'fatal')
   try {
     await awaitContainerd(stopping.signal)
     timer.cancel()

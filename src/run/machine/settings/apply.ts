@@ -19,7 +19,7 @@ export function withSettings<Own extends Machine>(machine: Own, settings: KnownS
     given: overruled(MEMBER_MACHINE_SETTINGS, machine.member.given, values),
   }
   const node = readSettings(NODE_SETTINGS, overruled(NODE_SETTINGS, flags.given, values))
-  const { podNetwork, clusterDomain } = node
+  const { podNetwork, clusterDomain, nodeLoadBalancers } = node
   const clusterCidr = member
     ? rangesOf(member.given).pods
     : (values['cluster-cidr'] ?? flags.clusterCidr)
@@ -30,7 +30,7 @@ export function withSettings<Own extends Machine>(machine: Own, settings: KnownS
     ...machine,
     member,
     settings,
-    flags: { ...flags, podNetwork, clusterDomain, clusterCidr, cniConfDir },
+    flags: { ...flags, podNetwork, clusterDomain, clusterCidr, cniConfDir, nodeLoadBalancers },
   }
 }
 

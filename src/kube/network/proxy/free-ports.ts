@@ -1,0 +1,98 @@
+import { readFile } from 'node:fs/promises'
+import type { Timer } from '../../../base/index.ts'
+import { ifExists } from '../../../os/index.ts'
+import { Service } from '../../api/generated/core.ts'
+import { isAtNodes, portName } from '../../api/objects/cloud.ts'
+import { keyOf } from '../../api/objects/resource.ts'
+import { EventRecorder, warning } from '../../client/events.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
+
+/** The kernel has no event for a new listener. */
+const RECHECK_MS = 5000
+/** The states in /proc/net of a socket that takes any client. */
+const LISTENING = { TCP: '0A', UDP: '07' }
+/** 127.0.0.0/8, also mapped to IPv6, and ::1, in the byte order of x86-64 and arm64. */
+const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/
+const AT_NODES = 'at nodes'
+
+/** Options of {@link FreePorts}. */
+export interface FreePortsOptions {
+  readonly nodeName: string
+  /** The ports that stay the host's also while their program is down, each as `6443/TCP`. */
+  readonly reserved: readonly string[]
+}
+
+/**
+ * Knows which ports of the load balancers at the nodes' addresses this host leaves free. The agent
+ * binds none of them, so a program of the host that starts later still gets its port.
+ */
+export class FreePorts {
+  readonly #deps: NetworkDeps
+  readonly #reserved: readonly string[]
+  readonly #events: EventRecorder
+  /** Whether each port that a Service asks for is free. */
+  #ports = new Map<string, boolean>()
+
+  constructor(deps: NetworkDeps, { nodeName, reserved }: FreePortsOptions) {
+    this.#deps = deps
+    this.#reserved = reserved
+    this.#events = new EventRecorder(deps, { component: 'kube-proxy', host: nodeName })
+  }
+
+  has(port: string): boolean {
+    return this.#ports.get(port) === true
+  }
+
+  /** Resolves after a first look. `onChange` gets the keys of the Services that a change concerns. */
+  async follow(onChange: (keys: readonly string[]) => void): Promise<void> {
+    const { clock, host, informers } = this.#deps
+    let timer: Timer | undefined
+    const requestSync = host.syncOnDemand("the host's ports", async () => {
+      timer?.cancel()
+      const changed = await this.#look()
+      if (changed.length > 0) onChange(changed)
+      if (this.#ports.size > 0) timer = clock.after(RECHECK_MS, requestSync)
+    })
+    await this.#look()
+    informers.of(Service).subscribe((now) => {
+      if (now !== undefined && isAtNodes(now)) requestSync()
+    })
+  }
+
+  async #look(): Promise<readonly string[]> {
+    const services = this.#deps.informers.of(Service).cache.find(indexAtNodes, AT_NODES)
+    const used = new Set([...this.#reserved, ...(services.length > 0 ? await hostPorts() : [])])
+    const before = this.#ports
+    this.#ports = new Map(services.flatMap(portsOf).map((port) => [port, !used.has(port)]))
+    return services.flatMap((service) => {
+      const changed = portsOf(service).filter((port) => before.get(port) !== this.has(port))
+      for (const port of changed.filter((one) => used.has(one))) {
+        const message = `The host uses the port ${port}, so this node does not serve it`
+        this.#events.record(service, warning('HostPortUnavailable', message))
+      }
+      return changed.length > 0 ? keyOf(service.metadata) : []
+    })
+  }
+}
+
+function indexAtNodes(service: Service): readonly string[] {
+  return isAtNodes(service) ? [AT_NODES] : []
+}
+
+function portsOf({ spec }: Service): readonly string[] {
+  return (spec.ports ?? []).map(portName)
+}
+
+/** The ports at which programs of the host listen beyond loopback. */
+async function hostPorts(): Promise<string[]> {
+  const lists = Object.entries(LISTENING).flatMap(([protocol, state]) =>
+    ['', '6'].map(async (family) => {
+      const text = await ifExists(readFile(`/proc/net/${protocol.toLowerCase()}${family}`, 'utf8'))
+      const rows = (text ?? '').matchAll(new RegExp(`: (\\w+):(\\w{4}) \\S+ ${state} `, 'g'))
+      return [...rows].flatMap(([, address = '', port = '']) =>
+        LOOPBACK.test(address) ? [] : portName({ protocol, port: parseInt(port, 16) }),
+      )
+    }),
+  )
+  return (await Promise.all(lists)).flat()
+}
