@@ -16,6 +16,9 @@ export function doctorCommand(): Command {
     // Imported late, because every command loads this file.
     const { runDoctor } = await import('../../run/doctor/run-doctor.ts')
     const { output } = command.optsWithGlobals<Output>()
-    await showFindings(await runDoctor(settings), { output, strict: settings.strict })
+    await showFindings(await runDoctor(settings, console.error), {
+      output,
+      strict: settings.strict,
+    })
   })
 }

@@ -101,7 +101,9 @@ async function launch(
   }
   const { install } = await import('../../run/machine/life/install.ts')
   const prepare = (): Promise<Prepared> => prepareWith(Object.keys(given))
-  const done = await install({ command, config, given, prepare, tell: console.error })
+  // The Nodes of a backup are Ready for a while, although their machines may be gone.
+  const triesPods = !('restore' in given)
+  const done = await install({ command, config, given, prepare, triesPods, tell: console.error })
   if (output === 'json') return console.log(JSON.stringify(done))
   console.log(`the node ${done.node} is ready`)
   if (done.kubeconfig !== null) console.log(`export KUBECONFIG=${done.kubeconfig}`)

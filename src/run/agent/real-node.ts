@@ -5,6 +5,7 @@ import { LOCAL_DRIVER, OWED_HOOKS_FILE } from '../../kube/addons/local-volumes/n
 import { watchSizes } from '../../kube/addons/local-volumes/built-in.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
+import type { Labels } from '../../kube/api/objects/selectors.ts'
 import type { NetworkDeps } from '../../kube/network/host/host-watch.ts'
 import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
 import { GATEWAY_DNS } from '../../kube/api/objects/cluster-dns.ts'
@@ -52,6 +53,9 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
   readonly hasOwnRuntime?: boolean
   /** The ranges of Services, where the cluster's settings tell them. */
   readonly serviceCidr?: string | undefined
+  /** What the machine adds to its Node. */
+  readonly labels?: Labels
+  readonly annotations?: Labels
   readonly podTokens?: PodTokens
 }
 
@@ -101,7 +105,7 @@ export class RealNode {
 
   /** Resolves when the signal aborts. */
   async run(): Promise<void> {
-    const { flags, name, ips } = this.#setup
+    const { flags, name, ips, labels, annotations } = this.#setup
     const runtime = await this.#openRuntime()
     const port = await this.#serve(runtime)
     this.#check = new RuntimeCheck(this.#deps, () => runtime.problem(), this.#health)
@@ -110,8 +114,8 @@ export class RealNode {
     await runNodeAgent(this.#deps, {
       name,
       runtime,
-      labels: flags.label,
-      annotations: { [GATEWAY_DNS]: gatewayDnsFamily(flags) },
+      labels: { ...labels, ...flags.label },
+      annotations: { ...annotations, [GATEWAY_DNS]: gatewayDnsFamily(flags) },
       keelsonVersion: KEELSON_VERSION,
       ...describeMachine(flags, ips, port),
       health: this.#health,

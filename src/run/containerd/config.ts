@@ -1,5 +1,6 @@
 // The text of containerd's configuration files. Pure.
 import type { Logins } from './logins.ts'
+import type { HostRuntime } from './runtimes.ts'
 
 /** These write to the host's /opt, poll, or probe for file systems that are not used. */
 const DISABLED_PLUGINS = [
@@ -33,6 +34,7 @@ export interface ContainerdConfig {
   readonly cri: Values
   /** The options of the runc shim. */
   readonly runc: Values
+  readonly runtimes?: readonly HostRuntime[]
 }
 
 /** The configuration in version 2, which containerd 1.6 to 2.x all read. */
@@ -51,6 +53,7 @@ export function configText(config: ContainerdConfig): string {
     table(`${CRI}.containerd`, { snapshotter }),
     table(`${CRI}.containerd.runtimes.runc`, { runtime_type: 'io.containerd.runc.v2' }),
     table(`${CRI}.containerd.runtimes.runc.options`, config.runc),
+    ...(config.runtimes ?? []).map((runtime) => runtimeTables(runtime, config.runc)),
     // Since 2.0 it would take /run/nri/nri.sock away from the host's containerd.
     table('plugins."io.containerd.nri.v1.nri"', { disable: true }),
     // Since 2.1 the transfer service pulls, and by default it unpacks only for overlayfs.
@@ -59,6 +62,13 @@ export function configText(config: ContainerdConfig): string {
       snapshotter,
     }),
   ].join('\n')
+}
+
+function runtimeTables({ handler, path, type }: HostRuntime, runc: Values): string {
+  const name = `${CRI}.containerd.runtimes.${handler}`
+  if (type !== undefined) return table(name, { runtime_type: type })
+  const options = table(`${name}.options`, { ...runc, BinaryName: path })
+  return `${table(name, { runtime_type: 'io.containerd.runc.v2' })}\n${options}`
 }
 
 /** One table of TOML. JSON's strings, numbers and arrays are valid there. */

@@ -14,6 +14,7 @@ import { CRI_NAMESPACE, CriClient } from '../../kube/node/cri/client.ts'
 import { flushImages } from '../../kube/node/cri/flush-images.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { isAnswering } from './own-containerd.ts'
+import { pauseImage } from '../../kube/addons/images/pause.ts'
 
 const GZIP_FIRST_BYTE = 0x1f
 
@@ -71,6 +72,8 @@ export class RuntimeImages {
     const before = await this.list()
     const missing = names.find((name) => !before.some((one) => one.name === fullName(name)))
     if (missing !== undefined) throw new Error(`there is no image ${missing}`)
+    if (names.map(fullName).includes(pauseImage()))
+      throw new Error(`each pod needs ${pauseImage()}`)
     const cri = new CriClient(this.#socket)
     try {
       for (const name of names) await cri.call('RemoveImage', { image: { image: fullName(name) } })

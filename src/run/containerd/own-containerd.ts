@@ -14,6 +14,9 @@ import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { CHOOSE_SNAPSHOTTER, configText } from './config.ts'
 import { hostsFiles } from './hosts.ts'
 import { readLogins } from './logins.ts'
+import { providePause } from './own-pause.ts'
+import { findRuntimes } from './runtimes.ts'
+import { withDropIns } from './drop-ins.ts'
 
 /** Holds what a reboot must forget. */
 export const STATE_DIR = '/run/keelson/containerd'
@@ -42,7 +45,8 @@ export async function configureContainerd(dir: string, flags: Flags): Promise<vo
     hostsDir,
     logins: readLogins(flags.registryAuth),
     snapshotter: snapshotterIn(dir) ?? (await probeSnapshotter(dir)),
-    sandboxImage: flags.sandboxImage,
+    sandboxImage: flags.sandboxImage ?? (await providePause(dir)),
+    runtimes: findRuntimes(),
     cri: {
       // containerd would fail every container where the kernel has AppArmor but the host no parser.
       disable_apparmor: findProgram('apparmor_parser') === undefined,
@@ -52,7 +56,7 @@ export async function configureContainerd(dir: string, flags: Flags): Promise<vo
     runc: { Root: `${STATE_DIR}/runc`, SystemdCgroup: flags.cgroups && systemdOwnsCgroups() },
   })
   // Only root may read the file, which has the logins.
-  await replaceFile(configFile(dir), Buffer.from(text))
+  await replaceFile(configFile(dir), Buffer.from(await withDropIns(text)))
 }
 
 /** The snapshotter that was chosen at the first start. Another would not find the images. */

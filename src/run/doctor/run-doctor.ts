@@ -35,10 +35,33 @@ export interface Diagnosis {
   /** The command for which the host was checked, or `machine` if it belongs to a cluster. */
   readonly subject: 'up' | 'init' | 'join' | 'machine'
   readonly findings: readonly Finding[]
+  /** The file that `--bundle` has written. */
+  readonly bundle?: string
 }
 
 /** `keelson doctor`: runs the checks that concern this host. */
-export async function runDoctor(flags: DoctorSettings): Promise<Diagnosis> {
+export async function runDoctor(
+  flags: DoctorSettings,
+  tell: (progress: string) => void,
+): Promise<Diagnosis> {
+  const { subject, findings: found } = await diagnose(flags)
+  const findings = [...found]
+  const dir = resolve((subject === 'machine' ? await withConfig(flags) : flags).dataDir)
+  if (flags.try) {
+    if (subject !== 'machine') throw new UsageError('--try needs root on a machine of init or join')
+    tell('trying pods')
+    findings.push(...(await (await import('./proof/index.ts')).proveMachine(dir, 'cluster')))
+  }
+  if (!flags.bundle) return { subject, findings }
+  const bundle = resolve(
+    `keelson-bundle-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz`,
+  )
+  await (await import('./bundle.ts')).writeBundle(bundle, dir, findings)
+  tell(`wrote ${bundle}; it has names and addresses, so read it before you share it`)
+  return { subject, findings, bundle }
+}
+
+async function diagnose(flags: DoctorSettings): Promise<Diagnosis> {
   const subject = flags.for ?? (isRoot() ? 'init' : 'up')
   if (process.platform !== 'linux') return { subject, findings: [NOT_LINUX] }
   if (subject === 'up') return { subject, findings: await checkForUp(flags) }

@@ -13,6 +13,10 @@ import { followSettings } from './settings/follower.ts'
 import { inForce } from './settings/values.ts'
 import { Live } from '../supervisor/live.ts'
 import { keepTunnels } from '../../kube/node/streams/tunnels.ts'
+import { PROOF_IMAGE } from '../doctor/proof/request.ts'
+import { loadPause } from './machine-images.ts'
+import { findRuntimes, RUNTIME_LABEL } from '../containerd/runtimes.ts'
+import { serveNodeRequests } from './cluster/node-requests.ts'
 
 /** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
 export interface AgentCalls {
@@ -44,9 +48,13 @@ async function runJoinedNode(machine: Machine, url: string): Promise<void> {
   const run = async (): Promise<void> => {
     const hasOwnRuntime = machine.containerdDir !== undefined
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
+    const annotations = { [PROOF_IMAGE]: (await loadPause(deps, machine)) ?? '' }
+    const found = hasOwnRuntime ? findRuntimes() : []
+    const labels = Object.fromEntries(found.map(({ handler }) => [RUNTIME_LABEL + handler, 'true']))
+    if (machine.member) serveNodeRequests(deps, machine.dir, machine.member)
     const { podTokens } = rotation
     const serviceCidr = inForce(machine.settings)['service-cluster-ip-range'] ?? undefined
-    const own = { hasOwnRuntime, podTokens, serviceCidr, onServing }
+    const own = { hasOwnRuntime, podTokens, serviceCidr, onServing, labels, annotations }
     await runNode(deps, { ...machine, ...certificates.serving(), ...own })
   }
   await Promise.all([

@@ -1,9 +1,14 @@
-import { existsSync } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ClientDeps } from '../../kube/client/deps.ts'
+import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
 import { RuntimeImages } from '../containerd/images.ts'
 import { snapshotterIn } from '../containerd/own-containerd.ts'
 import { upOrInstalledDir } from './installed-dir.ts'
+import type { Machine } from './machine.ts'
 import { FILES, readNodeRecord } from './machine-dir.ts'
+import { pauseArchiveIn } from '../containerd/own-pause.ts'
+import { pauseImage } from '../../kube/addons/images/pause.ts'
 
 /**
  * The images of the machine in `dir`. Without a directory, that is the usual one, unless the
@@ -15,4 +20,22 @@ export async function machineImages(given: string | undefined): Promise<RuntimeI
   const record = existsSync(join(dir, FILES.node)) ? await readNodeRecord(dir) : undefined
   if (record === undefined) return undefined
   return RuntimeImages.open(record.runtimeEndpoint, snapshotterIn(join(dir, FILES.containerd)))
+}
+
+/**
+ * Loads Keelson's sandbox image unless containerd has it, and resolves with its name. Undefined if
+ * the machine uses another. A failure is retried later: only a running agent can free a full disk.
+ */
+export async function loadPause(
+  deps: ClientDeps,
+  { containerdDir: dir, flags }: Machine,
+): Promise<string | undefined> {
+  if (!dir || flags.sandboxImage || !existsSync(pauseArchiveIn(dir))) return undefined
+  const load = async (): Promise<void> => {
+    const images = await RuntimeImages.open(flags.runtimeEndpoint, snapshotterIn(dir))
+    const isLoaded = (await images.list()).some(({ name }) => name === pauseImage())
+    if (!isLoaded) await images.load(createReadStream(pauseArchiveIn(dir)), undefined)
+  }
+  await load().catch(syncOnDemand(deps, 'the sandbox image', load))
+  return pauseImage()
 }

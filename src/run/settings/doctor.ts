@@ -10,6 +10,8 @@ export const DOCTOR_SETTINGS = {
     'join',
   )(undefined, 'the command to check for (default: init as root, else up)'),
   strict: toggle('false', 'exit with 1 after a warning too'),
+  try: toggle('false', 'start a pod on each node, and try DNS, a Service, a policy and a volume'),
+  bundle: toggle('false', 'write an archive for a bug report into the working directory'),
   config: INIT_SETTINGS.config,
   'data-dir': INIT_SETTINGS['data-dir'],
   'root-dir': INIT_SETTINGS['root-dir'],

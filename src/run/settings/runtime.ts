@@ -14,7 +14,7 @@ const proxy = declare({
 
 /** What the containerd of `init` and `join` reads. */
 export const RUNTIME_SETTINGS = grouped('Images:', {
-  'sandbox-image': named('<image>')(undefined, "a pod's pause image (default: containerd's)"),
+  'sandbox-image': named('<image>')(undefined, "a pod's pause image (default: Keelson's own)"),
   'registry-mirror': byRegistry('url', (registry, url) => {
     const isValid = (registry === '*' || HOST.test(registry)) && isHttpUrl(url)
     return isValid ? url : want('REGISTRY=URL, such as docker.io=https://mirror.example')

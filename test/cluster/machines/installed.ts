@@ -12,11 +12,10 @@ import { IMAGE, kubectlWith, type Kubectl } from '../../promises/contents.ts'
 import { MAIN, temporaryDir } from '../processes.ts'
 
 /** What a node needs on a shared host with a full disk. */
-export const NODE_FLAGS = [
-  `--sandbox-image=${IMAGE}`,
-  '--eviction-hard=memory.available<10Mi',
-  '--image-gc-high-threshold=100',
-]
+export const DISK_FLAGS = ['--eviction-hard=memory.available<10Mi', '--image-gc-high-threshold=100']
+
+/** With a sandbox image of its own, which releases need, `--install` tries no pods. */
+export const NODE_FLAGS = [`--sandbox-image=${IMAGE}`, ...DISK_FLAGS]
 
 const SYSTEMCTL = `#!/bin/sh
 echo "$*" >>/var/log/systemctl.log

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join, resolve } from 'node:path'
-import { errorText, sleep } from '../../../base/index.ts'
+import { errorText, printable, sleep } from '../../../base/index.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../../os/index.ts'
@@ -13,10 +13,11 @@ import { CONFIG_KEYS } from '../../settings/machine.ts'
 import { without, type Given } from '../../settings/setting.ts'
 import { commandClient } from '../discovery.ts'
 import { FILES, readCa, readPair } from '../machine-dir.ts'
-import { CONFIG_FILE } from '../machine.ts'
+import { CONFIG_FILE, type Machine } from '../machine.ts'
 import type { Prepared } from '../prepare.ts'
 import { adoptKeys, serviceVariables } from './service-environment.ts'
 import { isOwnUnit, pathOf, SCOPES_FILE, SCOPES_TEXT, UNIT, UNIT_FILE, unitText } from './unit.ts'
+import { findingText } from '../../doctor/finding.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const READY_MS = 600_000
@@ -32,6 +33,8 @@ export interface InstallOrder {
   /** Checks the settings and the host, and enrols the machine. */
   readonly prepare: () => Promise<Prepared>
   readonly tell: (progress: string) => void
+  /** Whether the command ends with `doctor --try` for this node. */
+  readonly triesPods?: boolean
 }
 
 /** The JSON of `--install`. Only a member has a kubeconfig. */
@@ -64,8 +67,25 @@ export async function install(order: InstallOrder): Promise<Installed> {
   order.tell(`waiting for the node ${prepared.machine.name}`)
   await awaitReady(prepared, began)
   const { machine, url } = prepared
+  if (order.triesPods) await tryPods(machine, order.tell)
   const kubeconfig = machine.member === undefined ? null : join(machine.dir, FILES.kubeconfig)
   return { node: machine.name, server: url, unit: UNIT, config, kubeconfig }
+}
+
+/** Rejects with the failures. The service keeps running, so that the cause can be mended. */
+async function tryPods({ dir, name, flags }: Machine, tell: InstallOrder['tell']): Promise<void> {
+  // What these need can only be installed after this command has returned.
+  const isComplete =
+    flags.podNetwork !== 'none' && flags.dns && flags.serviceProxy && !flags.cloudProvider
+  if (!isComplete) return tell('no pod was tried; run keelson doctor --try once your add-ons run')
+  if (flags.sandboxImage) return tell("no pod was tried, since that needs Keelson's sandbox image")
+  tell('trying pods')
+  const { proveMachine } = await import('../../doctor/proof/index.ts')
+  const findings = await proveMachine(dir, 'node')
+  for (const one of findings) tell(printable(`${one.level}: ${one.check}: ${findingText(one)}`))
+  if (!findings.some(({ level }) => level === 'failure')) return
+  const advice = 'mend the failures above, and run keelson doctor --try'
+  throw new Error(`the node ${name} is installed, but its pods do not work; ${advice}`)
 }
 
 /** Runs systemd's client. */
