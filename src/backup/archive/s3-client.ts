@@ -19,6 +19,8 @@ export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
   /** The object's key; empty for the bucket itself. */
   readonly key: string
+  /** A 404 then counts as an empty response. */
+  readonly mayBeMissing?: boolean
   readonly query?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
   readonly signal: AbortSignal | undefined
@@ -44,7 +46,7 @@ export class S3Client {
       })
       if (response !== undefined) {
         const status = response.statusCode ?? 0
-        if (status < 300) return response
+        if (status < 300 || (status === 404 && request.mayBeMissing)) return response
         const text = (await readAll(response).catch(() => '')).toString()
         const mayPass = status >= 500 || status === 429
         if (!mayPass || pause === undefined) throw this.#refusal(request, response, text)
@@ -57,6 +59,7 @@ export class S3Client {
   async call(request: S3Request): Promise<{ readonly xml: string; readonly etag: string }> {
     const response = await this.open(request)
     const xml = (await readAll(response)).toString()
+    if (response.statusCode === 404) return { xml: '', etag: '' }
     // The completion of an upload sends its status before it knows the outcome.
     if (elements(xml, 'Error').length > 0) throw this.#refusal(request, response, xml)
     return { xml, etag: response.headers.etag ?? '' }

@@ -89,7 +89,8 @@ export class S3Place implements Place {
 
   async unfinished(): Promise<readonly UnfinishedWrite[]> {
     const { prefix } = this.#address
-    const uploads = elements(await this.#askBucket({ uploads: '', prefix }), 'Upload')
+    // rclone answers 404 until the bucket has had an upload in parts.
+    const uploads = elements(await this.#askBucket({ uploads: '', prefix }, true), 'Upload')
     return uploads.map((upload) => {
       const name = textOf(upload, 'Key').slice(prefix.length)
       return { name, discard: () => this.#abortUpload(name, textOf(upload, 'UploadId')) }
@@ -106,8 +107,9 @@ export class S3Place implements Place {
     await this.#client.call({ ...request, query: { uploadId }, signal: undefined })
   }
 
-  async #askBucket(query: Readonly<Record<string, string>>): Promise<string> {
-    return (await this.#client.call({ method: 'GET', key: '', query, signal: this.#signal })).xml
+  async #askBucket(query: Readonly<Record<string, string>>, mayBeMissing = false): Promise<string> {
+    const request = { method: 'GET', key: '', query, mayBeMissing, signal: this.#signal } as const
+    return (await this.#client.call(request)).xml
   }
 
   #request(method: S3Request['method'], name: string): S3Request {

@@ -62,6 +62,7 @@ t.test('backups in a real S3 server', { skip }, async (t) => {
 
   await t.test('large files go in parts, and a failed upload is aborted', async (t) => {
     const place = open("s3://bucket/a b+c&(é)'/parts")
+    t.same(await place.unfinished(), [], 'before its first one, rclone answers 404')
     for (const [minute, bytes] of [16 * MIB - 32, 9 * MIB].entries()) {
       const file = summed(bytes, `file ${minute}`)
       const taken = await takeBackup(place, order(at(minute)), inPieces(file, 100_000), NEVER)

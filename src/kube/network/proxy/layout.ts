@@ -9,7 +9,6 @@ const SHARED_SETS = {
   'cluster-ports': 'ADDRESS . inet_proto . inet_service : verdict',
   'external-ports': 'ADDRESS . inet_proto . inet_service : verdict',
   'node-ports': 'inet_proto . inet_service : verdict',
-  'shared-ports': 'inet_proto . inet_service : verdict',
   'cluster-ips': 'ADDRESS',
   hairpins: 'ADDRESS . ADDRESS',
 }
@@ -37,7 +36,6 @@ export function tableCommands(table: string, { family, cidr }: Subnet): string {
       `add ${type.includes(':') ? 'map' : 'set'} ${table} ${name} { type ${type.replaceAll('ADDRESS', addressType)}; }`,
   )
   const destination = `${ip} daddr . meta l4proto . th dport`
-  const atNode = `fib daddr type local ${ip} daddr != ${LOOPBACK[family]} meta l4proto . th dport`
   return [
     `add table ${table}`,
     ...sets,
@@ -50,8 +48,7 @@ export function tableCommands(table: string, { family, cidr }: Subnet): string {
       UNMARK,
       `${destination} vmap @external-ports`,
       `${ip} daddr @cluster-ips ${REFUSE}`,
-      `${atNode} vmap @node-ports`,
-      `${atNode} vmap @shared-ports`,
+      `fib daddr type local ${ip} daddr != ${LOOPBACK[family]} meta l4proto . th dport vmap @node-ports`,
     ]),
   ].join('\n')
 }
