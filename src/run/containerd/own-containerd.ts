@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { sleep, type Log } from '../../base/index.ts'
+import { errorText, sleep, type Log } from '../../base/index.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
@@ -29,8 +29,15 @@ const POLL_MS = 50
 
 type Flags = NodeSettings & RuntimeSettings
 
-/** Writes the configuration into `dir`, which also holds the images. */
-export async function configureContainerd(dir: string, flags: Flags): Promise<void> {
+/**
+ * Writes the configuration into `dir`, which also holds the images. With `warn`, a bad drop-in
+ * leaves the last configuration, since it must not keep a member from starting.
+ */
+export async function configureContainerd(
+  dir: string,
+  flags: Flags,
+  warn?: (text: string) => void,
+): Promise<void> {
   const hostsDir = join(dir, 'hosts')
   await rm(hostsDir, { recursive: true, force: true })
   await mkdir(hostsDir, { recursive: true })
@@ -55,8 +62,13 @@ export async function configureContainerd(dir: string, flags: Flags): Promise<vo
     },
     runc: { Root: `${STATE_DIR}/runc`, SystemdCgroup: flags.cgroups && systemdOwnsCgroups() },
   })
+  const merged = await withDropIns(text).catch((error: unknown) => {
+    if (warn === undefined) throw error
+    warn(`containerd keeps its configuration: ${errorText(error)}`)
+    return textOrEmpty(configFile(dir)) || text
+  })
   // Only root may read the file, which has the logins.
-  await replaceFile(configFile(dir), Buffer.from(await withDropIns(text)))
+  await replaceFile(configFile(dir), Buffer.from(merged))
 }
 
 /** The snapshotter that was chosen at the first start. Another would not find the images. */

@@ -4,10 +4,12 @@ import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pauseVersion } from '../../kube/addons/images/pause-program.ts'
 import { pauseImage, writePauseArchive } from '../../kube/addons/images/pause.ts'
-import { replaceFile } from '../../os/index.ts'
+import { findProgram, replaceFile } from '../../os/index.ts'
 
 /** Keeps the archive in containerd's folder. Resolves with the image's name, if there is one. */
 export async function providePause(dir: string): Promise<string | undefined> {
+  // That program loads it.
+  if (findProgram('ctr') === undefined) return undefined
   if (existsSync(pauseArchiveIn(dir))) return pauseImage()
   const scratch = join(dir, 'pause.new')
   try {

@@ -1,5 +1,5 @@
-// `keelson doctor --bundle`: what a bug report needs. It reads no Secret, ConfigMap or key file into
-// the archive, and no pod's spec or log, which often hold passwords.
+// `keelson doctor --bundle`: what a bug report needs. It has no Secret, ConfigMap or key file,
+// and no pod's spec or log, which often hold passwords.
 import { createWriteStream } from 'node:fs'
 import { release } from 'node:os'
 import { pipeline } from 'node:stream/promises'
@@ -28,7 +28,9 @@ const COMMANDS = {
 }
 /** What may have found its way into a log or a message all the same. */
 const SECRETS = [
-  /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?-----END [A-Z ]*-----/g,
+  // The agent quotes the hook's command and output.
+  /^.*a lifecycle hook failed.*$/gm,
+  /-----BEGIN [A-Z ]+KEY-----[^]*?-----END [A-Z ]*-----/g,
   /(?<=:\/\/)[^\s/"]+(?=@)/g,
   /\b[a-z\d]{6}\.[a-z\d]{16}\b/g,
   /\beyJ[\w-]+\.[\w-]+\.[\w-]+/g,

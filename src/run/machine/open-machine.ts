@@ -2,10 +2,10 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { UsageError } from '../../base/index.ts'
+import { sleep, UsageError } from '../../base/index.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import { NODE_USER_PREFIX } from '../../kube/api/objects/signing-requests.ts'
-import { hostAddresses, textOrEmpty } from '../../os/index.ts'
+import { hostAddresses, realClock, textOrEmpty } from '../../os/index.ts'
 import { addressTowards, routedAddress } from '../agent/addresses.ts'
 import { assertRoot, defaultAddress, defaultName } from '../agent/host.ts'
 import { checkedFlags } from '../agent/run-agent.ts'
@@ -20,6 +20,9 @@ import { FILES, lockMachine, readMemberRecord, readNodeRecord, readPair } from '
 import type { Machine, MemberRecord } from './machine.ts'
 import { withSettings } from './settings/apply.ts'
 import { NO_SETTINGS } from './settings/values.ts'
+
+const LATE_LINK_MS = 30_000
+const POLL_MS = 500
 
 /** A machine whose directory this process has locked. */
 export interface OpenMachine {
@@ -109,10 +112,14 @@ function memberAddress({ ip, peers }: MemberRecord): string {
   throw new Error(`this machine does not have the member's address ${ip}; ${advice}`)
 }
 
-/** At a boot the server's name may not resolve yet. The node then keeps its earlier address. */
+/** After a boot, a VPN, a second card or the resolver may be late. So a node is slow to move. */
 async function nodeAddress(server: string, earlier: string | undefined): Promise<string> {
-  const isKept = earlier !== undefined && hostAddresses().includes(earlier)
-  return (await addressTowards(server)) ?? (isKept ? earlier : defaultAddress())
+  for (const end = realClock.now() + LATE_LINK_MS; ; await sleep(realClock, POLL_MS)) {
+    const found = await addressTowards(server)
+    if (earlier && (found ?? earlier) === earlier && hostAddresses().includes(earlier))
+      return earlier
+    if (!earlier || realClock.now() > end) return found ?? defaultAddress()
+  }
 }
 
 async function certifiedName(dir: string): Promise<string | undefined> {

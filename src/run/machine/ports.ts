@@ -1,11 +1,11 @@
 // The ports of a machine.
-import { PROBE_PORTS, TUNNELS } from '../../kube/network/pod-network/backends.ts'
+import { TUNNELS } from '../../kube/network/pod-network/backends.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { PORTS, type Machine } from './machine.ts'
 
 /** Those that Keelson may need, which no load balancer gets. */
 export function ownPorts({ port }: NodeSettings): string[] {
-  const udp = [TUNNELS.vxlan.port, TUNNELS.wireguard.port, ...Object.values(PROBE_PORTS)]
+  const udp = [TUNNELS.vxlan.port, TUNNELS.wireguard.port]
   return [
     ...[...Object.values(PORTS), port].map((number) => `${number}/TCP`),
     ...udp.map((number) => `${number}/UDP`),
@@ -24,7 +24,7 @@ export function describePorts({ ip, flags }: Machine): string {
     `TCP ${PORTS.api} (API), ${PORTS.client} and ${PORTS.peer} (store) and ${flags.port} (agent) at ${ip}`,
     tunnels[flags.podNetwork],
     flags.nodeLoadBalancers &&
-      'at all of its addresses, those of each load balancer, such as 80 and 443 for an Ingress',
+      'the ports of each load balancer at that address, such as 80 and 443 for an Ingress',
   ]
   return ['this machine opens these ports:', ...lines.filter(Boolean)].join('\n  ')
 }

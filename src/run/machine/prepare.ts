@@ -43,7 +43,8 @@ export async function prepare(
       : enrol(opened))
     warnOfOverruled(machine)
     warnOfDropped(opened, machine)
-    if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags)
+    const warn = flags.install ? undefined : console.error
+    if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags, warn)
     await writeMachine(machine)
     await rm(join(machine.dir, FILES.restoring), { recursive: true, force: true })
     const url = machine.member || server === undefined ? urlOf(machine.ip, 'api') : server
@@ -113,6 +114,8 @@ export async function claimNewMachine(machine: Machine): Promise<void> {
   assertAddresses(ip, flags, isMember)
   await prepareMachine(flags)
   await makeFolder(containerdDir ?? dir)
+  // A bad drop-in is refused before the machine changes its cluster.
+  if (containerdDir !== undefined) await configureContainerd(containerdDir, flags)
   // The folder marks a machine with its own containerd. An earlier attempt may have left it.
   if (containerdDir === undefined) {
     await rm(join(dir, FILES.containerd), { recursive: true, force: true })

@@ -58,7 +58,9 @@ async function keepRuntime({ machine, log }: Running, stopping: AbortSignal): Pr
   const hasAddon = ({ flags }: Machine): boolean => flags.podNetwork === 'none'
   let configured = machine.value
   await machine.follow(hasAddon, stopping, async (now, signal) => {
-    if (hasAddon(now) !== hasAddon(configured)) await configureContainerd(dir, now.flags)
+    if (hasAddon(now) !== hasAddon(configured)) {
+      await configureContainerd(dir, now.flags, (text) => log.warn(text))
+    }
     configured = now
     await keepContainerd(dir, now.flags, { log, signal })
   })

@@ -31,12 +31,13 @@ export interface LocalImage {
   /** Modes by path. A path that is no file becomes a directory. */
   readonly modes?: Readonly<Record<string, number>>
   readonly entrypoint?: readonly string[]
+  readonly user?: string
   readonly cmd?: readonly string[]
 }
 
 /** Writes the image as an OCI archive. */
 export async function writeLocalImage(file: string, image: LocalImage): Promise<void> {
-  const { name, entrypoint = [], cmd = ['sh'] } = image
+  const { name, entrypoint = [], cmd = ['sh'], user } = image
   const rootDir = mkdtempSync(join(tmpdir(), 'keelson-image-'))
   const place = (path: string): string => {
     mkdirSync(dirname(join(rootDir, path)), { recursive: true })
@@ -63,7 +64,14 @@ export async function writeLocalImage(file: string, image: LocalImage): Promise<
       if (!existsSync(place(path))) mkdirSync(place(path))
       chmodSync(place(path), mode)
     }
-    await writeImageArchive(file, { name, rootDir, entrypoint, cmd, env: ['PATH=/bin'] })
+    await writeImageArchive(file, {
+      name,
+      rootDir,
+      entrypoint,
+      cmd,
+      env: ['PATH=/bin'],
+      ...(user && { user }),
+    })
   } finally {
     rmSync(rootDir, { recursive: true, force: true })
   }

@@ -34,12 +34,18 @@ export function shareNodes(
       // The last addresses stay, or DNS records would go with them.
       shared: service.status.loadBalancer.ingress?.flatMap(({ ip }) => ip ?? []),
       problem: AT_NODES.waiting,
-      message:
-        'no node serves its ports yet: a host may use them, or have no endpoint for the policy Local',
+      message: 'no node with an endpoint serves its ports yet; the host may use them',
     }
   }
-  const inTurn = services.toSorted((a, b) => Number(isAtNodes(b)) - Number(isAtNodes(a)))
+  const inTurn = services.toSorted((a, b) => Number(holdsPorts(b)) - Number(holdsPorts(a)))
   return new Map(inTurn.map((service) => [service, decide(service)]))
+}
+
+/** A Service that has just added a port is a newcomer again. */
+function holdsPorts(service: Service): boolean {
+  const granted = service.status.loadBalancer.ingress?.[0]?.ports?.map(portName) ?? []
+  const wanted = (service.spec.ports ?? []).map(portName)
+  return isAtNodes(service) && wanted.every((port) => granted.includes(port))
 }
 
 function addressesOf({ status: { addresses = [] } }: Node, { spec }: Service): string[] {

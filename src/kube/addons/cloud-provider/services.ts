@@ -82,10 +82,11 @@ function unmark(service: Service): Write {
 
 function report(service: Service, balancer: Balancer, now: number): readonly Write[] {
   const { address: ip, shared = [], problem, message } = balancer
+  const ports = service.spec.ports?.map(({ port, protocol }) => ({ port, protocol }))
   // With the mode VIP, every node would catch its own connections to that port of the others.
   const ingress =
     ip === undefined
-      ? shared.map((one) => ({ ip: one, ipMode: 'Proxy' as const }))
+      ? shared.map((one) => ({ ip: one, ipMode: 'Proxy' as const, ports }))
       : [{ ip, ipMode: 'VIP' as const }]
   const condition = {
     type: ADDRESS_ASSIGNED,

@@ -15,7 +15,7 @@ export function pauseImage(): string {
   return `${REPOSITORY}:${pauseVersion()}`
 }
 
-/** Writes that image into `dir`. Undefined if the program is neither shipped nor can be compiled. */
+/** Writes that image into `dir`. Undefined without a shipped program or a compiler. */
 export async function writePauseArchive(dir: string): Promise<string | undefined> {
   const rootDir = join(dir, 'root')
   const program = join(rootDir, 'pause')

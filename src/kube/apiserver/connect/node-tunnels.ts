@@ -67,7 +67,9 @@ export class NodeTunnels {
       // The address of a node behind NAT may be another host's here.
       if (tunnel.source === to.host && now - tunnel.closedAt > DIRECT.avoidedMs) {
         const late = new AbortController()
-        const timer = this.#clock.after(DIRECT.patienceMs, () => late.abort())
+        // After a stall of this process, the timer fires before the connection is noticed.
+        const giveUp = (): void => this.#clock.defer(() => late.abort())
+        const timer = this.#clock.after(DIRECT.patienceMs, giveUp)
         const socket = await direct(to, late.signal).catch(() => undefined)
         timer.cancel()
         if (socket !== undefined) return socket

@@ -21,8 +21,14 @@ export const PROBE_LINK = 'keelson-probes'
 /** The links that an agent may make, besides the pods' bridge. */
 export const OWN_LINKS: readonly string[] = [TUNNELS.vxlan.link, TUNNELS.wireguard.link, PROBE_LINK]
 
-/** The UDP port of each carrier's probes, at both ends. It also numbers their routing table. */
+/** The UDP port of each carrier's probes and answers. It also numbers their routing table. */
 export const PROBE_PORTS = { routes: 10_261, vxlan: 10_262, wireguard: 10_263 } as const
+
+/**
+ * The port that sends them all. So no answer is a reply in the eyes of a stateful firewall, and a
+ * path counts only if both nodes can open a connection on it.
+ */
+export const PROBE_SOURCE_PORT = 10_260
 
 /** No link may offer less to IPv6. */
 export const IPV6_MTU_MIN = 1280

@@ -2,11 +2,12 @@
 import { ProgramError } from '../../../os/index.ts'
 import type { Family } from '../../api/addresses.ts'
 import { query, runBatch } from '../iproute.ts'
-import { CARRIERS, PROBE_PORTS, TUNNELS, type Carrier } from './backends.ts'
+import { CARRIERS, PROBE_PORTS, PROBE_SOURCE_PORT, TUNNELS, type Carrier } from './backends.ts'
 import { pathCommands, ROUTE_PROTOCOL, routeEntry, type Paths, type Route } from './routes.ts'
 
-/** A neighbour, a forwarding entry or a rule, as `ip -json` and `bridge -json` print it. */
-type Row = Readonly<Partial<Record<'dst' | 'lladdr' | 'mac' | 'table', string>>>
+/** A neighbour or a forwarding entry, as `ip -json` and `bridge -json` print it. */
+type Row = Readonly<Partial<Record<'dst' | 'lladdr' | 'mac', string>>>
+type Rule = Readonly<Partial<Record<'sport' | 'dport', number>>>
 
 const FAMILY_FLAG = { IPv4: '-4', IPv6: '-6' }
 const VXLAN = TUNNELS.vxlan.link
@@ -51,18 +52,24 @@ export async function writePaths(
  * carrier while its pods use another.
  */
 export async function writeProbeRules(carriers: readonly Carrier[], family: Family): Promise<void> {
-  const rules = await rowsOf<Row>([family], 'rule', 'show').catch((error: unknown) => {
+  const rules = await rowsOf<Rule>([family], 'rule', 'show').catch((error: unknown) => {
     // A kernel without policy routing has no rule to remove.
     if (carriers.length > 0 || !(error instanceof ProgramError)) throw error
     return []
   })
   const lines = CARRIERS.flatMap((carrier) => {
     const port = PROBE_PORTS[carrier]
-    const isWanted = carriers.includes(carrier)
-    if (isWanted === rules.some(({ table }) => table === String(port))) return []
-    // systemd-networkd deletes all rules but its own and the kernel's.
-    const rule = `ipproto 17 sport ${port} dport ${port} lookup ${port} protocol kernel`
-    return `rule ${isWanted ? 'add' : 'del'} priority ${ROUTE_PROTOCOL} ${rule}`
+    // The kernel's check of a packet's source looks up the way back, with the ports swapped.
+    return [
+      [PROBE_SOURCE_PORT, port],
+      [port, PROBE_SOURCE_PORT],
+    ].flatMap(([from, to]) => {
+      const isWanted = carriers.includes(carrier)
+      if (isWanted === rules.some(({ sport, dport }) => sport === from && dport === to)) return []
+      // systemd-networkd deletes all rules but its own and the kernel's.
+      const rule = `ipproto 17 sport ${from} dport ${to} lookup ${port} protocol kernel`
+      return `rule ${isWanted ? 'add' : 'del'} priority ${ROUTE_PROTOCOL} ${rule}`
+    })
   })
   await runBatch(['ip', FAMILY_FLAG[family]], lines)
 }

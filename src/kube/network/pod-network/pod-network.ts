@@ -12,7 +12,7 @@ import { filtersBridge, turnOnForwarding } from './forwarding.ts'
 import { keepHostPorts } from './host-ports.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { listLinks, runBatch } from '../iproute.ts'
-import { isSteered, type Backend } from './backends.ts'
+import type { Backend } from './backends.ts'
 import { wiredSandboxes } from './cni-cache.ts'
 import { hasDefaultRoute } from './kernel-paths.ts'
 import { bridgeCommands, concernsPodNetwork, podMtu, uplinkFacts } from './links.ts'
@@ -60,7 +60,7 @@ export async function runPodNetwork(deps: NetworkDeps, options: PodNetworkOption
   const address = ownAddress(options, clusters[0].family)
   const nodes = deps.informers.of(Node)
   const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
-  const keys = isSteered(backend) ? await openKeys(options.stateDir) : undefined
+  const keys = await openKeys(options.stateDir)
   const publish = nodeAnnotator(deps, nodeName, OFFER)
   let configuredCidrs: string | undefined
   const configure = async (self: Self): Promise<void> => {

@@ -43,7 +43,7 @@ export async function openKeys(dir: string): Promise<WireguardKeys | undefined> 
   }
 }
 
-/** wireguard-go detaches, so it outlives the agent as a kernel's link does. It ends with its link. */
+/** wireguard-go detaches, so it outlives the agent. It ends with its link. */
 export async function addWireguardLink(): Promise<void> {
   try {
     await runProgram(['ip', 'link', 'add', LINK, 'type', 'wireguard'])

@@ -43,7 +43,7 @@ export class FreePorts {
     return this.#ports.get(port) === true
   }
 
-  /** Resolves after a first look. `onChange` gets the keys of the Services that a change concerns. */
+  /** Resolves after a first look. `onChange` gets the keys of the affected Services. */
   async follow(onChange: (keys: readonly string[]) => void): Promise<void> {
     const { clock, host, informers } = this.#deps
     let timer: Timer | undefined

@@ -28,6 +28,7 @@ export interface ProxyNode {
   readonly zone?: string | undefined
   /** Where it serves the cluster's DNS, if it does. */
   readonly dns?: Pick<Target, 'address' | 'port'> | undefined
+  readonly addresses?: readonly string[] | undefined
   /** The ports, as `80/TCP`, that load balancers may have at its addresses. */
   readonly freePorts?: Pick<ReadonlySet<string>, 'has'> | undefined
 }
@@ -47,8 +48,8 @@ export interface ProxiedPort {
   readonly clusterIp: string
   readonly externalIps: readonly string[]
   readonly balancerIps: readonly string[]
-  /** Whether the load balancer is at this node's own addresses. */
-  readonly isAtNode?: boolean
+  /** This node's own addresses, if the load balancer has its port there. */
+  readonly nodeIps?: readonly string[] | undefined
   /** The clients that may use the load balancer. Undefined allows all. */
   readonly sourceRanges: readonly string[] | undefined
   readonly isInternalLocal: boolean
@@ -115,7 +116,8 @@ export function proxiedPorts(
       protocol: port.protocol.toLowerCase(),
       port: port.port,
       nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
-      ...(node.freePorts?.has(portName(port)) && isAtNodes(service) && { isAtNode: true }),
+      ...(node.freePorts?.has(portName(port)) &&
+        isAtNodes(service) && { nodeIps: node.addresses?.flatMap(usable) }),
       targets: isOwnDns
         ? [{ ...dns, isLocal: true, isReady: true }]
         : byHints(targetsOf(port, slices, node.name, family), node),

@@ -23,6 +23,7 @@ import { udpFlowCleaner } from './udp-flows.ts'
 import { portName, SERVED_PORTS } from '../../api/objects/cloud.ts'
 import { FreePorts } from './free-ports.ts'
 import { nodeAnnotator } from '../host/node-annotator.ts'
+import { isSame } from '../../api/objects/same.ts'
 
 /** Options of {@link runServiceProxy}. */
 export interface ServiceProxyOptions {
@@ -65,7 +66,7 @@ export async function runServiceProxy(
   const freePorts = reserved && new FreePorts(deps, { nodeName, reserved })
   const node = (): ProxyNode => ({
     name: nodeName,
-    zone: zoneOf(nodes.cache.get(nodeName)),
+    ...placeOf(nodes.cache.get(nodeName)),
     dns,
     freePorts,
   })
@@ -114,15 +115,18 @@ function keepRules(
     markChanged([now, before].flatMap((slice) => (slice ? serviceKeysOf(slice) : [])))
   })
   deps.informers.of(Node).subscribe((now, before) => {
-    if (now?.metadata.name !== nodeName || zoneOf(now) === zoneOf(before)) return
+    if (now?.metadata.name !== nodeName || isSame(placeOf(now), placeOf(before))) return
     markChanged(keysOf(deps.informers.of(Service).cache.list()))
   })
   requestSync()
   return markChanged
 }
 
-function zoneOf(node: Node | undefined): string | undefined {
-  return node?.metadata.labels?.['topology.kubernetes.io/zone']
+function placeOf(node: Node | undefined): Pick<ProxyNode, 'zone' | 'addresses'> {
+  return {
+    zone: node?.metadata.labels?.['topology.kubernetes.io/zone'],
+    addresses: node?.status.addresses?.map(({ address }) => address),
+  }
 }
 
 class ServiceProxy {
@@ -151,10 +155,12 @@ class ServiceProxy {
     return { family: this.#cluster.family, syncedAt: this.#syncedAt, failures: this.#failures }
   }
 
-  /** The ports of load balancers that a client gets an answer from at this node's addresses. */
+  /** The load balancers' ports to which clients should come here, since pods see their address. */
   get servedAtNode(): string[] {
+    const needsLocal = ({ isExternalLocal, targets }: ProxiedPort): boolean =>
+      isExternalLocal || targets.some(({ isLocal, isReady }) => isLocal === false && isReady)
     const isServed = (port: ProxiedPort): boolean =>
-      port.isAtNode === true && (!port.isExternalLocal || hasLocalEndpoint(port))
+      port.nodeIps !== undefined && (hasLocalEndpoint(port) || !needsLocal(port))
     return [...this.#applied.values()].flatMap((ports) => ports.filter(isServed).map(portName))
   }
 

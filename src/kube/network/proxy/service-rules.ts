@@ -39,7 +39,7 @@ export function serviceRules(ports: readonly ProxiedPort[], clusterCidr: string)
 
 function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string): void {
   const { id, protocol, nodePort, externalIps, balancerIps, sourceRanges } = port
-  if (nodePort === undefined && !port.isAtNode && externalIps.length + balancerIps.length === 0)
+  if (nodePort === undefined && !port.nodeIps && externalIps.length + balancerIps.length === 0)
     return
   const { ip } = NFT[port.family]
   const toAll = balance(rules, port, 'all')
@@ -59,11 +59,11 @@ function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string
     const allowed = sourceRanges?.map((range) => `${ip} saddr ${range} ${next}`)
     return allowed ? addChain(rules, `${name}/${id}`, [...allowed, 'drop']) : next
   }
-  if (port.isAtNode) {
+  for (const address of port.nodeIps ?? []) {
     // Only an endpoint on this node can see the client's address.
     const next = hasLocalEndpoint(port) ? balance(rules, port, 'local') : verdict
-    const key = `${protocol} . ${port.port}`
-    rules.elements.push({ set: 'shared-ports', key, verdict: guard('node-sources', next) })
+    const key = keyAt(address, port)
+    rules.elements.push({ set: 'external-ports', key, verdict: guard('node-sources', next) })
   }
   for (const address of balancerIps) {
     const guarded = guard('sources', verdict)

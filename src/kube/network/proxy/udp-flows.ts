@@ -15,10 +15,10 @@ export function udpFrontends(ports: readonly ProxiedPort[]): Frontends {
   const frontends: Frontends = new Map()
   for (const each of ports.filter(({ protocol }) => protocol === 'udp')) {
     const targets = new Set(each.targets.map(({ address, port }) => `${address}:${port}`))
-    for (const address of [each.clusterIp, ...each.externalIps, ...each.balancerIps]) {
+    const { clusterIp, externalIps, balancerIps, nodeIps = [] } = each
+    for (const address of [clusterIp, ...externalIps, ...balancerIps, ...nodeIps]) {
       frontends.set(`${address}:${each.port}`, targets)
     }
-    if (each.isAtNode) frontends.set(`node:${each.port}`, targets)
     if (each.nodePort !== undefined) frontends.set(`node:${each.nodePort}`, targets)
   }
   return frontends

@@ -10,10 +10,12 @@ import { verdictsOf, type Finding } from '../finding.ts'
 import { execIn, readLog } from './pod-calls.ts'
 import { PROOF_IMAGE } from './request.ts'
 import { Stage, VOLUME_DIR, type Subject } from './stage.ts'
+import { isTrue } from '../../../kube/api/objects/conditions.ts'
 
 /** A first pod may be slow on a board. A first path through a NAT takes about 15 s. */
-const PATIENCE_MS = { start: 240_000, check: 45_000 }
+const PATIENCE_MS = { start: 300_000, check: 90_000 }
 const RETRY_MS = 500
+const PRESSURES = ['DiskPressure', 'MemoryPressure']
 const DOCTOR_THERE = 'run keelson doctor on that node'
 
 /** Something that is done with each pod, until it gives the answer. */
@@ -61,7 +63,8 @@ function obstacleOf(node: Node): Finding | undefined {
 /** A sound one, so that a failure is more likely this node's. A lone node gets two pods. */
 function neighbourOf(node: Node, all: readonly Node[]): Node {
   const fit = all.filter((other) => other !== node && obstacleOf(other) === undefined)
-  return fit.find((other) => pathProblemOf(other) === undefined) ?? fit[0] ?? node
+  const calm = fit.filter(({ status }) => !PRESSURES.some((one) => isTrue(status.conditions, one)))
+  return calm.find((other) => pathProblemOf(other) === undefined) ?? calm[0] ?? node
 }
 
 async function tryOn(stage: Stage, nodes: readonly Node[], access: ApiAccess): Promise<Finding[]> {

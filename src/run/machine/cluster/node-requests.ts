@@ -9,7 +9,7 @@ import { hasStatus } from '../../../kube/client/kube-client.ts'
 import { syncOnDemand } from '../../../kube/network/sync-on-demand.ts'
 import { HANDLERS, RUNTIME_LABEL } from '../../containerd/runtimes.ts'
 import { verdictsOf } from '../../doctor/finding.ts'
-import { requestOf, writeRequest } from '../../doctor/proof/request.ts'
+import { requestOf, writeRequest, type ProofRequest } from '../../doctor/proof/request.ts'
 import { commandClient } from '../discovery.ts'
 import type { MemberRecord } from '../machine.ts'
 
@@ -27,9 +27,21 @@ export function serveNodeRequests(deps: KubeDeps, dir: string, member: MemberRec
       missing.delete(name)
     }
   })
-  const answer = syncOnDemand(deps, "the answers to nodes' requests", async () => {
-    const asking = nodes.cache.list().filter(isAsking)
-    await Promise.all(asking.map(async (node) => answerRequest(await admin(), node)))
+  const running = new Set<string>()
+  const answer: () => void = syncOnDemand(deps, "the answers to nodes' requests", async () => {
+    for (const node of nodes.cache.list().filter(isAsking)) {
+      const { name } = node.metadata
+      if (running.has(name)) continue
+      const access = await admin()
+      const taken = { id: String(requestOf(node)?.id), isTaken: true }
+      if (!(await isFirst(writeRequest(commandClient(access), node.metadata, taken)))) continue
+      running.add(name)
+      void answerRequest(access, name, taken)
+        .catch((error: unknown) =>
+          deps.log.warn('cannot answer a node', { error: errorText(error) }),
+        )
+        .finally(() => running.delete(name) && answer())
+    }
   })
   nodes.subscribe((node) => {
     if (node && handlersOf(node).length > 0) makeClasses()
@@ -48,11 +60,8 @@ async function createClass(access: ApiAccess, name: string): Promise<void> {
   await isFirst(commandClient(access).create(RuntimeClass, draft))
 }
 
-async function answerRequest(access: ApiAccess, node: Node): Promise<void> {
+async function answerRequest(access: ApiAccess, name: string, taken: ProofRequest): Promise<void> {
   const client = commandClient(access)
-  const { name } = node.metadata
-  const taken = { id: String(requestOf(node)?.id), isTaken: true }
-  if (!(await isFirst(writeRequest(client, node.metadata, taken)))) return
   const { prove } = await import('../../doctor/proof/prove.ts')
   const findings = await prove(access, name).catch((error: unknown) => [
     verdictsOf('pods').failure(errorText(error), 'run keelson status on a member'),

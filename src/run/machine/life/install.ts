@@ -73,12 +73,15 @@ export async function install(order: InstallOrder): Promise<Installed> {
 }
 
 /** Rejects with the failures. The service keeps running, so that the cause can be mended. */
-async function tryPods({ dir, name, flags }: Machine, tell: InstallOrder['tell']): Promise<void> {
+async function tryPods(machine: Machine, tell: InstallOrder['tell']): Promise<void> {
+  const { dir, name, flags, containerdDir } = machine
   // What these need can only be installed after this command has returned.
   const isComplete =
     flags.podNetwork !== 'none' && flags.dns && flags.serviceProxy && !flags.cloudProvider
   if (!isComplete) return tell('no pod was tried; run keelson doctor --try once your add-ons run')
-  if (flags.sandboxImage) return tell("no pod was tried, since that needs Keelson's sandbox image")
+  if (flags.sandboxImage || !containerdDir) {
+    return tell("no pod was tried, since that needs Keelson's own containerd and sandbox image")
+  }
   tell('trying pods')
   const { proveMachine } = await import('../../doctor/proof/index.ts')
   const findings = await proveMachine(dir, 'node')

@@ -19,10 +19,16 @@ import { serviceVariablesIfInstalled } from '../life/service-environment.ts'
 import { publishSettings, reportOf, settingsIn } from './stored.ts'
 import { isOfBackups, newest, NO_SETTINGS, overruled, valuesIn, withOwnBackups } from './values.ts'
 import type { ClusterSettings, KnownSettings, Values } from './values.ts'
+import { offerOf } from '../../../kube/network/pod-network/paths/offer.ts'
 
 const TABLE: Table = CLUSTER_SETTINGS
 /** The default of `keelson server` is not that of a cluster of machines for these. */
-const DEFAULTS: Values = { addons: '*', 'node-failover-time': '5m50s' }
+const DEFAULTS: Values = {
+  addons: '*',
+  'node-failover-time': '5m50s',
+  'pod-network': 'auto',
+  'node-load-balancers': 'true',
+}
 const DOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const FOLLOW_MS = 15_000
 /** An API server of a slow machine is back within this time. */
@@ -106,6 +112,7 @@ export async function changeSettings(
 ): Promise<readonly Laggard[]> {
   await untilFlagsAreStored(dir)
   const own = await openMember(dir)
+  if (changes['pod-network'] === 'wireguard') await assertWireguard(own)
   const current = newest(
     own.known,
     settingsIn(await own.client.get(ConfigMap, SETTINGS), own.ca),
@@ -139,6 +146,16 @@ async function untilFlagsAreStored(dir: string): Promise<void> {
     if (realClock.now() < end) continue
     throw new Error("the cluster has not stored this member's own flags yet; see keelson status")
   }
+}
+
+/** A node without it would lose its path to all others. */
+async function assertWireguard({ client }: OwnMember): Promise<void> {
+  const lacking = (await client.list(Node)).items.filter((node) => offerOf(node)?.key === undefined)
+  if (lacking.length === 0) return
+  const names = lacking.map(({ metadata }) => metadata.name).join(', ')
+  throw new UsageError(
+    `WireGuard is missing on ${names}; install wireguard-tools, and restart Keelson`,
+  )
 }
 
 function assertKnown(name: string): void {

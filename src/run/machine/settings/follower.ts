@@ -10,7 +10,6 @@ import type { Machine } from '../machine.ts'
 import { checkBackupAccess, checkMember, withSettings } from './apply.ts'
 import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
 import { newest, type ClusterSettings, type KnownSettings } from './values.ts'
-import { findProgram } from '../../../os/index.ts'
 
 const STORED = narrowed(ConfigMap, {
   namespace: SETTINGS.namespace,
@@ -50,9 +49,6 @@ export async function followSettings(
     const { podNetwork, cniConfDir } = next.flags
     const isNewNetwork = podNetwork !== 'none' && podNetwork !== machine.flags.podNetwork
     if (isNewNetwork) await assertNoOtherNetwork(cniConfDir)
-    if (isNewNetwork && podNetwork === 'wireguard' && findProgram('wg') === undefined) {
-      throw new Error('it lacks wg; install wireguard-tools')
-    }
     await writeMachine(next)
     machine = next
     log.info("following the cluster's settings", { settings: JSON.stringify(wanted.values) })

@@ -205,7 +205,8 @@ function partition(action: string, matches: (own: string, next: string) => strin
  */
 async function flushFirewall({ hosts: [host], excusePolicies }: Scene): ReturnType<Inject> {
   const tables = (): Promise<string> => host.shell('nft list tables').catch(() => '')
-  const kindsIn = (text: string): string[] => text.match(/\S+ keelson-[a-z]+/g) ?? []
+  // The table of the paths comes and goes with a peer's silence.
+  const kindsIn = (text: string): string[] => text.match(/\S+ keelson-(?!paths)[a-z]+/g) ?? []
   const ownerIn = (text: string) => new RegExp(`${OWNED_NAME}-\\d+`).exec(text)?.[0]
   const before = await tables()
   if (kindsIn(before).length === 0) return undefined

@@ -1,7 +1,7 @@
 // How a node chooses its path to one peer, from the answers to its probes. Pure.
 //
 // A probe and its answer take the same carrier, so both nodes see the same and need not negotiate.
-// Silence alone changes no path: the peer may be down, or only its agent. Time is counted in rounds,
+// Silence alone changes no path: the peer may be down, or only its agent. Time counts in rounds,
 // so a node that was itself stalled blames no peer.
 import { contains, parseSubnet } from '../../subnets.ts'
 import { CARRIERS, innerMtu, type Carrier } from '../backends.ts'

@@ -28,7 +28,7 @@ function clampSegments({ clusters }: Self): string[] {
   return chain(PATH_TABLE, 'forward', rules, ' { type filter hook forward priority -150; }')
 }
 
-/** A node believes the source inside a VXLAN packet, and a pod's packet would leave as its node's. */
+/** A node believes the source inside a VXLAN packet, and a pod's would leave as its node's. */
 function guardVxlan({ clusters: [{ family }] }: Self, peers: readonly string[]): string[] {
   const ours = `udp dport ${TUNNELS.vxlan.port} @th,96,24 1`
   const known = `${NFT[family].ip} saddr { ${[...new Set(peers)].toSorted().join(', ')} }`

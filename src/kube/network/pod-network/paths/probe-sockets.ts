@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Subnet } from '../../subnets.ts'
-import { PROBE_PORTS, type Carrier } from '../backends.ts'
+import { PROBE_PORTS, PROBE_SOURCE_PORT, type Carrier } from '../backends.ts'
 import type { Path } from './choice.ts'
 
 const ANSWER = 1
@@ -19,7 +19,7 @@ export type OnPacket = (from: string, path: Path, isAnswer: boolean) => boolean
 export class ProbeSockets {
   readonly subnet: Subnet
   readonly #onPacket: OnPacket
-  readonly #sockets = new Map<Carrier, Socket>()
+  readonly #sockets = new Map<number, Socket>()
   readonly #probe = Buffer.alloc(PACKET_MAX).fill(randomBytes(SECRET_END - 1), 1, SECRET_END)
 
   constructor(subnet: Subnet, onPacket: OnPacket) {
@@ -29,7 +29,12 @@ export class ProbeSockets {
 
   /** The host must have the subnet's first address. */
   async open(carrier: Carrier): Promise<void> {
-    if (this.#sockets.has(carrier)) return
+    await this.#bind(PROBE_SOURCE_PORT)
+    await this.#bind(PROBE_PORTS[carrier], carrier)
+  }
+
+  async #bind(port: number, carrier?: Carrier): Promise<void> {
+    if (this.#sockets.has(port)) return
     const { family, firstAddress } = this.subnet
     const socket = createSocket({
       type: family === 'IPv6' ? 'udp6' : 'udp4',
@@ -38,19 +43,21 @@ export class ProbeSockets {
     })
     // A probe that cannot be sent counts as lost.
     socket.on('error', () => undefined).unref()
-    socket.on('message', (packet, from) => this.#receive(carrier, packet, from))
+    if (carrier) socket.on('message', (packet, from) => this.#receive(carrier, packet, from))
     const listening = once(socket, 'listening')
-    socket.bind(PROBE_PORTS[carrier], firstAddress)
+    socket.bind(port, firstAddress)
     await listening.catch((error: unknown) => {
       socket.close()
       throw error
     })
-    this.#sockets.set(carrier, socket)
+    this.#sockets.set(port, socket)
   }
 
   send(to: string, { carrier, mtu }: Path): void {
+    // A carrier without its socket may lack its routing rules too.
+    if (!this.#sockets.has(PROBE_PORTS[carrier])) return
     const length = mtu - HEADERS[this.subnet.family]
-    this.#sockets.get(carrier)?.send(this.#probe, 0, length, PROBE_PORTS[carrier], to)
+    this.#sockets.get(PROBE_SOURCE_PORT)?.send(this.#probe, 0, length, PROBE_PORTS[carrier], to)
   }
 
   close(): void {
@@ -59,12 +66,12 @@ export class ProbeSockets {
   }
 
   #receive(carrier: Carrier, packet: Buffer, { address, port }: RemoteInfo): void {
-    if (port !== PROBE_PORTS[carrier] || packet.length < SECRET_END) return
+    if (port !== PROBE_SOURCE_PORT || packet.length < SECRET_END) return
     const isAnswer = packet[0] === ANSWER
     if (isAnswer && packet.compare(this.#probe, 1, SECRET_END, 1, SECRET_END) !== 0) return
     const path = { carrier, mtu: packet.length + HEADERS[this.subnet.family] }
     if (!this.#onPacket(address, path, isAnswer) || isAnswer) return
     packet[0] = ANSWER
-    this.#sockets.get(carrier)?.send(packet, port, address)
+    this.#sockets.get(PROBE_SOURCE_PORT)?.send(packet, PROBE_PORTS[carrier], address)
   }
 }

@@ -84,7 +84,7 @@ export class Prober {
     )
     const path = used ?? candidates[0]
     assert(path !== undefined, 'each peer has a candidate')
-    return { peer, candidates, state: startOn(path, used !== undefined), answers: [], probes: [] }
+    return { peer, candidates, state: startOn(path, false), answers: [], probes: [] }
   }
 
   #runRound(): void {

@@ -35,7 +35,8 @@ export function describeBroken(self: Self, broken: readonly Probed[]): string | 
 
 function causeOf(self: Self, { peer, candidates, state }: Probed): string {
   if (state.missed < ROUNDS_TO_REPORT) {
-    return `takes packets of ${state.path.mtu} bytes, but not full ones; lower the MTU, or ${USE_AUTO}`
+    const loss = `takes packets of ${state.path.mtu} bytes, but not full ones`
+    return `${loss}; lower the MTU, or ${USE_AUTO}`
   }
   return `fails; ${remedyOf(self, peer, candidates)}`
 }
@@ -53,7 +54,8 @@ function remedyOf(self: Self, { address, offer }: Peer, candidates: readonly Pat
     const probes = `UDP port ${PROBE_PORTS.routes}`
     return `if that agent runs, let the pods' addresses and ${probes} pass, or ${USE_AUTO}`
   }
-  const open = `if that agent runs, open UDP port ${ports.join(' or ')} between the nodes`
+  const accept = `let their firewalls accept ${self.clusters[0].cidr}`
+  const open = `if that agent runs, open UDP port ${ports.join(' or ')} on the nodes and ${accept}`
   if (backend === 'vxlan' || (self.key && offer?.key)) return open
   const install = 'install wireguard-tools on both nodes, and restart Keelson'
   return backend === 'auto' ? `${open}, or behind NAT ${install}` : install
