@@ -30,6 +30,7 @@ export const QUICK = [
   'kube/node/pods',
   'os/',
   'kube/csi-protocol/',
+  'kube/network/path-choice',
   'kube/network/pod-network',
   'kube/network/policy/pod-rules',
   'kube/network/rules',

@@ -4,11 +4,12 @@ import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
 import { needsNodes } from '../pods/set-up.ts'
 import { until } from '../processes.ts'
 import { NODE_FLAGS, startHosts } from './installed.ts'
+import { onRouter } from './network-shapes.ts'
 
 const PODS = 'fd00:10:244::/56'
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const STATE = `ip -brief link; ip -oneline address; ip -6 route show table all | grep -v anycast
-ip6tables -t nat -S; nft list tables | grep keelson || :`
+ip -6 rule; ip6tables -t nat -S; nft list tables | grep keelson || :`
 
 /** A pod that answers with its node's name, also at a hostPort. */
 function podOn(nodeName: string): string {
@@ -63,6 +64,17 @@ void t.test('a cluster of IPv6 machines', await needsNodes('ip6tables'), async (
       'fd00:10:96::1',
     )
     t.match(JSON.parse(await second.keelson('doctor', '--output=json')), { ok: true })
+
+    t.match(await first.shell('ip -6 route show proto 107'), 'via fd00:10:243::12 dev eth0')
+    await onRouter(
+      second,
+      `nft "add table bridge cloud
+      add chain bridge cloud forward { type filter hook forward priority 0; }
+      add rule bridge cloud forward ip6 daddr ${PODS} drop"`,
+    )
+    const hasTunnel = async () => /vxlan/.test(await first.shell('ip -6 route show proto 107'))
+    await until('a tunnel replaces the route that the network drops', hasTunnel, PATIENCE_MS)
+    await until('the Service answers again', async () => (await ask()) === 'second', PATIENCE_MS)
   })
 
   await t.test('reset leaves the hosts as they were', async (t) => {

@@ -7,6 +7,7 @@ import { ConfigMap, Node, Service } from '../../../src/kube/api/generated/core.t
 import {
   CLOUD_SETTINGS,
   PROVIDED_NODE_IP,
+  SERVED_PORTS,
   UNINITIALIZED_TAINT,
 } from '../../../src/kube/api/objects/cloud.ts'
 import type { Draft, KubeObject } from '../../../src/kube/api/objects/resource.ts'
@@ -180,4 +181,36 @@ void t.test('an agent leaves its node to the provider that knows it', async (t) 
     [A, 'known'],
   )
   t.same(planOf(NODES, [plain, settings(data)]), {}, 'without the flag, the agent decides again')
+})
+
+void t.test("without a pool, Services share the nodes' addresses by port", async (t) => {
+  const node = (ports: string) =>
+    stored(Node, {
+      metadata: { name: 'n', annotations: { [SERVED_PORTS]: ports } },
+      status: {
+        addresses: [{ type: 'InternalIP', address: A }],
+        conditions: [{ type: 'Ready', status: 'True' }],
+      },
+    })
+  const on = (...all: number[]) => ({
+    ports: all.map((port) => ({ port, protocol: 'TCP' as const })),
+  })
+  const plan = (...objects: KubeObject[]) =>
+    writesOf(planOf(SERVICES, objects)).flatMap((write) =>
+      write.verb === 'update' ? write.object : [],
+    ) as Service[]
+  const fresh = [service('z-old', on(22)), service('a', on(80)), service('b', on(80))]
+  t.same(plan(...fresh), [], 'no node offers its address')
+  t.equal(plan(node('none'), ...fresh).map(summary)[0], 'z-old none WaitingForNodes')
+  const serving = node('22/TCP,80/TCP')
+  const [old, web, late] = plan(serving, ...fresh) as [Service, Service, Service]
+  t.same([old, web, late].map(summary), [
+    `z-old ${A} AtNodes`,
+    `a ${A} AtNodes`,
+    'b none PortInUse',
+  ])
+  const greedy = { ...old, spec: { ...old.spec, ...on(22, 80) } }
+  t.same(plan(serving, greedy, web).map(summary), ['z-old none PortInUse'], 'a holder stays')
+  t.same(written(B, [serving, web]).map(summary), [`a ${B} Assigned`], 'a pool takes over')
+  t.same(written('', [serving, web]).map(summary), ['a none NoPool'])
 })
