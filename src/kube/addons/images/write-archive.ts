@@ -4,7 +4,7 @@ import { buildManifest, MEDIA_TYPES, NAME_ANNOTATION, REF_ANNOTATION } from './m
 import { storedName } from './names.ts'
 import { encodeTar, treeEntries, type TarEntry } from './tar-writer.ts'
 
-/** An image of one layer, for this machine's architecture. */
+/** An image of one layer. */
 export interface ImageSpec {
   readonly name: string
   /** The directory that becomes the image's file system. */
@@ -14,6 +14,9 @@ export interface ImageSpec {
   /** Each as `NAME=value`. */
   readonly env?: readonly string[]
   readonly user?: string
+  readonly workingDir?: string
+  /** Node's name of the architecture. The default is this machine's. */
+  readonly arch?: string
 }
 
 /** Node's names of architectures, where OCI has others. */
@@ -46,11 +49,12 @@ export async function writeImageArchive(file: string, spec: ImageSpec): Promise<
   return digest
 }
 
-function configOf({ entrypoint, cmd, env, user }: ImageSpec, layerDigest: string): Buffer {
+function configOf(spec: ImageSpec, layerDigest: string): Buffer {
+  const { entrypoint, cmd, env, user, workingDir, arch = process.arch } = spec
   const config = {
-    architecture: ARCHITECTURES[process.arch] ?? process.arch,
+    architecture: ARCHITECTURES[arch] ?? arch,
     os: 'linux',
-    config: { Entrypoint: entrypoint, Cmd: cmd, Env: env, User: user },
+    config: { Entrypoint: entrypoint, Cmd: cmd, Env: env, User: user, WorkingDir: workingDir },
     rootfs: { type: 'layers', diff_ids: [layerDigest] },
   }
   return Buffer.from(JSON.stringify(config))
