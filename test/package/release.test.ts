@@ -10,12 +10,24 @@ import {
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { findProgram, runProgram } from '../../src/os/index.ts'
+import { needsNodes } from '../cluster/pods/set-up.ts'
 import { startProgram, temporaryDir } from '../cluster/processes.ts'
 import { recordOf } from '../cluster/start-up.ts'
+import { runImageOnNode } from './release-node.ts'
 
 // Builds a release, and uses it on a PATH without Node.
-const lacking = ['micromamba', 'dpkg'].find((name) => findProgram(name) === undefined)
+const lacking = ['micromamba', 'dpkg', 'cc'].find((name) => findProgram(name) === undefined)
 const skip = lacking === undefined ? false : `${lacking} is not on PATH`
+const forPods = skip ? { skip } : await needsNodes('etcdctl')
+
+const { version, dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+  version: string
+  dependencies: object
+}
+const BUNDLED = ['nodejs', 'openssl', 'icu', 'libstdcxx', 'libc6-dev', 'preact', '@xterm/xterm']
+const CONTENTS = [...BUNDLED, ...Object.keys(dependencies)]
+const SBOM = `${process.arch}.cdx.json`
+const IMAGE_SBOM = '.oci.cdx.json'
 
 const dir = temporaryDir(t)
 const out = join(dir, 'out')
@@ -26,9 +38,15 @@ const keelson = join(env.PATH, 'keelson')
 const fileOf = (ending: string): string =>
   join(out, readdirSync(out).find((name) => name.endsWith(ending)) ?? ending)
 
-t.test('the checksums are those of the tarball and the .deb', { skip }, async (t) => {
+t.test('an unknown architecture is refused', async (t) => {
+  const release = [process.execPath, 'cluster-scripts/release/main.mjs', '--arch=mips', out]
+  await t.rejects(runProgram(release), /no release for the architecture mips/)
+  t.notOk(existsSync(out))
+})
+
+t.test("the checksums are those of this architecture's files", { skip }, async (t) => {
   await runProgram([process.execPath, 'cluster-scripts/release/main.mjs', '--quick', out])
-  const lines = [fileOf('.tar.gz'), fileOf('.deb')].map((file) => {
+  const lines = ['.tar.gz', '.deb', SBOM, '.oci.tar', IMAGE_SBOM].map(fileOf).map((file) => {
     const hash = createHash('sha256').update(readFileSync(file)).digest('hex')
     return `${hash}  ${file.slice(out.length + 1)}\n`
   })
@@ -77,13 +95,33 @@ t.test(
 t.test('it has the licences of Node, its libraries and the packages', { skip }, async (t) => {
   const text = readFileSync(join(tree, 'LICENSES'), 'utf8')
   const titles = [...text.matchAll(/^={80}\n(\S+)/gm)].map(([, name]) => name)
-  const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
-    dependencies: object
-  }
-  const bundled = ['nodejs', 'openssl', 'icu', 'libstdcxx', 'preact', '@xterm/xterm']
-  const missing = [...bundled, ...Object.keys(dependencies)].filter((one) => !titles.includes(one))
+  const missing = CONTENTS.filter((one) => !titles.includes(one))
   t.strictSame(missing, [])
   t.match(text, 'The LevelDB Authors')
+  t.match(text, 'GNU LESSER GENERAL PUBLIC LICENSE')
+})
+
+for (const [ending, names] of [
+  [SBOM, CONTENTS],
+  [IMAGE_SBOM, [...CONTENTS, 'libc6', 'busybox-static']],
+] as const) {
+  t.test(`*${ending} lists the contents, and nothing of this machine`, { skip }, async (t) => {
+    const text = readFileSync(fileOf(ending), 'utf8')
+    const sbom = JSON.parse(text) as { components: { name: string; purl: string }[] }
+    t.has(sbom, { bomFormat: 'CycloneDX', metadata: { component: { name: 'keelson', version } } })
+    const listed = new Set(sbom.components.map(({ name }) => name))
+    const missing = names.filter((name) => !listed.has(name))
+    t.strictSame(missing, [])
+    t.notOk(listed.has('typescript'))
+    t.equal(new Set(sbom.components.map(({ purl }) => purl)).size, sbom.components.length)
+    t.match(text, '"pkg:conda/nodejs@24.')
+    t.notMatch(text, /[:"= ]\/|undefined/, 'no URL, path or gap')
+  })
+}
+
+t.test('on a host without cc, its node runs its image as a member and as up', forPods, (t) => {
+  const image = `keelson.internal/keelson:${version}`
+  return runImageOnNode(t, { tree, archive: fileOf('.oci.tar'), image })
 })
 
 const BASE = ['libc6', 'containernetworking-plugins', 'iproute2', 'iptables', 'nftables']

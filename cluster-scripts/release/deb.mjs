@@ -1,0 +1,25 @@
+// The package for Debian and Ubuntu.
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { version } from './checkout.mjs'
+import { run } from './programs.mjs'
+import { installTree } from './tree.mjs'
+
+/** For dpkg, only a tilde makes 0.4.0-dev older than 0.4.0. */
+export const debVersion = version.replace('-', '~')
+
+export function makeDeb(file, tree, target, compression) {
+  const deb = `${tree}-deb`
+  installTree(tree, deb)
+  cpSync(join(tree, 'LICENSES'), join(deb, 'usr/share/doc/keelson/copyright'))
+  const size = Number.parseInt(run(deb, 'du', '-sk', '.'))
+  cpSync(new URL('deb', import.meta.url), join(deb, 'DEBIAN'), { recursive: true })
+  const fields = { version: debVersion, size, architecture: target.debian }
+  const ofNode = existsSync(join(tree, 'node/lib/libstdc++.so.6')) ? '' : 'libstdc++6, '
+  const control = readFileSync(join(deb, 'DEBIAN/control'), 'utf8')
+    .replace(/\{(\w+)\}/g, (_, name) => fields[name])
+    .replace(/^Depends: /m, `Depends: ${ofNode}`)
+  writeFileSync(join(deb, 'DEBIAN/control'), control)
+  run(deb, 'chmod', '-R', 'go-w,a+rX', 'DEBIAN')
+  run(deb, 'dpkg-deb', '--root-owner-group', `-Z${compression}`, '--build', deb, file)
+}
