@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { errorText, sleep, type Log } from '../../base/index.ts'
+import { errorText, sleep, UsageError, type Log } from '../../base/index.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
@@ -16,7 +16,7 @@ import { hostsFiles } from './hosts.ts'
 import { readLogins } from './logins.ts'
 import { providePause } from './own-pause.ts'
 import { findRuntimes } from './runtimes.ts'
-import { withDropIns } from './drop-ins.ts'
+import { DROP_IN_DIR, withDropIns } from './drop-ins.ts'
 
 /** Holds what a reboot must forget. */
 export const STATE_DIR = '/run/keelson/containerd'
@@ -62,13 +62,27 @@ export async function configureContainerd(
     },
     runc: { Root: `${STATE_DIR}/runc`, SystemdCgroup: flags.cgroups && systemdOwnsCgroups() },
   })
-  const merged = await withDropIns(text).catch((error: unknown) => {
+  const merged = await withCheckedDropIns(dir, text).catch((error: unknown) => {
     if (warn === undefined) throw error
     warn(`containerd keeps its configuration: ${errorText(error)}`)
     return textOrEmpty(configFile(dir)) || text
   })
   // Only root may read the file, which has the logins.
   await replaceFile(configFile(dir), Buffer.from(merged))
+}
+
+/** Only containerd knows the types of its keys. */
+async function withCheckedDropIns(dir: string, text: string): Promise<string> {
+  const merged = await withDropIns(text)
+  if (merged === text) return text
+  const draft = join(dir, 'refused.toml')
+  await writeFile(draft, merged, { mode: 0o600 })
+  await runProgram(['containerd', '--config', draft, 'config', 'dump']).catch((cause: unknown) => {
+    const said = errorText(cause).replace(/^[^]*containerd: /, '')
+    throw new UsageError(`containerd refuses ${DROP_IN_DIR}, merged in ${draft}: ${said}`)
+  })
+  await rm(draft)
+  return merged
 }
 
 /** The snapshotter that was chosen at the first start. Another would not find the images. */

@@ -49,7 +49,7 @@ export async function runDoctor(
   const dir = resolve((subject === 'machine' ? await withConfig(flags) : flags).dataDir)
   if (flags.try) {
     if (subject !== 'machine') throw new UsageError('--try needs root on a machine of init or join')
-    tell('trying pods')
+    tell('trying pods; a check that fails takes 90 s or more')
     findings.push(...(await (await import('./proof/index.ts')).proveMachine(dir, 'cluster')))
   }
   if (!flags.bundle) return { subject, findings }

@@ -11,6 +11,7 @@ import {
   address,
   addresses,
   between,
+  bool,
   count,
   file,
   named,
@@ -84,7 +85,7 @@ export const NODE_SETTINGS = {
       'wireguard',
       'none',
     )('routes', 'how pods reach other nodes; none leaves it to a CNI add-on'),
-    'node-load-balancers': toggle(
+    'node-load-balancers': bool(
       'false',
       "without a pool, serve load balancers at the node's own addresses",
     ),
@@ -174,8 +175,7 @@ function addPair(given: string, earlier: Pairs = {}): Pairs {
 }
 
 function addTaint(given: string, earlier: readonly Taint[] = []): readonly Taint[] {
-  const [, key = want('KEY[=VALUE]:EFFECT, such as gpu=yes:NoSchedule'), value, effect] =
-    TAINT.exec(given) ?? []
+  const [, key = want(`KEY[=VALUE]:${EFFECT}`), value, effect] = TAINT.exec(given) ?? []
   const others = earlier.filter((one) => one.key !== key || one.effect !== effect)
   return [...others, { key, value, effect } as Taint]
 }

@@ -66,6 +66,10 @@ void t.test('machines in any network', { skip }, async (t) => {
   const wget = (url: string) => `timeout 10 busybox wget -Y off -qO- ${url}`
 
   await t.test('init names its ports, and tries pods without a registry', async (t) => {
+    const dropIn = '/etc/keelson/containerd.d/bad.toml'
+    await server.shell(`install -D /dev/null ${dropIn}; cat >${dropIn}`, 'oom_score = "low"')
+    t.match(await install(server, 'init'), /containerd refuses \/etc\/keelson\/containerd.d/)
+    await server.shell(`rm ${dropIn}`)
     const said = await install(server, 'init')
     t.match(said, /opens these ports:\n +TCP 6443[^]*80 and 443/)
     t.match(said, /^ok: policy[^]*^warning: registry[^]*^the node a-server is ready/m)
@@ -171,7 +175,8 @@ void t.test('machines in any network', { skip }, async (t) => {
       return readFileSync(file, 'latin1')
     }
     t.ok((await capture('plain')).includes(PAYLOAD), 'plain routes show it')
-    await server.keelson('settings', 'set', 'pod-network=wireguard')
+    await server.keelson('settings', 'set', 'pod-network=wireguard', 'node-load-balancers=false')
+    t.match(...(await soon(() => kubectl('get svc/web'), /<pending>/)))
     for (const host of [server, lan]) {
       t.match(
         ...(await soon(

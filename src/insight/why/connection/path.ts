@@ -144,7 +144,7 @@ function brokenPath({ from, to }: Flow, evidence: Evidence): Finding | undefined
   if (near === undefined || far === undefined) return undefined
   const problem = problemBetween(near, far) ?? problemBetween(far, near)
   if (problem === undefined) return undefined
-  const cause = `The nodes ${[...names].join(' and ')} are not connected. ${problem}`
+  const cause = `Probes between ${[...names].join(' and ')} fail. ${problem}`
   return { code: POD_NETWORK_DEGRADED, cause, look: on(near, 'describe') }
 }
 

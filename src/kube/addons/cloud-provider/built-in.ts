@@ -21,7 +21,11 @@ const SETTINGS = narrowed(ConfigMap, selectionByName(CLOUD_SETTINGS))
 const POOL_KEY = 'addresses'
 /** Followed by a node's name. The value is the node's external address, or empty. */
 const NODE_KEY = 'node.'
-const NO_POOL: Balancer = { address: undefined, problem: 'NoPool', message: 'there is no pool' }
+const NO_POOL: Balancer = {
+  address: undefined,
+  problem: 'NoPool',
+  message: "there is no pool, and the nodes' addresses are not in use",
+}
 
 /** Knows only what its ConfigMap lists, and leaves all else to another provider. */
 export const BUILT_IN_PROVIDER: CloudProvider = {

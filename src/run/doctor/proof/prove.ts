@@ -15,6 +15,8 @@ import { isTrue } from '../../../kube/api/objects/conditions.ts'
 /** A first pod may be slow on a board. A first path through a NAT takes about 15 s. */
 const PATIENCE_MS = { start: 300_000, check: 90_000 }
 const RETRY_MS = 500
+const LOG_THERE = 'see journalctl -u keelson on that node'
+const OPEN_IT = "doctor's warning about it has the commands"
 const PRESSURES = ['DiskPressure', 'MemoryPressure']
 const DOCTOR_THERE = 'run keelson doctor on that node'
 
@@ -25,6 +27,7 @@ interface Check {
   readonly claim: string
   readonly ask: (pod: Subject, next: Subject) => Promise<string>
   readonly answer: (next: Subject) => string
+  readonly remedy?: string
   readonly patienceMs?: number
 }
 
@@ -72,13 +75,14 @@ async function tryOn(stage: Stage, nodes: readonly Node[], access: ApiAccess): P
   for (const [at, node] of nodes.entries()) pods.push(await stage.add(node, `pod-${at + 1}`))
   const findings: Finding[] = []
   /** Resolves with the pods that pass. Each one calls the next in a ring. */
-  const run = async ({ name, claim, ask, answer, patienceMs }: Check): Promise<Subject[]> => {
+  const run = async (check: Check): Promise<Subject[]> => {
+    const { name, claim, ask, answer, patienceMs, remedy = LOG_THERE } = check
     const { ok, failure } = verdictsOf(name)
     const tries = pods.map(async (pod, at) => {
       const next = pods[(at + 1) % pods.length] ?? pod
       const got = await insist(() => ask(pod, next), answer(next), patienceMs)
       if (got === answer(next)) return [pod]
-      findings.push(failure(`${pod.node} fails the check "${claim}": ${got}`, DOCTOR_THERE))
+      findings.push(failure(`${pod.node} fails the check "${claim}": ${got}`, remedy))
       return []
     })
     const passed = (await Promise.all(tries)).flat()
@@ -128,6 +132,7 @@ function checksOf(stage: Stage, access: ApiAccess) {
     },
     dns: {
       name: 'dns',
+      remedy: `that node's firewall may drop input from pods; ${OPEN_IT}`,
       claim: 'it finds a Service by name',
       ask: (pod, next) => exec(pod, 'resolve', `${next.name}.${next.namespace}`),
       answer: (next) => next.clusterIp,
@@ -140,6 +145,7 @@ function checksOf(stage: Stage, access: ApiAccess) {
     },
     service: {
       name: 'service',
+      remedy: `a firewall on either node may drop forwarded packets; ${OPEN_IT}`,
       claim: 'it gets 1 MiB from the next pod through a Service',
       ask: fetch,
       answer: () => `${SERVED.bytes} bytes`,

@@ -82,7 +82,7 @@ async function tryPods(machine: Machine, tell: InstallOrder['tell']): Promise<vo
   if (flags.sandboxImage || !containerdDir) {
     return tell("no pod was tried, since that needs Keelson's own containerd and sandbox image")
   }
-  tell('trying pods')
+  tell('trying pods; a check that fails takes 90 s or more')
   const { proveMachine } = await import('../../doctor/proof/index.ts')
   const findings = await proveMachine(dir, 'node')
   for (const one of findings) tell(printable(`${one.level}: ${one.check}: ${findingText(one)}`))

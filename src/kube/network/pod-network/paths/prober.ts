@@ -6,7 +6,8 @@ import { afterRound, candidatesOf, openCarriers, probesOf, rankOf, startOn } fro
 import type { Path, PathState } from './choice.ts'
 import { describeBroken, isBroken, type Probed } from './problems.ts'
 
-const ROUND_MS = 1000
+/** The pace while all paths are settled, and while one is in doubt. */
+const ROUND_MS = { calm: 2000, urgent: 1000 }
 /** Bounds the cost in a large cluster, whose peers take turns. Half may go to failing paths. */
 const PEERS_PER_ROUND = 16
 
@@ -96,7 +97,8 @@ export class Prober {
       for (const path of probesOf(state, candidates)) this.#hooks.send(peer.probeAddress, path)
     }
     this.#isRunning = this.#asked.length > 0
-    if (this.#isRunning) this.#deps.clock.after(ROUND_MS, () => this.#runRound())
+    const pace = this.#asked.every(({ state }) => isSettled(state)) ? 'calm' : 'urgent'
+    if (this.#isRunning) this.#deps.clock.after(ROUND_MS[pace], () => this.#runRound())
   }
 
   #judge(watched: Watched): void {
@@ -119,7 +121,7 @@ export class Prober {
       const isHinted = probes.some(
         (one) => rankOf(one, candidates) < rankOf(state.path, candidates),
       )
-      return peer.isReady && (state.missed > 0 || !state.isProven || state.hasHint || isHinted)
+      return peer.isReady && (!isSettled(state) || isHinted)
     })
     const order = [...new Set([...urgent.slice(0, PEERS_PER_ROUND / 2), ...queue])]
     const turn = order.splice(0, PEERS_PER_ROUND)
@@ -135,6 +137,10 @@ export class Prober {
     if (problem !== this.#problem) this.#hooks.onProblem(problem)
     this.#problem = problem
   }
+}
+
+function isSettled({ isProven, missed, hasHint }: PathState): boolean {
+  return isProven && missed === 0 && !hasHint
 }
 
 function planOf({ peer, state, candidates }: Probed): PeerPlan {
