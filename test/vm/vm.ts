@@ -1,15 +1,19 @@
 // A virtual machine under QEMU's software emulation, with one CPU and no network card.
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { runProgram } from '../../src/os/index.ts'
 import { startProgram, type Program } from '../cluster/processes.ts'
 
-/** What `.ci/tools vm` has made. */
-const CACHE = resolve('.cache/vm')
+/** Their files are made by `.ci/tools vm` and `.ci/tools vm-arm64`. */
+const MACHINES = {
+  x86_64: { machine: 'pc', cpu: 'Westmere', tty: 'ttyS0', cache: 'vm', boot: 'root' },
+  // The CPU of a Raspberry Pi 4. Later ones sign their pointers, which is slow to emulate.
+  aarch64: { machine: 'virt', cpu: 'cortex-a72', tty: 'ttyAMA0', cache: 'vm-arm64', boot: '.' },
+}
 const BOOT_MS = 600_000
 const SCRIPT_S = 1800
 const REPLY_MS = 60_000
@@ -34,28 +38,35 @@ export class Vm {
   }
 
   /** The machine has the folder `files` at /mnt, and writes its console to the file `log`. */
-  static async start(t: Test, files: string, log: string): Promise<Vm> {
+  static async start(
+    t: Test,
+    files: string,
+    log: string,
+    architecture: keyof typeof MACHINES = 'x86_64',
+  ): Promise<Vm> {
+    const { machine, cpu, tty, cache, boot } = MACHINES[architecture]
     const socket = `${files}.sock`
     await runProgram(['mke2fs', '-q', '-t', 'ext4', '-d', files, `${files}.img`, '2G'])
     const options = {
       accel: 'tcg,tb-size=1024',
-      cpu: 'Westmere',
+      machine,
+      cpu,
       m: '4096',
       display: 'none',
       nic: 'none',
       serial: `file:${log}`,
-      kernel: join(CACHE, 'root/vmlinuz'),
-      initrd: join(CACHE, 'root/initrd.img'),
-      append: 'root=/dev/vda rw console=ttyS0 mitigations=off',
+      kernel: resolve('.cache', cache, boot, 'vmlinuz'),
+      initrd: resolve('.cache', cache, boot, 'initrd.img'),
+      append: `root=/dev/vda rw console=${tty} mitigations=off`,
       chardev: `socket,id=agent,path=${socket},server=on,wait=off`,
     }
-    const disks = [join(CACHE, 'disk.img'), `${files}.img`]
+    const disks = [resolve('.cache', cache, 'disk.img'), `${files}.img`]
     const devices = [
       'virtio-rng-pci',
       'virtio-serial-pci',
       'virtserialport,chardev=agent,name=org.qemu.guest_agent.0',
     ]
-    const qemu = startProgram(t, 'qemu-system-x86_64', [
+    const qemu = startProgram(t, `qemu-system-${architecture}`, [
       '-nodefaults',
       ...Object.entries(options).flatMap(([name, value]) => [`-${name}`, value]),
       ...disks.flatMap((file) => ['-drive', `file=${file},format=raw,if=virtio,snapshot=on`]),
