@@ -19,7 +19,16 @@ export function condaHasNode(target) {
 /** Copies `bin/node` and `lib/` to `dir`. Returns the components from which a file was copied. */
 export function copyCondaNode(dir, target, work) {
   const prefix = join(work, 'conda')
-  micromamba(target, 'create', '-y', '-q', '-p', prefix, '--relocate-prefix', INSTALLED_PREFIX)
+  micromamba(
+    target,
+    'create',
+    '-y',
+    '--log-level=error',
+    '-p',
+    prefix,
+    '--relocate-prefix',
+    INSTALLED_PREFIX,
+  )
   const copied = loadedFiles(prefix).map((file) => {
     const source = realpathSync(join(prefix, file))
     cpSync(source, join(dir, file))
