@@ -10,9 +10,15 @@ import { startProgram, type Program } from '../cluster/processes.ts'
 
 /** Their files are made by `.ci/tools vm` and `.ci/tools vm-arm64`. */
 const MACHINES = {
-  x86_64: { machine: 'pc', cpu: 'Westmere', tty: 'ttyS0', cache: 'vm', boot: 'root' },
-  // The CPU of a Raspberry Pi 4. Later ones sign their pointers, which is slow to emulate.
-  aarch64: { machine: 'virt', cpu: 'cortex-a72', tty: 'ttyAMA0', cache: 'vm-arm64', boot: '.' },
+  x86_64: { hardware: { cpu: 'Westmere' }, tty: 'ttyS0', cache: 'vm', boot: 'root' },
+  aarch64: {
+    // The CPU of a Raspberry Pi 4, with a clock that counts 1 ns for each instruction. By the real
+    // clock it is so slow that requests time out, and their retries take all of the CPU.
+    hardware: { machine: 'virt', cpu: 'cortex-a72', icount: 'shift=0' },
+    tty: 'ttyAMA0',
+    cache: 'vm-arm64',
+    boot: '.',
+  },
 }
 const BOOT_MS = 600_000
 const SCRIPT_S = 1800
@@ -44,13 +50,12 @@ export class Vm {
     log: string,
     architecture: keyof typeof MACHINES = 'x86_64',
   ): Promise<Vm> {
-    const { machine, cpu, tty, cache, boot } = MACHINES[architecture]
+    const { hardware, tty, cache, boot } = MACHINES[architecture]
     const socket = `${files}.sock`
     await runProgram(['mke2fs', '-q', '-t', 'ext4', '-d', files, `${files}.img`, '2G'])
     const options = {
       accel: 'tcg,tb-size=1024',
-      machine,
-      cpu,
+      ...hardware,
       m: '4096',
       display: 'none',
       nic: 'none',
