@@ -20,6 +20,8 @@ import { verdictsOf, type Finding } from './finding.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 
 const CONNECT_MS = 3000
+/** The API server first waits for the port, and then shakes hands inside the tunnel. */
+const TUNNEL_MS = 10_000
 const DAY_MS = 86_400_000
 /** A running machine has renewed each certificate before this share of its life is left. */
 const LIFE_LEFT_LEAST = 0.05
@@ -175,7 +177,7 @@ async function answersApi(dir: string, member: MemberRecord, node: string): Prom
   const { ownAccess } = await import('../machine/certificates/member-credentials.ts')
   const send = httpTransport(await ownAccess(dir, member))
   const path = `/api/v1/nodes/${node}/proxy/healthz`
-  const signal = AbortSignal.timeout(CONNECT_MS)
+  const signal = AbortSignal.timeout(TUNNEL_MS)
   const { body } = await send({ method: 'GET', path, headers: {}, signal })
   return (await text(body)) === 'ok'
 }
