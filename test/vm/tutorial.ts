@@ -26,7 +26,7 @@ await t.test('the tutorial', { timeout: 3 * HOUR_MS, diagnostic: false }, async 
   const environment =
     'export HOME=/root PATH=/usr/sbin:/usr/bin:/mnt DEBIAN_FRONTEND=noninteractive'
   writeFileSync(join(files, 'environment'), `${environment}\n`)
-  const vm = await Vm.start(t, files, join(LOGS, 'console.log'))
+  const vm = await Vm.start(t, files, join(LOGS, 'console.log'), { countsInstructions: true })
   try {
     await vm.run(`${EMPTY}; mount -o remount,rw /mnt`)
     const [, address = ''] = /src (\S+)/.exec(await vm.run('ip route get 192.0.2.99')) ?? []

@@ -12,9 +12,8 @@ import { startProgram, type Program } from '../cluster/processes.ts'
 const MACHINES = {
   x86_64: { hardware: { cpu: 'Westmere' }, tty: 'ttyS0', cache: 'vm', boot: 'root' },
   aarch64: {
-    // The CPU of a Raspberry Pi 4, with a clock that counts 1 ns for each instruction. By the real
-    // clock it is so slow that requests time out, and their retries take all of the CPU.
-    hardware: { machine: 'virt', cpu: 'cortex-a72', icount: 'shift=0' },
+    // The CPU of a Raspberry Pi 4.
+    hardware: { machine: 'virt', cpu: 'cortex-a72' },
     tty: 'ttyAMA0',
     cache: 'vm-arm64',
     boot: '.',
@@ -25,6 +24,15 @@ const SCRIPT_S = 1800
 const REPLY_MS = 60_000
 const POLL_MS = 500
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id'
+
+interface VmOptions {
+  readonly architecture?: keyof typeof MACHINES
+  /**
+   * Whether the machine's clock counts 1 ns for each instruction. By the real clock, emulation is
+   * so slow that requests time out under load, and their retries take all of the CPU.
+   */
+  readonly countsInstructions?: boolean
+}
 
 interface Status {
   readonly exited: boolean
@@ -48,7 +56,7 @@ export class Vm {
     t: Test,
     files: string,
     log: string,
-    architecture: keyof typeof MACHINES = 'x86_64',
+    { architecture = 'x86_64', countsInstructions = false }: VmOptions = {},
   ): Promise<Vm> {
     const { hardware, tty, cache, boot } = MACHINES[architecture]
     const socket = `${files}.sock`
@@ -56,6 +64,7 @@ export class Vm {
     const options = {
       accel: 'tcg,tb-size=1024',
       ...hardware,
+      ...(countsInstructions && { icount: 'shift=0' }),
       m: '4096',
       display: 'none',
       nic: 'none',

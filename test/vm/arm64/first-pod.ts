@@ -21,7 +21,10 @@ EOF`
 t.setTimeout(3 * HOUR_MS)
 process.env['PATH'] += ':/usr/sbin:/sbin'
 mkdirSync(LOGS, { recursive: true })
-const vm = await Vm.start(t, await gatherFiles(), join(LOGS, 'console.log'), 'aarch64')
+const vm = await Vm.start(t, await gatherFiles(), join(LOGS, 'console.log'), {
+  architecture: 'aarch64',
+  countsInstructions: true,
+})
 
 async function gatherFiles(): Promise<string> {
   const files = join(temporaryDir(t), 'files')
