@@ -41,6 +41,7 @@ interface Flags {
   readonly members: number
   readonly clients: number
   readonly machines?: number
+  readonly budgets?: true
   readonly faults?: readonly string[]
   readonly report: string
   readonly peerBin?: string
@@ -89,6 +90,10 @@ function program(end: (status: number) => void): Command {
       )
         .argParser(upTo(MACHINES_MAX))
         .conflicts(['members', 'clients', 'peerBin', 'auth']),
+    )
+    .option(
+      '--budgets',
+      'with --machines: inject one fault at a time, and fail if requests fail for too long',
     )
     .option(
       '--faults <kinds>',
@@ -229,11 +234,12 @@ async function refusalOf(flags: Flags): Promise<readonly [string, string] | unde
   }
   const folder = refuseFolder(flags.report)
   if (folder !== undefined) return ['--report', folder]
+  if (flags.budgets && (flags.machines ?? 0) < 3) return ['--budgets', 'needs --machines 3 or more']
   if (flags.machines === undefined) return undefined
   if (secondsOf(flags) > MACHINE_MINUTES_MAX * 60) {
     return ['--machines', `a run takes at most ${MACHINE_MINUTES_MAX} minutes; use more seeds`]
   }
-  const obstacle = await (await import('./machines/site.ts')).siteObstacle()
+  const obstacle = await (await import('./machines/site.ts')).siteObstacle(flags.budgets)
   return obstacle === undefined ? undefined : ['--machines', obstacle]
 }
 
@@ -271,10 +277,15 @@ async function onMachines(flags: Flags, machines: number): Promise<MachineResult
   const { runMachineChaos } = await import('./machines/run.ts')
   const options = commonOptions(flags, MACHINE_FAULT_KINDS)
   const tell = (progress: string): void => console.error(`seed ${options.seed}: ${progress}`)
-  const { otherBuild } = flags
-  return runMachineChaos({ ...options, machines, otherBuild, preloads: [], tell }).catch(
-    (cause: unknown) => new Error(errorText(cause), { cause }),
-  )
+  const { otherBuild, budgets: hasBudgets } = flags
+  return runMachineChaos({
+    ...options,
+    machines,
+    otherBuild,
+    hasBudgets,
+    preloads: [],
+    tell,
+  }).catch((cause: unknown) => new Error(errorText(cause), { cause }))
 }
 
 /**

@@ -112,7 +112,11 @@ export class MachineFaults {
   }
 
   /** Injects one fault after the other until the signal aborts, and undoes each. */
-  async runLane(steps: readonly FaultStep<MachineFault>[], signal: AbortSignal): Promise<void> {
+  async runLane(
+    steps: readonly FaultStep<MachineFault>[],
+    signal: AbortSignal,
+    afterEach?: () => Promise<void>,
+  ): Promise<void> {
     const wait = (ms: number) => sleep(realClock, ms, signal).catch(() => undefined)
     const nextBuild = (): string => this.#builds[this.#upgrades++ % 2] ?? MAIN
     for (const step of steps) {
@@ -124,6 +128,7 @@ export class MachineFaults {
       if (signal.aborted || first === undefined) return
       const hold = () => wait(step.lastsMs)
       await this.#inject({ site: this.#site, hosts: [first, ...others], step, hold, nextBuild })
+      await afterEach?.()
     }
   }
 
@@ -205,8 +210,9 @@ function partition(action: string, matches: (own: string, next: string) => strin
  */
 async function flushFirewall({ hosts: [host], excusePolicies }: Scene): ReturnType<Inject> {
   const tables = (): Promise<string> => host.shell('nft list tables').catch(() => '')
-  // The table of the paths comes and goes with a peer's silence.
-  const kindsIn = (text: string): string[] => text.match(/\S+ keelson-(?!paths)[a-z]+/g) ?? []
+  // Some tables come and go with a peer's silence, a move or a restart.
+  const kindsIn = (text: string): string[] =>
+    text.match(/\S+ keelson-(?!paths|moved|dns)[a-z]+/g) ?? []
   const ownerIn = (text: string) => new RegExp(`${OWNED_NAME}-\\d+`).exec(text)?.[0]
   const before = await tables()
   if (kindsIn(before).length === 0) return undefined

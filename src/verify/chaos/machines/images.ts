@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { loadArchive } from '../../../kube/addons/images/load-archive.ts'
 import { ImageStore } from '../../../kube/addons/images/store.ts'
 import { REGISTRY_DIR } from '../../../run/up/nodes/node-names.ts'
-import { writeLocalImage } from '../../workloads/local-image.ts'
+import { writeLocalImage, type LocalImage } from '../../workloads/local-image.ts'
+import { PROXY_IMAGE } from '../../../kube/addons/haproxy/container.ts'
 
 /** The names of the image, one for each version of a workload. */
 export const IMAGES: readonly string[] = [1, 2, 3].map((tag) => `chaos.test/load:${tag}`)
@@ -54,20 +55,27 @@ cat /data/records 2>/dev/null
 echo end`,
 }
 
+/** The image, under the first of its names. */
+export const LOAD_IMAGE: LocalImage = {
+  name: SANDBOX_IMAGE,
+  programs: { flock: 'flock' },
+  files: {
+    ...Object.fromEntries(
+      Object.entries(SCRIPTS).map(([path, text]) => [path, `#!/bin/sh\n${text}\n`]),
+    ),
+    'www/index.html': 'served\n',
+  },
+  modes: Object.fromEntries(Object.keys(SCRIPTS).map((path) => [path, 0o755])),
+  cmd: ['sleep', 'inf'],
+}
+
 /** Builds the image from this host's programs, and puts it into the registry of `dir`. */
-export async function storeImages(dir: string): Promise<void> {
+export async function storeImages(dir: string, hasIngress = false): Promise<void> {
   const file = join(dir, 'image.tar')
-  const scripts = Object.entries(SCRIPTS)
-  await writeLocalImage(file, {
-    name: SANDBOX_IMAGE,
-    programs: { flock: 'flock' },
-    files: {
-      ...Object.fromEntries(scripts.map(([path, text]) => [path, `#!/bin/sh\n${text}\n`])),
-      'www/index.html': 'served\n',
-    },
-    modes: Object.fromEntries(scripts.map(([path]) => [path, 0o755])),
-    cmd: ['sleep', 'inf'],
-  })
+  await writeLocalImage(file, LOAD_IMAGE)
   const store = await ImageStore.open(join(dir, REGISTRY_DIR))
   for (const name of [SANDBOX_IMAGE, ...IMAGES]) await loadArchive(store, file, { name })
+  if (!hasIngress) return
+  await writeLocalImage(file, { name: PROXY_IMAGE, programs: { haproxy: 'haproxy' } })
+  await loadArchive(store, file, { name: PROXY_IMAGE })
 }

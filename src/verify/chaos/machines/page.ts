@@ -5,6 +5,7 @@ import type { Lane, Phase, Timeline } from '../report/timeline.ts'
 import { factsOf, type MachineEvidence, type MachineResult, type Sighting } from './result.ts'
 import { laneOf } from './schedule.ts'
 import type { Request } from './traffic.ts'
+import { ENTRANCES } from './budgets.ts'
 
 const SLICES_MAX = 300
 const SLICE_MS_MIN = 1000
@@ -25,8 +26,22 @@ export function machinePage(result: MachineResult, evidence: MachineEvidence): s
       lane('Power, disks, upgrades', bars(timeline, 'machine')),
       ...timeline.members.map((one) => lane(one.name, phases(one, endMs) + cuts(one, timeline))),
       ...holders.map((one) => lane(one.name, phases(one, endMs))),
-      requestLane('Web requests', 'web', requests, endMs),
-      requestLane('Records', 'records', requests, endMs),
+      requestLane(
+        'Web requests',
+        requests.filter(({ load }) => load === 'web'),
+        endMs,
+      ),
+      requestLane(
+        'Records',
+        requests.filter(({ load }) => load === 'records'),
+        endMs,
+      ),
+      ...[...groupBy(evidence.calls, ({ entrance }) => ENTRANCES[entrance])].map(
+        ([name, calls]) => {
+          const outcomes = calls.map(({ atMs, failure }) => ({ atMs, isAnswered: !failure }))
+          return requestLane(name, outcomes, endMs)
+        },
+      ),
     ],
     legend: [
       keyItem('ready', 'the Node is ready'),
@@ -71,13 +86,12 @@ function lanesOf(
 
 function requestLane(
   name: string,
-  load: Request['load'],
-  requests: readonly Request[],
+  requests: readonly Omit<Request, 'load'>[],
   endMs: number,
 ): string {
   const count = Math.max(1, Math.min(SLICES_MAX, Math.floor(endMs / SLICE_MS_MIN)))
   const slices = Array.from({ length: count }, () => ({ ok: 0, errors: 0 }))
-  for (const { atMs, isAnswered } of requests.filter((one) => one.load === load)) {
+  for (const { atMs, isAnswered } of requests) {
     const slice = slices[Math.floor((atMs / endMs) * count)]
     if (slice !== undefined) slice[isAnswered ? 'ok' : 'errors']++
   }

@@ -1,4 +1,5 @@
 import type { Findings } from '../result.ts'
+import type { Call } from './budgets.ts'
 import type { MachineHit } from './faults.ts'
 import { isAfterFlush, type Entry, type Problem } from './judges.ts'
 import type { Request } from './traffic.ts'
@@ -16,6 +17,8 @@ export interface MachineEvidence {
   readonly problems: readonly Problem[]
   readonly hits: readonly MachineHit[]
   readonly requests: readonly Request[]
+  /** None without budgets. */
+  readonly calls: readonly Call[]
   readonly journal: readonly Entry[]
   /** The condition Ready of each node. */
   readonly nodes: readonly Sighting[]
@@ -29,6 +32,9 @@ export interface MachineEvidence {
 export interface Counts extends Pick<MachineEvidence, 'checks'> {
   readonly webAnswered: number
   readonly webFailed: number
+  /** The calls that were held against budgets, and those of them that failed. */
+  readonly callsJudged: number
+  readonly callsFailed: number
   readonly recordsAcknowledged: number
   readonly ordinalsStarted: number
   readonly knocksAllowed: number
@@ -52,7 +58,7 @@ export interface MachineResult extends Findings, Counts {
 }
 
 /** Counts the requests and the journal's entries. */
-export function countsOf({ requests, journal, hits, checks }: MachineEvidence): Counts {
+export function countsOf({ requests, calls, journal, hits, checks }: MachineEvidence): Counts {
   const sent = (load: Request['load'], isAnswered: boolean): number =>
     requests.filter((one) => one.load === load && one.isAnswered === isAnswered).length
   const noted = (event: string): readonly Entry[] => journal.filter((one) => one.event === event)
@@ -60,6 +66,8 @@ export function countsOf({ requests, journal, hits, checks }: MachineEvidence): 
     checks,
     webAnswered: sent('web', true),
     webFailed: sent('web', false),
+    callsJudged: calls.length,
+    callsFailed: calls.filter(({ failure }) => failure !== undefined).length,
     recordsAcknowledged: sent('records', true),
     ordinalsStarted: noted('start').length,
     knocksAllowed: noted('allowed').length,
@@ -87,6 +95,10 @@ export function factsOf(result: MachineResult): Readonly<Record<string, string>>
   return {
     seed: `${result.seed}: ${result.machines} machines, ${result.seconds} s under load`,
     web: `${result.webAnswered} requests answered, ${result.webFailed} failed`,
+    budgets:
+      result.callsJudged === 0
+        ? 'not judged; see --budgets'
+        : `${result.callsJudged} calls, ${result.callsFailed} failed`,
     records: `${result.recordsAcknowledged} acknowledged`,
     ordinals: `${result.ordinalsStarted} starts of a container`,
     policy: `${knocksAllowed} allowed requests${knocksAfterFlush > 0 ? `; ${flushed}` : ''}`,

@@ -68,6 +68,10 @@ async function judge(
     artifacts: options.keep || verdictOf(findings) !== 'passed' ? artifacts.dir : undefined,
   }
   await artifacts.write('faults.jsonl', evidence.hits)
+  await artifacts.write(
+    'failed-calls.jsonl',
+    evidence.calls.filter(({ failure }) => failure),
+  )
   await artifacts.write('journal.jsonl', evidence.journal)
   await artifacts.write('problems.jsonl', evidence.problems)
   await artifacts.writeText(TIMELINE_FILE, machinePage(result, evidence))

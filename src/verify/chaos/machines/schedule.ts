@@ -37,6 +37,11 @@ const SHORT_MS = { shortest: 1000, longest: 12_000 }
 /** Long enough for a node to count as lost, and for its pods to be evicted. */
 const LONG_MS = { shortest: 25_000, longest: 70_000 }
 const LONG_SHARE = 0.15
+/** Most faults outlast their budget, which could not be broken otherwise. */
+const SERIAL_MS = {
+  calm: { shortest: 1000, longest: 4000 },
+  lasts: { shortest: 3000, longest: 16_000 },
+}
 
 /**
  * Draws the faults of each lane. The same arguments give the same schedule. Each kind occurs before
@@ -58,6 +63,19 @@ export function machineSchedule(
     })
     // A kill or a flush takes less than its time, so a lane needs steps to spare.
     return makeLane(seededRandom(seed * 3 + number), 3 * seconds * 1000, wanted, times)
+  })
+}
+
+/** One lane of all kinds, so that each failed request has one fault to blame. */
+export function serialSchedule(
+  seed: number,
+  seconds: number,
+  kinds: readonly MachineFault[],
+): readonly FaultStep<MachineFault>[] {
+  return makeLane(seededRandom(seed), 10 * seconds * 1000, kinds, (random, drawn) => {
+    const isLong = drawn >= kinds.length && chance(random, LONG_SHARE)
+    const lastsMs = between(random, isLong ? LONG_MS : SERIAL_MS.lasts)
+    return { calmMs: between(random, SERIAL_MS.calm), lastsMs }
   })
 }
 

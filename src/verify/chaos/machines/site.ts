@@ -30,7 +30,7 @@ const DATA_DIR = `${DISK}/machine`
 const PROGRAMS = ['arping', 'busybox', 'fallocate', 'flock', 'losetup', 'mkfs.ext4', 'perl']
 
 /** With the default failover time, no fault would last long enough to move a pod. */
-const CLUSTER_FLAGS = [`--api-address=${API_ADDRESS}`, '--node-failover-time=20s']
+const SHORT_FAILOVER = '--node-failover-time=20s'
 
 const NODE_FLAGS = [
   '--install',
@@ -48,13 +48,16 @@ export interface SitePlan {
   readonly preloads: readonly string[]
   /** More flags for `init` and `join --control-plane`. */
   readonly memberFlags?: readonly string[]
+  /** Whether availability is judged. That needs an Ingress, and Kubernetes' default times. */
+  readonly hasBudgets?: boolean | undefined
   readonly tell: (progress: string) => void
 }
 
 /** Why this host cannot run a site; undefined if it can. */
-export async function siteObstacle(): Promise<string | undefined> {
+export async function siteObstacle(hasBudgets = false): Promise<string | undefined> {
   if (!isRoot()) return 'the disks of the machines are loop devices, which need root'
-  const missing = PROGRAMS.filter((name) => findProgram(name) === undefined)
+  const programs = hasBudgets ? [...PROGRAMS, 'haproxy', 'conntrack'] : PROGRAMS
+  const missing = programs.filter((name) => findProgram(name) === undefined)
   return missing.length > 0 ? `install ${missing.join(', ')}` : findObstacle()
 }
 
@@ -85,15 +88,18 @@ export class Site {
   }
 
   /** Sets the cluster up as docs/machines.md says. Resolves when all nodes are ready. */
-  async install({ machines, preloads, memberFlags = [], tell }: SitePlan): Promise<void> {
+  async install(plan: SitePlan): Promise<void> {
+    const { machines, preloads, memberFlags = [], hasBudgets, tell } = plan
     await mkdir(this.sharedDir)
+    await storeImages(this.#dir, hasBudgets)
     await this.#serveImages()
     for (let index = 1; index <= machines; index++) {
       this.hosts.push(await Host.start(this.lan, index, preloads))
     }
     const [first, ...others] = this.hosts as [Host, ...Host[]]
     tell(`keelson init on ${first.name}`)
-    await first.keelson(['init', ...CLUSTER_FLAGS, ...NODE_FLAGS, ...memberFlags])
+    const clusterFlags = [`--api-address=${API_ADDRESS}`, ...(hasBudgets ? [] : [SHORT_FAILOVER])]
+    await first.keelson(['init', ...clusterFlags, ...NODE_FLAGS, ...memberFlags])
     for (const host of others) {
       tell(`keelson join on ${host.name}`)
       const isMember = this.members.includes(host)
@@ -142,7 +148,6 @@ export class Site {
   }
 
   async #serveImages(): Promise<void> {
-    await storeImages(this.#dir)
     const registry = new UpRegistry({
       dir: this.#dir,
       anyPort: true,

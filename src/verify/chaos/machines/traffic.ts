@@ -1,12 +1,11 @@
-import { addAbortSignal } from 'node:stream'
-import { text } from 'node:stream/consumers'
-import { aborted, pick, sleep, type Random } from '../../../base/index.ts'
+import { pick, sleep, type Random } from '../../../base/index.ts'
 import { realClock } from '../../../os/index.ts'
 import type { Host } from './host.ts'
 import type { Site } from './site.ts'
 import { LEDGERS, WEB_PORT } from './workloads.ts'
+import { httpGet } from './http-get.ts'
+import { CALL_MS } from './budgets.ts'
 
-const TIMEOUT_MS = 2000
 const WEB_EVERY_MS = 200
 const RECORD_EVERY_MS = 500
 
@@ -94,14 +93,7 @@ export class Traffic {
   }
 
   /** The body of the response, or nothing after any failure. */
-  async #get({ machine }: Host, port: number, path: string): Promise<string> {
-    const late = AbortSignal.timeout(TIMEOUT_MS)
-    const exchange = async (): Promise<string> => {
-      const socket = await this.#site.lan.connect(machine.ip, port)
-      addAbortSignal(late, socket).write(`GET ${path} HTTP/1.0\r\n\r\n`)
-      return text(socket)
-    }
-    const response = await Promise.race([exchange(), aborted(late)]).catch(() => '')
-    return response.split('\r\n\r\n')[1] ?? ''
+  #get({ machine }: Host, port: number, path: string): Promise<string> {
+    return httpGet(this.#site.lan.connect(machine.ip, port), path, CALL_MS).catch(() => '')
   }
 }

@@ -17,18 +17,21 @@ import {
   type Problem,
 } from './judges.ts'
 import type { MachineEvidence } from './result.ts'
-import { machineSchedule, type MachineFault } from './schedule.ts'
+import { machineSchedule, serialSchedule, type MachineFault } from './schedule.ts'
 import { API_ADDRESS, type Site } from './site.ts'
 import { Traffic } from './traffic.ts'
 import { runUsers } from './users.ts'
 import { StoreWatcher } from './watcher.ts'
-import { LEDGERS, NAMESPACE, workloads } from './workloads.ts'
+import { LEDGERS, NAMESPACE, shop, workloads } from './workloads.ts'
+import { judgeAvailability } from './budgets.ts'
+import { Callers } from './callers.ts'
+import { patiently } from './patiently.ts'
 
 /** Allows for the longest back-off of a container, which is five minutes. */
 const SETTLE_MS = 420_000
 /** Allows for two rounds of the agent's housekeeping. */
 const CLEAN_UP_MS = 150_000
-const LOOK_MS = 1000
+const STEADY_LOOKS = 3
 
 /** What a trial does. */
 export interface TrialPlan {
@@ -37,6 +40,8 @@ export interface TrialPlan {
   readonly kinds: readonly MachineFault[]
   /** The `main.js` of the build that upgrades install. */
   readonly otherBuild?: string | undefined
+  /** Injects one fault at a time, and judges for how long each fails requests. */
+  readonly hasBudgets?: boolean | undefined
   /** Ends the faults early. The run is still judged. */
   readonly signal: AbortSignal
   readonly tell: (progress: string) => void
@@ -57,12 +62,14 @@ export class Trial {
   readonly #following = new AbortController()
   readonly #problems: Problem[] = []
   readonly #traffic: Traffic
+  readonly #callers: Callers
   readonly #faults: MachineFaults
 
   constructor(site: Site, plan: TrialPlan) {
     this.#site = site
     this.#plan = plan
     this.#traffic = new Traffic(site, seededRandom(plan.seed), this.#now)
+    this.#callers = new Callers(site, this.#now)
     this.#faults = new MachineFaults(site, plan.otherBuild, this.#now, this.#watcher.judge.skews)
   }
 
@@ -76,28 +83,34 @@ export class Trial {
   #evidence(): MachineEvidence {
     const journal = parseJournal(textOrEmpty(join(this.#site.sharedDir, JOURNAL)), this.#beganMs)
     const { hits } = this.#faults
+    const { calls } = this.#callers
     const { nodes, holders, judge } = this.#watcher
     const checks = [...judge.checks.values()].reduce((sum, count) => sum + count, 0)
     const problems = [
       ...this.#watcher.problems,
       ...judgeTwins(journal),
       ...judgePolicy(journal, hits),
+      ...judgeAvailability(calls, hits),
       ...this.#problems,
     ]
     const { requests } = this.#traffic
-    return { endMs: this.#now(), problems, hits, requests, journal, nodes, holders, checks }
+    return { endMs: this.#now(), problems, hits, requests, calls, journal, nodes, holders, checks }
   }
 
   async #run(record: (change: object) => void): Promise<void> {
-    const { tell } = this.#plan
+    const { tell, hasBudgets } = this.#plan
+    const { hosts, sharedDir } = this.#site
     const client = await this.#site.api()
     await this.#follow(record)
-    const before = await Promise.all(this.#site.hosts.map(inventoryOf))
+    const before = await Promise.all(hosts.map(inventoryOf))
     tell('starting the workloads')
-    for (const [resource, object] of workloads(this.#site.sharedDir)) {
+    const called = hasBudgets ? shop(hosts.length, sharedDir) : []
+    for (const [resource, object] of [...workloads(sharedDir), ...called]) {
       await client.create(resource, object)
     }
     if (!(await this.#settle())) return this.#endJudging()
+    if (hasBudgets) await this.#callers.open(client)
+    await this.#steady(client)
     tell(`injecting faults for ${this.#plan.seconds} s`)
     await this.#disturb(client)
     tell('waiting for the declared state')
@@ -130,17 +143,26 @@ export class Trial {
   }
 
   async #disturb(client: KubeClient): Promise<void> {
-    const { seed, seconds, kinds } = this.#plan
+    const { seed, seconds, kinds, hasBudgets } = this.#plan
     const ending = new AbortController()
     const healed = new AbortController()
-    const lanes = machineSchedule(seed, seconds, kinds).map((steps) =>
-      this.#faults.runLane(steps, ending.signal).catch((error: unknown) => {
-        this.#report([errorText(error)])
-      }),
+    const schedule = hasBudgets
+      ? [serialSchedule(seed, seconds, kinds)]
+      : machineSchedule(seed, seconds, kinds)
+    const lanes = schedule.map((steps) =>
+      this.#faults
+        .runLane(steps, ending.signal, () => this.#steady(client))
+        .catch((error: unknown) => {
+          this.#report([errorText(error)])
+        }),
     )
     const { sharedDir } = this.#site
-    const users = runUsers({ client, random: seededRandom(seed + 1), sharedDir }, ending.signal)
-    const traffic = this.#traffic.run(healed.signal)
+    // Rollouts beside the calls would be too much for two cores.
+    const users = hasBudgets
+      ? 0
+      : runUsers({ client, random: seededRandom(seed + 1), sharedDir }, ending.signal)
+    const clients = hasBudgets ? [this.#traffic, this.#callers] : [this.#traffic]
+    const traffic = Promise.all(clients.map((each) => each.run(healed.signal)))
     const beganMs = this.#now()
     await sleep(realClock, seconds * 1000, this.#plan.signal).catch(() => undefined)
     this.seconds = Math.min(seconds, Math.round((this.#now() - beganMs) / 1000))
@@ -149,6 +171,13 @@ export class Trial {
     healed.abort()
     await traffic
     this.actions = await users
+  }
+
+  /** A budget holds only for a cluster that has got over the last fault. */
+  async #steady(client: KubeClient): Promise<void> {
+    if (!this.#plan.hasBudgets) return
+    const wrong = await patiently(SETTLE_MS, () => this.#callers.problems(client), STEADY_LOOKS)
+    if (wrong.length > 0) throw new Error(`availability: ${wrong.join('; ')}`)
   }
 
   /** Waits until the objects and the machines are as declared, and then judges the records. */
@@ -205,16 +234,5 @@ export class Trial {
 
   #report(texts: readonly string[]): void {
     this.#problems.push(...texts.map((text) => ({ atMs: this.#now(), text })))
-  }
-}
-
-/** Looks until nothing is wrong or the time is up, and resolves with what is wrong then. */
-async function patiently(
-  limitMs: number,
-  look: () => Promise<readonly string[]>,
-): Promise<readonly string[]> {
-  for (const end = realClock.now() + limitMs; ; await sleep(realClock, LOOK_MS)) {
-    const wrong = await look().catch((error: unknown) => [errorText(error)])
-    if (wrong.length === 0 || realClock.now() > end) return wrong
   }
 }

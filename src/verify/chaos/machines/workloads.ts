@@ -1,8 +1,13 @@
 // The objects of a run's workloads. Pure.
 import { DaemonSet, Deployment, StatefulSet } from '../../../kube/api/generated/apps.ts'
 import type { Job } from '../../../kube/api/generated/batch.ts'
-import { Namespace, Service, type PodTemplateSpec } from '../../../kube/api/generated/core.ts'
-import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
+import {
+  ConfigMap,
+  Namespace,
+  Service,
+  type PodTemplateSpec,
+} from '../../../kube/api/generated/core.ts'
+import { Ingress, NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import type { Draft, KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { IMAGES, VAULT_PORTS } from './images.ts'
 
@@ -13,6 +18,14 @@ export const WEB_PORT = 30_080
 export const LEDGERS: readonly { readonly name: string; readonly port: number }[] = [0, 1, 2].map(
   (ordinal) => ({ name: `ledger-${ordinal}`, port: 30_100 + ordinal }),
 )
+
+/** The workload whose availability is judged, and its addresses. */
+export const SHOP = {
+  name: 'shop',
+  nodePort: 30_081,
+  ingress: '10.243.0.210',
+  balancer: '10.243.0.211',
+} as const
 
 /** An object to create. */
 export type Declared = readonly [Resource, Draft<KubeObject>]
@@ -49,6 +62,35 @@ export function workloads(sharedDir: string): readonly Declared[] {
     ...LEDGERS.map(({ name, port }) =>
       nodePort(name, { 'statefulset.kubernetes.io/pod-name': name }, port),
     ),
+  ]
+}
+
+/** A web pod on each machine, behind a load balancer and an Ingress. */
+export function shop(machines: number, sharedDir: string): readonly Declared[] {
+  const { name, ingress, balancer } = SHOP
+  const { metadata, spec } = template(name, ['serve'], sharedDir, 80)
+  const selector = { matchLabels: metadata.labels }
+  const lifecycle = { preStop: { sleep: { seconds: 2 } } }
+  const apart = [{ labelSelector: selector, topologyKey: 'kubernetes.io/hostname' }]
+  const pod = {
+    ...spec,
+    containers: spec.containers.map((container) => ({ ...container, lifecycle })),
+    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } },
+  }
+  const pool = {
+    metadata: { namespace: 'kube-system', name: 'keelson-cloud-provider' },
+    data: { addresses: `${ingress}-${balancer}` },
+  }
+  return [
+    [ConfigMap, pool],
+    declare(Deployment, name, { replicas: machines, selector, template: { metadata, spec: pod } }),
+    declare(Service, name, {
+      type: 'LoadBalancer',
+      loadBalancerIP: balancer,
+      selector: metadata.labels,
+      ports: [{ port: 80, nodePort: SHOP.nodePort }],
+    }),
+    declare(Ingress, name, { defaultBackend: { service: { name, port: { number: 80 } } } }),
   ]
 }
 

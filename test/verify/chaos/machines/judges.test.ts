@@ -10,6 +10,7 @@ import {
   MACHINE_FAULT_KINDS,
   machineSchedule,
 } from '../../../../src/verify/chaos/machines/schedule.ts'
+import { judgeAvailability } from '../../../../src/verify/chaos/machines/budgets.ts'
 
 void t.test('a flush excuses denied requests only on a node without an agent', async (t) => {
   const machines = ['a']
@@ -32,7 +33,15 @@ void t.test('a second copy of a thing is left over', async (t) => {
 })
 
 void t.test('a run that saw nothing is inconclusive', async (t) => {
-  const lists = { problems: [], hits: [], requests: [], journal: [], nodes: [], holders: [] }
+  const lists = {
+    problems: [],
+    hits: [],
+    requests: [],
+    calls: [],
+    journal: [],
+    nodes: [],
+    holders: [],
+  }
   t.equal(missingEvidence(countsOf({ ...lists, endMs: 1, checks: 0 }), true).length, 6)
 })
 
@@ -42,4 +51,15 @@ void t.test('a seed decides the schedule, which has every kind', async (t) => {
   t.strictNotSame(schedule(1), schedule(2))
   const kinds = schedule(1).flatMap((lane) => lane.map(({ kind }) => kind))
   t.strictSame(new Set(kinds), new Set(MACHINE_FAULT_KINDS))
+})
+
+void t.test('a call may fail only within the budget of a fault', async (t) => {
+  const hit = { fromMs: 10_000, toMs: 40_000, machines: ['m1'], text: 'hit m1' }
+  const judged = (kind: 'cutPower' | 'upgrade', atMs: number, via?: string) =>
+    judgeAvailability([{ entrance: 'service', via, atMs, failure: 'late' }], [{ ...hit, kind }])
+  t.strictSame(judged('cutPower', 15_000, 'm2'), [])
+  t.strictSame(judged('cutPower', 30_000, 'm1'), [], 'the dead machine itself')
+  t.match(judged('cutPower', 17_000, 'm2'), [{ text: /Service failed from 7.0 .* "hit m1"/ }])
+  t.match(judged('cutPower', 5000, 'm1'), [{ text: /after the start/ }])
+  t.equal(judged('upgrade', 11_000, 'm1').length, 1)
 })
