@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { groupBy } from '../../../base/index.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice, type Endpoint } from '../../api/generated/discovery.ts'
 import { compareText, keyOf, type ObjectName } from '../../api/objects/resource.ts'
@@ -53,14 +54,28 @@ function serversOf(
   portName: string,
   isUsable: (endpoint: Endpoint) => boolean,
 ): readonly Server[] {
-  const servers = new Map<string, Server>()
+  const servers = new Map<string, Placed>()
   for (const slice of slices) {
     const port = slice.ports?.find(({ name }) => name === portName)?.port
     if (port === undefined || port < 1 || port > 65_535) continue
     for (const endpoint of slice.endpoints ?? []) {
       const [address = ''] = endpoint.addresses
-      if (isUsable(endpoint) && isIP(address)) servers.set(`${address} ${port}`, { address, port })
+      if (!isUsable(endpoint) || !isIP(address)) continue
+      servers.set(`${address} ${port}`, { server: { address, port }, node: endpoint.nodeName })
     }
   }
-  return [...servers].toSorted(([a], [b]) => compareText(a, b)).map(([, server]) => server)
+  return interleaved([...servers].toSorted(([a], [b]) => compareText(a, b)).map(([, one]) => one))
+}
+
+interface Placed {
+  readonly server: Server
+  readonly node: string | undefined
+}
+
+/** A retry goes to the next server, which should not be on the same dead node. */
+function interleaved(all: readonly Placed[]): readonly Server[] {
+  return [...groupBy(all, ({ node }) => node).values()]
+    .flatMap((some) => some.map(({ server }, at) => ({ server, place: (at + 0.5) / some.length })))
+    .toSorted((a, b) => a.place - b.place)
+    .map(({ server }) => server)
 }

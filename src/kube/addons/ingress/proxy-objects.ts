@@ -16,6 +16,7 @@ import type { ProxyFiles } from '../haproxy/configuration.ts'
 import { PROXY_IMAGE, proxyContainer, secretData } from '../haproxy/container.ts'
 import { PROXY_LABEL, PROXY_NAMESPACE, STATUS_PORT } from './names.ts'
 import type { Settings } from './settings.ts'
+import { placementOf, REPLICAS_MARK, type Placement } from './placement.ts'
 
 /** A proxy is one object of each of these, all with its name. */
 const PROXY_RESOURCES: readonly Resource[] = [Deployment, Service, Secret]
@@ -73,7 +74,7 @@ export function writeProxy(view: View, proxy: WantedProxy, settings: Settings): 
   const metadata = { ...at, labels: { [PROXY_LABEL]: name }, annotations }
   return [
     secretWrite(view.get(Secret, at), metadata, files),
-    deploymentWrite(view.get(Deployment, at), metadata, settings),
+    deploymentWrite(view.get(Deployment, at), metadata, settings, view),
     serviceWrite(view.get(Service, at), metadata, proxy),
   ].filter((write) => write !== undefined)
 }
@@ -118,13 +119,14 @@ function deploymentWrite(
   old: Deployment | undefined,
   metadata: Metadata,
   settings: Settings,
+  view: View,
 ): Write | undefined {
   const image = settings.image ?? old?.spec.template.spec.containers[0]?.image ?? PROXY_IMAGE
   const { labels, name } = metadata
-  const template = { metadata: { labels }, spec: podSpecOf(name, image) }
+  const { replicas, mark, spread } = placementOf(view, old, settings)
+  const template = { metadata: { labels }, spec: podSpecOf(name, image, spread) }
   const hash = createHash('sha256').update(JSON.stringify(template)).digest('hex').slice(0, 16)
-  const annotations = { ...metadata.annotations, [POD_HASH]: hash }
-  const { replicas = old?.spec.replicas } = settings
+  const annotations = { ...metadata.annotations, [POD_HASH]: hash, [REPLICAS_MARK]: mark }
   if (old !== undefined) {
     const isCurrent =
       old.metadata.annotations?.[POD_HASH] === hash && old.spec.replicas === replicas
@@ -145,15 +147,9 @@ function deploymentWrite(
 }
 
 /** It names no port of a listener, so that a new listener replaces no pod. */
-function podSpecOf(name: string, image: string): Draft<PodSpec> {
+function podSpecOf(name: string, image: string, spread: Placement['spread']): Draft<PodSpec> {
   const options = { image, secretName: name, user: USER, drainSeconds: DRAIN_SECONDS }
   const { container, volumes } = proxyContainer(options)
-  const spread = {
-    maxSkew: 1,
-    topologyKey: 'kubernetes.io/hostname',
-    whenUnsatisfiable: 'ScheduleAnyway',
-    labelSelector: { matchLabels: { [PROXY_LABEL]: name } },
-  } as const
   const own = {
     ports: [{ name: 'metrics', containerPort: STATUS_PORT }],
     readinessProbe: { httpGet: { path: '/healthz', port: STATUS_PORT }, periodSeconds: 2 },
@@ -165,7 +161,9 @@ function podSpecOf(name: string, image: string): Draft<PodSpec> {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     securityContext: { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }] },
-    topologySpreadConstraints: [spread],
+    topologySpreadConstraints: [
+      { ...spread, labelSelector: { matchLabels: { [PROXY_LABEL]: name } } },
+    ],
   }
 }
 

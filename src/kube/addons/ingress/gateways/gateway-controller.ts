@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
-import { Node, Secret } from '../../../api/generated/core.ts'
+import { Secret } from '../../../api/generated/core.ts'
 import { keyOf, type ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { defineController, watch, type Controller } from '../../../client/runner/controller.ts'
+import { defineController, type Controller } from '../../../client/runner/controller.ts'
 import type { Problem } from '../../gateway-api/conditions.ts'
 import { Gateway, type AnyRoute } from '../../gateway-api/types.ts'
 import { describeUnknown } from '../../gateway-api/unsupported.ts'
@@ -26,7 +26,7 @@ export const gateways: Controller = defineController<Gateway, Reported>({
   name: 'gateway-controller',
   for: Gateway,
   minIntervalMs: 100,
-  watches: [...GATEWAY_WATCHES, watch(Node)],
+  watches: GATEWAY_WATCHES,
   planAbsent: (at, context) => ({ writes: removeProxy(context, proxyNameFor(at)) }),
   plan(gateway, context) {
     const key = keyOf(gateway.metadata)

@@ -19,6 +19,7 @@ import { proxyAt, proxyNameOf } from '../proxy-objects.ts'
 import { isSettings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { gatewayKeysOf, routesToService } from './attachment.ts'
+import { watchPlaces } from '../placement.ts'
 
 /** On a proxy's objects, the key of their Gateway. An owner cannot be in another namespace. */
 export const GATEWAY_ANNOTATION = 'keelson.io/gateway'
@@ -46,6 +47,7 @@ export const GATEWAY_WATCHES: readonly Watch[] = [
     ROUTE_RESOURCES.flatMap((kind) => view.list(kind, metadata.name)).flatMap(gatewayKeysOf),
   ),
   ...edgeWatches((view) => keysOf(view.list(Gateway))),
+  watchPlaces((view) => keysOf(view.list(Gateway))),
   watchEach(Deployment, ownerOf),
   watchEach(Pod, (pod, view) => {
     const name = proxyNameOf(pod)

@@ -1,5 +1,5 @@
 import { Deployment } from '../../../api/generated/apps.ts'
-import { ConfigMap, Node, Pod, Secret, Service } from '../../../api/generated/core.ts'
+import { ConfigMap, Pod, Secret, Service } from '../../../api/generated/core.ts'
 import { EndpointSlice } from '../../../api/generated/discovery.ts'
 import { Ingress, IngressClass } from '../../../api/generated/networking.ts'
 import {
@@ -14,7 +14,6 @@ import { warning, type EventDraft } from '../../../client/events.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,
-  watch,
   type Context,
   type Controller,
   type Plan,
@@ -41,6 +40,7 @@ import { planAddresses, type Arrivals } from './addresses.ts'
 import { authSecretOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { IngressTranslation } from './translation.ts'
+import { watchPlaces } from '../placement.ts'
 
 /** All Ingresses share this proxy, and so one address. */
 const PROXY = 'keelson-ingress'
@@ -84,7 +84,7 @@ export const ingresses: Controller = defineSingleton<Memory>({
     wakeIf(Service, (one, view) => isProxy(one) || isIn(view, BY_SERVICE, keyOf(one.metadata))),
     wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
     ...edgeWatches(() => [SINGLETON_KEY]),
-    watch(Node),
+    watchPlaces(() => [SINGLETON_KEY]),
   ],
   plan,
 })
