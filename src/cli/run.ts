@@ -6,7 +6,7 @@ import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
-import { SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
+import { DNS_STAND_IN_COMMAND, SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
 
 const ETCDCTL = new Set([
   'status',
@@ -23,6 +23,10 @@ const CHILDREN = new Map<string, () => Promise<number>>([
   [CONSOLE_COMMAND, async () => (await import('../run/console/child.ts')).runConsoleChild()],
   [BACKUP_JOB_COMMAND, async () => (await import('../run/backups/job-child.ts')).runJobChild()],
   [NODE_COMMAND, async () => (await import('../run/machine/joined-node.ts')).runNodeChild()],
+  [
+    DNS_STAND_IN_COMMAND,
+    async () => (await import('../run/agent/dns-stand-in.ts')).runDnsStandIn(),
+  ],
   [
     SOCKET_MAKER_COMMAND,
     async () => (await import('../run/up/lan/socket-maker.ts')).runSocketMaker(),

@@ -5,3 +5,6 @@ export const MAIN: string = fileURLToPath(new URL('../cli/main.js', import.meta.
 
 /** The internal `keelson` command that makes sockets in the LAN of `keelson up`. */
 export const SOCKET_MAKER_COMMAND = '__sockets'
+
+/** The internal `keelson` command that serves a node's DNS between two agents. */
+export const DNS_STAND_IN_COMMAND = '__dns'

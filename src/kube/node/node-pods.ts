@@ -92,6 +92,14 @@ export class NodePods {
     return [...this.#workers.values()].map(({ pod }) => pod)
   }
 
+  /** The addresses of the pods that this agent has found ready, whatever the API says. */
+  readyAddresses(): readonly string[] {
+    return [...this.#workers.values()]
+      .flatMap(({ planned }) => (planned ? { ...planned.pod, status: planned.status } : []))
+      .filter(isReady)
+      .flatMap(podIpsOf)
+  }
+
   /** Reports the uid of each pod whose state in the runtime may have changed. */
   subscribe(onChange: (podUid: string) => void): void {
     this.#subscribers.push(onChange)

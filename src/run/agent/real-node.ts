@@ -36,6 +36,7 @@ import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { KEELSON_VERSION } from '../version.ts'
 import { awaitSocket, describeMachine, podsShare } from './host.ts'
 import { serveShutdown } from './shutdown.ts'
+import { leave } from '../../kube/network/failover/presence.ts'
 
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
 const STATUS_DELAY_MS = 1000
@@ -137,6 +138,11 @@ export class RealNode {
     })
   }
 
+  /** Undefined until the agent runs. */
+  get pods(): NodePods | undefined {
+    return this.#pods
+  }
+
   /** Call it when the CNI configuration has been written. */
   onNetwork(): void {
     void this.#check?.check()
@@ -164,6 +170,7 @@ export class RealNode {
   async #shutDown(pods: NodePods): Promise<void> {
     this.#deps.log.info('the machine shuts down; ending the pods')
     this.#health.update({ isShuttingDown: true })
+    await leave(this.#deps)
     await pods.shutDown()
   }
 

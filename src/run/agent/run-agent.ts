@@ -1,12 +1,11 @@
 import { resolve } from 'node:path'
-import { aborted, UsageError } from '../../base/index.ts'
+import { aborted, deferred, UsageError } from '../../base/index.ts'
 import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import type { KubeDeps } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
 import { withHostWatch, type NetworkDeps } from '../../kube/network/host/host-watch.ts'
-import { keepLanBalancers } from '../../kube/network/host/lan-balancers.ts'
 import {
   keepLoopbackBalancers,
   LOOPBACK_SYSCTLS,
@@ -25,6 +24,10 @@ import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } 
 import { RealNode, type NodeSetup } from './real-node.ts'
 import { ownPorts } from '../machine/ports.ts'
 import { serveLoopbackPorts } from '../../kube/network/proxy/loopback-ports.ts'
+import { LanBalancers } from '../../kube/network/failover/lan-balancers.ts'
+import { finishStart, noteBoot } from '../../kube/network/failover/presence.ts'
+import { dismissStandIn } from '../../kube/network/dns/stand-in.ts'
+import { leaveDnsStandIn } from './dns-stand-in.ts'
 
 /** `keelson agent`: runs a node with the credentials of a kubeconfig, until SIGINT or SIGTERM. */
 export async function runAgent(given: AgentSettings): Promise<void> {
@@ -60,7 +63,7 @@ export async function runNode(deps: KubeDeps, setup: NodeSetup): Promise<void> {
   deps.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
     const watched = withHostWatch(deps, setup.name, setup.flags.rootDir)
-    await Promise.race([runParts(watched, setup), aborted(deps.signal)])
+    await runParts(watched, setup)
   } catch (error) {
     if (!deps.signal.aborted) throw error
   } finally {
@@ -75,6 +78,7 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
   const ipv4 = nodeIps.find((ip) => familyOf(ip) === 'IPv4')
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
   await thawLeftPods(deps.clock, flags.rootDir)
+  if (flags.serviceProxy && backend !== 'none') await noteBoot(deps)
   const hasLoopbackBalancers =
     flags.loopbackLoadBalancers &&
     backend !== 'none' &&
@@ -103,7 +107,9 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
   }
   const reservedPorts = flags.nodeLoadBalancers ? ownPorts(flags) : undefined
   if (flags.serviceProxy) serveLoopbackPorts(deps, setup.ip)
-  await Promise.all([
+  const proxied = deferred<void>()
+  const serving = dns && serveDns(deps, flags, dns, node)
+  const parts = Promise.all([
     node.run(),
     backend !== 'none' &&
       runPodNetwork(deps, { ...network, backend, hasLoopbackBalancers, dnsAddress }),
@@ -114,13 +120,32 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
         dns,
         metricsAddress: setup.ip,
         reservedPorts,
+        onSynced: () => proxied.resolve(),
       }),
-    flags.serviceProxy && ipv4 !== undefined && keepLanBalancers(deps, { nodeName, nodeIp: ipv4 }),
-    dns &&
-      runClusterDns(deps, {
-        ...dns,
-        domain: flags.clusterDomain,
-        upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
-      }),
+    proxied.promise.then(() => {
+      if (ipv4 !== undefined) new LanBalancers(deps, ipv4).start()
+      return finishStart(deps, () => node.pods?.readyAddresses() ?? [])
+    }),
+    serving,
   ])
+  await Promise.race([parts, aborted(deps.signal)]).finally(() => deps.signal.aborted && serving)
+}
+
+/** Resolves when the signal has aborted, and the pods need this process no more. */
+function serveDns(
+  deps: NetworkDeps,
+  flags: NodeSettings,
+  place: { readonly address: string; readonly port: number },
+  node: RealNode,
+): Promise<void> {
+  return runClusterDns(deps, {
+    ...place,
+    domain: flags.clusterDomain,
+    upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
+    onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps)),
+    handOver: async (copy) => {
+      if (deps.standings.presence === 'leaving' || node.pods?.pods().length === 0) return
+      await leaveDnsStandIn(copy, deps.log)
+    },
+  })
 }

@@ -4,9 +4,9 @@ import { ConfigMap } from '../../kube/api/generated/core.ts'
 import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import {
-  announceAddress,
   assertArping,
   holdAddress,
+  holdAndAnnounce,
   isAnswered,
   linkFor,
   releaseAddress,
@@ -85,9 +85,9 @@ async function followLeadership(
     wake = new AbortController()
     const isLeader = !signal.aborted && member.leader() === member.identity.id
     const link = isLeader ? linkFor(address, ip) : undefined
-    if (link !== undefined) await holdAddress(address, link, LIFE_SECONDS).catch(warn)
+    const hold = heldOn === undefined ? holdAndAnnounce : holdAddress
+    if (link !== undefined) await hold(address, link, LIFE_SECONDS, warn).catch(warn)
     else if (heldOn !== undefined) await releaseAddress(address, heldOn).catch(warn)
-    if (link !== undefined && heldOn === undefined) announceAddress(address, link).catch(warn)
     heldOn = link
     if (!signal.aborted) await sleep(realClock, RENEW_MS, wake.signal).catch(() => undefined)
   }

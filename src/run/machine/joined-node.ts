@@ -18,6 +18,8 @@ import { loadPause } from './machine-images.ts'
 import { findRuntimes, RUNTIME_LABEL } from '../containerd/runtimes.ts'
 import { serveNodeRequests } from './cluster/node-requests.ts'
 
+const STOP_MS = 2800
+
 /** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
 export interface AgentCalls {
   /** `url` is the API server that the node asks first. Resolves after SIGINT or SIGTERM. */
@@ -28,7 +30,12 @@ export interface AgentCalls {
 export function runNodeChild(): Promise<never> {
   const exit = (): never => process.exit()
   const calls: AgentCalls = { run: ({ machine, url }) => runJoinedNode(machine, url) }
-  return serveParent(calls, { onStop: exit, onOrphaned: exit })
+  // The signal lets the agent hand its DNS over.
+  const stop = (): void => {
+    process.emit('SIGTERM')
+    setTimeout(exit, STOP_MS)
+  }
+  return serveParent(calls, { onStop: stop, onOrphaned: stop })
 }
 
 async function runJoinedNode(machine: Machine, url: string): Promise<void> {

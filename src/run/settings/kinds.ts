@@ -1,4 +1,4 @@
-import { isIP, isIPv4 } from 'node:net'
+import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { parseDuration } from '../../base/index.ts'
 import {
@@ -48,10 +48,10 @@ export const urls = declare({
   },
 })
 
-/** An IPv4 address, or the empty text for none. */
-export const ipv4 = declare({
+/** An IP address, or the empty text for none. */
+export const addressOrNone = declare({
   form: '<ip>',
-  parse: (given) => (given === '' || isIPv4(given) ? given : want('an IPv4 address')),
+  parse: (given) => (given === '' ? given : readIp(given)),
 })
 
 /** An IP address, in its canonical spelling. */

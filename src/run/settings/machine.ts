@@ -2,7 +2,7 @@ import { CONFIG_FILE, MACHINE_DIR } from '../machine/machine.ts'
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { HISTORY_SETTINGS } from './history.ts'
-import { directory, file, ipv4, named, oneOf, toggle, want } from './kinds.ts'
+import { addressOrNone, directory, file, named, oneOf, toggle, want } from './kinds.ts'
 import { NODE_SETTINGS } from './node.ts'
 import { RUNTIME_SETTINGS } from './runtime.ts'
 import { declare, without, type Setting, type Settings } from './setting.ts'
@@ -39,7 +39,10 @@ export const MEMBER_MACHINE_SETTINGS = {
 const MACHINE_KEYS = {
   'data-dir': directory(MACHINE_DIR, "directory of the machine's keys and data"),
   'server-flag': serverFlags(undefined, 'any other flag of keelson server; repeatable'),
-  'api-address': ipv4(undefined, 'unused address of the LAN at which the API survives a member'),
+  'api-address': addressOrNone(
+    undefined,
+    'unused address of the LAN at which the API survives a member',
+  ),
   ...NODE_SETTINGS,
   'runtime-endpoint': chosen(
     NODE_SETTINGS['runtime-endpoint'],

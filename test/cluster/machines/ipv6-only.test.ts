@@ -5,8 +5,10 @@ import { needsNodes } from '../pods/set-up.ts'
 import { until } from '../processes.ts'
 import { NODE_FLAGS, startHosts } from './installed.ts'
 import { onRouter } from './network-shapes.ts'
+import { BRIDGE } from '../../../src/run/up/lan/addresses.ts'
 
 const PODS = 'fd00:10:244::/56'
+const API = 'fd00:10:243::200'
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const STATE = `ip -brief link; ip -oneline address; ip -6 route show table all | grep -v anycast
 ip -6 rule; ip6tables -t nat -S; nft list tables | grep keelson || :`
@@ -41,7 +43,9 @@ void t.test('a cluster of IPv6 machines', await needsNodes('ip6tables'), async (
   const before = await Promise.all(hosts.map((host) => host.shell(STATE)))
 
   await t.test('two members run pods that reach each other by name', async (t) => {
-    await init(`--cluster-cidr=${PODS}`)
+    const withApi = (ip: string) => init(`--cluster-cidr=${PODS}`, `--api-address=${ip}`)
+    await t.rejects(withApi('fd00:10:243::12'), /is in use by another host/)
+    await withApi(API)
     const line = (await first.keelson('token', 'create', '--control-plane')).split(' ').slice(1)
     await second.keelson(
       ...line.map((word) => word.replaceAll("'", '')),
@@ -75,6 +79,23 @@ void t.test('a cluster of IPv6 machines', await needsNodes('ip6tables'), async (
     const hasTunnel = async () => /vxlan/.test(await first.shell('ip -6 route show proto 107'))
     await until('a tunnel replaces the route that the network drops', hasTunnel, PATIENCE_MS)
     await until('the Service answers again', async () => (await ask()) === 'second', PATIENCE_MS)
+  })
+
+  await t.test("the API's address moves, and the neighbours hear of it", async (t) => {
+    const holds = async (host: typeof first) => (await host.shell('ip address')).includes(API)
+    // Only an advertisement can correct an entry that is never used.
+    await onRouter(
+      first,
+      `ip neigh replace ${API} lladdr 02:00:00:00:00:01 nud stale dev ${BRIDGE}`,
+    )
+    const holder = (await holds(first)) ? first : second
+    await holder.shell('systemctl stop keelson; systemctl start keelson')
+    const isTold = async () =>
+      /lladdr (?!02:00:00:00:00:01)/.test(await onRouter(first, `ip neigh show ${API}`))
+    await until('the router knows the holder', isTold, PATIENCE_MS)
+    const answers = () => kubectl('get nodes').then(Boolean, () => false)
+    await until('the API answers', answers, PATIENCE_MS)
+    t.match(await kubectl('config view'), `[${API}]:6443`)
   })
 
   await t.test('reset leaves the hosts as they were', async (t) => {

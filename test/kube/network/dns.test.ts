@@ -18,6 +18,7 @@ import { framed, framesOf } from '../../../src/kube/network/dns/wire.ts'
 import { startApi } from '../apiserver/api-rig.ts'
 import { httpClient } from '../client/http-client.ts'
 import { eventually, worldOf } from '../client/world-rig.ts'
+import { viewOf } from '../../../src/kube/client/cache/view.ts'
 
 const HOST = '127.0.0.1'
 const ZONE = { address: HOST, domain: 'cluster.local' }
@@ -290,15 +291,16 @@ void t.test('the cluster DNS', async (t) => {
     t.has(newer.additionals, [{ extendedRcode: 1 }], 'BADVERS')
   })
 
+  const view = viewOf((resource) => world.informers.of(resource).cache)
+  const place = { ...ZONE, port: 53, upstreams: [] }
+
   await t.test('fails cluster names until it has listed them, and follows changes', async (t) => {
-    const responder = new Responder(worldOf(t, api), ZONE, [])
+    const responder = new Responder(world, place, view)
     const ask = async (text: string) => summaryOf(await responder.respond(queryOf(text), 'udp'))
     t.equal(await ask('A web~'), 'SERVFAIL')
     t.equal(await ask('A example.test'), 'NXDOMAIN', 'without an upstream server')
-    await eventually(
-      'it is synced',
-      async () => (await ask('A dangling~')) === 'NOERROR absent.test',
-    )
+    responder.isComplete = true
+    t.equal(await ask('A dangling~'), 'NOERROR absent.test')
     await world.client.delete(Service, { namespace: 'default', name: 'dangling' })
     await eventually('the name is gone', async () => (await ask('A dangling~')) === 'NXDOMAIN soa')
   })
@@ -314,7 +316,11 @@ void t.test('the cluster DNS', async (t) => {
         after: (_: number, fire: () => void) => realClock.after(20, fire),
       }
       const hurried = { ...world, clock, log: SILENT_LOG }
-      const responder = new Responder(hurried, ZONE, [`${HOST}:${silent.address().port}`])
+      const responder = new Responder(
+        hurried,
+        { ...place, upstreams: [`${HOST}:${silent.address().port}`] },
+        view,
+      )
       const asked = Array.from({ length: 513 }, () => responder.respond(queryOf('A a.test'), 'udp'))
       const summaries = (await Promise.all(asked)).map(summaryOf)
       t.strictSame([...new Set(summaries.slice(0, -1)), summaries.at(-1)], ['SERVFAIL', 'REFUSED'])
@@ -323,7 +329,8 @@ void t.test('the cluster DNS', async (t) => {
 
   await t.test('survives damaged queries, from the seed 24', async (t) => {
     const random = seededRandom(24)
-    const responder = new Responder(world, ZONE, [])
+    const responder = new Responder(world, place, view)
+    responder.isComplete = true
     const valid = Object.keys(AS_COREDNS).map((text) => queryOf(text, { udpPayloadSize: 600 }))
     const seen = new Set<string | undefined>()
     for (let round = 0; round < 10_000; round++) {

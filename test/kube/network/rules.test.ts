@@ -4,7 +4,7 @@ import { targetsFor } from '../../../src/kube/network/proxy/client-targets.ts'
 import { RuleTable } from '../../../src/kube/network/proxy/rule-table.ts'
 import { proxiedPorts } from '../../../src/kube/network/proxy/service-ports.ts'
 import type { ServiceRules } from '../../../src/kube/network/proxy/service-rules.ts'
-import { staleFlows, udpFrontends } from '../../../src/kube/network/proxy/udp-flows.ts'
+import { frontendsOf, staleFlows } from '../../../src/kube/network/proxy/stale-flows.ts'
 import { DRAINING, endpoint, rulesOf, service, slice, TCP, UDP } from './objects.ts'
 
 const [A, B, C] = ['10.244.1.2', '10.244.1.3', '10.244.2.2']
@@ -137,8 +137,9 @@ void t.test(
   'a UDP flow is stale if it goes to a Service but to none of its endpoints',
   async (t) => {
     const dns = service('dns', { ports: [TCP, { ...UDP, nodePort: 30_053 }] })
-    const frontends = udpFrontends(
+    const frontends = frontendsOf(
       proxiedPorts(dns, [slice('dns', [endpoint(A)])], { name: 'node-1' }),
+      'udp',
     )
     const flow = (to: string, port: number, from: string, fromPort: number): string =>
       `udp      17 29 src=${C} dst=${to} sport=999 dport=${port} [UNREPLIED] src=${from} dst=${C} sport=${fromPort} dport=999 mark=0 use=1`

@@ -1,16 +1,18 @@
-import { createSocket, type Socket as UdpSocket } from 'node:dgram'
-import { once } from 'node:events'
-import { createServer, isIPv6, type Server, type Socket } from 'node:net'
-import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
-import { ConfigMap } from '../../api/generated/core.ts'
+import { isIPv6 } from 'node:net'
+import { aborted } from '../../../base/index.ts'
+import { ConfigMap, Namespace, Service } from '../../api/generated/core.ts'
+import { EndpointSlice } from '../../api/generated/discovery.ts'
+import type { Resource } from '../../api/objects/resource.ts'
+import { viewOf } from '../../client/cache/view.ts'
 import { KUBE_DNS } from '../../api/objects/cluster-dns.ts'
 import { narrowed, type KubeDeps } from '../../client/cache/informers.ts'
 import { EventRecorder, warning } from '../../client/events.ts'
 import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NetworkDeps } from '../host/host-watch.ts'
+import type { DnsCopy } from './stand-in.ts'
 import { Responder } from './responder.ts'
 import { dnsSettingsOf } from './settings.ts'
-import { framed, framesOf, type Transport } from './wire.ts'
+import { listen } from './listener.ts'
 
 /** Options of {@link runClusterDns}. */
 export interface ClusterDnsOptions {
@@ -22,12 +24,13 @@ export interface ClusterDnsOptions {
   readonly domain: string
   /** The servers for all other names, as `IP` or `IP:PORT`. */
   readonly upstreams: readonly string[]
+  /** Called when it can answer for the cluster's names. */
+  readonly onComplete?: () => void
+  /** Called when the signal aborts. The server goes on until it resolves. */
+  readonly handOver?: (copy: DnsCopy) => Promise<void>
 }
 
-type Respond = (message: Buffer, transport: Transport) => Promise<Buffer | undefined>
-
-const CONNECTIONS_MAX = 256
-const IDLE_MS = 10_000
+const SOURCES: readonly Resource[] = [Namespace, Service, EndpointSlice]
 const SETTINGS = narrowed(ConfigMap, {
   namespace: KUBE_DNS.namespace,
   fieldSelector: `metadata.name=${KUBE_DNS.name}`,
@@ -35,31 +38,29 @@ const SETTINGS = narrowed(ConfigMap, {
 
 /** Serves the cluster's DNS over UDP and TCP until the signal aborts. */
 export async function runClusterDns(deps: KubeDeps, options: ClusterDnsOptions): Promise<void> {
-  const { address, port = 53 } = options
-  const domain = options.domain.toLowerCase().replace(/\.$/, '')
-  const responder = new Responder(deps, { address, port, domain }, options.upstreams)
+  const { informers, signal } = deps
+  const { address, port = 53, upstreams } = options
+  const place = {
+    address,
+    port,
+    upstreams,
+    domain: options.domain.toLowerCase().replace(/\.$/, ''),
+  }
+  const view = viewOf((resource) => informers.of(resource).cache)
+  const responder = new Responder(deps, place, view)
   followSettings(deps, responder)
-  const log = new ThrottledLog(deps.clock, deps.log)
-  const onError = (error: unknown): undefined => {
-    log.warn('cannot answer a DNS query', { error: errorText(error) })
-  }
-  const respond: Respond = (message, transport) =>
-    responder.respond(message, transport).catch(onError)
+  const synced = Promise.all(SOURCES.map((resource) => informers.of(resource).synced))
   await addAddress(address)
-  const connections = new Set<Socket>()
-  const udp = udpServer(address, respond, onError)
-  const tcp = tcpServer(respond, connections, deps.clock)
-  try {
-    await once(udp.bind(port, address), 'listening')
-    await once(tcp.listen(port, address), 'listening')
-    udp.on('error', onError)
-    tcp.on('error', onError)
-    await aborted(deps.signal).catch(() => undefined)
-  } finally {
-    udp.close()
-    tcp.close()
-    for (const socket of connections) socket.destroy()
-  }
+  const { close } = await listen(deps, address, port, responder)
+  void synced.then(() => {
+    responder.isComplete = !signal.aborted
+    if (responder.isComplete) options.onComplete?.()
+  })
+  await aborted(signal).catch(() => undefined)
+  const objects = Object.fromEntries(SOURCES.map((one) => [one.kind, view.list(one)]))
+  const settings = view.get(SETTINGS, KUBE_DNS)?.data
+  if (responder.isComplete) await options.handOver?.({ ...place, objects, settings })
+  close()
 }
 
 function followSettings(deps: KubeDeps, responder: Responder): void {
@@ -88,45 +89,4 @@ async function addAddress(address: string): Promise<boolean> {
   const unpicked = isIPv6(address) ? ['nodad', 'preferred_lft', '0'] : ['scope', 'host']
   await runProgram(['ip', 'address', 'replace', address, 'dev', 'lo', ...unpicked])
   return true
-}
-
-function udpServer(own: string, respond: Respond, onError: (error: unknown) => void): UdpSocket {
-  const socket = createSocket(isIPv6(own) ? 'udp6' : 'udp4')
-  return socket.on('message', (message, { port, address }) => {
-    respond(message, 'udp')
-      .then((response) => response && socket.send(response, port, address))
-      .catch(onError)
-  })
-}
-
-/** At the limit the oldest connection is closed, so that idle clients cannot lock others out. */
-function tcpServer(respond: Respond, connections: Set<Socket>, clock: Clock): Server {
-  return createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    const [oldest] = connections
-    if (oldest !== undefined && connections.size >= CONNECTIONS_MAX) {
-      connections.delete(oldest)
-      oldest.destroy()
-    }
-    connections.add(socket)
-    // A broken connection concerns only its client.
-    void serveConnection(socket, respond, clock)
-      .catch(() => undefined)
-      .then(() => connections.delete(socket.destroy()))
-  })
-}
-
-/** Answers one query at a time, and reads the next only when the client has taken the response. */
-async function serveConnection(socket: Socket, respond: Respond, clock: Clock): Promise<void> {
-  let idle = clock.after(IDLE_MS, () => socket.destroy())
-  try {
-    for await (const message of framesOf(socket)) {
-      idle.cancel()
-      idle = clock.after(IDLE_MS, () => socket.destroy())
-      const response = await respond(message, 'tcp')
-      if (response === undefined) return
-      await new Promise((resolve) => socket.write(framed(response), resolve))
-    }
-  } finally {
-    idle.cancel()
-  }
 }

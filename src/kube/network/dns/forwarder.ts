@@ -6,6 +6,9 @@ import { ResponseCache } from './cache.ts'
 import { RCODE } from './resolve.ts'
 import { framed, framesOf, isResponseTo, rcodeOf, type Transport } from './wire.ts'
 
+/** A server needs no API. */
+export type DnsDeps = Omit<ClientDeps, 'client'>
+
 interface Server {
   readonly host: string
   readonly port: number
@@ -21,7 +24,7 @@ const IN_FLIGHT_MAX = 512
 
 /** Relays queries to DNS servers, and caches. Each try has a new port and a random id. */
 export class Forwarder {
-  readonly #deps: ClientDeps
+  readonly #deps: DnsDeps
   readonly #servers: readonly Server[]
   readonly #log: ThrottledLog
   readonly #cache: ResponseCache
@@ -30,7 +33,7 @@ export class Forwarder {
   #inFlight = 0
 
   /** A server is `IP`, `IPv4:PORT` or `[IPv6]:PORT`. */
-  constructor(deps: ClientDeps, servers: readonly string[]) {
+  constructor(deps: DnsDeps, servers: readonly string[]) {
     this.#deps = deps
     this.#servers = servers.map(parseServer)
     this.#log = new ThrottledLog(deps.clock, deps.log)
@@ -61,7 +64,7 @@ export class Forwarder {
     const order = [...all.slice(this.#preferred), ...all, ...all, ...all].slice(0, TRIES)
     const refusals = new Map<Server, Buffer>()
     for (const [at, server] of order) {
-      if (refusals.has(server) || this.#deps.signal.aborted) continue
+      if (refusals.has(server)) continue
       const response = await this.#ask(server, query, transport === 'udp' ? sendUdp : sendTcp)
       if (response === undefined) {
         this.#log.warn('an upstream DNS server did not answer', { server: server.host })

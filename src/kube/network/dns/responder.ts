@@ -1,39 +1,36 @@
 import type { Answer, Question } from 'dns-packet'
 import { hostAndPort } from '../../../base/index.ts'
-import { Namespace, Service } from '../../api/generated/core.ts'
-import { EndpointSlice } from '../../api/generated/discovery.ts'
+import { Service } from '../../api/generated/core.ts'
 import { isNodeDns, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
-import type { Resource } from '../../api/objects/resource.ts'
-import type { KubeDeps } from '../../client/cache/informers.ts'
-import { viewOf } from '../../client/cache/view.ts'
-import { Forwarder } from './forwarder.ts'
 import { clusterIpsOf } from './indexes.ts'
 import { isInDomain, RCODE, resolve, type Reply } from './resolve.ts'
 import { dnsSettingsOf, hostReply, stubOf, type DnsSettings } from './settings.ts'
 import { decoded, encodeQuery, encodeResponse, parseQuery, rcodeOf } from './wire.ts'
 import type { Transport } from './wire.ts'
 import type { Zone } from './zone.ts'
+import { Forwarder, type DnsDeps } from './forwarder.ts'
 
-const SOURCES: readonly Resource[] = [Namespace, Service, EndpointSlice]
+/** Where a server is, and where it sends the names of other domains. */
+export interface DnsPlace extends Omit<Zone, 'view'> {
+  readonly port: number
+  readonly upstreams: readonly string[]
+}
 
-/** Answers DNS messages: the cluster's names from the informers, and others from upstream. */
+/** Answers DNS messages: the cluster's names from its objects, and others from upstream. */
 export class Responder {
-  readonly #deps: KubeDeps
+  /** Whether the view has all objects. */
+  isComplete = false
+  readonly #deps: DnsDeps
   readonly #zone: Zone
   readonly #upstreams: readonly string[]
   #settings = dnsSettingsOf()
   /** By the list of servers, so that each has its own cache and its own limit. */
   readonly #forwarders = new Map<readonly string[], Forwarder>()
-  #isSynced = false
 
-  constructor(deps: KubeDeps, zone: Omit<Zone, 'view'>, upstreams: readonly string[]) {
-    const { informers } = deps
+  constructor(deps: DnsDeps, { upstreams, ...zone }: DnsPlace, view: Zone['view']) {
     this.#deps = deps
-    this.#zone = { ...zone, view: viewOf((resource) => informers.of(resource).cache) }
+    this.#zone = { ...zone, view }
     this.#upstreams = upstreams
-    void Promise.all(SOURCES.map((resource) => informers.of(resource).synced)).then(() => {
-      this.#isSynced = !deps.signal.aborted
-    })
   }
 
   configure(settings: DnsSettings): void {
@@ -78,7 +75,7 @@ export class Responder {
     const entry = hostReply(this.#settings, question)
     if (entry !== undefined) return entry
     // An NXDOMAIN from empty caches would be wrong, and clients would remember it.
-    if (!this.#isSynced && isInDomain(question.name, this.#zone.domain)) {
+    if (!this.isComplete && isInDomain(question.name, this.#zone.domain)) {
       return { rcode: RCODE.SERVFAIL }
     }
     const reply = resolve(this.#zone, question)

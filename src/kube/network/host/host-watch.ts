@@ -7,6 +7,7 @@ import { listTables } from '../nft.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { FailureFile } from './failures.ts'
 import { runMonitor, type MonitorListener } from './monitor.ts'
+import { Standings } from '../failover/standings.ts'
 
 /** One reload of a firewall takes the tables of several owners, and deserves one report. */
 const REPORT_DELAY_MS = 1000
@@ -14,6 +15,7 @@ const REPORT_DELAY_MS = 1000
 /** The dependencies of the parts that keep something in the node's kernel. */
 export interface NetworkDeps extends KubeDeps {
   readonly host: HostWatch
+  readonly standings: Standings
 }
 
 /** Resolves with those of an owner's tables that have gone since the last call. */
@@ -24,9 +26,13 @@ type Suspicion = (table: string) => boolean
 
 type TableListener = (suspicion: Suspicion, isGap: boolean) => void
 
-/** Adds a {@link HostWatch} to `deps`. `stateDir` is the agent's directory. */
+/** Adds a {@link HostWatch} and the standings to `deps`. `stateDir` is the agent's directory. */
 export function withHostWatch(deps: KubeDeps, nodeName: string, stateDir: string): NetworkDeps {
-  return { ...deps, host: new HostWatch(deps, nodeName, stateDir) }
+  return {
+    ...deps,
+    host: new HostWatch(deps, nodeName, stateDir),
+    standings: new Standings(nodeName),
+  }
 }
 
 /**
@@ -114,9 +120,9 @@ export class HostWatch {
     for (const thing of things) this.#restored.add(thing)
   }
 
-  /** Records an Event on the Node, unless that is not registered yet. */
-  record(event: EventDraft): void {
-    const node = this.#deps.informers.of(Node).cache.get(this.#nodeName)
+  /** Records an Event on this or another Node, unless that is not registered yet. */
+  record(event: EventDraft, nodeName: string = this.#nodeName): void {
+    const node = this.#deps.informers.of(Node).cache.get(nodeName)
     if (node !== undefined) this.#events.record(node, event)
   }
 

@@ -1,48 +1,117 @@
-// Addresses that move between machines. The holder adds one to its link, and says so by ARP.
+// Addresses that move between machines. The holder adds one to its link, and tells the neighbours.
+import { readFile, writeFile } from 'node:fs/promises'
+import { isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { setTimeout as wait } from 'node:timers/promises'
 import { findProgram, runProgram } from '../../../os/index.ts'
-import { listLinks } from '../iproute.ts'
+import { ADDRESS_BITS, familyOf, numberOf } from '../../api/addresses.ts'
+import { knock } from '../failover/knock.ts'
+import { listLinks, query } from '../iproute.ts'
 import { parseSubnet } from '../subnets.ts'
 
-/** The metric by which Keelson knows its own addresses again. A /32 has no route to use it on. */
+/** The metric by which Keelson knows its own addresses again. They have no route to use it on. */
 const MARK = 6443
+const REQUEST_GAP_MS = 60
+const HASTY_MS = 250
+/** The kernel advertises a new IPv6 address a moment after it was added. */
+const ADVERTISED_MS = 200
+
+/** A routine check may miss a host by one lost packet, and a hasty one a slow host. */
+export type Check = 'routine' | 'hasty' | 'thorough'
+
+/** The requests of each check. Each takes an arping, which sends only one a second. */
+export const ARP_REQUESTS: Readonly<Record<Check, number>> = { routine: 1, hasty: 4, thorough: 8 }
 
 /** The link of a machine's own address, if `address` is another one of the same subnet. */
 export function linkFor(address: string, ownIp: string): string | undefined {
-  const wanted = parseSubnet(`${address}/32`, 'IPv4')?.first
-  const hasBoth = ({ address: own, cidr }: { address: string; cidr: string | null }): boolean => {
-    const subnet = own === ownIp ? parseSubnet(cidr ?? '', 'IPv4') : undefined
-    return !!subnet && wanted !== undefined && subnet.first < wanted && wanted < subnet.last
+  return address !== ownIp && neighboursOf(ownIp)(address) ? cardOf(ownIp)?.link : undefined
+}
+
+/** Returns a test for the addresses of hosts in the subnet of a machine's own address. */
+export function neighboursOf(ownIp: string): (address: string) => boolean {
+  const subnet = parseSubnet(cardOf(ownIp)?.cidr ?? '')
+  return (address) => {
+    const value = subnet && numberOf(address, subnet.family)
+    return !!subnet && value !== undefined && subnet.first < value && value < subnet.last
   }
-  if (address === ownIp) return undefined
-  return Object.entries(networkInterfaces()).find(([, all]) => all?.some(hasBoth))?.[0]
+}
+
+function cardOf(ownIp: string): { link: string; cidr: string | null } | undefined {
+  return Object.entries(networkInterfaces()).flatMap(([link, all = []]) =>
+    all.flatMap(({ address, cidr }) => (address === ownIp ? { link, cidr } : [])),
+  )[0]
 }
 
 /** Adds or renews an address. With a lifetime, the kernel drops it if its holder dies. */
 export async function holdAddress(address: string, link: string, seconds?: number): Promise<void> {
-  const life = seconds === undefined ? [] : ['valid_lft', seconds, 'preferred_lft', seconds]
-  await ip('replace', `${address}/32`, 'dev', link, 'metric', MARK, ...life)
+  const life = seconds ?? 'forever'
+  // A deprecated IPv6 address is never chosen as the source of a connection.
+  const use = isIPv6(address) ? [0, 'nodad', 'noprefixroute'] : [life]
+  const options = ['metric', MARK, 'valid_lft', life, 'preferred_lft', ...use]
+  await ip('replace', prefixOf(address), 'dev', link, ...options)
 }
 
-/** Tells the neighbours, which would otherwise send to the former holder for up to a minute. */
+/**
+ * Adds an address and tells the neighbours. For IPv6 no common program does that, but the kernel
+ * does while the link's `ndisc_notify` is on.
+ */
+export async function holdAndAnnounce(
+  address: string,
+  link: string,
+  seconds: number,
+  onError: (error: unknown) => void,
+): Promise<void> {
+  if (!isIPv6(address)) {
+    await holdAddress(address, link, seconds)
+    return void announceAddress(address, link).catch(onError)
+  }
+  const file = `/proc/sys/net/ipv6/conf/${link}/ndisc_notify`
+  const before = await readFile(file)
+  await writeFile(file, '1').catch(onError)
+  await holdAddress(address, link, seconds).catch(onError)
+  await wait(ADVERTISED_MS)
+  await writeFile(file, before)
+}
+
+/** Tells the neighbours by ARP, which would otherwise send to the former holder for a minute. */
 export async function announceAddress(address: string, link: string): Promise<void> {
   await runProgram(['arping', '-U', '-c', '2', '-I', link, address])
 }
 
 /** Throws if this host could neither probe nor announce an address. */
 export function assertArping(address: string): void {
-  if (findProgram('arping') !== undefined) return
+  if (isIPv6(address) || findProgram('arping') !== undefined) return
   throw new Error(`${address} needs the program arping; install iputils-arping or iputils`)
 }
 
 /** Whether another host of the link answers for an address. Takes a second if none does. */
-export async function isAnswered(address: string, link: string): Promise<boolean> {
+export async function isAnswered(
+  address: string,
+  link: string,
+  check: Check = 'thorough',
+): Promise<boolean> {
+  if (isIPv6(address)) return hasNeighbour(address, link)
   assertArping(address)
-  const probe = runProgram(['arping', '-D', '-c', '1', '-I', link, address])
-  return probe.then(
-    () => false,
-    () => true,
-  )
+  const ending = new AbortController()
+  const { signal } = ending
+  const asks = Array.from({ length: ARP_REQUESTS[check] }, async (_, at) => {
+    await wait(at * REQUEST_GAP_MS, undefined, { signal })
+    await runProgram(['arping', '-D', '-c', '1', '-I', link, address], { signal })
+  })
+  // arping fails when it gets an answer.
+  return Promise.race([...asks, ...(check === 'hasty' ? [wait(HASTY_MS)] : [])])
+    .then(
+      () => false,
+      () => true,
+    )
+    .finally(() => ending.abort())
+}
+
+/** A host's firewall may drop the knock, but not the solicitation that goes before it. */
+async function hasNeighbour(address: string, link: string): Promise<boolean> {
+  await knock(address, '::')
+  const found = await query('ip', 'neigh', 'show', address, 'dev', link, 'nud', 'reachable')
+  return found.length > 0
 }
 
 /** An address that this host holds. One without a lifetime is a load balancer's. */
@@ -56,7 +125,8 @@ export interface HeldAddress {
 export async function heldAddresses(): Promise<readonly HeldAddress[]> {
   return (await listLinks()).flatMap(({ ifname: link, addr_info: addresses }) =>
     addresses.flatMap(({ local: address, prefixlen, metric, dynamic }) => {
-      const isHeld = address !== undefined && prefixlen === 32 && metric === MARK
+      const isHeld =
+        address !== undefined && prefixlen === ADDRESS_BITS[familyOf(address)] && metric === MARK
       return isHeld ? { address, link, hasLifetime: dynamic === true } : []
     }),
   )
@@ -69,9 +139,13 @@ export function isReleaseEvent(event: string): boolean {
 
 /** Does nothing if the address is gone already. */
 export async function releaseAddress(address: string, link: string): Promise<void> {
-  await ip('flush', 'dev', link, 'to', `${address}/32`)
+  await ip('flush', 'dev', link, 'to', prefixOf(address))
+}
+
+function prefixOf(address: string): string {
+  return `${address}/${ADDRESS_BITS[familyOf(address)]}`
 }
 
 function ip(...args: readonly (string | number)[]): Promise<string> {
-  return runProgram(['ip', '-4', 'address', ...args.map(String)])
+  return runProgram(['ip', 'address', ...args.map(String)])
 }

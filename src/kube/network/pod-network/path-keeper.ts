@@ -4,16 +4,15 @@ import { ProgramError } from '../../../os/index.ts'
 import type { FindLost, NetworkDeps } from '../host/host-watch.ts'
 import type { Link } from '../iproute.ts'
 import { transact } from '../nft.ts'
-import type { Subnet } from '../subnets.ts'
 import { CARRIERS, isSteered, PROBE_LINK, TUNNELS, type Carrier } from './backends.ts'
 import { readRoutes, writePaths, writeProbeRules } from './kernel-paths.ts'
 import { keepLink } from './links.ts'
 import { PATH_TABLE, pathRules } from './paths/path-table.ts'
-import { ProbeSockets } from './paths/probe-sockets.ts'
-import { Prober } from './paths/prober.ts'
 import type { Peer, Self } from './peers.ts'
 import { hasLost, pathIn, pathsTo, type Paths, type PeerPlan } from './routes.ts'
 import { configureWireguard, type WireguardKeys } from './wireguard.ts'
+import { Probes } from './paths/probes.ts'
+import { ProbeSockets } from './paths/probe-sockets.ts'
 
 /** Options of {@link PathKeeper}. */
 export interface PathKeeperOptions {
@@ -26,9 +25,8 @@ export interface PathKeeperOptions {
 export class PathKeeper {
   readonly #deps: NetworkDeps
   readonly #options: PathKeeperOptions
-  readonly #prober: Prober
+  readonly #probes: Probes
   readonly #findLost: FindLost
-  #sockets: ProbeSockets | undefined
   /** What this agent has last put into the kernel. It tells a loss from a change of the plan. */
   readonly #links = new Set<string>()
   #paths: Paths | undefined
@@ -39,12 +37,12 @@ export class PathKeeper {
     this.#deps = deps
     this.#options = options
     this.#findLost = deps.host.watchTables(options.requestSync)
-    this.#prober = new Prober(deps, {
-      send: (to, path) => this.#sockets?.send(to, path),
+    this.#probes = new Probes(deps, {
+      open: (subnet, listener) => new ProbeSockets(subnet, listener),
+      report: (nodeName, event) => deps.host.record(event, nodeName),
       onChange: options.requestSync,
       onProblem: (problem) => this.#report(problem),
     })
-    deps.signal.addEventListener('abort', () => this.#sockets?.close(), { once: true })
   }
 
   /** Runs every step even if one fails, so that a missing tunnel costs only the peers behind it. */
@@ -53,7 +51,7 @@ export class PathKeeper {
     const families = clusters.map(({ family }) => family)
     const isFirst = this.#paths === undefined
     const present = isFirst && isSteered(backend) ? await readRoutes(families) : []
-    const plans = this.#prober.plan(self, peers, (peer) => pathIn(present, peer))
+    const plans = this.#probes.plan(self, peers, (peer) => pathIn(present, peer))
     const open = CARRIERS.filter((one) => one === backend || peersOn(one, plans).length > 0)
     const probed = peers.some(({ answersProbes }) => answersProbes) ? open : []
     const steps = [
@@ -66,12 +64,12 @@ export class PathKeeper {
       async () => {
         const steered = isSteered(backend) ? probed : []
         if (isFirst || isSteered(backend)) await writeProbeRules(steered, clusters[0].family)
-        await this.#listen(self.subnets[0], probed)
+        await this.#probes.listen(self.subnets[0], probed)
       },
     ]
     const failures: unknown[] = []
     for (const step of steps) await step().catch((error: unknown) => failures.push(error))
-    this.#prober.start()
+    this.#probes.start()
     if (failures.length > 0) throw failures[0]
   }
 
@@ -115,15 +113,6 @@ export class PathKeeper {
       this.#deps.host.reportRestored(['the routes to other nodes'])
     }
     this.#paths = wanted
-  }
-
-  async #listen(subnet: Subnet, carriers: readonly Carrier[]): Promise<void> {
-    if (carriers.length === 0 || this.#deps.signal.aborted) return
-    if (this.#sockets?.subnet.cidr !== subnet.cidr) {
-      this.#sockets?.close()
-      this.#sockets = new ProbeSockets(subnet, (...packet) => this.#prober.receive(...packet))
-    }
-    for (const carrier of carriers) await this.#sockets.open(carrier)
   }
 
   #report(problem: string | undefined): void {

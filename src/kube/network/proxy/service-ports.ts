@@ -7,6 +7,7 @@ import { GATEWAY_ENDPOINTS, isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { hasLabels } from '../../api/objects/selectors.ts'
 import { parseSubnet } from '../subnets.ts'
+import type { Standings, Steering } from '../failover/standings.ts'
 
 // Users' objects reach the rules only through this file, which checks every text and number.
 
@@ -20,6 +21,8 @@ export interface Target {
   readonly isReady: boolean
   /** True if the slices' hints keep this node's connections away from it. */
   readonly isFar?: boolean
+  /** Set while its node is under suspicion. */
+  readonly steering?: Steering
 }
 
 /** The node for which rules are made. */
@@ -31,6 +34,7 @@ export interface ProxyNode {
   readonly addresses?: readonly string[] | undefined
   /** The ports, as `80/TCP`, that load balancers may have at its addresses. */
   readonly freePorts?: Pick<ReadonlySet<string>, 'has'> | undefined
+  readonly standings?: Pick<Standings, 'steer'>
 }
 
 /** A target with the hints of its slice. */
@@ -120,7 +124,7 @@ export function proxiedPorts(
         isAtNodes(service) && { nodeIps: node.addresses?.flatMap(usable) }),
       targets: isOwnDns
         ? [{ ...dns, isLocal: true, isReady: true }]
-        : byHints(targetsOf(port, slices, node.name, family), node),
+        : steered(byHints(targetsOf(port, slices, node.name, family), node), node),
     }))
 }
 
@@ -178,6 +182,15 @@ export function targetsOf(
     }
   }
   return [...targets].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, target]) => target)
+}
+
+/** Marks the endpoints of suspected nodes, unless that would leave no ready one. */
+function steered(targets: readonly Target[], { standings }: ProxyNode): readonly Target[] {
+  const marked = targets.map((target) => {
+    const steering = standings?.steer(target.address, target.isLocal)
+    return steering ? { ...target, steering } : target
+  })
+  return marked.some(({ isReady, steering }) => isReady && !steering) ? marked : targets
 }
 
 /** As in kube-proxy, hints count only if every ready endpoint has one, and one names this place. */

@@ -19,11 +19,12 @@ import {
   type ProxyNode,
 } from './service-ports.ts'
 import { hasLocalEndpoint, serviceRules } from './service-rules.ts'
-import { udpFlowCleaner } from './udp-flows.ts'
+import { flowCleaner, type CleanFlows } from './stale-flows.ts'
 import { portName, SERVED_PORTS } from '../../api/objects/cloud.ts'
 import { FreePorts } from './free-ports.ts'
 import { nodeAnnotator } from '../host/node-annotator.ts'
 import { isSame } from '../../api/objects/same.ts'
+import { STANDINGS } from '../failover/standings.ts'
 
 /** Options of {@link runServiceProxy}. */
 export interface ServiceProxyOptions {
@@ -36,6 +37,8 @@ export interface ServiceProxyOptions {
   readonly metricsAddress?: string
   /** With these, load balancers get all other ports that the host leaves free. */
   readonly reservedPorts?: readonly string[] | undefined
+  /** Called each time that the kernel has the current rules. */
+  readonly onSynced?: () => void
 }
 
 /**
@@ -44,14 +47,16 @@ export interface ServiceProxyOptions {
  */
 export async function runServiceProxy(
   deps: NetworkDeps,
-  { nodeName, clusterCidr, dns, metricsAddress, reservedPorts: reserved }: ServiceProxyOptions,
+  options: ServiceProxyOptions,
 ): Promise<void> {
+  const { nodeName, clusterCidr, dns, metricsAddress, reservedPorts: reserved } = options
   const clusters = parseClusterCidrs(clusterCidr)
   const events = new EventRecorder(deps, { component: 'kube-proxy', host: nodeName })
   const services = deps.informers.of(Service)
   const slices = deps.informers.of(EndpointSlice)
-  // The rules of an earlier run stay until both caches are complete.
-  await Promise.all([services.synced, slices.synced])
+  const nodes = deps.informers.of(Node)
+  // The rules of an earlier run stay until the caches are complete.
+  await Promise.all([services.synced, slices.synced, nodes.synced])
   const unserved = (service: Service | undefined): string | undefined =>
     (service ? clusterIpsOf(service) : [])
       .map(familyOf)
@@ -62,18 +67,21 @@ export async function runServiceProxy(
     const message = `The ${family} cluster address is not served: pods have no ${family} range`
     events.record(now, warning('UnsupportedIPFamily', message))
   })
-  const nodes = deps.informers.of(Node)
   const freePorts = reserved && new FreePorts(deps, { nodeName, reserved })
   const node = (): ProxyNode => ({
     name: nodeName,
     ...placeOf(nodes.cache.get(nodeName)),
     dns,
     freePorts,
+    standings: deps.standings,
   })
   const proxies = clusters.map((cluster) => new ServiceProxy(deps, node, cluster))
   const publish = nodeAnnotator(deps, nodeName, SERVED_PORTS)
   const served = (): string[] => [...new Set(proxies.flatMap((proxy) => proxy.servedAtNode))]
-  const onSynced = (): void => publish(freePorts && (served().toSorted().join() || 'none'))
+  const onSynced = (): void => {
+    publish(freePorts && (served().toSorted().join() || 'none'))
+    options.onSynced?.()
+  }
   const markers: MarkChanged[] = []
   await freePorts?.follow((keys) => markers.forEach((mark) => mark(keys)))
   markers.push(...proxies.map((proxy) => keepRules(deps, nodeName, proxy, onSynced)))
@@ -108,6 +116,7 @@ function keepRules(
     for (const key of keys) proxy.changed.add(key)
     requestSync()
   }
+  const markAll = (): void => markChanged(keysOf(deps.informers.of(Service).cache.list()))
   deps.informers.of(Service).subscribe((now, before) => {
     markChanged([now, before].flatMap((service) => (service ? keyOf(service.metadata) : [])))
   })
@@ -116,7 +125,10 @@ function keepRules(
   })
   deps.informers.of(Node).subscribe((now, before) => {
     if (now?.metadata.name !== nodeName || isSame(placeOf(now), placeOf(before))) return
-    markChanged(keysOf(deps.informers.of(Service).cache.list()))
+    markAll()
+  })
+  deps.standings.subscribe((_, now, before) => {
+    if (STANDINGS[now].steering !== STANDINGS[before].steering) markAll()
   })
   requestSync()
   return markChanged
@@ -136,7 +148,7 @@ class ServiceProxy {
   readonly #node: () => ProxyNode
   readonly #cluster: Subnet
   readonly #healthChecks: HealthChecks
-  readonly #cleanUdpFlows: ReturnType<typeof udpFlowCleaner>
+  readonly #cleaners: readonly CleanFlows[]
   readonly #applied = new Map<string, readonly ProxiedPort[]>()
   /** Undefined while the kernel's rules are unknown: at the start, and after a failure. */
   #table: RuleTable | undefined
@@ -148,7 +160,7 @@ class ServiceProxy {
     this.#node = node
     this.#cluster = cluster
     this.#healthChecks = new HealthChecks(deps, cluster.family)
-    this.#cleanUdpFlows = udpFlowCleaner(deps, cluster.family)
+    this.#cleaners = (['udp', 'tcp'] as const).map((one) => flowCleaner(deps, cluster.family, one))
   }
 
   get figures(): SyncFigures {
@@ -188,10 +200,9 @@ class ServiceProxy {
       throw error
     }
     this.#syncedAt = this.#deps.clock.wallTime()
-    this.#cleanUdpFlows(
-      plans.flatMap(({ ports }) => ports),
-      plans.flatMap(({ key }) => this.#applied.get(key) ?? []),
-    )
+    const now = plans.flatMap(({ ports }) => ports)
+    const before = plans.flatMap(({ key }) => this.#applied.get(key) ?? [])
+    for (const clean of this.#cleaners) clean(now, before)
     for (const { key, service, ports } of plans) {
       if (ports.length === 0) this.#applied.delete(key)
       else this.#applied.set(key, ports)

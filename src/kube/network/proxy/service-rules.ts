@@ -29,7 +29,12 @@ export function serviceRules(ports: readonly ProxiedPort[], clusterCidr: string)
       { set: 'cluster-ips', key: port.clusterIp },
     )
     addExternal(rules, port, clusterCidr)
-    for (const { address, isLocal } of port.targets) {
+    for (const { address, port: number, isLocal, steering } of port.targets) {
+      // A proxy that calls endpoints itself then tries its next one without waiting.
+      if (steering === 'refuse' && port.protocol === 'tcp') {
+        const key = `${address} . tcp . ${number}`
+        rules.elements.push({ set: 'external-ports', key, verdict: REFUSE })
+      }
       if (isLocal !== false)
         rules.elements.push({ set: 'hairpins', key: `${address} . ${address}` })
     }
@@ -76,7 +81,20 @@ function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string
 
 /** Whether this node has a ready endpoint of the port. */
 export function hasLocalEndpoint({ targets }: ProxiedPort): boolean {
-  return targets.some(({ isLocal, isReady }) => isLocal && isReady)
+  return targets.some(({ isLocal, isReady, steering }) => isLocal && isReady && !steering)
+}
+
+/** The endpoints that get new connections. Each wish counts only if an endpoint meets it. */
+export function chosenTargets({ targets }: ProxiedPort, scope: 'all' | 'local'): readonly Target[] {
+  const wishes: readonly ((target: Target) => boolean)[] = [
+    ({ isReady }) => isReady,
+    ({ steering }) => steering === undefined,
+    ({ isFar }) => scope === 'local' || !isFar,
+  ]
+  return wishes.reduce(
+    (left, wish) => (left.some(wish) ? left.filter(wish) : left),
+    targets.filter(({ isLocal }) => scope === 'all' || isLocal),
+  )
 }
 
 /**
@@ -85,9 +103,7 @@ export function hasLocalEndpoint({ targets }: ProxiedPort): boolean {
  */
 function balance(rules: ServiceRules, port: ProxiedPort, scope: 'all' | 'local'): string {
   if (port.targets.length === 0) return REFUSE
-  const inScope = port.targets.filter(({ isLocal, isFar }) => (scope === 'all' ? !isFar : isLocal))
-  const ready = inScope.filter(({ isReady }) => isReady)
-  const targets = ready.length > 0 ? ready : inScope
+  const targets = chosenTargets(port, scope)
   if (targets.length === 0) return 'drop'
   const { ip } = NFT[port.family]
   const returning: string[] = []

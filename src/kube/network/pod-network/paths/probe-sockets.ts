@@ -1,30 +1,39 @@
-// A probe is a UDP packet of the size that it tests. Its first byte says whether it is an answer,
-// and the next eight are the asker's secret. The answer is as large, so it tests the way back.
+// A probe is a UDP packet of the size that it tests. Its first byte is its kind, and the next eight
+// are the asker's secret. The answer is as large, so it tests the way back, and adds a byte with
+// the node's presence. A hint has the text of an address after its first byte.
 import { randomBytes } from 'node:crypto'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Subnet } from '../../subnets.ts'
 import { PROBE_PORTS, PROBE_SOURCE_PORT, type Carrier } from '../backends.ts'
 import type { Path } from './choice.ts'
+import { PRESENCES, type Presence } from '../../failover/standings.ts'
+import { knock } from '../../failover/knock.ts'
 
 const ANSWER = 1
+const HINT = 2
 const SECRET_END = 9
 const HEADERS = { IPv4: 28, IPv6: 48 }
 const PACKET_MAX = 65_535
 
-/** Takes what arrives. Returns whether the address is a peer's, since only those get answers. */
-export type OnPacket = (from: string, path: Path, isAnswer: boolean) => boolean
+/** Takes what arrives. */
+export interface ProbeListener {
+  /** Returns the presence to answer with, if the address is a peer's. */
+  readonly onProbe: (from: string, path: Path) => Presence | undefined
+  readonly onAnswer: (from: string, path: Path, presence: Presence) => void
+  readonly onHint: (from: string, about: string) => void
+}
 
 /** Sends and answers the probes of one node, with a socket for each carrier. */
 export class ProbeSockets {
   readonly subnet: Subnet
-  readonly #onPacket: OnPacket
+  readonly #listener: ProbeListener
   readonly #sockets = new Map<number, Socket>()
   readonly #probe = Buffer.alloc(PACKET_MAX).fill(randomBytes(SECRET_END - 1), 1, SECRET_END)
 
-  constructor(subnet: Subnet, onPacket: OnPacket) {
+  constructor(subnet: Subnet, listener: ProbeListener) {
     this.subnet = subnet
-    this.#onPacket = onPacket
+    this.#listener = listener
   }
 
   /** The host must have the subnet's first address. */
@@ -60,17 +69,33 @@ export class ProbeSockets {
     this.#sockets.get(PROBE_SOURCE_PORT)?.send(this.#probe, 0, length, PROBE_PORTS[carrier], to)
   }
 
+  hint(to: string, carrier: Carrier, about: string): void {
+    if (!this.#sockets.has(PROBE_PORTS[carrier])) return
+    const packet = [Buffer.of(HINT), Buffer.from(about)]
+    this.#sockets.get(PROBE_SOURCE_PORT)?.send(packet, PROBE_PORTS[carrier], to)
+  }
+
+  knock(to: string, onAnswer: () => void): void {
+    void knock(to, this.subnet.firstAddress).then((isUp) => isUp && onAnswer())
+  }
+
   close(): void {
     for (const socket of this.#sockets.values()) socket.close()
     this.#sockets.clear()
   }
 
   #receive(carrier: Carrier, packet: Buffer, { address, port }: RemoteInfo): void {
-    if (port !== PROBE_SOURCE_PORT || packet.length < SECRET_END) return
-    const isAnswer = packet[0] === ANSWER
-    if (isAnswer && packet.compare(this.#probe, 1, SECRET_END, 1, SECRET_END) !== 0) return
+    if (port !== PROBE_SOURCE_PORT) return
+    if (packet[0] === HINT) return this.#listener.onHint(address, packet.toString('latin1', 1))
+    if (packet.length <= SECRET_END) return
     const path = { carrier, mtu: packet.length + HEADERS[this.subnet.family] }
-    if (!this.#onPacket(address, path, isAnswer) || isAnswer) return
+    if (packet[0] === ANSWER) {
+      if (packet.compare(this.#probe, 1, SECRET_END, 1, SECRET_END) !== 0) return
+      return this.#listener.onAnswer(address, path, PRESENCES[packet[SECRET_END] ?? 0] ?? 'trusted')
+    }
+    const presence = this.#listener.onProbe(address, path)
+    if (presence === undefined) return
+    packet[SECRET_END] = PRESENCES.indexOf(presence)
     packet[0] = ANSWER
     this.#sockets.get(PROBE_SOURCE_PORT)?.send(packet, PROBE_PORTS[carrier], address)
   }

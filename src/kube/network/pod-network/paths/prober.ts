@@ -7,7 +7,7 @@ import type { Path, PathState } from './choice.ts'
 import { describeBroken, isBroken, type Probed } from './problems.ts'
 
 /** The pace while all paths are settled, and while one is in doubt. */
-const ROUND_MS = { calm: 2000, urgent: 1000 }
+const ROUND_MS = { calm: 1500, urgent: 1000 }
 /** Bounds the cost in a large cluster, whose peers take turns. Half may go to failing paths. */
 const PEERS_PER_ROUND = 16
 

@@ -10,11 +10,21 @@ export type Frontends = Map<string, ReadonlySet<string>>
 /** The destination of a flow in conntrack's listing, and then the source of its replies. */
 const FLOW = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+) /g
 
-/** The UDP frontends among some ports. */
-export function udpFrontends(ports: readonly ProxiedPort[]): Frontends {
+type Protocol = 'udp' | 'tcp'
+
+/** An open TCP connection is never cut, since a suspicion may be wrong. */
+const MOVABLE = { udp: ['-p', 'udp'], tcp: ['-p', 'tcp', '--state', 'SYN_SENT'] }
+
+/** Call it when the rules of some ports have changed. */
+export type CleanFlows = (now: readonly ProxiedPort[], before: readonly ProxiedPort[]) => void
+
+/** The frontends among some ports: all of UDP, or those of TCP that have a suspected endpoint. */
+export function frontendsOf(ports: readonly ProxiedPort[], protocol: Protocol): Frontends {
   const frontends: Frontends = new Map()
-  for (const each of ports.filter(({ protocol }) => protocol === 'udp')) {
-    const targets = new Set(each.targets.map(({ address, port }) => `${address}:${port}`))
+  for (const each of ports.filter((one) => one.protocol === protocol)) {
+    const used = each.targets.filter(({ steering }) => steering === undefined)
+    if (protocol === 'tcp' && used.length === each.targets.length) continue
+    const targets = new Set(used.map(({ address, port }) => `${address}:${port}`))
     const { clusterIp, externalIps, balancerIps, nodeIps = [] } = each
     for (const address of [clusterIp, ...externalIps, ...balancerIps, ...nodeIps]) {
       frontends.set(`${address}:${each.port}`, targets)
@@ -42,39 +52,44 @@ export function staleFlows(
 }
 
 /**
- * Returns a function to call when the rules of some ports have changed. UDP has no end of a
- * connection, so a client that keeps sending would stay with a lost endpoint, or with none.
+ * Makes the kernel choose a flow's endpoint again. UDP has no end of a connection, so a client that
+ * keeps sending would stay with a lost endpoint, or with none. So would a repeated SYN of TCP.
  */
-export function udpFlowCleaner(
-  deps: NetworkDeps,
-  family: Family,
-): (now: readonly ProxiedPort[], before: readonly ProxiedPort[]) => void {
+export function flowCleaner(deps: NetworkDeps, family: Family, protocol: Protocol): CleanFlows {
   let waiting: Frontends = new Map()
   let hasWarned = false
-  const requestSync = deps.host.syncOnDemand(`the tracked UDP flows of ${family}`, async () => {
-    const frontends = waiting
-    waiting = new Map()
-    await deleteStaleFlows(frontends, family).catch((error: unknown) => {
-      waiting = new Map([...frontends, ...waiting])
-      throw error
-    })
-  })
+  const requestSync = deps.host.syncOnDemand(
+    `the tracked ${protocol} flows of ${family}`,
+    async () => {
+      const frontends = waiting
+      waiting = new Map()
+      await deleteStaleFlows(frontends, family, protocol).catch((error: unknown) => {
+        waiting = new Map([...frontends, ...waiting])
+        throw error
+      })
+    },
+  )
   return (now, before) => {
-    for (const frontend of udpFrontends(before).keys()) waiting.set(frontend, new Set())
-    for (const [frontend, targets] of udpFrontends(now)) waiting.set(frontend, targets)
+    const gone = protocol === 'udp' ? frontendsOf(before, protocol).keys() : []
+    for (const frontend of gone) waiting.set(frontend, new Set())
+    for (const [frontend, targets] of frontendsOf(now, protocol)) waiting.set(frontend, targets)
     if (waiting.size === 0) return
     if (findProgram('conntrack') !== undefined) return requestSync()
     waiting.clear()
-    if (!hasWarned)
-      deps.log.warn('conntrack is not installed: UDP clients may keep a lost endpoint')
+    if (!hasWarned) deps.log.warn('conntrack is not installed: clients may keep a lost endpoint')
     hasWarned = true
   }
 }
 
-async function deleteStaleFlows(frontends: Frontends, family: Family): Promise<void> {
-  const listing = await runProgram(['conntrack', '-L', '-f', family.toLowerCase(), '-p', 'udp'])
+async function deleteStaleFlows(
+  frontends: Frontends,
+  family: Family,
+  protocol: Protocol,
+): Promise<void> {
+  const movable = MOVABLE[protocol]
+  const listing = await runProgram(['conntrack', '-L', '-f', family.toLowerCase(), ...movable])
   for (const filter of staleFlows(listing, frontends, hostAddresses())) {
-    await runProgram(['conntrack', '-D', '-p', 'udp', ...filter.split(' ')]).catch(
+    await runProgram(['conntrack', '-D', ...movable, ...filter.split(' ')]).catch(
       (error: unknown) => {
         // The flow has expired since the listing.
         if (!errorText(error).includes(' 0 flow entries')) throw error

@@ -1,0 +1,185 @@
+// Turns the fate of probes into standings. An agent answers probes, and may be busy or restarting.
+// So a late answer only starts a series of knocks, which the peer's kernel answers.
+import type { Timer } from '../../../base/index.ts'
+import type { ClientDeps } from '../../client/deps.ts'
+import { normal, warning, type EventDraft } from '../../client/events.ts'
+import type { Peer } from '../pod-network/peers.ts'
+import {
+  isUnreachable,
+  STANDINGS,
+  type Presence,
+  type Standing,
+  type Standings,
+} from './standings.ts'
+import { KNOCK_PATIENCE_MS } from './knock.ts'
+
+const LATE_MS = 150
+/** Time counts in knocks, so a node that was itself stalled blames no peer. */
+const KNOCK_MS = 60
+/** With a loss of 5 % each way, all of them fail once in 10^10 series. */
+const KNOCKS = 10
+const KNOCKS_BEFORE_HINT = 3
+const LATE_ROUNDS_MAX = 3
+/** How long a peer must answer to get traffic again. It doubles with each silence. */
+const PROBATION_MS = { first: 1000, max: 32_000 }
+const FORGIVEN_MS = 120_000
+
+/** How a {@link Detector} reaches its peers. All addresses are those of probes. */
+export interface DetectorHooks {
+  readonly probe: (to: string) => void
+  /** Calls `onAnswer` if the peer's kernel answers. */
+  readonly knock: (to: string, onAnswer: () => void) => void
+  /** Asks all peers to probe an address now, since their turn for it may be far off. */
+  readonly hint: (about: string) => void
+  readonly report: (nodeName: string, event: EventDraft) => void
+}
+
+interface Watched {
+  peer: Peer
+  wasHeard: boolean
+  /** Set while an answer is awaited. */
+  doubt: Timer | undefined
+  probation: Timer | undefined
+  /** The rounds in a row that the agent has not answered. */
+  lateRounds: number
+  /** How long the last knock took. A distant peer gets more of them. */
+  delayMs: number
+  silences: number
+  silentAt: number
+  /** Whether this node has reported the silence, and owes the Event of its end. */
+  isReported: boolean
+}
+
+/** Decides the standings of one node's peers. */
+export class Detector {
+  readonly #deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>
+  readonly #standings: Standings
+  readonly #hooks: DetectorHooks
+  readonly #peers = new Map<string, Watched>()
+
+  constructor(
+    deps: Pick<ClientDeps, 'clock' | 'log' | 'signal'>,
+    standings: Standings,
+    hooks: DetectorHooks,
+  ) {
+    this.#deps = deps
+    this.#standings = standings
+    this.#hooks = hooks
+  }
+
+  /** Takes the peers that answer probes. */
+  setPeers(peers: readonly Peer[]): void {
+    const current = new Map(peers.map((peer) => [peer.probeAddress, peer]))
+    for (const [address, watched] of this.#peers) {
+      if (current.get(address)?.name === watched.peer.name) continue
+      watched.doubt?.cancel()
+      watched.probation?.cancel()
+      this.#peers.delete(address)
+      this.#standings.set(watched.peer, 'trusted')
+    }
+    for (const [address, peer] of current) {
+      this.#peers.set(address, Object.assign(this.#peers.get(address) ?? unknown(), { peer }))
+    }
+  }
+
+  /** Call it for each probe that is sent. */
+  onProbe(to: string): void {
+    this.#expectAnswer(to, true)
+  }
+
+  /** A hint proves nothing, since it may be forged, or its sender cut off. */
+  onHint(about: string): void {
+    const watched = this.#peers.get(about)
+    if (watched === undefined || watched.doubt !== undefined) return
+    this.#hooks.probe(about)
+    this.#expectAnswer(about, false)
+  }
+
+  /** Only the agent's answer ends a suspicion, since a kernel that has just booted has no pods. */
+  onAnswer(from: string, presence: Presence): void {
+    const watched = this.#peers.get(from)
+    if (watched === undefined) return
+    endDoubt(watched)
+    watched.wasHeard = true
+    watched.lateRounds = 0
+    const before = this.#standings.of(watched.peer.name)
+    const wasAvoided = STANDINGS[before].steering !== undefined
+    this.#set(watched, presence === 'trusted' && wasAvoided ? 'recovering' : presence)
+  }
+
+  #expectAnswer(from: string, isFirstHand: boolean): void {
+    const watched = this.#peers.get(from)
+    if (watched === undefined || watched.doubt !== undefined) return
+    if (isUnreachable(this.#standings.of(watched.peer.name))) return
+    watched.doubt = this.#deps.clock.after(isFirstHand ? LATE_MS : KNOCK_MS, () => {
+      watched.lateRounds += 1
+      this.#knock(watched, 0, isFirstHand && watched.wasHeard)
+    })
+  }
+
+  #knock(watched: Watched, sent: number, tellsOthers: boolean): void {
+    const { clock, signal } = this.#deps
+    const { probeAddress } = watched.peer
+    if (signal.aborted) return
+    const overdue = sent - Math.floor((2 * watched.delayMs) / KNOCK_MS)
+    if (overdue >= KNOCKS) return this.#onSilence(watched, tellsOthers)
+    if (overdue === KNOCKS_BEFORE_HINT && tellsOthers) this.#hooks.hint(probeAddress)
+    watched.doubt = clock.after(KNOCK_MS, () => this.#knock(watched, sent + 1, tellsOthers))
+    const sentAt = clock.now()
+    this.#hooks.knock(probeAddress, () => {
+      watched.delayMs = Math.min(clock.now() - sentAt, KNOCK_PATIENCE_MS)
+      if (this.#peers.get(probeAddress) !== watched) return
+      endDoubt(watched)
+      const isTrusted = this.#standings.of(watched.peer.name) === 'trusted'
+      if (isTrusted && watched.lateRounds >= LATE_ROUNDS_MAX) this.#set(watched, 'unattended')
+    })
+  }
+
+  #onSilence(watched: Watched, tellsOthers: boolean): void {
+    const now = this.#deps.clock.now()
+    endDoubt(watched)
+    watched.silences = now - watched.silentAt < FORGIVEN_MS ? watched.silences + 1 : 0
+    watched.silentAt = now
+    const wasUsed = STANDINGS[this.#standings.of(watched.peer.name)].steering === undefined
+    this.#set(watched, watched.wasHeard ? 'silent' : 'unheard')
+    if (!tellsOthers || !wasUsed) return
+    watched.isReported = true
+    const cause = `The node does not answer the probes of ${this.#standings.ownName}`
+    const message = `${cause}, so new connections go to the endpoints of other nodes`
+    this.#hooks.report(watched.peer.name, warning('NodeSilent', message))
+  }
+
+  #set(watched: Watched, standing: Standing): void {
+    const { peer, silences } = watched
+    if (standing === this.#standings.of(peer.name)) return
+    this.#deps.log.info(`a peer is ${standing}`, { peer: peer.name })
+    watched.probation?.cancel()
+    if (standing === 'recovering') {
+      const waitMs = Math.min(PROBATION_MS.first * 2 ** silences, PROBATION_MS.max)
+      watched.probation = this.#deps.clock.after(waitMs, () => this.#set(watched, 'trusted'))
+    }
+    this.#standings.set(peer, standing)
+    if (standing !== 'trusted' || !watched.isReported) return
+    watched.isReported = false
+    const message = `The node answers the probes of ${this.#standings.ownName} again`
+    this.#hooks.report(peer.name, normal('NodeAnswers', message))
+  }
+}
+
+function unknown(): Omit<Watched, 'peer'> {
+  return {
+    wasHeard: false,
+    doubt: undefined,
+    probation: undefined,
+    lateRounds: 0,
+    delayMs: 0,
+    silences: 0,
+    silentAt: -Infinity,
+    isReported: false,
+  }
+}
+
+function endDoubt(watched: Watched): void {
+  watched.doubt?.cancel()
+  watched.doubt = undefined
+}

@@ -1,0 +1,160 @@
+// Makes the addresses of the built-in load balancers reachable on the nodes' LAN.
+import { errorText } from '../../../base/index.ts'
+import { hostAddresses } from '../../../os/index.ts'
+import { Node, Service } from '../../api/generated/core.ts'
+import { EndpointSlice } from '../../api/generated/discovery.ts'
+import { ADDRESS_ASSIGNED, wantsBalancer } from '../../api/objects/cloud.ts'
+import { keyOf } from '../../api/objects/resource.ts'
+import { EventRecorder, warning, type EventDraft } from '../../client/events.ts'
+import type { NetworkDeps } from '../host/host-watch.ts'
+import {
+  announceAddress,
+  heldAddresses,
+  holdAddress,
+  isAnswered,
+  isReleaseEvent,
+  linkFor,
+  neighboursOf,
+  releaseAddress,
+} from '../host/lan-address.ts'
+import { addressOf } from '../pod-network/peers.ts'
+import { serviceKeysOf } from '../proxy/service-ports.ts'
+import { AddressHolder, type LanAddress } from './address-holder.ts'
+import { passOpenConnections } from './open-connections.ts'
+import { chooseHolder, type Candidate } from './ranking.ts'
+import { isUnreachable } from './standings.ts'
+
+/** Holds the addresses that fall to this node. They stay when the agent ends, as its rules do. */
+export class LanBalancers {
+  readonly #deps: NetworkDeps
+  readonly #nodeIp: string
+  readonly #events: EventRecorder
+  readonly #holders = new Map<string, AddressHolder>()
+  #services = new Map<string, Service>()
+  #knowsKernel = false
+
+  constructor(deps: NetworkDeps, nodeIp: string) {
+    this.#deps = deps
+    this.#nodeIp = nodeIp
+    this.#events = new EventRecorder(deps, { component: 'kubelet', host: deps.standings.ownName })
+  }
+
+  /** Call it when the node has the rules for Services. */
+  start(): void {
+    const { informers, host, standings } = this.#deps
+    const requestSync = host.syncOnDemand('the addresses of load balancers', () => this.#sync())
+    informers.of(Service).subscribe(requestSync)
+    informers.of(EndpointSlice).subscribe(requestSync)
+    informers.of(Node).subscribe(requestSync)
+    standings.subscribe(requestSync)
+    // A network manager may remove addresses that it does not know.
+    host.watchLinks(isReleaseEvent, () => {
+      this.#knowsKernel = false
+      requestSync()
+    })
+    requestSync()
+  }
+
+  async #sync(): Promise<void> {
+    if (!this.#knowsKernel) await this.#readKernel()
+    const services = this.#deps.informers.of(Service).cache.find(balancerIndex, BALANCERS)
+    this.#services = new Map(services.flatMap((one) => addressesOf(one).map((ip) => [ip, one])))
+    for (const address of this.#services.keys()) {
+      const link = this.#holders.has(address) ? undefined : linkFor(address, this.#nodeIp)
+      if (link !== undefined) this.#add(address, link, false)
+    }
+    if (this.#holders.size === 0) return
+    const isNeighbour = neighboursOf(this.#nodeIp)
+    for (const [address, holder] of this.#holders) {
+      const service = this.#services.get(address)
+      const candidates = service ? this.#candidates(service, isNeighbour) : []
+      holder.follow(chooseHolder(address, candidates), this.#deps.standings.unreachable)
+      if (service === undefined && holder.isIdle) this.#holders.delete(address)
+    }
+  }
+
+  async #readKernel(): Promise<void> {
+    const believed = [...this.#holders].filter(([, { isHeld }]) => isHeld)
+    this.#knowsKernel = true
+    const held = await heldAddresses().catch((error: unknown) => {
+      this.#knowsKernel = false
+      throw error
+    })
+    for (const [address, holder] of believed) {
+      if (!held.some((one) => one.address === address)) holder.onLost()
+    }
+    for (const { address, link, hasLifetime } of held) {
+      if (!hasLifetime && !this.#holders.has(address)) this.#add(address, link, true)
+    }
+  }
+
+  /** A node of another subnet could not answer for the address. */
+  #candidates(service: Service, isNeighbour: (ip: string) => boolean): readonly Candidate[] {
+    const { informers, standings } = this.#deps
+    const names = informers
+      .of(EndpointSlice)
+      .cache.find(serviceKeysOf, keyOf(service.metadata))
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .flatMap(({ conditions, nodeName }) => (conditions?.ready === false ? [] : (nodeName ?? [])))
+    return [...new Set(names)].flatMap((name) => {
+      const node = informers.of(Node).cache.get(name)
+      if (node === undefined || !isNeighbour(addressOf(node, 'IPv4') ?? '')) return []
+      return { name, standing: standings.of(name), isCordoned: node.spec.unschedulable === true }
+    })
+  }
+
+  #add(address: string, link: string, isHeld: boolean): void {
+    const report = (event: EventDraft): void => {
+      const service = this.#services.get(address)
+      if (service !== undefined) this.#events.record(service, event)
+    }
+    const lan: LanAddress = {
+      address,
+      report,
+      // A host does not answer its own probe, for example for the API's virtual IP.
+      isAnswered: async (check) =>
+        (!holder.isHeld && hostAddresses().includes(address)) || isAnswered(address, link, check),
+      take: async (former) => {
+        await this.#passConnections(address, former)
+        await holdAddress(address, link)
+      },
+      announce: () => {
+        announceAddress(address, link).catch((error: unknown) => {
+          report(warning('AddressNotAnnounced', errorText(error)))
+        })
+      },
+      release: async () => {
+        await releaseAddress(address, link)
+        await this.#passConnections(address, undefined)
+      },
+    }
+    const holder = new AddressHolder(this.#deps, this.#deps.standings.ownName, lan, isHeld)
+    this.#holders.set(address, holder)
+  }
+
+  /** The clients of a dead holder are better served by a reset. */
+  async #passConnections(address: string, former = ''): Promise<void> {
+    const { informers, standings, log } = this.#deps
+    const node = informers.of(Node).cache.get(former)
+    const ip = node && !isUnreachable(standings.of(former)) ? addressOf(node, 'IPv4') : undefined
+    await passOpenConnections(address, ip).catch((error: unknown) => {
+      log.warn('the open connections to an address end', { address, error: errorText(error) })
+    })
+  }
+}
+
+const BALANCERS = 'balancers'
+
+function balancerIndex(service: Service): readonly string[] {
+  return addressesOf(service).length > 0 ? [BALANCERS] : []
+}
+
+/** Another provider announces its own addresses. */
+function addressesOf(service: Service): readonly string[] {
+  const { conditions = [], loadBalancer } = service.status ?? {}
+  if (!wantsBalancer(service) || !conditions.some(({ type }) => type === ADDRESS_ASSIGNED))
+    return []
+  return (loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+    ip && ipMode !== 'Proxy' ? ip : [],
+  )
+}

@@ -1,0 +1,30 @@
+// Which node holds a load balancer's address. Each node decides that alone. Pure.
+import { createHash } from 'node:crypto'
+import { compareText } from '../../api/objects/resource.ts'
+import { STANDINGS, type Standing } from './standings.ts'
+
+/** A node with a ready endpoint, which `externalTrafficPolicy: Local` needs. */
+export interface Candidate {
+  readonly name: string
+  readonly standing: Standing
+  readonly isCordoned: boolean
+}
+
+/** Who should hold an address. */
+export interface Choice {
+  readonly holder: string | undefined
+  /** The nodes that would come first if they were trusted. */
+  readonly passed: readonly Candidate[]
+}
+
+/** By rendezvous hashing, nodes with one view agree, and few addresses move when endpoints do. */
+export function chooseHolder(address: string, candidates: readonly Candidate[]): Choice {
+  const hashOf = (name: string): number =>
+    createHash('sha256').update(`${address} ${name}`).digest().readUint32BE()
+  const ranked = candidates
+    .map((one) => ({ ...one, order: Number(one.isCordoned) * 2 ** 32 + hashOf(one.name) }))
+    .toSorted((a, b) => a.order - b.order || compareText(a.name, b.name))
+  const ranks: number[] = ranked.map(({ standing }) => STANDINGS[standing].rank)
+  const at = ranks.indexOf(Math.min(...ranks))
+  return { holder: ranked[at]?.name, passed: ranked.slice(0, at) }
+}

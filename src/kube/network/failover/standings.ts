@@ -1,0 +1,101 @@
+// What one node believes about all nodes. It steers that node's traffic, and is never stored.
+import { parseAddress } from '../../api/addresses.ts'
+import type { Peer } from '../pod-network/peers.ts'
+
+/** What a node says about itself in its answers to probes. */
+export const PRESENCES = ['trusted', 'starting', 'leaving'] as const
+export type Presence = (typeof PRESENCES)[number]
+
+/** `avoid` passes endpoints over while a Service has others. `refuse` resets direct calls too. */
+export type Steering = 'avoid' | 'refuse'
+
+/** What each belief does to a node's endpoints, and to its rank as the holder of an address. */
+export const STANDINGS = {
+  trusted: { steering: undefined, rank: 0 },
+  /** It answers again, but not for long enough. */
+  recovering: { steering: 'avoid', rank: 0 },
+  /** It has booted, and the API still lists its earlier pods as ready. */
+  starting: { steering: 'refuse', rank: 1 },
+  /** It shuts down. */
+  leaving: { steering: 'avoid', rank: 1 },
+  /** Its kernel answers, and so its pods do. Its agent is stopped or busy. */
+  unattended: { steering: undefined, rank: 2 },
+  silent: { steering: 'refuse', rank: 2 },
+  /** It has never answered, which may be the fault of a firewall that lets its pods be. */
+  unheard: { steering: 'avoid', rank: 2 },
+} as const
+
+export type Standing = keyof typeof STANDINGS
+
+/** Whether not even the node's kernel answers. */
+export function isUnreachable(standing: Standing): boolean {
+  return standing === 'silent' || standing === 'unheard'
+}
+
+/** What tells a node's endpoints from others. */
+export type NodePlace = Pick<Peer, 'name' | 'hops'>
+
+type Listener = (name: string, now: Standing, before: Standing) => void
+
+/** The standing of each node. One that is not probed is trusted. */
+export class Standings {
+  readonly ownName: string
+  readonly #doubted = new Map<string, { readonly place: NodePlace; readonly standing: Standing }>()
+  readonly #listeners: Listener[] = []
+  #presence: Presence = 'trusted'
+
+  constructor(ownName: string) {
+    this.ownName = ownName
+  }
+
+  get presence(): Presence {
+    return this.#presence
+  }
+
+  setPresence(now: Presence): void {
+    const before = this.#presence
+    this.#presence = now
+    this.#tell(this.ownName, now, before)
+  }
+
+  of(name: string): Standing {
+    return name === this.ownName ? this.#presence : (this.#doubted.get(name)?.standing ?? 'trusted')
+  }
+
+  /** The names of the nodes whose kernels do not answer. */
+  get unreachable(): readonly string[] {
+    return [...this.#doubted.keys()].filter((name) => isUnreachable(this.of(name)))
+  }
+
+  set(place: NodePlace, standing: Standing): void {
+    const before = this.of(place.name)
+    if (standing === 'trusted') this.#doubted.delete(place.name)
+    else this.#doubted.set(place.name, { place, standing })
+    this.#tell(place.name, standing, before)
+  }
+
+  subscribe(listener: Listener): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Goes by the address, since a slice may name no node, or any. */
+  steer(address: string, isLocal: boolean | undefined): Steering | undefined {
+    if (isLocal === true) return STANDINGS[this.#presence].steering && 'avoid'
+    const ip = this.#doubted.size > 0 ? parseAddress(address) : undefined
+    if (ip === undefined) return undefined
+    for (const { place, standing } of this.#doubted.values()) {
+      const { steering } = STANDINGS[standing]
+      for (const { via, subnet } of place.hops) {
+        // The probes say nothing certain about the host's own network.
+        if (address === via) return steering && 'avoid'
+        const { family, first, last } = subnet
+        if (family === ip.family && first <= ip.value && ip.value <= last) return steering
+      }
+    }
+    return undefined
+  }
+
+  #tell(name: string, now: Standing, before: Standing): void {
+    if (now !== before) for (const listener of this.#listeners) listener(name, now, before)
+  }
+}

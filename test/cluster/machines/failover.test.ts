@@ -1,0 +1,95 @@
+// What clients see while one of three machines fails or is maintained. `--failover` has the times.
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { Event, Node } from '../../../src/kube/api/generated/core.ts'
+import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
+import type { Host } from '../../../src/verify/chaos/machines/host.ts'
+import { Site, siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { NAMESPACE, SHOP } from '../../../src/verify/chaos/machines/workloads.ts'
+import { until } from '../processes.ts'
+import { failures, Shop } from './shop.ts'
+
+const PATIENCE_MS = 120_000
+const CALL_MS = 6000
+
+const skip = (await siteObstacle(true)) ?? false
+
+void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
+  const site = await Site.open()
+  t.teardown(() => site.close())
+  const shop = await Shop.start(site, (line) => t.comment(line), CALL_MS)
+  const { client } = shop
+  const eventually = (what: string, holds: () => Promise<boolean>) =>
+    until(what, () => holds().catch(() => false), PATIENCE_MS)
+  const hasEvent = (pattern: RegExp) =>
+    eventually(`an Event matches ${pattern}`, async () =>
+      (await client.list(Event)).items.some(({ involvedObject, reason, message }) =>
+        pattern.test(`${involvedObject.name} ${reason} ${message}`),
+      ),
+    )
+  const hasLeft = (address: string, host: Host) =>
+    eventually(`${address} moves`, async () =>
+      (await shop.holdersOf(address)).some((one) => one !== host),
+    )
+
+  await t.test('a restart of the service fails no request or lookup', async (t) => {
+    const host = await shop.holderOf(SHOP.balancer)
+    const hasStandIn = async () => (await host.processes()).some(({ line }) => / __dns$/.test(line))
+    const calls = await shop.during(async () => {
+      await host.shell('systemctl stop keelson')
+      t.ok(await hasStandIn())
+      await eventually('the peers miss the agent', async () => shop.logged(/unattended/).length > 1)
+      await host.shell('systemctl start keelson')
+      await eventually('the stand-in ends', async () => !(await hasStandIn()))
+    })
+    t.strictSame(failures(calls), [])
+    t.strictSame(shop.logged(/a peer is silent/), [])
+  })
+
+  await t.test('a cordon moves an address, and its open connections go on', async (t) => {
+    const host = await shop.holderOf(SHOP.balancer)
+    const open = await site.lan.connect(SHOP.balancer, 80)
+    const calls = await shop.during(async () => {
+      await client.patch(Node, { name: host.name }, { spec: { unschedulable: true } })
+      await hasLeft(SHOP.balancer, host)
+      await shop.steady()
+      open.write('GET / HTTP/1.0\r\n\r\n')
+      t.match(await text(open), /served/)
+      await shop.drain(host)
+      await shop.steady()
+    })
+    t.strictSame(failures(calls), [], 'nor does the drain fail a request')
+  })
+
+  await t.test('traffic leaves a dead machine before Kubernetes knows', async (t) => {
+    const host = await shop.holderOf(SHOP.ingress)
+    const others = site.hosts.filter((one) => one !== host)
+    await host.cutPower()
+    for (const address of [SHOP.ingress, SHOP.balancer]) await hasLeft(address, host)
+    for (const other of others) {
+      const steers = async () => /80 : goto refuse/.test(await other.shell('nft list ruleset'))
+      await eventually(`${other.name} avoids it`, steers)
+    }
+    const calls = await shop.during(async () => {
+      await hasEvent(new RegExp(`^${host.name} NodeSilent`))
+      await hasEvent(new RegExp(`AddressMoved .* because ${host.name} does not answer`))
+      const { items } = await client.list(EndpointSlice, { namespace: NAMESPACE })
+      t.equal(items[0]?.endpoints?.filter(({ conditions }) => conditions.ready).length, 3)
+      await host.machine.start()
+      await hasEvent(new RegExp(`^${host.name} NodeAnswers`))
+      await shop.steady()
+    })
+    t.strictSame(failures(calls, host), [], 'nor does its return fail a request')
+  })
+
+  await t.test('one holder is left when a partition heals', async (t) => {
+    const host = await shop.holderOf(SHOP.balancer)
+    await host.machine.isolate()
+    await hasLeft(SHOP.balancer, host)
+    await host.machine.heal()
+    await shop.holderOf(SHOP.balancer)
+    await t.resolves(shop.steady())
+  })
+
+  if (!t.passing()) for (const line of shop.logged(/a peer is|an address|DNS/)) t.comment(line)
+})

@@ -1,0 +1,94 @@
+// Three members of `init` and `join` with default times, and clients of a workload on them.
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { Namespace, Node } from '../../../src/kube/api/generated/core.ts'
+import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { drain } from '../../../src/run/machine/cluster/drain.ts'
+import type { Call } from '../../../src/verify/chaos/machines/budgets.ts'
+import { Callers } from '../../../src/verify/chaos/machines/callers.ts'
+import type { Host } from '../../../src/verify/chaos/machines/host.ts'
+import { patiently } from '../../../src/verify/chaos/machines/patiently.ts'
+import { SERVICE_LOG } from '../../../src/verify/chaos/machines/service-manager.ts'
+import type { Site } from '../../../src/verify/chaos/machines/site.ts'
+import { NAMESPACE, shop } from '../../../src/verify/chaos/machines/workloads.ts'
+
+const PATIENCE_MS = 180_000
+
+export class Shop {
+  readonly site: Site
+  readonly client: KubeClient
+  readonly callers: Callers
+
+  private constructor(site: Site, client: KubeClient, limitMs?: number) {
+    this.site = site
+    this.client = client
+    this.callers = new Callers(site, () => performance.now(), limitMs)
+  }
+
+  /** A call fails after `limitMs`. */
+  static async start(site: Site, tell: (text: string) => void, limitMs?: number): Promise<Shop> {
+    await site.install({ machines: 3, preloads: [], hasBudgets: true, tell })
+    const client = await site.api()
+    await client.create(Namespace, { metadata: { name: NAMESPACE } })
+    for (const [resource, object] of shop(3, site.sharedDir)) await client.create(resource, object)
+    const started = new Shop(site, client, limitMs)
+    await started.callers.open(client)
+    await started.steady()
+    return started
+  }
+
+  /** Resolves when all pods are there, and all addresses answer. */
+  async steady(): Promise<void> {
+    const wrong = await patiently(PATIENCE_MS, () => this.callers.problems(this.client), 3)
+    if (wrong.length > 0) throw new Error(wrong.join('; '))
+  }
+
+  /** The calls of the workload during an action. Their times count from its start. */
+  async during(action: () => Promise<unknown>): Promise<readonly Call[]> {
+    const ending = new AbortController()
+    const began = performance.now()
+    const calling = this.callers.run(ending.signal)
+    await action().finally(() => ending.abort())
+    await calling
+    return this.callers.calls
+      .splice(0)
+      .filter(({ entrance }) => entrance !== 'api')
+      .map((call) => ({ ...call, atMs: call.atMs - began }))
+  }
+
+  async holdersOf(address: string): Promise<readonly Host[]> {
+    const hosts = this.site.hosts.filter(({ isOn }) => isOn)
+    const lists = await Promise.all(hosts.map((host) => host.shell('ip -4 address')))
+    return hosts.filter((_, at) => lists[at]?.includes(` ${address}/`))
+  }
+
+  async holderOf(address: string): Promise<Host> {
+    let all: readonly Host[] = []
+    const [wrong] = await patiently(PATIENCE_MS, async () => {
+      all = await this.holdersOf(address)
+      return all.length === 1 ? [] : [`${all.length} machines hold ${address}`]
+    })
+    if (wrong !== undefined) throw new Error(wrong)
+    return all[0] as Host
+  }
+
+  /** Drains a machine, and takes it back. */
+  async drain({ name }: Host): Promise<void> {
+    await drain(this.client, name, PATIENCE_MS, () => undefined)
+    await this.client.patch(Node, { name }, { spec: { unschedulable: false } })
+  }
+
+  /** The lines of all machines' logs that match. */
+  logged(pattern: RegExp): readonly string[] {
+    return this.site.hosts.flatMap(({ name, machine }) =>
+      readFileSync(join(machine.dir, 'log', basename(SERVICE_LOG)), 'utf8')
+        .split('\n')
+        .flatMap((line) => (pattern.test(line) ? `${name} ${line}` : [])),
+    )
+  }
+}
+
+/** The calls that failed, except those that were sent to a machine without power. */
+export function failures(calls: readonly Call[], dead?: Host): readonly Call[] {
+  return calls.filter(({ failure, via = '' }) => failure !== undefined && via !== dead?.name)
+}
