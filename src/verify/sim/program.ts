@@ -18,6 +18,7 @@ interface Flags {
   readonly threads: number
   readonly cores?: true
   readonly cluster?: true
+  readonly failover?: true
   readonly trace?: true
   readonly output: 'text' | 'json'
 }
@@ -32,7 +33,7 @@ export async function runSim(args: readonly string[]): Promise<number> {
     const flags: Flags = command.opts()
     if (flags.trace === true && flags.seed === undefined) command.error('--trace needs --seed')
     if (flags.cluster === true) return await runCluster(flags)
-    return (await run(flags)) ? 0 : 1
+    return (await (flags.failover === true ? runFailover : run)(flags)) ? 0 : 1
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
     return error.exitCode === 0 ? 0 : EXIT_USAGE
@@ -64,6 +65,12 @@ function program(): Command {
         'also simulate API servers, controllers, schedulers, node agents and their users',
       ).conflicts('cores'),
     )
+    .addOption(
+      new Option(
+        '--failover',
+        'simulate only how traffic and addresses leave a silent node',
+      ).conflicts(['cores', 'cluster']),
+    )
     .option('--trace', 'with --seed: print the full trace')
     .addOption(
       new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
@@ -84,6 +91,12 @@ async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Fla
   const from = flags.from ?? randomInt(SEEDS)
   if (!json) print(`${seeds} seeds from ${from}`)
   return cores === true ? runCores(from, seeds, json) : runMembers(from, seeds, threads, json)
+}
+
+async function runFailover({ seed, from, seeds, trace, output }: Flags): Promise<boolean> {
+  const { runFailovers } = await import('./failover/command.ts')
+  const shown = { isTraced: trace === true, isJson: output === 'json' }
+  return runFailovers(seed ?? from ?? randomInt(SEEDS), seed === undefined ? seeds : 1, shown)
 }
 
 async function runCluster({

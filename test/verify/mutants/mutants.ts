@@ -16,6 +16,7 @@ import {
   sleepy,
   UNANSWERED,
 } from './worlds.ts'
+import { FAILOVER } from './failover-mutants.ts'
 
 function patch(file: string, find: string, instead: string): Patch {
   return { file, find, instead }
@@ -585,6 +586,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLIENT,
   ...OBJECTS,
   ...CONTROLLERS,
+  ...FAILOVER,
 ]
 
 /** Throws when there is none of that name. */

@@ -27,6 +27,12 @@ async function search({ world }: Mutant, first: number, last: number): Promise<F
       if (problem !== undefined) return { seed, what: problem }
       continue
     }
+    if (world.type === 'failover') {
+      const { runFailoverSeed } = await import('../../../src/verify/sim/failover/run.ts')
+      const { problem } = await runFailoverSeed(seed)
+      if (problem !== undefined) return { seed, what: problem }
+      continue
+    }
     try {
       const { violations } = await runMemberSeed(seed, world.options)
       if (violations[0] !== undefined) return { seed, what: violations[0] }

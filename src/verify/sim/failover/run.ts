@@ -1,0 +1,163 @@
+// One fault after the other on a simulated LAN, each with the rules that must hold meanwhile.
+import { chance, errorText, pick } from '../../../base/index.ts'
+import { chosenTargets } from '../../../kube/network/proxy/service-rules.ts'
+import { createWorld } from '../world.ts'
+import { SimLan, type SimNode } from './sim-lan.ts'
+
+const FAULTS_PER_SEED = 6
+const LOOK_MS = 250
+const FAILOVER_MS = 3000
+const ONE_HOLDER_MS = 6000
+/** Longer than the longest probation. */
+const RECOVERY_MS = 45_000
+const FLAPS = 8
+
+/** Returns what is wrong, if anything is. */
+type Rule = (lan: SimLan, hit: SimNode) => string | false
+
+const RULES = {
+  isAvoided: (lan, hit) =>
+    senders(lan, hit).length > 0 && `new connections go to ${hit.peer.name}, which cannot serve`,
+  isCalm: ({ nodes }) =>
+    nodes.some(({ standings }) => nodes.some(({ podIp }) => standings.steer(podIp, false))) &&
+    'a sound node is avoided',
+  isNeverEmpty: ({ nodes }, hit) =>
+    nodes.some((node) => node.portFor([hit]).targets.some(({ steering }) => steering)) &&
+    'the only endpoint of a Service is avoided',
+  hasOneHolder: ({ holders }) => holders.length !== 1 && `${holders.length} nodes hold the address`,
+} satisfies Record<string, Rule>
+
+const { isAvoided, isCalm, isNeverEmpty, hasOneHolder } = RULES
+
+/** A LAN and the node that a fault hits. */
+class Scene {
+  readonly lan: SimLan
+  readonly hit: SimNode
+
+  constructor(lan: SimLan) {
+    const { random } = lan.world
+    this.lan = lan
+    this.hit = (chance(random, 0.6) ? lan.holders[0] : undefined) ?? pick(random, lan.nodes)
+  }
+
+  /** Lets time pass, and throws when a rule is broken. */
+  async hold(milliseconds: number, ...rules: readonly Rule[]): Promise<void> {
+    for (let left = milliseconds; left >= 0; left -= LOOK_MS) {
+      const problem = rules.map((rule) => rule(this.lan, this.hit)).find(Boolean)
+      if (problem) throw new Error(problem)
+      await this.lan.world.runFor(Math.min(left, LOOK_MS))
+    }
+  }
+
+  holdAWhile(...rules: readonly Rule[]): Promise<void> {
+    return this.hold(this.lan.world.random.below(15_000), ...rules)
+  }
+
+  /** Holds while the address must stay where it is. */
+  holdStill(rule: Rule): Promise<void> {
+    const { moves } = this.lan
+    return this.holdAWhile(rule, (lan) => lan.moves !== moves && 'the address has moved')
+  }
+
+  async failOver(): Promise<void> {
+    await this.hold(FAILOVER_MS)
+    await this.holdAWhile(isAvoided, isNeverEmpty, hasOneHolder)
+  }
+
+  async recover(): Promise<void> {
+    await this.hold(ONE_HOLDER_MS)
+    const { world } = this.lan
+    const end = world.clock.now() + RECOVERY_MS
+    while (world.clock.now() < end && isCalm(this.lan)) await world.runFor(LOOK_MS)
+    await this.hold(ONE_HOLDER_MS, isCalm, hasOneHolder)
+  }
+}
+
+const FAULTS: Readonly<Record<string, (scene: Scene, hit: SimNode) => Promise<void>>> = {
+  async cutPower(scene, hit) {
+    hit.cutPower()
+    await scene.failOver()
+    hit.isPlugged = true
+    hit.agent.restart()
+    await scene.holdStill(isAvoided)
+    hit.hasPod = true
+    hit.standings.setPresence('trusted')
+  },
+  /** With its agent paused, the former holder learns nothing when the partition heals. */
+  async isolate(scene, hit) {
+    hit.isPlugged = false
+    await scene.failOver()
+    if (chance(scene.lan.world.random, 0.5)) hit.agent.pause()
+    hit.isPlugged = true
+    await scene.hold(2 * ONE_HOLDER_MS)
+    await scene.holdAWhile(hasOneHolder)
+    hit.agent.resume()
+  },
+  async cutPodNetwork(scene, hit) {
+    hit.lacksPodNetwork = true
+    await scene.hold(FAILOVER_MS, hasOneHolder)
+    await scene.holdStill(isAvoided)
+    hit.lacksPodNetwork = false
+  },
+  async flap(scene, hit) {
+    for (let flaps = 1; flaps <= FLAPS; flaps++) {
+      hit.isPlugged = false
+      await scene.hold(FAILOVER_MS)
+      hit.isPlugged = true
+      await scene.hold(FAILOVER_MS, ...(flaps === FLAPS ? [isAvoided] : []))
+    }
+  },
+  async pauseAgent(scene, { agent }) {
+    agent.pause()
+    await scene.holdStill(isCalm)
+    agent.resume()
+    await scene.holdStill(isCalm)
+  },
+  async restartAgent(scene, { agent }) {
+    agent.crash()
+    await scene.holdStill(isCalm)
+    agent.restart()
+    await scene.holdStill(isCalm)
+  },
+  async losePackets(scene) {
+    Object.assign(scene.lan, { lossRate: 0.05, latencyMs: 30 })
+    await scene.holdStill(isCalm)
+    Object.assign(scene.lan, { lossRate: 0, latencyMs: 1 })
+  },
+}
+
+/** The outcome of a seed. */
+export interface FailoverResult {
+  readonly seed: number
+  /** Undefined if it passed. */
+  readonly problem: string | undefined
+  readonly trace: readonly string[]
+}
+
+/** One seed in twenty has more nodes than a round of probes takes. */
+export async function runFailoverSeed(seed: number): Promise<FailoverResult> {
+  const world = createWorld(seed)
+  const lan = new SimLan(world, seed % 20 === 0 ? 20 : 2 + world.random.below(4))
+  let problem: string | undefined
+  let kind = 'start'
+  try {
+    await new Scene(lan).recover()
+    for (let count = 0; count < FAULTS_PER_SEED; count++) {
+      const scene = new Scene(lan)
+      kind = pick(world.random, Object.keys(FAULTS))
+      world.note(`${kind} ${scene.hit.peer.name}`)
+      await FAULTS[kind]?.(scene, scene.hit)
+      await scene.recover()
+    }
+  } catch (error) {
+    problem = `${kind}, at ${Math.round(world.clock.now())} ms: ${errorText(error)}`
+  }
+  return { seed, problem, trace: world.trace.recent(100_000) }
+}
+
+/** The other nodes that send new connections to a node's pod. */
+function senders({ nodes }: SimLan, to: SimNode): readonly SimNode[] {
+  const sends = (node: SimNode): boolean =>
+    chosenTargets(node.portFor([node, to]), 'all').some(({ address }) => address === to.podIp)
+  return nodes.filter((node) => node !== to && sends(node))
+}

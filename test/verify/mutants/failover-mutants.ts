@@ -1,0 +1,38 @@
+import type { Mutant } from './mutant.ts'
+
+const DETECTOR = 'failover/detector'
+const HOLDER = 'failover/address-holder'
+
+function mutant(name: string, file: string, find: string, instead: string): Mutant {
+  const world = { type: 'failover' } as const
+  return { name, patch: { file: `kube/network/${file}`, find, instead }, world, seedsMax: 20 }
+}
+
+/** One or more for each rule of `keelson sim --failover`. */
+export const FAILOVER: readonly Mutant[] = [
+  mutant('keeps sending to a silent node', 'proxy/service-rules', 'steering === undefined', 'true'),
+  mutant(
+    'empties a Service on suspicion',
+    'proxy/service-ports',
+    'marked : targets',
+    'marked : marked',
+  ),
+  mutant('takes a busy agent for a dead node', DETECTOR, 'this.#hooks.knock(', 'void ('),
+  mutant('takes a lost packet for a dead node', DETECTOR, 'KNOCKS = 10', 'KNOCKS = 1'),
+  mutant('trusts a flapping node at once', DETECTOR, '2 ** silences', '1'),
+  mutant('trusts a node that has just booted', DETECTOR, "presence === 'trusted' &&", ''),
+  mutant('never takes a silent node back', DETECTOR, "standing === 'recovering'", 'false'),
+  mutant('leaves an address on a dead node', 'failover/ranking', 'Math.min(...ranks)', 'ranks[0]'),
+  mutant(
+    'takes an address that is answered',
+    HOLDER,
+    'if (isAnswered)',
+    'if (isAnswered && this.#isHeld)',
+  ),
+  mutant(
+    'keeps an address beside a rival',
+    HOLDER,
+    'this.#isHeld && (!isRightful',
+    'false && (!isRightful',
+  ),
+]
