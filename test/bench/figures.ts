@@ -18,6 +18,10 @@ export const METRICS = {
   sync: { title: "the disk's longest sync, ms", digits: 1, moreIsBetter: false },
   planned: { title: 'seconds to the report', digits: 2, moreIsBetter: false },
   available: { title: 'seconds to available', digits: 2, moreIsBetter: false },
+  worst: { title: 'seconds at worst', digits: 2, moreIsBetter: false },
+  failed: { title: 'failed calls', digits: 0, moreIsBetter: false },
+  suspicions: { title: 'suspicions', digits: 0, moreIsBetter: false },
+  moves: { title: 'changes of addresses', digits: 0, moreIsBetter: false },
   cpuSeconds: { title: 'CPU seconds', digits: 2, moreIsBetter: false },
   growth: { title: 'CPU per put, times', digits: 2, moreIsBetter: false },
 } as const satisfies Readonly<Record<string, Metric>>

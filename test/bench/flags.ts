@@ -18,6 +18,11 @@ const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[]
     help: "measure how long controllers pause after their machine's death instead; needs root",
     refuses: ['peerBin'],
   },
+  failover: { help: 'measure traffic while machines fail instead, beside Kubernetes; needs root' },
+  calm: {
+    help: 'count false failovers under load and packet loss instead, for a minute a round',
+    refuses: ['peerBin'],
+  },
   plan: { help: 'measure keelson plan on 3,000 pods instead', refuses: ['peerBin'] },
   authorization: {
     help: 'measure what RBAC adds to the CPU of a get instead',
@@ -39,6 +44,8 @@ export interface Flags {
   readonly services?: true
   readonly start?: true
   readonly takeover?: true
+  readonly failover?: true
+  readonly calm?: true
   readonly plan?: true
   readonly authorization?: true
   readonly scale?: true

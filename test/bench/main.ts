@@ -27,6 +27,8 @@ import { scaleBesidePeer } from './scale/beside.ts'
 import { measureScale, sizeProblem } from './scale/measure.ts'
 import { scaleReport, showScale } from './scale/report.ts'
 import { isInMemory } from './usage.ts'
+import { FAILOVER } from './cluster/failover.ts'
+import { CALM } from './cluster/calm.ts'
 
 const CLEAR_LINE = '\r\u001b[K'
 
@@ -35,7 +37,8 @@ const NO_KUBERNETES = 'etcd or a server of Kubernetes is not on PATH'
 
 const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
-const TAKEOVER_ROUNDS = 10
+const FAULT_ROUNDS = 10
+const CALM_MINUTES = 60
 
 const flags = parseFlags()
 const times = chooseTimes()
@@ -58,7 +61,9 @@ async function main(): Promise<void> {
   if (flags.scale === true) return benchScale(other)
   if (flags.authorization === true) return benchAuthorization()
   if (flags.start === true) return benchCluster(FIRST_WRITE, other)
-  if (flags.takeover === true) return benchAlone(TAKEOVER, TAKEOVER_ROUNDS)
+  if (flags.takeover === true) return benchAlone(TAKEOVER, FAULT_ROUNDS)
+  if (flags.failover === true) return benchCluster(FAILOVER, other, roundsOr(FAULT_ROUNDS))
+  if (flags.calm === true) return benchAlone(CALM, CALM_MINUTES)
   if (flags.plan === true) return benchAlone(PLAN, WHOLE.rounds)
   if (flags.idle === true) return benchCluster(IDLE_MACHINE, other)
   if (flags.services === true) return benchCluster(MANY_SERVICES, other)
@@ -73,20 +78,27 @@ function chooseTimes(): BenchTimes {
   return { rounds: flags.rounds ?? usual.rounds, warmMs, measureMs }
 }
 
-async function benchCluster(bench: ClusterBench, store: Contender | undefined): Promise<void> {
+async function benchCluster(
+  bench: ClusterBench,
+  store: Contender | undefined,
+  rounds = times.rounds,
+): Promise<void> {
   const kubernetes = kubernetesOn(store)
   const contenders = chooseSides(kubernetes, NO_KUBERNETES) ?? []
   const begin = performance.now()
-  const { rounds } = times
   const peer = kubernetes && store
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
   finish(contenders, result, showClusterResult(contenders, result, bench.method))
 }
 
+function roundsOr(usual: number): number {
+  return flags.rounds ?? (flags.quick === true ? 1 : usual)
+}
+
 async function benchAlone(bench: ClusterBench, usualRounds: number): Promise<void> {
   const sides = [keelson()]
   const begin = performance.now()
-  const rounds = flags.rounds ?? (flags.quick === true ? 1 : usualRounds)
+  const rounds = roundsOr(usualRounds)
   const result = await compareClusters(bench, undefined, rounds, (text) => progress(text, begin))
   finish(sides, result, showClusterResult(sides, result, bench.method))
 }

@@ -75,6 +75,7 @@ export async function assemble(
     return {
       kubeconfig: stack.place.kubeconfig,
       egressSocket: lan.egressSocket,
+      lan,
       pids: async () => [
         ...stack.pids,
         ...(await Promise.all(lan.machines.map((one) => one.pids()))).flat(),

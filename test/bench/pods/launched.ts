@@ -1,8 +1,12 @@
+import type { Lan } from '../../../src/run/up/lan/lan.ts'
+
 /** The processes of a cluster with real nodes. */
 export interface Launched {
   readonly kubeconfig: string
   /** Connects to the addresses of nodes and pods by HTTP CONNECT. */
   readonly egressSocket: string
+  /** Its machines, unless `keelson up` has them. */
+  readonly lan?: Lan
   readonly pids: () => Promise<readonly number[]>
   readonly stop: () => Promise<void>
 }
