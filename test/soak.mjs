@@ -24,6 +24,10 @@ const PARTS = [
   ['damage of the blocks of a disk', 'dist/test/bench/measure/main.js damage'],
   ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
   ['chaos on machines', 'dist/src/verify/chaos/main.js --machines 3 --minutes 30 --no-open'],
+  [
+    'budgets of availability',
+    'dist/src/verify/chaos/main.js --machines 3 --budgets --minutes 30 --no-open',
+  ],
   ['checks of long chaos and of the mutants', 'test/run.mjs chaos/rounds mutants/mutants'],
   ['an hour of churn on machines', 'dist/test/bench/measure/main.js leaks'],
   ['overload', 'dist/test/bench/measure/main.js overload'],

@@ -5,7 +5,7 @@ import { Child, realClock, realRandom, serveParent } from '../../os/index.ts'
 import { DNS_STAND_IN_COMMAND, MAIN } from '../program-path.ts'
 
 /** A machine kills its agent if a stop takes much longer. */
-const START_MS = 2500
+const START_MS = 4000
 /** For the queries that the agent has already received. */
 const DRAIN_MS = 100
 

@@ -142,7 +142,7 @@ function serveDns(
     ...place,
     domain: flags.clusterDomain,
     upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
-    onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps)),
+    onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps.clock)),
     handOver: async (copy) => {
       if (deps.standings.presence === 'leaving' || node.pods?.pods().length === 0) return
       await leaveDnsStandIn(copy, deps.log)

@@ -18,7 +18,7 @@ import { loadPause } from './machine-images.ts'
 import { findRuntimes, RUNTIME_LABEL } from '../containerd/runtimes.ts'
 import { serveNodeRequests } from './cluster/node-requests.ts'
 
-const STOP_MS = 2800
+const STOP_MS = 5000
 
 /** What a machine asks of its agent. The agent's notices are the cluster's new settings. */
 export interface AgentCalls {
@@ -31,9 +31,9 @@ export function runNodeChild(): Promise<never> {
   const exit = (): never => process.exit()
   const calls: AgentCalls = { run: ({ machine, url }) => runJoinedNode(machine, url) }
   // The signal lets the agent hand its DNS over.
+  let deadline: NodeJS.Timeout | undefined
   const stop = (): void => {
-    process.emit('SIGTERM')
-    setTimeout(exit, STOP_MS)
+    deadline ??= setTimeout(exit, process.emit('SIGTERM') ? STOP_MS : 0)
   }
   return serveParent(calls, { onStop: stop, onOrphaned: stop })
 }

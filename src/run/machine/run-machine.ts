@@ -15,7 +15,7 @@ import { withSettings } from './settings/apply.ts'
 import type { KnownSettings } from './settings/values.ts'
 
 const AGENT = "the node's agent"
-const STOP_GRACE_MS = 3000
+const STOP_GRACE_MS = 7000
 
 /** Runs the machine until a signal stops it, and then ends the process. Pods keep running. */
 export async function runMachine({ machine: first, url }: Prepared): Promise<never> {

@@ -29,7 +29,7 @@ void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
     )
   const hasLeft = (address: string, host: Host) =>
     eventually(`${address} moves`, async () =>
-      (await shop.holdersOf(address)).some((one) => one !== host),
+      (await site.holdersOf(address)).some((one) => one !== host),
     )
 
   await t.test('a restart of the service fails no request or lookup', async (t) => {
@@ -87,7 +87,6 @@ void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
     await host.machine.isolate()
     await hasLeft(SHOP.balancer, host)
     await host.machine.heal()
-    await shop.holderOf(SHOP.balancer)
     await t.resolves(shop.steady())
   })
 

@@ -89,7 +89,7 @@ void t.test('a cluster of IPv6 machines', await needsNodes('ip6tables'), async (
       `ip neigh replace ${API} lladdr 02:00:00:00:00:01 nud stale dev ${BRIDGE}`,
     )
     const holder = (await holds(first)) ? first : second
-    await holder.shell('systemctl stop keelson; systemctl start keelson')
+    await holder.shell(`${holder.bin}/systemctl stop; ${holder.bin}/systemctl start`)
     const isTold = async () =>
       /lladdr (?!02:00:00:00:00:01)/.test(await onRouter(first, `ip neigh show ${API}`))
     await until('the router knows the holder', isTold, PATIENCE_MS)

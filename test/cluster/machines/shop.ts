@@ -56,16 +56,10 @@ export class Shop {
       .map((call) => ({ ...call, atMs: call.atMs - began }))
   }
 
-  async holdersOf(address: string): Promise<readonly Host[]> {
-    const hosts = this.site.hosts.filter(({ isOn }) => isOn)
-    const lists = await Promise.all(hosts.map((host) => host.shell('ip -4 address')))
-    return hosts.filter((_, at) => lists[at]?.includes(` ${address}/`))
-  }
-
   async holderOf(address: string): Promise<Host> {
     let all: readonly Host[] = []
     const [wrong] = await patiently(PATIENCE_MS, async () => {
-      all = await this.holdersOf(address)
+      all = await this.site.holdersOf(address)
       return all.length === 1 ? [] : [`${all.length} machines hold ${address}`]
     })
     if (wrong !== undefined) throw new Error(wrong)

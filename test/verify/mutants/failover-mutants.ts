@@ -20,19 +20,15 @@ export const FAILOVER: readonly Mutant[] = [
   mutant('takes a busy agent for a dead node', DETECTOR, 'this.#hooks.knock(', 'void ('),
   mutant('takes a lost packet for a dead node', DETECTOR, 'KNOCKS = 10', 'KNOCKS = 1'),
   mutant('trusts a flapping node at once', DETECTOR, '2 ** silences', '1'),
+  mutant('returns an address to a flapping node', HOLDER, 'cutOff: 0', 'cutOff: 5000'),
   mutant('trusts a node that has just booted', DETECTOR, "presence === 'trusted' &&", ''),
   mutant('never takes a silent node back', DETECTOR, "standing === 'recovering'", 'false'),
   mutant('leaves an address on a dead node', 'failover/ranking', 'Math.min(...ranks)', 'ranks[0]'),
   mutant(
     'takes an address that is answered',
     HOLDER,
-    'if (isAnswered)',
-    'if (isAnswered && this.#isHeld)',
+    'if (this.#rivalSince !== undefined)',
+    'if (this.#rivalSince !== undefined && this.#isHeld)',
   ),
-  mutant(
-    'keeps an address beside a rival',
-    HOLDER,
-    'this.#isHeld && (!isRightful',
-    'false && (!isRightful',
-  ),
+  mutant('keeps an address beside a rival', HOLDER, 'forMs >= patienceMs', 'false'),
 ]

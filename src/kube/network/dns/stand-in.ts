@@ -1,7 +1,7 @@
 // The node's DNS between two agents. An agent that stops leaves a process behind, which answers
 // from a copy of its objects. That has a port of its own, so that any next agent can bind the usual
 // one. A table swaps the two ports outside conntrack's sight, so all flows and policies hold.
-import { sleep } from '../../../base/index.ts'
+import { sleep, type Clock } from '../../../base/index.ts'
 import { familyOf } from '../../api/addresses.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { Cache } from '../../client/cache/cache.ts'
@@ -31,35 +31,40 @@ export async function standIn(deps: DnsDeps, copy: DnsCopy, onServing: () => voi
   const { clock, signal } = deps
   const { port, close } = await listen(deps, copy.address, 0, responderOf(deps, copy))
   const table = `${TABLE}${port}`
-  const { ip } = NFT[familyOf(copy.address)]
+  const { ip, addressType } = NFT[familyOf(copy.address)]
   const swap = (end: 's' | 'd', from: number, to: number): string[] =>
     ['udp', 'tcp'].map((kind) => {
       const field = `${kind} ${end}port`
-      return `${ip} ${end}addr ${copy.address} ${field} ${from} ${field} set ${to}`
+      return `${ip} ${end}addr @served ${field} ${from} ${field} set ${to}`
     })
   const hook = (name: string, priority: number, rules: readonly string[]): string[] =>
     chain(table, name, rules, ` { type filter hook ${name} priority ${priority}; }`)
   await transact([
     `add table ${table}`,
+    // The kernel ends the swap even if this process is killed.
+    `add set ${table} served { type ${addressType}; timeout ${LIFE_MS / 1000}s; }`,
+    `add element ${table} served { ${copy.address} }`,
     ...hook('input', 1000, swap('d', copy.port, port)),
     ...hook('output', -1000, swap('s', port, copy.port)),
   ])
   onServing()
   const end = clock.now() + LIFE_MS
-  while (!signal.aborted && clock.now() < end && (await listTables()).includes(table)) {
+  while (!signal.aborted && clock.now() < end) {
+    if (!(await listTables().catch(() => [table])).includes(table)) return close()
     await sleep(clock, LOOK_MS, signal).catch(() => undefined)
   }
   await transact([`add table ${table}`, `delete table ${table}`])
   close()
 }
 
-/** Takes the queries back from any stand-in, which then ends. */
-export async function dismissStandIn({ clock }: DnsDeps): Promise<void> {
+/** Takes the queries back from any stand-in, and resolves when that has had the time to end. */
+export async function dismissStandIn(clock: Clock, lingerMs: number = LINGER_MS): Promise<void> {
   const tables = (await listTables()).filter((name) => name.startsWith(TABLE))
   if (tables.length === 0) return
   await transact(tables.map((table) => `flush chain ${table} input`))
-  await sleep(clock, LINGER_MS)
+  await sleep(clock, lingerMs)
   await transact(tables.flatMap((table) => [`add table ${table}`, `delete table ${table}`]))
+  await sleep(clock, 2 * LOOK_MS)
 }
 
 function responderOf(deps: DnsDeps, { objects, settings, ...place }: DnsCopy): Responder {

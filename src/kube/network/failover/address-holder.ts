@@ -4,16 +4,20 @@
 import { aborted, backoffMs, errorText, sleep, type Backoff } from '../../../base/index.ts'
 import type { ClientDeps } from '../../client/deps.ts'
 import { normal, warning, type EventDraft } from '../../client/events.ts'
-import type { Check } from '../host/lan-address.ts'
+import type { Check } from '../host/arp.ts'
 import type { Choice } from './ranking.ts'
-import type { Standing } from './standings.ts'
+import { isUnreachable, type Standing } from './standings.ts'
 
 const PAUSE: Backoff = { firstMs: 100, maxMs: 2000 }
 /** A conflict that has lasted for this many checks is no hand-over, and is checked seldom. */
 const LASTING = { checks: 60, pauseMs: 15_000 }
 /** The checks and announcements after a change. One may be lost, or cross a rival's. */
 const REPEATS = 3
-const ANSWERS_BEFORE_WARNING = 7
+/**
+ * How long a holder waits for its rival to go first. A node that has lost several peers was
+ * probably cut off itself, and has no clients.
+ */
+const PATIENCE_MS = { cutOff: 0, standIn: 2000, rightful: 5000 }
 
 const CAUSES: Partial<Record<Standing, string>> = {
   silent: 'does not answer',
@@ -41,13 +45,14 @@ export class AddressHolder {
   readonly #name: string
   readonly #lan: LanAddress
   #choice: Choice = { holder: undefined, passed: [] }
-  #unreachable = ''
+  #suspects: readonly Standing[] = []
   #former: string | undefined
   #isHeld: boolean
   #isRunning = false
-  /** The checks since the last change, and how many of them in a row were answered. */
+  /** The checks since the last change. */
   #checks = 0
-  #answers = 0
+  /** Since when each check was answered. */
+  #rivalSince: number | undefined
   #wake = new AbortController()
 
   /** An address stays when its agent ends, so the next agent may find it held. */
@@ -66,11 +71,10 @@ export class AddressHolder {
     return !this.#isRunning
   }
 
-  /** Each of the `unreachable` nodes may hold the address too, and come back with it. */
-  follow(choice: Choice, unreachable: readonly string[]): void {
-    const isNews =
-      factsOf(choice) !== factsOf(this.#choice) || unreachable.join() !== this.#unreachable
-    this.#unreachable = unreachable.join()
+  /** Each of the `suspects` may hold the address too, and come back with it. */
+  follow(choice: Choice, suspects: readonly Standing[]): void {
+    const isNews = factsOf(choice, suspects) !== factsOf(this.#choice, this.#suspects)
+    this.#suspects = suspects
     this.#choice = choice
     if (!this.#isMine) this.#former = choice.holder
     if (isNews || !this.#isRunning) this.#recheck()
@@ -78,7 +82,6 @@ export class AddressHolder {
 
   #recheck(): void {
     this.#checks = 0
-    this.#answers = 0
     this.#wake.abort()
     if (!this.#isRunning) void this.#run()
   }
@@ -106,33 +109,35 @@ export class AddressHolder {
       await (this.#isSettled() ? aborted(woken) : sleep(clock, pauseMs, woken)).catch(() => {})
     }
     this.#isRunning = false
+    this.#rivalSince = undefined
   }
 
   /** The checks go on while there may be a rival, since that may answer only by ARP. */
   #isSettled(): boolean {
-    const isAlone = this.#isMine && this.#choice.passed.length === 0 && this.#unreachable === ''
-    return isAlone && this.#isHeld && this.#answers === 0 && this.#checks >= REPEATS
+    const isAlone = this.#isMine && this.#choice.passed.length === 0 && this.#suspects.length === 0
+    return isAlone && this.#isHeld && this.#rivalSince === undefined && this.#checks >= REPEATS
   }
 
   async #check(): Promise<void> {
     const { passed } = this.#choice
-    const isGone = passed.length > 0 && passed.every(({ standing }) => standing !== 'unattended')
+    const isGone = passed.length > 0 && passed.every(({ standing }) => isUnreachable(standing))
     const beforeTaking = isGone && this.#checks === 1 ? 'hasty' : 'thorough'
     const isAnswered = await this.#lan.isAnswered(this.#isHeld ? 'routine' : beforeTaking)
     if (!this.#isMine || this.#deps.signal.aborted) return
-    // A rival has gone, and its clients must be told.
-    if (!isAnswered && this.#answers > 0) this.#checks = 1
-    this.#answers = isAnswered ? this.#answers + 1 : 0
-    if (isAnswered) return this.#giveWay()
+    // A rival that has come must be watched, and the clients of one that has gone must be told.
+    if (isAnswered === (this.#rivalSince === undefined)) this.#checks = 1
+    this.#rivalSince = isAnswered ? (this.#rivalSince ?? this.#deps.clock.now()) : undefined
+    if (this.#rivalSince !== undefined) return this.#giveWay(this.#rivalSince)
     if (!this.#isHeld) await this.#take()
     if (this.#checks <= REPEATS) this.#lan.announce()
   }
 
-  /** The rightful holder waits for its rival to go first. */
-  async #giveWay(): Promise<void> {
-    const isRightful = this.#choice.passed.length === 0
-    if (this.#isHeld && (!isRightful || this.#answers > REPEATS)) await this.#release()
-    if (!isRightful || this.#answers < ANSWERS_BEFORE_WARNING) return
+  async #giveWay(rivalSince: number): Promise<void> {
+    const forMs = this.#deps.clock.now() - rivalSince
+    const claim = this.#choice.passed.length === 0 ? 'rightful' : 'standIn'
+    const patienceMs = PATIENCE_MS[this.#suspects.length > 1 ? 'cutOff' : claim]
+    if (this.#isHeld && forMs >= patienceMs) await this.#release()
+    if (claim === 'standIn' || this.#suspects.length > 0 || forMs < patienceMs) return
     throw new Error(`${this.#lan.address} is in use on the LAN, so the node does not announce it`)
   }
 
@@ -157,6 +162,6 @@ export class AddressHolder {
   }
 }
 
-function factsOf({ holder, passed }: Choice): string {
-  return [holder, ...passed.flatMap(({ name, standing }) => [name, standing])].join()
+function factsOf({ holder, passed }: Choice, suspects: readonly Standing[]): string {
+  return [...suspects, holder, ...passed.flatMap(({ name, standing }) => [name, standing])].join()
 }

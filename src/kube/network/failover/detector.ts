@@ -103,6 +103,9 @@ export class Detector {
     watched.wasHeard = true
     watched.lateRounds = 0
     const before = this.#standings.of(watched.peer.name)
+    if (watched.isReported && before === 'silent') this.#hooks.hint(from)
+    // A boot explains the silence.
+    if (presence === 'starting') watched.silences = 0
     const wasAvoided = STANDINGS[before].steering !== undefined
     this.#set(watched, presence === 'trusted' && wasAvoided ? 'recovering' : presence)
   }
@@ -125,6 +128,8 @@ export class Detector {
     if (overdue >= KNOCKS) return this.#onSilence(watched, tellsOthers)
     if (overdue === KNOCKS_BEFORE_HINT && tellsOthers) this.#hooks.hint(probeAddress)
     watched.doubt = clock.after(KNOCK_MS, () => this.#knock(watched, sent + 1, tellsOthers))
+    // A firewall may pass only the probes.
+    this.#hooks.probe(probeAddress)
     const sentAt = clock.now()
     this.#hooks.knock(probeAddress, () => {
       watched.delayMs = Math.min(clock.now() - sentAt, KNOCK_PATIENCE_MS)

@@ -17,7 +17,7 @@ import {
   neighboursOf,
   releaseAddress,
 } from '../host/lan-address.ts'
-import { addressOf } from '../pod-network/peers.ts'
+import { addressOf, answersProbes } from '../pod-network/peers.ts'
 import { serviceKeysOf } from '../proxy/service-ports.ts'
 import { AddressHolder, type LanAddress } from './address-holder.ts'
 import { passOpenConnections } from './open-connections.ts'
@@ -30,6 +30,8 @@ export class LanBalancers {
   readonly #nodeIp: string
   readonly #events: EventRecorder
   readonly #holders = new Map<string, AddressHolder>()
+  /** The node that gets each address's older connections, unless an earlier agent chose it. */
+  readonly #formers = new Map<string, string>()
   #services = new Map<string, Service>()
   #knowsKernel = false
 
@@ -46,7 +48,14 @@ export class LanBalancers {
     informers.of(Service).subscribe(requestSync)
     informers.of(EndpointSlice).subscribe(requestSync)
     informers.of(Node).subscribe(requestSync)
-    standings.subscribe(requestSync)
+    standings.subscribe((name, now) => {
+      requestSync()
+      if (!isUnreachable(now)) return
+      for (const [address, { isHeld }] of this.#holders) {
+        const isPassed = isHeld && (this.#formers.get(address) ?? name) === name
+        if (isPassed) void this.#passConnections(address)
+      }
+    })
     // A network manager may remove addresses that it does not know.
     host.watchLinks(isReleaseEvent, () => {
       this.#knowsKernel = false
@@ -68,7 +77,7 @@ export class LanBalancers {
     for (const [address, holder] of this.#holders) {
       const service = this.#services.get(address)
       const candidates = service ? this.#candidates(service, isNeighbour) : []
-      holder.follow(chooseHolder(address, candidates), this.#deps.standings.unreachable)
+      holder.follow(chooseHolder(address, candidates), this.#deps.standings.suspects)
       if (service === undefined && holder.isIdle) this.#holders.delete(address)
     }
   }
@@ -96,10 +105,13 @@ export class LanBalancers {
       .cache.find(serviceKeysOf, keyOf(service.metadata))
       .flatMap(({ endpoints }) => endpoints ?? [])
       .flatMap(({ conditions, nodeName }) => (conditions?.ready === false ? [] : (nodeName ?? [])))
-    return [...new Set(names)].flatMap((name) => {
-      const node = informers.of(Node).cache.get(name)
-      if (node === undefined || !isNeighbour(addressOf(node, 'IPv4') ?? '')) return []
-      return { name, standing: standings.of(name), isCordoned: node.spec.unschedulable === true }
+    const nodes = [...new Set(names)]
+      .flatMap((name) => informers.of(Node).cache.get(name) ?? [])
+      .filter((node) => isNeighbour(addressOf(node, 'IPv4') ?? ''))
+    // An agent before 0.4.0 would not take the address of a cordoned node.
+    const isAgreed = nodes.every(answersProbes)
+    return nodes.map(({ metadata: { name }, spec }) => {
+      return { name, standing: standings.of(name), isCordoned: isAgreed && !!spec.unschedulable }
     })
   }
 
@@ -125,7 +137,7 @@ export class LanBalancers {
       },
       release: async () => {
         await releaseAddress(address, link)
-        await this.#passConnections(address, undefined)
+        await this.#passConnections(address)
       },
     }
     const holder = new AddressHolder(this.#deps, this.#deps.standings.ownName, lan, isHeld)
@@ -137,6 +149,7 @@ export class LanBalancers {
     const { informers, standings, log } = this.#deps
     const node = informers.of(Node).cache.get(former)
     const ip = node && !isUnreachable(standings.of(former)) ? addressOf(node, 'IPv4') : undefined
+    this.#formers.set(address, former)
     await passOpenConnections(address, ip).catch((error: unknown) => {
       log.warn('the open connections to an address end', { address, error: errorText(error) })
     })

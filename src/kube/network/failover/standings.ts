@@ -13,16 +13,16 @@ export type Steering = 'avoid' | 'refuse'
 export const STANDINGS = {
   trusted: { steering: undefined, rank: 0 },
   /** It answers again, but not for long enough. */
-  recovering: { steering: 'avoid', rank: 0 },
+  recovering: { steering: 'avoid', rank: 1 },
   /** It has booted, and the API still lists its earlier pods as ready. */
-  starting: { steering: 'refuse', rank: 1 },
+  starting: { steering: 'refuse', rank: 2 },
   /** It shuts down. */
-  leaving: { steering: 'avoid', rank: 1 },
+  leaving: { steering: 'avoid', rank: 2 },
   /** Its kernel answers, and so its pods do. Its agent is stopped or busy. */
-  unattended: { steering: undefined, rank: 2 },
-  silent: { steering: 'refuse', rank: 2 },
+  unattended: { steering: undefined, rank: 3 },
+  silent: { steering: 'refuse', rank: 3 },
   /** It has never answered, which may be the fault of a firewall that lets its pods be. */
-  unheard: { steering: 'avoid', rank: 2 },
+  unheard: { steering: 'avoid', rank: 3 },
 } as const
 
 export type Standing = keyof typeof STANDINGS
@@ -62,9 +62,10 @@ export class Standings {
     return name === this.ownName ? this.#presence : (this.#doubted.get(name)?.standing ?? 'trusted')
   }
 
-  /** The names of the nodes whose kernels do not answer. */
-  get unreachable(): readonly string[] {
-    return [...this.#doubted.keys()].filter((name) => isUnreachable(this.of(name)))
+  /** The standings of the peers that this node avoids. */
+  get suspects(): readonly Standing[] {
+    const all = [...this.#doubted.values()].map(({ standing }) => standing)
+    return all.filter((standing) => STANDINGS[standing].steering !== undefined)
   }
 
   set(place: NodePlace, standing: Standing): void {

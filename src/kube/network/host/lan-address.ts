@@ -8,19 +8,12 @@ import { ADDRESS_BITS, familyOf, numberOf } from '../../api/addresses.ts'
 import { knock } from '../failover/knock.ts'
 import { listLinks, query } from '../iproute.ts'
 import { parseSubnet } from '../subnets.ts'
+import { answersArp, type Check } from './arp.ts'
 
 /** The metric by which Keelson knows its own addresses again. They have no route to use it on. */
 const MARK = 6443
-const REQUEST_GAP_MS = 60
-const HASTY_MS = 250
 /** The kernel advertises a new IPv6 address a moment after it was added. */
 const ADVERTISED_MS = 200
-
-/** A routine check may miss a host by one lost packet, and a hasty one a slow host. */
-export type Check = 'routine' | 'hasty' | 'thorough'
-
-/** The requests of each check. Each takes an arping, which sends only one a second. */
-export const ARP_REQUESTS: Readonly<Record<Check, number>> = { routine: 1, hasty: 4, thorough: 8 }
 
 /** The link of a machine's own address, if `address` is another one of the same subnet. */
 export function linkFor(address: string, ownIp: string): string | undefined {
@@ -92,19 +85,7 @@ export async function isAnswered(
 ): Promise<boolean> {
   if (isIPv6(address)) return hasNeighbour(address, link)
   assertArping(address)
-  const ending = new AbortController()
-  const { signal } = ending
-  const asks = Array.from({ length: ARP_REQUESTS[check] }, async (_, at) => {
-    await wait(at * REQUEST_GAP_MS, undefined, { signal })
-    await runProgram(['arping', '-D', '-c', '1', '-I', link, address], { signal })
-  })
-  // arping fails when it gets an answer.
-  return Promise.race([...asks, ...(check === 'hasty' ? [wait(HASTY_MS)] : [])])
-    .then(
-      () => false,
-      () => true,
-    )
-    .finally(() => ending.abort())
+  return answersArp(address, link, check)
 }
 
 /** A host's firewall may drop the knock, but not the solicitation that goes before it. */

@@ -78,9 +78,20 @@ export function peersOf(
     const address = addressOf(node, clusters[0].family)
     const probeAddress = hops[0]?.subnet.firstAddress
     if (address === undefined || probeAddress === undefined) return []
-    const offer = offerOf(node)
-    const answersProbes = offer !== undefined && offer.by === node.status.nodeInfo?.kubeletVersion
-    const { name } = node.metadata
-    return { name, address, hops, offer, probeAddress, answersProbes, isReady: isReady(node) }
+    const agent = { offer: offerOf(node), answersProbes: answersProbes(node) }
+    return {
+      name: node.metadata.name,
+      address,
+      hops,
+      probeAddress,
+      ...agent,
+      isReady: isReady(node),
+    }
   })
+}
+
+/** Whether a node's current agent has made its offer. */
+export function answersProbes(node: Node): boolean {
+  const offer = offerOf(node)
+  return offer !== undefined && offer.by === node.status.nodeInfo?.kubeletVersion
 }

@@ -9,11 +9,12 @@ import { listTables, transact } from '../../../kube/network/nft.ts'
 import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL } from '../../../kube/network/pod-network/routes.ts'
-import { findProgram, runProgram } from '../../../os/index.ts'
+import { findProgram, realClock, runProgram } from '../../../os/index.ts'
 import { nodeDnsAddress, podFamilies } from '../../agent/addresses.ts'
 import type { NodeRecord } from '../machine-dir.ts'
 import { OWN_LINKS } from '../../../kube/network/pod-network/backends.ts'
 import { writeProbeRules } from '../../../kube/network/pod-network/kernel-paths.ts'
+import { dismissStandIn } from '../../../kube/network/dns/stand-in.ts'
 
 /** The IPAM plugin's record of the network `keelson`, and its parents. */
 const CNI_STATE = [
@@ -28,6 +29,8 @@ export async function removeNetwork(node: NodeRecord): Promise<void> {
   const { cniConfDir } = node
   const clusterDns = nodeDnsAddress(node)
   const hasIpv6 = podFamilies(node).includes('IPv6')
+  // It fails only if the stand-in has just ended by itself.
+  await dismissStandIn(realClock, 0).catch(() => undefined)
   const tables = (await listTables()).filter((table) => table.includes(' keelson-'))
   await transact(tables.map((table) => `delete table ${table}`))
   await removeHostPortChains('iptables')

@@ -71,7 +71,11 @@ export class Callers {
         (error: unknown) => `the ${ENTRANCES[entrance]} fails at ${via}: ${errorText(error)}`,
       ),
     )
-    return (await Promise.all([...pods, ...doors])).flat()
+    const holders = [SHOP.balancer, SHOP.ingress].map(async (address) => {
+      const { length } = await this.#site.holdersOf(address)
+      return length === 1 ? [] : `${length} machines hold ${address}`
+    })
+    return (await Promise.all([...pods, ...doors, ...holders])).flat()
   }
 
   /** Calls at a fixed rate until the signal aborts, and waits for the last answers. */

@@ -139,6 +139,13 @@ export class Site {
     })
   }
 
+  /** The machines that have an address. */
+  async holdersOf(address: string): Promise<readonly Host[]> {
+    const hosts = this.hosts.filter(({ isOn }) => isOn)
+    const lists = await Promise.all(hosts.map((host) => host.shell('ip -4 address')))
+    return hosts.filter((_, at) => lists[at]?.includes(` ${address}/`))
+  }
+
   /** Kills the machines, and deletes their files. */
   async close(): Promise<void> {
     for (const close of this.#closers.toReversed()) await close()

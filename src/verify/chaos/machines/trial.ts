@@ -190,7 +190,7 @@ export class Trial {
       const [first] = hosts
       if (first !== undefined) found = await this.#traffic.readRecords(first)
       const served = await Promise.all(hosts.map((host) => this.#traffic.isServed(host)))
-      const holders = await this.#holdersOfAddress()
+      const { length: holders } = await this.#site.holdersOf(API_ADDRESS)
       return [
         ...hosts.flatMap(({ name }, at) =>
           served[at] ? [] : `the web pods do not answer through ${name}`,
@@ -209,11 +209,6 @@ export class Trial {
   #endJudging(): void {
     this.#watcher.expectSettled()
     this.#following.abort()
-  }
-
-  async #holdersOfAddress(): Promise<number> {
-    const lists = await Promise.all(this.#site.hosts.map((host) => host.shell('ip -4 address')))
-    return lists.filter((list) => list.includes(` ${API_ADDRESS}/`)).length
   }
 
   /** Deletes the workloads, and resolves with what stays behind. */

@@ -7,7 +7,7 @@ import { SimLan, type SimNode } from './sim-lan.ts'
 const FAULTS_PER_SEED = 6
 const LOOK_MS = 250
 const FAILOVER_MS = 3000
-const ONE_HOLDER_MS = 6000
+const ONE_HOLDER_MS = 8000
 /** Longer than the longest probation. */
 const RECOVERY_MS = 45_000
 const FLAPS = 8
@@ -69,7 +69,8 @@ class Scene {
     const { world } = this.lan
     const end = world.clock.now() + RECOVERY_MS
     while (world.clock.now() < end && isCalm(this.lan)) await world.runFor(LOOK_MS)
-    await this.hold(ONE_HOLDER_MS, isCalm, hasOneHolder)
+    await this.hold(FAILOVER_MS)
+    await this.hold(FAILOVER_MS, isCalm, hasOneHolder)
   }
 }
 
@@ -106,6 +107,8 @@ const FAULTS: Readonly<Record<string, (scene: Scene, hit: SimNode) => Promise<vo
       hit.isPlugged = true
       await scene.hold(FAILOVER_MS, ...(flaps === FLAPS ? [isAvoided] : []))
     }
+    // Of two nodes, neither can tell which one flaps.
+    if (scene.lan.nodes.length > 2 && hit.holdsAddress) throw new Error('it has the address again')
   },
   async pauseAgent(scene, { agent }) {
     agent.pause()

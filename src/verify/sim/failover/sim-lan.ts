@@ -14,11 +14,10 @@ import { parseClusterCidr, type Subnet } from '../../../kube/network/subnets.ts'
 import type { SimHost } from '../host.ts'
 import type { SimMember } from '../members/sim-member.ts'
 import type { World } from '../world.ts'
-import { ARP_REQUESTS } from '../../../kube/network/host/lan-address.ts'
+import { CHECKS, REQUEST_GAP_MS } from '../../../kube/network/host/arp.ts'
 
 const ADDRESS = '192.0.2.200'
 const OFFER = { backend: 'routes', mtu: 1500 } as const
-const ARP = { hastyMs: 250, fullMs: 1000 }
 const SERVICE = {
   metadata: { namespace: 'default', name: 'web' },
   spec: { clusterIP: '10.96.0.2', ports: [{ port: 80, protocol: 'TCP' }] },
@@ -126,7 +125,7 @@ export class SimNode {
       isCordoned: false,
     })
     const follow = (): void =>
-      holder.follow(chooseHolder(ADDRESS, peers.map(candidate)), standings.unreachable)
+      holder.follow(chooseHolder(ADDRESS, peers.map(candidate)), standings.suspects)
     standings.subscribe(follow)
     follow()
   }
@@ -164,8 +163,9 @@ export class SimNode {
     return {
       address: ADDRESS,
       async isAnswered(check) {
-        const isAnswered = Array.from({ length: ARP_REQUESTS[check] }).some(ask)
-        const patienceMs = check === 'hasty' ? ARP.hastyMs : ARP.fullMs
+        const { requests, waitMs } = CHECKS[check]
+        const isAnswered = Array.from({ length: requests }).some(ask)
+        const patienceMs = requests * REQUEST_GAP_MS + waitMs
         await sleep(clock, isAnswered ? lan.latencyMs : patienceMs)
         return isAnswered
       },

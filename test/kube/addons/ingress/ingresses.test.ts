@@ -309,3 +309,22 @@ void t.test('only what an Ingress names wakes the controller', async (t) => {
   t.ok([...serviceOf('a'), secret('tls'), settings({})].every(wakes))
   t.notOk([...serviceOf('b'), ...serviceOf('late/a'), secret('other')].some(wakes))
 })
+
+void t.test('a proxy has two pods on two nodes, until a user scales it', async (t) => {
+  const node = (name: string, key?: string) =>
+    stored(Node, {
+      metadata: { name },
+      spec: { taints: key ? [{ key, effect: 'NoSchedule' }] : [] },
+    })
+  const first = plan([WEB, node('a'), node('b', 'gpu')])
+  const one = written(first, Deployment)[0] as Deployment
+  t.equal(one.spec.replicas, 1)
+  const nodes = [node('a'), node('b', 'node.kubernetes.io/unschedulable')]
+  const replicasAfter = (replicas: number) => {
+    const old = stored(Deployment, { ...one, spec: { ...one.spec, replicas } })
+    return /"patch":.*?"replicas":(\d+)/.exec(
+      JSON.stringify(writesOf(plan([WEB, old, ...nodes]))),
+    )?.[1]
+  }
+  t.strictSame([1, 0, 5].map(replicasAfter), ['2', '0', '5'])
+})
