@@ -16,6 +16,13 @@ export interface Clock {
   after(milliseconds: number, fire: () => void): Timer
   /** Calls `fire` once the events that are already waiting have been handled. */
   defer(fire: () => void): void
+  /** Calls `listener` after the wall clock was set or the machine has slept. */
+  onStep?(listener: () => void, signal: AbortSignal): void
+}
+
+/** Whether `time` is so far after `now` that one of them is from a wrong clock, and not a drift. */
+export function isFarAhead(time: number, now: number): boolean {
+  return time - now > 3_600_000
 }
 
 /**

@@ -1,5 +1,6 @@
 import { createHash, randomFillSync } from 'node:crypto'
 import { randomFrom, TIMER_MS_MAX, type Clock, type Random } from '../base/index.ts'
+import { onClockStep } from './clock-steps.ts'
 
 /** The clock of Node's timers. */
 export const realClock: Clock = {
@@ -19,6 +20,7 @@ export const realClock: Clock = {
   defer: (fire) => {
     setImmediate(fire)
   },
+  onStep: onClockStep,
 }
 
 /** The system's randomness, drawn in blocks. */

@@ -65,13 +65,16 @@ export function viewWith(objects: readonly KubeObject[], controller?: Controller
 export function planOf(
   controller: Controller,
   objects: readonly KubeObject[],
-  options: Partial<Pick<Context<unknown>, 'now' | 'memory' | 'refused' | 'failed'>> & {
+  options: Partial<
+    Pick<Context<unknown>, 'now' | 'monotonic' | 'memory' | 'refused' | 'failed'>
+  > & {
     key?: string
   } = {},
 ): Plan<unknown> {
   const { key = keyOf(objects[0]?.metadata ?? { name: '' }), now = NOW, memory } = options
-  const { refused, failed } = options
-  return controller.plan(key, { ...viewWith(objects, controller), now, memory, refused, failed })
+  const { refused, failed, monotonic = now } = options
+  const view = viewWith(objects, controller)
+  return controller.plan(key, { ...view, now, monotonic, memory, refused, failed })
 }
 
 /** The writes of a plan, in order. */

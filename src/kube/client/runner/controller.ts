@@ -48,6 +48,8 @@ export type Source<Observed> = (deps: KubeDeps, wake: (key: string) => void) => 
 export interface Context<Memory = never> extends View {
   /** Unix milliseconds. */
   readonly now: number
+  /** Milliseconds for countdowns, which a clock that is set must not end. By default `now`. */
+  readonly monotonic?: number
   /** The write of this key's last plan that the API server refused, other than by a conflict. */
   readonly refused: { readonly write: Write; readonly message: string } | undefined
   /** The first write of this key's last plan that failed for any reason, even a transient one. */

@@ -143,6 +143,7 @@ export class Runner {
       list,
       find,
       now,
+      monotonic: startedAt,
       memory: state?.memory,
       refused: state?.refused,
       failed: state?.failed,

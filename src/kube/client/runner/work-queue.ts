@@ -50,6 +50,8 @@ export class WorkQueue {
       this.#running = undefined
       for (const timer of this.#timers.values()) timer.cancel()
     })
+    // The delays were computed from dates.
+    deps.clock.onStep?.(() => this.#timers.forEach((_, key) => this.add(key)), deps.signal)
   }
 
   /** The number of keys that wait for their turn. */
