@@ -28,8 +28,11 @@ interface Group {
   readonly addresses: string[]
 }
 
+/** The monotonic time at which each renewal was first seen. */
+type Renewals = ReadonlyMap<string, number>
+
 /** Points the endpoints of the Service `kubernetes` at the API servers whose Leases are current. */
-export const kubernetesEndpoints: Controller = defineSingleton({
+export const kubernetesEndpoints: Controller = defineSingleton<Renewals>({
   name: 'kubernetes-service-controller',
   watches: [
     watch(IDENTITY_LEASES, () => [SINGLETON_KEY]),
@@ -38,7 +41,15 @@ export const kubernetesEndpoints: Controller = defineSingleton({
   ],
   plan(context) {
     const leases = context.list(IDENTITY_LEASES)
-    const live = leases.filter((lease) => expiryOf(lease) > context.now)
+    const { now, monotonic = now, memory: before } = context
+    // A server's clock may be wrong, so its dates count only when nothing else is known.
+    const seenAt = (lease: Lease): number =>
+      before === undefined
+        ? monotonic - ageOf(lease, now)
+        : (before.get(renewalOf(lease)) ?? monotonic)
+    const expiryOf = (lease: Lease): number => now + (seenAt(lease) - monotonic) + IDENTITY_TTL_MS
+    const memory = new Map(leases.map((lease) => [renewalOf(lease), seenAt(lease)]))
+    const live = leases.filter((lease) => expiryOf(lease) > now)
     // If a Lease only looks expired in a stale cache, its deletion fails and ends the plan.
     const expired = leases
       .filter((lease) => !live.includes(lease))
@@ -49,12 +60,16 @@ export const kubernetesEndpoints: Controller = defineSingleton({
     const groups = grouped(live.map(({ spec }) => spec.holderIdentity ?? '').toSorted())
     // At least one server is answering this controller, so an empty list means late Leases.
     const published = groups.length === 0 ? [] : publish(groups, context)
-    return { writes: [expired, published], wakeAt: Math.min(...live.map(expiryOf)) }
+    return { writes: [expired, published], wakeAt: Math.min(...live.map(expiryOf)), memory }
   },
 })
 
-function expiryOf({ spec }: Lease): number {
-  return Date.parse(spec.renewTime ?? '') + IDENTITY_TTL_MS
+function renewalOf({ metadata, spec }: Lease): string {
+  return `${metadata.name} ${spec.renewTime}`
+}
+
+function ageOf({ spec }: Lease, now: number): number {
+  return Math.max(0, now - Date.parse(spec.renewTime ?? ''))
 }
 
 function isOurs(slice: EndpointSlice | undefined): boolean {

@@ -29,13 +29,22 @@ const INFO = narrowed(ConfigMap, {
   fieldSelector: `metadata.name=${CLUSTER_INFO.name}`,
 })
 
-/** Deletes the Secrets of expired bootstrap tokens. */
-export const tokenCleaner: Controller = defineController({
+const LATE_MS = 60_000
+const CORRECTION_MS = 3_600_000
+
+/**
+ * Deletes the Secrets of expired bootstrap tokens. One that is found long after its end stays for
+ * an hour, because the clock may be ahead. The memory is when it was found.
+ */
+export const tokenCleaner: Controller = defineController<Secret, number>({
   name: 'token-cleaner-controller',
   for: TOKENS,
-  plan(secret, { now }) {
+  plan(secret, { now, monotonic = now, memory = monotonic }) {
     const wakeAt = tokenExpiry(secret)
     if (wakeAt > now) return { wakeAt }
+    const wasValid = wakeAt > Date.parse(secret.metadata.creationTimestamp)
+    const leftMs = memory + CORRECTION_MS - monotonic
+    if (wasValid && now - wakeAt > LATE_MS && leftMs > 0) return { wakeAt: now + leftMs, memory }
     // The expiration may have been extended since the Secret was cached.
     const preconditions = { resourceVersion: secret.metadata.resourceVersion }
     return isDeleting(secret) ? {} : { writes: [remove(TOKENS, secret, { preconditions })] }

@@ -30,7 +30,7 @@ export const taintEviction: Controller = defineController<Pod, Countdown>({
       return keysOf(view.find(PODS_BY_NODE, (now ?? before)?.metadata.name ?? ''))
     }),
   ],
-  plan(pod, { get, memory, now }) {
+  plan(pod, { get, memory, now, monotonic = now }) {
     if (isDeleting(pod)) return {}
     const { uid } = pod.metadata
     const since = memory?.uid === uid ? memory.since : undefined
@@ -40,8 +40,8 @@ export const taintEviction: Controller = defineController<Pod, Countdown>({
       const message = `Cancelling deletion of Pod ${keyOf(pod.metadata)}`
       return since === undefined ? {} : { events: [normal(REASON, message)] }
     }
-    const countdown = { uid, since: since ?? now }
-    const dueAt = countdown.since + seconds * 1000
+    const countdown = { uid, since: since ?? monotonic }
+    const dueAt = now + (countdown.since - monotonic) + seconds * 1000
     return { memory: countdown, ...(now < dueAt ? { wakeAt: dueAt } : { writes: evict(pod, now) }) }
   },
 })
