@@ -65,6 +65,21 @@ t.test("retention deletes only the cluster's own oldest backups and leftovers", 
   t.same(names(), [...stay, ...namesOf(at(6))].toSorted())
 })
 
+t.test('a wrong clock neither displaces good backups nor stops their retention', async (t) => {
+  const { take, names } = folder(t)
+  const numbered = (minute: number, revision: number): Origin => at(minute, { revision })
+  const good = [numbered(1, 1), numbered(2, 2)]
+  const behind = [3, 4, 5].map((revision) => numbered(revision - 2_000_000, revision))
+  for (const origin of [...good, ...behind]) await take(origin)
+  t.same(names(), namesOf(...good, ...behind.slice(1)))
+
+  const other = folder(t)
+  const ahead = numbered(600_000, 3)
+  const later = [4, 5, 6].map((revision) => numbered(revision, revision))
+  for (const origin of [...good, ahead, ...later]) await other.take(origin)
+  t.same(other.names(), namesOf(ahead, ...later.slice(1)))
+})
+
 t.test('after a loss of data, older backups stay, and a restore asks for a file', async (t) => {
   const { location, take, names } = folder(t)
   const beforeLoss = at(0, { revision: 3 })

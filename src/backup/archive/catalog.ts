@@ -76,6 +76,15 @@ export function isOwn(name: string, now: Origin): boolean {
 }
 
 /**
+ * Whether a file has an earlier revision than `now` but a later time, so that one of the two clocks
+ * was wrong. It is never deleted, and it is no sign of a loss.
+ */
+function isPostdated(name: string, now: Origin): boolean {
+  const origin = originOf(name)
+  return origin !== undefined && origin.time > now.time && origin.revision <= now.revision
+}
+
+/**
  * The two scheduled backups between which the revision last fell, as it does when a cluster has
  * lost its data and starts empty. Takes the oldest first.
  */
@@ -100,7 +109,9 @@ export function expiredFiles(
   keep: number,
   damaged: readonly string[],
 ): readonly string[] {
-  const ofCluster = files.filter(({ name }) => originOf(name)?.clusterId === taken.clusterId)
+  const ofCluster = files.filter(({ name }) => {
+    return originOf(name)?.clusterId === taken.clusterId && !isPostdated(name, taken)
+  })
   const lossAt = lastLoss(backupsAmong(ofCluster))?.[1].time ?? -Infinity
   const own = files.filter(({ name }) => isOwn(name, taken) && (originOf(name)?.time ?? 0) > lossAt)
   const all = backupsAmong(own).map(({ name }) => name)

@@ -45,8 +45,9 @@ async function newestIn(place: Place, url: string): Promise<ChosenBackup> {
   const all = await listBackups(place)
   const [before, after] = lastLoss(all) ?? []
   if (before !== undefined && after !== undefined) {
-    const loss = `the revision fell between ${before.name} and ${after.name}, as after a loss of data`
-    throw new ArchiveError('noBackup', `in ${url} ${loss}; name the file to restore`)
+    const loss = `the revision fell between ${before.name} and ${after.name}`
+    const cause = 'as after a wrong clock or a loss of data'
+    throw new ArchiveError('noBackup', `in ${url} ${loss}, ${cause}; name the file to restore`)
   }
   // Any other file is dated by its last change, which may be the day on which it was copied.
   const scheduled = all.filter(({ origin }) => origin !== undefined)
