@@ -17,6 +17,8 @@ import type { KnownSettings } from './settings/values.ts'
 export const FILES = {
   ca: 'ca.crt',
   client: 'node-client.pem',
+  previousClient: 'node-client-previous.pem',
+  clone: 'cloned',
   serving: 'node-serving.pem',
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
