@@ -28,6 +28,8 @@ export async function maintainAdminKubeconfig(
 /** Writes it once, with a new certificate. */
 export async function writeAdminKubeconfig(kubeconfig: AdminKubeconfig): Promise<void> {
   const { file, keysDir, server, machine } = kubeconfig
-  const text = await kubeconfigText(keysDir, server, { name: 'admin', groups: [MASTERS], machine })
+  // A copy must still work after a clock that was ahead is corrected.
+  const subject = { name: 'admin', groups: [MASTERS], machine, earlierMs: Infinity }
+  const text = await kubeconfigText(keysDir, server, subject)
   await replaceFile(file, Buffer.from(text))
 }

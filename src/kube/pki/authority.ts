@@ -18,10 +18,17 @@ import {
 import { errorText } from '../../base/index.ts'
 import { createFile, makeFolder, syncFolder, textOrEmpty } from '../../os/index.ts'
 import type { Grant } from '../api/objects/signing-requests.ts'
-import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
+import {
+  algorithm,
+  alternativeName,
+  authorityValidity,
+  keyText,
+  newKeys,
+  readKeys,
+  validFor,
+} from './certificates.ts'
 import { grantedLeaf, literalName, signLeaf, type Leaf } from './leaf.ts'
 
-const AUTHORITY_DAYS = 3650
 const MAIN_NAME = 'keelson-objects'
 const FRONT_PROXY_NAME = 'keelson-front-proxy'
 /** The subject of a CA that a rotation has made. */
@@ -167,7 +174,7 @@ export class ApiAuthority {
     const issuerId = ownId === undefined ? [] : [new AuthorityKeyIdentifierExtension(ownId)]
     const bridge = await X509CertificateGenerator.create(
       {
-        ...validFor(AUTHORITY_DAYS),
+        ...authorityValidity(),
         subject: certificate.subjectName,
         issuer: this.#certificate.subjectName,
         publicKey: keys.publicKey,
@@ -255,7 +262,7 @@ async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X5
   const usages = KeyUsageFlags.digitalSignature | KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
   return X509CertificateGenerator.createSelfSigned(
     {
-      ...validFor(AUTHORITY_DAYS),
+      ...authorityValidity(),
       name: `CN=${name}`,
       keys,
       signingAlgorithm: algorithm,

@@ -7,6 +7,9 @@ import { timedSerial } from '../../base/index.ts'
 const DAY_MS = 24 * 3_600_000
 /** Certificates are backdated, because a client's clock may be behind. */
 const EARLIER_MS = 3_600_000
+const AUTHORITY_MS = 3650 * DAY_MS
+/** A clock that shows an earlier time is wrong. */
+const EARLIEST = Date.UTC(2026, 0)
 
 /** The algorithm of all generated keys. */
 export const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
@@ -37,8 +40,17 @@ export function validFor(days: number, earlierMs: number = EARLIER_MS) {
   const now = Date.now()
   return {
     serialNumber: timedSerial(now, randomBytes(12)),
-    notBefore: new Date(now - earlierMs),
+    notBefore: new Date(Math.max(0, now - earlierMs)),
     notAfter: new Date(now + days * DAY_MS),
+  }
+}
+
+/** Nothing renews a CA when the clock is corrected, so a wrong clock must not narrow its life. */
+export function authorityValidity(now: number = Date.now()): ReturnType<typeof validFor> {
+  return {
+    serialNumber: timedSerial(now, randomBytes(12)),
+    notBefore: new Date(0),
+    notAfter: new Date(Math.max(now, EARLIEST) + AUTHORITY_MS),
   }
 }
 

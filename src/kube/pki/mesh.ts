@@ -10,11 +10,9 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509'
-import { algorithm, keyText, newKeys, readKeys } from './certificates.ts'
+import { algorithm, authorityValidity, keyText, newKeys, readKeys } from './certificates.ts'
 import { BACKDATE_MS } from '../api/objects/signing-requests.ts'
 import { literalName, signLeaf } from './leaf.ts'
-
-const AUTHORITY_MS = 10 * 365 * 86_400_000
 
 /** A certificate and its key as PEM. Each ends with a newline, since HAProxy gets them joined. */
 export interface MeshPair {
@@ -35,7 +33,7 @@ export async function createAuthority(now: number): Promise<MeshPair> {
   const keys = await newKeys()
   const certificate = await X509CertificateGenerator.createSelfSigned(
     {
-      ...validity(now, AUTHORITY_MS),
+      ...authorityValidity(now),
       name: 'CN=keelson-mesh-ca',
       keys,
       signingAlgorithm: algorithm,

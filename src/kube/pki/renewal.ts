@@ -1,4 +1,4 @@
-import { errorText, sleep, type Clock, type Log } from '../../base/index.ts'
+import { errorText, nap, type Clock, type Log } from '../../base/index.ts'
 import { CERTIFICATE_DAYS } from './authority.ts'
 
 const HOUR_MS = 3_600_000
@@ -13,9 +13,9 @@ export interface RenewalDeps {
 }
 
 /**
- * Calls `renew` whenever the certificates it issues are half a lifetime old, counting from now.
- * The wall clock is checked hourly, because timers stand still while a machine is suspended. A
- * failed renewal is retried at the next check. `purpose` names the certificates in the log.
+ * Calls `renew` whenever the certificates it issues are half a lifetime old, counting from now,
+ * and when the clock is set, since they then have the dates of a wrong one. A failed renewal is
+ * retried within an hour. `purpose` names the certificates in the log.
  */
 export async function keepRenewed(
   purpose: string,
@@ -23,9 +23,17 @@ export async function keepRenewed(
   { clock, log, signal }: RenewalDeps,
 ): Promise<void> {
   let issuedAt = clock.wallTime()
+  let hasStepped = false
+  let wake = (): void => {}
+  clock.onStep?.(() => {
+    hasStepped = true
+    wake()
+  }, signal)
   for (;;) {
-    await sleep(clock, HOUR_MS, signal).catch(() => undefined)
+    if (!hasStepped) await nap(clock, HOUR_MS, signal, (end) => (wake = end))
     if (signal.aborted) return
+    if (hasStepped) issuedAt = -Infinity
+    hasStepped = false
     if (clock.wallTime() - issuedAt < RENEW_AFTER_MS) continue
     try {
       await renew()

@@ -3,6 +3,10 @@ import type { TLSSocket } from 'node:tls'
 import { reachesAnchor } from './chain-rules.ts'
 import { anchorsIn, clientChainOf } from './trust.ts'
 
+/** OpenSSL's code, or the words that `verifyClients` makes of it. */
+const UNTIMELY = /^cert.(not.yet.valid|has.expired)$/i
+const UNTIMELY_MS = 10_000
+
 /** A server's open TLS connections. A handshake checks a client once, and its access may end. */
 export class OpenClients {
   readonly #sockets = new Set<TLSSocket>()
@@ -22,6 +26,10 @@ export class OpenClients {
   add(socket: TLSSocket): boolean {
     if (this.#hasLostCa(socket)) socket.destroy()
     if (socket.destroyed) return false
+    // The clock may be wrong, and a client that retries on this connection would stay anonymous.
+    if (UNTIMELY.test(String(socket.authorizationError))) {
+      setTimeout(() => socket.destroy(), UNTIMELY_MS).unref()
+    }
     this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)))
     return true
   }

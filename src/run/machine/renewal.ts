@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { backoffMs, errorText, nap, type Backoff } from '../../base/index.ts'
+import { backoffMs, errorText, isFarAhead, nap, type Backoff } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ClientDeps } from '../../kube/client/deps.ts'
 import { writePair } from './machine-dir.ts'
@@ -13,6 +13,8 @@ const REST_MS = 30_000
 /** A certificate that is kept in a file. */
 export interface Renewable {
   readonly file: string
+  /** Where the certificate that is replaced is kept, if at all. */
+  readonly previousFile?: string | undefined
   /** Undefined if the first one has yet to be obtained. */
   readonly current: KeyPair | undefined
   readonly obtain: () => Promise<KeyPair>
@@ -27,16 +29,25 @@ export interface Renewable {
 
 /**
  * Replaces a certificate after 70 to 90 % of its life, as a kubelet does, and retries failures with
- * back-off. Resolves when the signal aborts.
+ * back-off. One that is not valid yet is replaced too, since the clock was wrong then or is now.
+ * Resolves when the signal aborts.
  */
 export async function keepCertificate(
   { clock, random, log, signal }: Omit<ClientDeps, 'client'>,
-  { file, current, obtain, use, rotation }: Renewable,
+  { file, previousFile, current, obtain, use, rotation }: Renewable,
 ): Promise<void> {
   let wake = (): void => {}
   const pause = (ms: number): Promise<void> => nap(clock, ms, signal, (end) => (wake = end))
   let held = current
-  let dueAt = current === undefined ? 0 : renewalTime(current, random.next())
+  const dueTime = (): number =>
+    held === undefined || clock.wallTime() < startOf(held) ? 0 : renewalTime(held, random.next())
+  let dueAt = dueTime()
+  let steps = 0
+  clock.onStep?.(() => {
+    steps++
+    dueAt = held !== undefined && rotation?.isOutdated(held) ? 0 : dueTime()
+    wake()
+  }, signal)
   rotation?.onChange(() => {
     if (held === undefined || !rotation.isOutdated(held)) return
     dueAt = 0
@@ -47,14 +58,20 @@ export async function keepCertificate(
       await pause(Math.min(dueAt - clock.wallTime(), CHECK_MS))
       continue
     }
+    const stepsBefore = steps
     try {
       const pair = await obtain()
+      if (held !== undefined && !isTimely(pair, clock.wallTime())) {
+        const start = new Date(startOf(pair)).toISOString()
+        throw new Error(`it is dated ${start}, so this machine's clock or its signer's is wrong`)
+      }
+      if (held !== undefined && previousFile !== undefined) await writePair(previousFile, held)
       await writePair(file, pair)
       use(pair)
       failures = 0
       held = pair
       const regular = rotation?.isOutdated(pair) ? 0 : renewalTime(pair, random.next())
-      dueAt = Math.max(regular, clock.wallTime() + REST_MS)
+      dueAt = steps > stepsBefore ? 0 : Math.max(regular, clock.wallTime() + REST_MS)
       log.info('got a certificate', { file, until: new Date(expiryOf(pair)).toISOString() })
     } catch (error) {
       if (signal.aborted) return
@@ -69,7 +86,16 @@ export function expiryOf({ cert }: KeyPair): number {
   return Date.parse(new X509Certificate(cert).validTo)
 }
 
+/** Whether a certificate is valid at `now`, by a clock that may have drifted. */
+export function isTimely(pair: KeyPair, now: number): boolean {
+  return now < expiryOf(pair) && !isFarAhead(startOf(pair), now)
+}
+
+function startOf({ cert }: KeyPair): number {
+  return Date.parse(new X509Certificate(cert).validFrom)
+}
+
 function renewalTime(pair: KeyPair, jitter: number): number {
-  const start = Date.parse(new X509Certificate(pair.cert).validFrom)
+  const start = startOf(pair)
   return start + (expiryOf(pair) - start) * (0.7 + 0.2 * jitter)
 }

@@ -1,3 +1,4 @@
+import { isFarAhead } from '../../../base/index.ts'
 import { normal, warning, type EventDraft } from '../../client/events.ts'
 import { readySandbox, viewContainers, type ContainerView } from './containers.ts'
 import { deadlineOf, endingOf, type Ending } from './ending.ts'
@@ -38,9 +39,11 @@ export function planPod(seen: Observation): PodPlan {
   }
 }
 
-function delayedByFailure({ action, at }: TimedAction, { memory }: Observation): TimedAction {
+function delayedByFailure({ action, at }: TimedAction, { memory, now }: Observation): TimedAction {
   const failure = memory.failures.get(action.key)
-  return { action, at: failure === undefined ? at : Math.max(at, retryAt(failure)) }
+  // A clock that was set back must not prolong a back-off.
+  if (failure === undefined || isFarAhead(failure.at, now)) return { action, at }
+  return { action, at: Math.max(at, retryAt(failure)) }
 }
 
 function endingEvents({ failure }: Ending, { memory }: Observation): [string, EventDraft][] {

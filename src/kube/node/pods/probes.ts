@@ -1,3 +1,4 @@
+import { isFarAhead } from '../../../base/index.ts'
 import type { Probe } from '../../api/generated/core.ts'
 import type { ProbeKind } from '../runtime/runtime.ts'
 import { probeKey, type ContainerView } from './containers.ts'
@@ -30,7 +31,7 @@ export function probeSteps(
     const last = probes.get(key)
     const firstAt = startedAt + (probe.initialDelaySeconds ?? 0) * 1000
     const action = { type: 'probe', key, id, name, kind, probe } as const
-    if (last === undefined) return [{ action, at: firstAt }]
+    if (last === undefined) return [{ action, at: isFarAhead(startedAt, now) ? now : firstAt }]
     // A clock that was set back must not suspend the probes until it has caught up.
     return [{ action, at: last.at > now ? now : last.at + probe.periodSeconds * 1000 }]
   })

@@ -1,4 +1,4 @@
-import { backoffMs, durationText } from '../../../base/index.ts'
+import { backoffMs, durationText, isFarAhead } from '../../../base/index.ts'
 import type { Container } from '../../api/generated/core.ts'
 import type { ContainerView } from './containers.ts'
 import type { Cause, Failure, Memory, Observation } from './model.ts'
@@ -74,7 +74,8 @@ export function streakOf({ spec, run }: ContainerView): number {
 /** The back-off that holds a container back, or else the failure that is being retried. */
 export function waitOf(view: ContainerView, { pod, memory, now }: Observation): Wait | undefined {
   const { spec, run } = view
-  const delayMs = kubeletDelayMs(streakOf(view))
+  // A clock that was set back must not lengthen a wait.
+  const delayMs = isFarAhead(run?.exit?.at ?? 0, now) ? 0 : kubeletDelayMs(streakOf(view))
   if (run?.exit !== undefined && delayMs > 0 && now < run.exit.at + delayMs) {
     const { name, namespace, uid } = pod.metadata
     const subject = `container=${spec.name} pod=${name}_${namespace}(${uid})`
@@ -84,6 +85,7 @@ export function waitOf(view: ContainerView, { pod, memory, now }: Observation): 
   const failure = memory.failures.get(startKey(spec))
   if (failure === undefined || failure.reason === 'RuntimeDown') return undefined
   const { reason, message, at } = failure
+  if (isFarAhead(at, now)) return undefined
   if (reason !== 'ErrImagePull') return { reason, message, until: retryAt(failure) }
   if (now < at + PULL_ERROR_MS) return { reason, message, until: at + PULL_ERROR_MS }
   const backoff = `Back-off pulling image "${spec.image}": ${reason}: ${message}`

@@ -1,4 +1,11 @@
-import { backoffMs, delayUntil, errorText, nap, type Backoff } from '../../../base/index.ts'
+import {
+  backoffMs,
+  delayUntil,
+  errorText,
+  isFarAhead,
+  nap,
+  type Backoff,
+} from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/core.ts'
 import { partOf, textIn } from '../../api/json.ts'
@@ -8,6 +15,8 @@ import type { ClientDeps } from '../../client/deps.ts'
 
 const RENEW_AT = 0.8
 const AGE_MS_MAX = 24 * 3600_000
+/** A token whose date is far from the node's may stop working when a clock is corrected. */
+const MISDATED_MS = 60_000
 const RETRY: Backoff = { firstMs: 500, maxMs: 30_000 }
 
 interface Claims {
@@ -19,13 +28,21 @@ interface Claims {
 
 /** When a token is due for renewal, in Unix ms, by its own claims. 0 if it has none. */
 export function renewalTimeOf(token: string): number {
+  const { iat, exp, 'kubernetes.io': own } = claimsOf(token)
+  const end = own?.warnafter ?? exp
+  return iat === undefined || end === undefined ? 0 : iat * 1000 + renewalAgeMs(end - iat)
+}
+
+function issueTimeOf(token: string): number {
+  return (claimsOf(token).iat ?? Number.NaN) * 1000
+}
+
+function claimsOf(token: string): Claims {
   try {
     const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()
-    const { iat, exp, 'kubernetes.io': own } = JSON.parse(payload) as Claims
-    const end = own?.warnafter ?? exp
-    return iat === undefined || end === undefined ? 0 : iat * 1000 + renewalAgeMs(end - iat)
+    return { ...(JSON.parse(payload) as Claims) }
   } catch {
-    return 0
+    return {}
   }
 }
 
@@ -119,7 +136,8 @@ export class ProjectedToken {
     this.#options = options
     if (options.adopted === undefined) return
     this.#token = options.adopted
-    this.#renewAt = renewalTimeOf(options.adopted)
+    const isMisdated = isFarAhead(issueTimeOf(options.adopted), deps.clock.wallTime())
+    this.#renewAt = isMisdated ? 0 : renewalTimeOf(options.adopted)
     void this.#keepRenewed()
   }
 
@@ -143,6 +161,7 @@ export class ProjectedToken {
   async #keepRenewed(): Promise<void> {
     const { clock, random, log, signal, podTokens } = this.#deps
     podTokens?.add(this, signal)
+    clock.onStep?.(() => this.renewNow(), signal)
     const { namespace, name } = this.#options.pod.metadata
     for (let failures = 0; !signal.aborted;) {
       const dueMs = delayUntil(this.#renewAt, clock.wallTime())
@@ -166,8 +185,11 @@ export class ProjectedToken {
     const answer = await requestToken(client, pod, source)
     // The server may grant a shorter life. Counting from now needs no agreement of the clocks.
     const granted = Number(partOf(answer, 'spec')['expirationSeconds']) || source.expirationSeconds
-    this.#renewAt = clock.wallTime() + renewalAgeMs(granted)
     this.#token = textIn(partOf(answer, 'status'), 'token')
+    const now = clock.wallTime()
+    const issuedAt = issueTimeOf(this.#token)
+    const isMisdated = isFarAhead(issuedAt, now) || isFarAhead(now, issuedAt)
+    this.#renewAt = now + (isMisdated ? MISDATED_MS : renewalAgeMs(granted))
     return this.#token
   }
 }

@@ -13,12 +13,12 @@ import { replaceFile } from '../../../os/index.ts'
 import type { NodeSetup } from '../../agent/real-node.ts'
 import { FILES, readCa, readPair, writePair } from '../machine-dir.ts'
 import type { Machine } from '../machine.ts'
-import { expiryOf, keepCertificate } from '../renewal.ts'
+import { expiryOf, isTimely, keepCertificate } from '../renewal.ts'
 import { RotationFollower } from './follower.ts'
 
 type Purpose = 'client' | 'serving'
 type NodeIdentity = Pick<Machine, 'dir' | 'name' | 'ip'>
-type Pairs = { client: KeyPair; serving: KeyPair | undefined }
+type Pairs = { client: KeyPair; serving: KeyPair | undefined; previous: KeyPair | undefined }
 
 const PURPOSES: readonly Purpose[] = ['client', 'serving']
 
@@ -28,11 +28,14 @@ export class NodeCertificates {
   readonly #machine: Machine
   /** The node runs without a serving certificate while that awaits approval, as a kubelet does. */
   readonly #pairs: Pairs
+  /** The client certificate in use. */
+  #shown: KeyPair
   #announce = (): void => {}
 
   private constructor(machine: Machine, ca: string, pairs: Pairs) {
     this.#machine = machine
     this.#pairs = pairs
+    this.#shown = usableClient(pairs)
     this.rotation = new RotationFollower(machine, ca)
     this.rotation.onChange(() => this.#announce())
   }
@@ -45,12 +48,13 @@ export class NodeCertificates {
     if (ca === undefined || client === undefined) throw new Error(`${dir} has no certificates`)
     const stored = await readPair(join(dir, FILES.serving))
     const serving = stored && new X509Certificate(stored.cert).checkIP(ip) ? stored : undefined
-    return new NodeCertificates(machine, ca, { client, serving })
+    const previous = await readPair(join(dir, FILES.previousClient)).catch(() => undefined)
+    return new NodeCertificates(machine, ca, { client, serving, previous })
   }
 
   /** Each new connection gets the newest client certificate. */
   access(url: string): ApiAccess {
-    const credentials = { get: async () => ({ ...this.#pairs.client, ca: this.rotation.ca }) }
+    const credentials = { get: async () => ({ ...this.#shown, ca: this.rotation.ca }) }
     return { url, ca: this.rotation.ca, credentials }
   }
 
@@ -72,6 +76,8 @@ export class NodeCertificates {
   /** Renews both until the signal aborts: with the CA in `keysDir`, or else by signing requests. */
   async keep(deps: ClientDeps, keysDir: string | undefined): Promise<void> {
     const machine = this.#machine
+    const choose = (): void => void (this.#shown = usableClient(this.#pairs))
+    deps.clock.onStep?.(choose, deps.signal)
     const obtain = async (purpose: Purpose): Promise<KeyPair> => {
       if (keysDir !== undefined) return issue(await openAuthority(keysDir), machine, purpose)
       const { requestCertificate } = await import('../signing-request.ts')
@@ -80,16 +86,24 @@ export class NodeCertificates {
     const keepOne = (purpose: Purpose): Promise<void> =>
       keepCertificate(deps, {
         file: join(machine.dir, FILES[purpose]),
+        previousFile: purpose === 'client' ? join(machine.dir, FILES.previousClient) : undefined,
         current: this.#pairs[purpose],
         obtain: () => obtain(purpose),
         use: (pair) => {
+          if (purpose === 'client') this.#pairs.previous = this.#pairs.client
           this.#pairs[purpose] = pair
+          choose()
           if (purpose === 'serving') this.#announce()
         },
         rotation: this.rotation,
       })
     await Promise.all(PURPOSES.map(keepOne))
   }
+}
+
+/** A node that has renewed while all clocks were wrong needs the earlier one to ask again. */
+function usableClient({ client, previous = client }: Pairs): KeyPair {
+  return [client, previous].find((pair) => isTimely(pair, Date.now())) ?? client
 }
 
 /** Issues the client certificate of a member's node, unless it has a valid one. */
