@@ -81,7 +81,8 @@ export function judgeCertificates(facts: readonly CertificateFact[], now: number
       )
     }
     if (now > until) return failure(`${file} ended on ${dateOf(until)}`, remedy)
-    if (until - now > (until - from) * LIFE_LEFT_LEAST) return []
+    // A CA starts in 1970, and lasts ten years from its creation.
+    if (until - now > Math.min(until - from, 3650 * DAY_MS) * LIFE_LEFT_LEAST) return []
     return warning(`${file} ends in ${Math.floor((until - now) / DAY_MS)} days`, remedy)
   })
   if (findings.length > 0) return findings

@@ -23,6 +23,10 @@ import { withSettings } from './settings/apply.ts'
 import { settingsIn } from './settings/stored.ts'
 import { newest } from './settings/values.ts'
 
+const EXPIRED =
+  "the node's certificate has expired by this machine's clock; " +
+  'if the clock is right, delete the Node and join with a new --token'
+
 /** Loaded late: a node that resumes needs no X.509 library. */
 const enrolment = () => import('./enrol.ts')
 
@@ -45,7 +49,10 @@ export async function prepareJoin(url: string, given: Order<JoinSettings>): Prom
     if (isEnrolled && token !== undefined && (flags.install || flags.controlPlane)) {
       await (await enrolment()).assertStillEnrolled(url, known ?? '', client)
     }
-    if (isEnrolled && !flags.controlPlane) {
+    // At a boot the clock may be ahead, and the node goes on when that is corrected.
+    const waits = !isEnrolled && client !== undefined && token === undefined && !flags.install
+    if (waits) console.error(EXPIRED)
+    if ((isEnrolled || waits) && !flags.controlPlane) {
       await prepareMachine(opened.flags)
       return opened
     }

@@ -90,19 +90,16 @@ async function announce(
     machine.set(voter)
   }
   const file = join(dir, FILES.kubeconfig)
+  // Read for each attempt, since the kubeconfig may have been renewed.
   const connect = async (): Promise<KubeClient> => {
     return commandClient({ ...(await loadKubeconfig({ file, env: {} })), url })
   }
-  const client = await connect()
   const ranges = ({ member = record }: Machine): Ranges => rangesOf(member.given)
   await Promise.all([
     retried("cannot check the member's address", deps, () => publishAddress(dir, record, log)),
-    retried("cannot set the node's role", deps, () => publishRole(client, record)),
+    retried("cannot set the node's role", deps, async () => publishRole(await connect(), record)),
     machine.follow(ranges, stopping, (now, signal) => {
-      // The kubeconfig may have been renewed since the start.
-      let current: KubeClient | undefined
-      const publish = async (): Promise<void> =>
-        publishRanges((current ??= await connect()), ranges(now))
+      const publish = async (): Promise<void> => publishRanges(await connect(), ranges(now))
       return retried('cannot publish the ranges', { log, signal }, publish).catch(() => undefined)
     }),
   ])
