@@ -52,7 +52,7 @@ function rig(
   const images = new Map(
     ['used', 'pinned', 'pause', 'spare'].map((id) => [
       id,
-      { id, size: 9, repoTags: [id], pinned: id === 'pinned' },
+      { id, size: 9, repoTags: [id], repoDigests: [`${id}@sha256:1`], pinned: id === 'pinned' },
     ]),
   )
   const logPathOf = (id: string): string => join(dir, id, 'logs/0.log')
@@ -267,7 +267,7 @@ void t.test(
     const { images, round } = rig(t, [], 'nodefs.available<1Ei')
     await round()
     t.notOk(images.has('spare'))
-    images.set('new', { id: 'new', size: 9, repoTags: ['new'], pinned: false })
+    images.set('new', { id: 'new', size: 9, repoTags: [], repoDigests: [], pinned: false })
     await round()
     await round(110)
     t.ok(images.has('new'))

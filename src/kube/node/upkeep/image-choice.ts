@@ -16,8 +16,17 @@ export interface ImageRecord {
   readonly size: number
   readonly firstSeenAt: number
   readonly lastUsedAt: number | undefined
-  /** Whether a container or a pod refers to it, or it is pinned, or it is the sandbox image. */
+  /** Whether a container refers to it, or it is pinned, or no pull would bring it back. */
   readonly isNeeded: boolean
+}
+
+/**
+ * Whether an image has a tag that came from no registry. A pull records the digest under the
+ * repository's name, and an import does not. An image whose tags have all moved on is garbage.
+ */
+export function isLoaded({ repoTags = [], repoDigests = [] }: Image): boolean {
+  const pulledFrom = new Set(repoDigests.map((name) => name.split('@')[0]))
+  return repoTags.some((tag) => !pulledFrom.has(tag.replace(/:[^:/]+$/, '')))
 }
 
 /** The bytes that bring the disk's use down to the low mark, once it has reached the high one. */

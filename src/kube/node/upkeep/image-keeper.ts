@@ -1,7 +1,7 @@
 import { sandboxImageName } from '../cri/calls.ts'
 import { existsSync } from 'node:fs'
 import type { Pod } from '../../api/generated/core.ts'
-import { imagesToRemove, listedImages, type ImageRecord } from './image-choice.ts'
+import { imagesToRemove, isLoaded, listedImages, type ImageRecord } from './image-choice.ts'
 import type { UpkeepParts } from './parts.ts'
 
 type Parts = Pick<UpkeepParts, 'cri' | 'clock' | 'log' | 'pods' | 'health' | 'rootDir'>
@@ -37,10 +37,11 @@ export class ImageKeeper {
     // As in the kubelet, the images that a new agent finds are old enough to be removed.
     const seenAt = this.#hasListed ? now : -Number.MAX_SAFE_INTEGER
     this.#hasListed = true
-    this.#records = images.map(({ id = '', size = 0, repoDigests = [], pinned }) => {
+    this.#records = images.map((image) => {
+      const { id = '', size = 0, repoDigests = [], pinned } = image
       const isUsed = [id, ...repoDigests].some((name) => used.has(name))
       const { firstSeenAt = seenAt, lastUsedAt } = known.get(id) ?? {}
-      const isNeeded = isUsed || pinned === true
+      const isNeeded = isUsed || pinned === true || isLoaded(image)
       return { id, size, firstSeenAt, lastUsedAt: isUsed ? now : lastUsedAt, isNeeded }
     })
     health.update({ images: listedImages(images) })
