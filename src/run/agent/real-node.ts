@@ -58,6 +58,8 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
   readonly labels?: Labels
   readonly annotations?: Labels
   readonly podTokens?: PodTokens
+  /** Given by a machine that reports problems of its own. */
+  readonly health?: NodeHealth
 }
 
 /** With all addresses of the node, the primary one first. */
@@ -73,7 +75,7 @@ export class RealNode {
   readonly #csi: NodeCsi
   readonly #volumes: PodVolumes
   readonly #devices: NodeDevices
-  readonly #health = new NodeHealth()
+  readonly #health: NodeHealth
   readonly #listeners = new Set<(podUid: string) => void>()
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
@@ -82,6 +84,7 @@ export class RealNode {
     const { runtimeEndpoint, rootDir } = setup.flags
     this.#deps = deps
     this.#setup = setup
+    this.#health = setup.health ?? new NodeHealth()
     this.#networkSysctls = networkSysctls
     this.#cri = new CriClient(runtimeEndpoint)
     this.#sources = new PodSources(deps)
