@@ -15,6 +15,8 @@ export interface Health {
   readonly isShuttingDown?: boolean | undefined
   readonly runtimeProblem?: string | undefined
   readonly networkProblem?: string | undefined
+  /** Why the image that each pod needs is missing. */
+  readonly sandboxProblem?: string | undefined
   /** The paths to other nodes that fail. The node stays Ready, since the fault may be theirs. */
   readonly pathProblem?: string | undefined
   readonly pressures?: readonly Pressure[] | undefined

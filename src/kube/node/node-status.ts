@@ -92,7 +92,7 @@ function conditionsOf(health: Health): readonly NodeCondition[] {
   const { runtimeProblem, networkProblem, pathProblem, pressures = [] } = health
   const problem = health.isShuttingDown
     ? 'node is shutting down'
-    : (runtimeProblem ?? networkProblem)
+    : (runtimeProblem ?? health.sandboxProblem ?? networkProblem)
   const rows = [
     pressures.includes('MemoryPressure')
       ? [

@@ -7,6 +7,8 @@ import type { NodeSetup } from '../agent/real-node.ts'
 import { runNode } from '../agent/run-agent.ts'
 import { awaitContainerd } from '../containerd/own-containerd.ts'
 import { NodeCertificates } from './certificates/node-certificates.ts'
+import { keepClaim } from './clones/keep-claim.ts'
+import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { Machine } from './machine.ts'
 import { FILES } from './machine-dir.ts'
 import { followSettings } from './settings/follower.ts'
@@ -55,18 +57,20 @@ async function runJoinedNode(machine: Machine, url: string): Promise<void> {
   const run = async (): Promise<void> => {
     const hasOwnRuntime = machine.containerdDir !== undefined
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
-    const annotations = { [PROOF_IMAGE]: (await loadPause(deps, machine)) ?? '' }
+    const health = new NodeHealth()
+    const annotations = { [PROOF_IMAGE]: (await loadPause(deps, machine, health)) ?? '' }
     const found = hasOwnRuntime ? findRuntimes() : []
     const labels = Object.fromEntries(found.map(({ handler }) => [RUNTIME_LABEL + handler, 'true']))
     if (machine.member) serveNodeRequests(deps, machine.dir, machine.member)
     const { podTokens } = rotation
     const serviceCidr = inForce(machine.settings)['service-cluster-ip-range'] ?? undefined
-    const own = { hasOwnRuntime, podTokens, serviceCidr, onServing, labels, annotations }
+    const own = { hasOwnRuntime, podTokens, serviceCidr, onServing, labels, annotations, health }
     await runNode(deps, { ...machine, ...certificates.serving(), ...own })
   }
   await Promise.all([
     // A member signs for itself: it has the CA, and its address would never be approved.
     certificates.keep(deps, machine.member && join(machine.dir, FILES.keys)),
+    keepClaim(deps, machine),
     rotation.run(deps),
     followSettings(deps, machine, rotation, tellParent),
     run(),

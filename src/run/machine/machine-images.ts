@@ -1,5 +1,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { errorText } from '../../base/index.ts'
+import type { NodeHealth } from '../../kube/node/node-health.ts'
 import type { ClientDeps } from '../../kube/client/deps.ts'
 import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
 import { RuntimeImages } from '../containerd/images.ts'
@@ -29,6 +31,7 @@ export async function machineImages(given: string | undefined): Promise<RuntimeI
 export async function loadPause(
   deps: ClientDeps,
   { containerdDir: dir, flags }: Machine,
+  health: NodeHealth,
 ): Promise<string | undefined> {
   if (!dir || flags.sandboxImage || !existsSync(pauseArchiveIn(dir))) return undefined
   const load = async (): Promise<void> => {
@@ -36,6 +39,15 @@ export async function loadPause(
     const isLoaded = (await images.list()).some(({ name }) => name === pauseImage())
     if (!isLoaded) await images.load(createReadStream(pauseArchiveIn(dir)), undefined)
   }
-  await load().catch(syncOnDemand(deps, 'the sandbox image', load))
+  const attempt = async (): Promise<void> => {
+    await load().catch((error: unknown) => {
+      // The first text stays, because later ones may differ only in a temporary name.
+      const text = `cannot load the sandbox image: ${errorText(error)}`
+      health.update({ sandboxProblem: health.current.sandboxProblem ?? text })
+      throw error
+    })
+    health.update({ sandboxProblem: undefined })
+  }
+  await attempt().catch(syncOnDemand(deps, 'the sandbox image', attempt))
   return pauseImage()
 }
