@@ -16,6 +16,7 @@ import type { MachineSettings } from '../settings/machine.ts'
 import { NODE_SETTINGS } from '../settings/node.ts'
 import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
 import { absoluteTexts } from '../settings/setting.ts'
+import { assertNoClone } from './clones/find-original.ts'
 import { FILES, lockMachine, readMemberRecord, readNodeRecord, readPair } from './machine-dir.ts'
 import type { Machine, MemberRecord } from './machine.ts'
 import { withSettings } from './settings/apply.ts'
@@ -43,6 +44,7 @@ export async function openMachine(given: MachineSettings, server?: string): Prom
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
     }
+    if (known !== undefined) await assertNoClone(dir, name, checked, server)
     const node = await readNodeRecord(dir)
     // A node that an older release has joined stays on its default route.
     const foundIp =

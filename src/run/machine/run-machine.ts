@@ -7,6 +7,8 @@ import { MAIN } from '../program-path.ts'
 import { untilSignalled, type Ending } from '../supervisor/ending.ts'
 import { keepRunning, Live, Supervisor, task } from '../supervisor/index.ts'
 import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
+import { endClone } from './clones/end-clone.ts'
+import { cloneCause } from './clones/stand-back.ts'
 import type { AgentCalls } from './joined-node.ts'
 import { NODE_COMMAND, type Machine } from './machine.ts'
 import type { Prepared } from './prepare.ts'
@@ -71,10 +73,11 @@ async function keepRuntime({ machine, log }: Running, stopping: AbortSignal): Pr
  * with its agent, so that its operator or its service manager sees the cause.
  */
 function keepAgent(
-  { machine, log, ending }: Running,
+  running: Running,
   { url, cwd }: { readonly url: string; readonly cwd: string },
   stopping: AbortSignal,
 ): Promise<void> {
+  const { machine, log, ending } = running
   // Ctrl-C reaches the agent too, which then ends before its turn.
   let isEnding = false
   void ending.then(() => (isEnding = true))
@@ -93,6 +96,11 @@ function keepAgent(
       (error: Error) => error.message,
     )
     await child.stop(STOP_GRACE_MS)
+    if (!isEnding && cloneCause(machine.value.dir) !== undefined) {
+      // A component that fails ends the machine, and so a clone's member too.
+      await running.start('the end of a clone', () => endClone(machine.value, log))
+      return undefined
+    }
     return isEnding || signal.aborted ? undefined : cause
   }
   const ofNode = ({ flags, member }: Machine): unknown => {
