@@ -1,10 +1,12 @@
 import { once } from 'node:events'
 import {
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   symlinkSync,
 } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
@@ -14,7 +16,7 @@ import t, { type Test } from 'tap'
 import { commandClient } from '../../../src/run/machine/discovery.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
-import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { Event, Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import type { ApiAccess } from '../../../src/kube/client/access.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
@@ -27,15 +29,23 @@ import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { splice } from '../../../src/run/up/lan/relay.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
 import { MAIN, Program, temporaryDir, until } from '../processes.ts'
+import { wrongClock, type WrongClock } from './wrong-clock.ts'
 
-const skip = (await findObstacle()) ?? (findProgram('busybox') ? false : 'busybox is not installed')
+const missing = ['busybox', 'cc'].find((name) => !findProgram(name))
+const skip = (await findObstacle()) ?? (missing ? `${missing} is not installed` : false)
 const IMAGE = 'example.test/busybox:1'
 const PATIENCE_MS = 90_000
 const namespace = 'default'
+/** Asks a member's API server for a path as its administrator, by the clock of that process. */
+const GET = `const text = fs.readFileSync('/var/lib/keelson/machine/admin.kubeconfig', 'utf8')
+const [ca, cert, key] = [...text.matchAll(/-data: (\\S+)/g)].map((found) => atob(found[1]))
+const url = /server: (\\S+)/.exec(text)[1] + process.argv[1]
+https.get(url, { ca, cert, key }, (response) => response.pipe(process.stdout))`
 
 /** Runs `keelson` in a machine. It ends with the machine. */
-function keelson(machine: LanMachine, args: readonly string[]): Program {
-  const [program = '', ...rest] = [...machine.enter(), process.execPath, MAIN, ...args]
+function keelson(machine: LanMachine, args: readonly string[], clock?: WrongClock): Program {
+  const inside = [...machine.enter(), ...(clock?.prefix ?? [])]
+  const [program = '', ...rest] = [...inside, process.execPath, MAIN, ...args]
   return new Program(program, rest, { cwd: '/' })
 }
 
@@ -131,10 +141,46 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     return [...line.split(' ').slice(1), ...flags]
   }
   const init = ['init', '--node-failover-time=40s', '--cluster-domain=first.test', ...flags]
-  await keelson(first, init).says('objects are ready', PATIENCE_MS)
+  const [firstClock, workerClock] = await Promise.all([wrongClock(first), wrongClock(worker)])
+  firstClock.setAhead(2 / 24)
+  await keelson(first, init, firstClock).says('objects are ready', PATIENCE_MS)
+  const copied = await accessTo(t, lan, first)
+  const early = commandClient(copied)
+  firstClock.setAhead(0)
+  await soon('an init two hours ahead is mended', () => early.api.call('GET', configOf('first')))
   const [asNode, asMember] = await Promise.all([lineOf(), lineOf('--control-plane')])
-  const node = keelson(worker, asNode)
+  const resume = asNode.toSpliced(2, 2)
+  let node = keelson(worker, asNode, workerClock)
   await loadImage(t, worker)
+
+  // The members join afterwards, with the token from before.
+  await t.test('machines boot with wrong clocks, which are then corrected', async (t) => {
+    const isReached = async (name: string): Promise<boolean> => {
+      const get = [...firstClock.prefix, process.execPath, '-e', GET, configOf(name)]
+      return (await first.run(get)).includes('first.test')
+    }
+    await soon('the worker has joined', () => early.api.call('GET', configOf('worker')))
+    await first.restart()
+    firstClock.setAhead(400)
+    keelson(first, init, firstClock)
+    await soon('a member works whose certificates have all expired', () => isReached('first'))
+
+    const file = join(worker.dir, 'lib/keelson/machine/node-client.pem')
+    const old = textOrEmpty(file)
+    for (const clock of [firstClock, workerClock]) clock.setAhead(340)
+    await soon('the worker renews by the wrong date', async () => textOrEmpty(file) !== old)
+    await worker.restart()
+    firstClock.setAhead(0)
+    workerClock.setAhead(800)
+    node = keelson(worker, resume, workerClock)
+    await node.says("has expired by this machine's clock", PATIENCE_MS)
+    await node.says('cannot get a certificate', PATIENCE_MS)
+    workerClock.setAhead(0)
+    for (const name of ['first', 'worker']) {
+      await soon(`${name} is reached again`, () => early.api.call('GET', configOf(name)))
+    }
+    t.equal(await logOfNewPod(copied, 'corrected'), 'corrected\n')
+  })
 
   // This member is added, and then cannot start. The lone voter must keep its quorum.
   const failed = keelson(second, [...asMember, '--server-flag=--oidc-client-id=a'])
@@ -229,7 +275,10 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
     )
 
     await first.start()
-    keelson(first, init)
+    firstClock.setAhead(-2000)
+    await keelson(first, init, firstClock).says('got a certificate', PATIENCE_MS)
+    firstClock.setAhead(0)
+    await soon('a member that has booted years behind serves', () => isReady(early, 'first'))
     await soon('the first machine follows, in spite of its flags', async () => {
       return JSON.stringify(await client.api.call('GET', configOf('first'))).includes('later.test')
     })
@@ -247,5 +296,49 @@ void t.test('machines join with one line, and outlive the first', { skip }, asyn
         await output(second, 'status'),
       )
     })
+  })
+
+  await t.test('a cloned disk stands back', async (t) => {
+    const clone = await add('clone', 5)
+    const data = join(clone.dir, 'lib/keelson/machine')
+    const copy = (original: LanMachine): void => {
+      rmSync(data, { recursive: true, force: true })
+      // The store changes during a copy, and a clone must end before it opens that.
+      const filter = (path: string): boolean => !/machine\/store$|\.sock$/.test(path)
+      cpSync(join(original.dir, 'lib/keelson/machine'), data, { recursive: true, filter })
+    }
+    const standsBack = async ({ name, ip }: LanMachine, line: readonly string[]): Promise<void> => {
+      const program = keelson(clone, line)
+      await until('the clone has ended', () => program.ending !== undefined, PATIENCE_MS)
+      t.equal((await program.exited).code, 1)
+      t.match(program.stderr, new RegExp(`already runs as ${name} at ${ip},.* keelson reset`))
+    }
+    const hasAddress = async (ip: string): Promise<boolean> => {
+      const stored = await client.get(Node, { name: 'worker' })
+      return stored?.status.addresses?.[0]?.address === ip && isReady(client, 'worker')
+    }
+    copy(first)
+    await standsBack(first, init)
+    t.notMatch(await output(second, 'member', 'list'), clone.ip)
+    copy(worker)
+    await standsBack(worker, resume)
+
+    // As behind a NAT, only the API tells the two of each other.
+    copy(worker)
+    await clone.run(['ip', 'route', 'add', 'unreachable', worker.ip])
+    const moved = [...resume, `--node-ip=${clone.ip}`]
+    await standsBack(worker, moved)
+    await soon('the original has its Node', () => hasAddress(worker.ip))
+    t.equal(await logOfNewPod(access, 'original'), 'original\n')
+    const warned = (await client.list(Event)).items
+      .filter(({ reason, message }) => reason === 'ClonedMachine' && message?.includes(clone.ip))
+      .map(({ involvedObject }) => involvedObject.name)
+    t.same(warned, ['first', 'worker', 'worker'])
+
+    await worker.kill()
+    await standsBack(worker, moved)
+    rmSync(join(data, 'cloned'))
+    keelson(clone, moved)
+    await soon('without the original it is a reboot at a new address', () => hasAddress(clone.ip))
   })
 })

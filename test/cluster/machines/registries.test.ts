@@ -1,5 +1,6 @@
 // Real pulls by a machine's own containerd. This process serves the registries and the proxy at the
 // gateway of a LAN that has no way out.
+import { rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
@@ -115,7 +116,7 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
     startHosts(t).then((addHost) => addHost('first')),
     makeRegistry(t, MIRROR, { names: ['pause', 'mirrored'], users: ['mirror'] }),
     makeRegistry(t, PRIVATE, { names: ['plain', 'secret', 'stale'], users: ['machine', 'pod'] }),
-    makeRegistry(t, FAR, { names: ['far'] }),
+    makeRegistry(t, FAR, { names: ['far', 'pause'] }),
   ])
   await host.lan.listen(5001, (socket) => mirror.server.emit('connection', socket))
   await host.lan.listen(5002, (socket) => own.server.emit('connection', socket))
@@ -207,7 +208,7 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
       '--install',
       ...NODE_FLAGS,
       '--addons=',
-      `--sandbox-image=${FAR}/far/app:1`,
+      `--sandbox-image=${FAR}/pause/app:1`,
       `--registry-ca=${FAR}=${far.caFile}`,
       `--https-proxy=http://${GATEWAY_IP}:3128`,
     )
@@ -215,5 +216,32 @@ void t.test("a machine's registry settings", await needsNodes(), async (t) => {
     await startPod(host, 'far', `${FAR}/far/app:1`)
     t.equal(await outcomeOf(host, 'far'), 'far')
     t.match(await host.shell(`cat ${config}`), 'snapshotter = "native"')
+  })
+
+  await t.test('loaded images outlast a full disk; a missing sandbox image shows', async (t) => {
+    const file = join(host.machine.dir, 'loaded.tar')
+    await writeLocalImage(file, { name: 'loaded.test/app:1', cmd: ['echo', 'loaded'] })
+    await host.keelson('image', 'load', file)
+    await host.kubectl('delete pod/far --grace-period=1')
+    const ctr = join(host.bin, 'ctr')
+    writeFileSync(ctr, '#!/bin/sh\necho no space left on device >&2; exit 1', { mode: 0o755 })
+    // With these thresholds, any disk is too full.
+    await host.shell(`PATH=${host.bin}:$PATH
+      systemctl stop
+      sed -i '/^sandbox-image/d; /^image-gc/d' /etc/keelson/config.yaml
+      printf 'image-gc-%s-threshold: 0\\n' high low >>/etc/keelson/config.yaml
+      systemctl start`)
+    const isTold = async (): Promise<boolean> => {
+      const ready = 'get node/first -o=jsonpath={.status.conditions[?(@.type=="Ready")]}'
+      const condition = await host.kubectl(ready).catch(() => '')
+      return /cannot load the sandbox image: .*no space left.*"False"/.test(condition)
+    }
+    await until('the Node names the cause', isTold, PATIENCE_MS)
+    rmSync(ctr)
+    const isCollected = async () => !(await host.keelson('image', 'ls')).includes('/far/')
+    await until('the pulled image is removed', isCollected, PATIENCE_MS)
+    await host.kubectl(`wait node/first --for=condition=Ready --timeout=${PATIENCE_MS}ms`)
+    await startPod(host, 'loaded', 'loaded.test/app:1')
+    t.equal(await outcomeOf(host, 'loaded'), 'loaded')
   })
 })
