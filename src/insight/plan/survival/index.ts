@@ -1,0 +1,32 @@
+// Which machine a cluster could lose now. An entry point of its own, since it needs no sandbox.
+import { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../../kube/api/generated/apps.ts'
+import {
+  Node,
+  PersistentVolume,
+  Pod,
+  ReplicationController,
+  Service,
+} from '../../../kube/api/generated/core.ts'
+import type { Resource } from '../../../kube/api/objects/resource.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import { survivalOf, type Machines, type Survival } from './judge.ts'
+
+export type { Survival, Vote } from './judge.ts'
+
+const READ: readonly Resource[] = [
+  Node,
+  Pod,
+  Service,
+  PersistentVolume,
+  Deployment,
+  ReplicaSet,
+  StatefulSet,
+  DaemonSet,
+  ReplicationController,
+]
+
+/** Rejects unless the client may list nodes, volumes, Services and workloads everywhere. */
+export async function readSurvival(client: KubeClient, machines: Machines): Promise<Survival> {
+  const lists = await Promise.all(READ.map(async (one) => (await client.list(one)).items))
+  return survivalOf(lists.flat(), machines)
+}

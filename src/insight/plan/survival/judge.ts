@@ -1,0 +1,127 @@
+// The report of `plan --lose` for each machine, at the moment of its loss. Pure.
+import { groupBy } from '../../../base/index.ts'
+import { Node, PersistentVolume, Pod, Service } from '../../../kube/api/generated/core.ts'
+import { controllerOf } from '../../../kube/api/objects/owners.ts'
+import { isActive, isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
+import type { KubeObject } from '../../../kube/api/objects/resource.ts'
+import { hasLabels, nodeSelectorMatches } from '../../../kube/api/objects/selectors.ts'
+import { refText } from '../model/index.ts'
+import { allOf, type Course, type Moment } from '../report/course.ts'
+import { strandedClaims } from '../report/losses.ts'
+import { outagesOf, workloadEffects } from '../report/pods.ts'
+import { listText } from '../report/unknowns.ts'
+
+/** A voting member of the store. It is on the machine of the Node that has its name. */
+export interface Vote {
+  readonly name: string
+  readonly isUp: boolean
+}
+
+/** What the objects do not tell. */
+export interface Machines {
+  /** Empty if the store is not known. */
+  readonly votes: readonly Vote[]
+  /** Nodes that have stopped reporting, although they may still be Ready. */
+  readonly silent?: readonly string[]
+}
+
+/** What the cluster would survive now. It is plain JSON. */
+export interface Survival {
+  readonly anyOneMachine: boolean
+  /** The running machines that it cannot lose, each with sentences that say why. */
+  readonly needed: readonly { readonly name: string; readonly reasons: readonly string[] }[]
+  /** The nodes that are down already. Their pods count as lost, whatever their status says. */
+  readonly down: readonly { readonly name: string; readonly pods: number }[]
+}
+
+export function survivalOf(
+  objects: readonly KubeObject[],
+  { votes, silent = [] }: Machines,
+): Survival {
+  const all = momentOf(objects)
+  const gone = new Set([...silent, ...votes.filter(({ isUp }) => !isUp).map(({ name }) => name)])
+  const isUp = (node: Node): boolean => isReady(node) && !gone.has(nameOf(node))
+  const nodes = allOf(all, Node).filter(isUp)
+  const podsOn = groupBy(
+    allOf(all, Pod).filter((pod) => !isTerminal(pod)),
+    nodeOf,
+  )
+  const serving = nodes
+    .flatMap((node) => podsOn.get(nameOf(node)) ?? [])
+    .filter((pod) => isActive(pod) && isReady(pod))
+  const finders = [quorumNeeds(votes), onlyCopies(all, nodes), onlyPods(all, serving)]
+  const needed = [...new Set([...nodes.map(nameOf), ...votes.map(({ name }) => name)])]
+    .toSorted()
+    .map((name) => ({ name, reasons: finders.flatMap((find) => find(name) ?? []) }))
+    .filter(({ reasons }) => reasons.length > 0)
+  const down = allOf(all, Node)
+    .filter((node) => !isUp(node))
+    .map((node) => ({ name: nameOf(node), pods: podsOn.get(nameOf(node))?.length ?? 0 }))
+  return { anyOneMachine: needed.length === 0, needed, down }
+}
+
+/** One kind of reason why the machine of a name is needed. */
+type Finder = (name: string) => string | undefined
+
+function quorumNeeds(votes: readonly Vote[]): Finder {
+  const up = votes.filter(({ isUp }) => isUp).map(({ name }) => name)
+  const hasSpare = up.length - 1 > votes.length / 2
+  const reason =
+    votes.length === 1 ? 'it is the only member of the store' : 'the store would lose its quorum'
+  return (name) => (!hasSpare && up.includes(name) ? reason : undefined)
+}
+
+function onlyCopies(all: Moment, nodes: readonly Node[]): Finder {
+  const volumesOn = groupBy(allOf(all, PersistentVolume), ({ spec }) => {
+    const required = spec.nodeAffinity?.required
+    return required && nodes.find((node) => nodeSelectorMatches(required, node))?.metadata.name
+  })
+  return (name) => {
+    const volumes = volumesOn.get(name)
+    const claims = volumes ? strandedClaims(lossOf(name, [...nodes, ...volumes])) : []
+    const names = claims.map((claim) => `${claim.namespace}/${claim.name}`)
+    return names.length > 0 ? `it has the only copy of ${listText(names)}` : undefined
+  }
+}
+
+/** Only a pod without a twin elsewhere can be missed, so most nodes need no report. */
+function onlyPods(all: Moment, serving: readonly Pod[]): Finder {
+  const twins = groupBy(serving, (pod) =>
+    JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, pod.metadata.labels]),
+  )
+  const together = [...twins.values()].filter((pods) => new Set(pods.map(nodeOf)).size === 1)
+  const loneOn = groupBy(together.flat(), nodeOf)
+  const others = [...all.objects.values()].filter(({ kind }) => kind !== Pod.kind)
+  const inNamespace = groupBy([...others, ...serving], ({ metadata }) => metadata.namespace)
+  return (name) => {
+    const lone = loneOn.get(name) ?? []
+    const matters = (one: KubeObject): boolean =>
+      one.kind !== Service.kind ||
+      lone.some(({ metadata }) => hasLabels(metadata.labels, (one as Service).spec.selector))
+    const namespaces = new Set(lone.map(({ metadata }) => metadata.namespace))
+    const course = lossOf(
+      name,
+      [...namespaces].flatMap((one) => inNamespace.get(one) ?? []).filter(matters),
+    )
+    const out = outagesOf(course, workloadEffects(course)).map(refText)
+    return out.length > 0 ? `it has every ready pod of ${listText(out)}` : undefined
+  }
+}
+
+/** The course of a plan up to the loss, before any controller has acted. */
+function lossOf(node: string, objects: readonly KubeObject[]): Course {
+  const now = momentOf(objects)
+  return { before: now, after: now, podChanges: [], everything: now.objects, lost: new Set([node]) }
+}
+
+function momentOf(objects: readonly KubeObject[]): Moment {
+  return { objects: new Map(objects.map((one) => [one.metadata.uid, one])), refusals: [] }
+}
+
+function nameOf({ metadata }: Node): string {
+  return metadata.name
+}
+
+function nodeOf({ spec }: Pod): string {
+  return spec.nodeName ?? ''
+}
