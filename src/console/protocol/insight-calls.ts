@@ -1,3 +1,5 @@
+import type { MemberVote } from './store-calls.ts'
+
 /** Names one Kubernetes object. */
 export interface ObjectRef {
   readonly apiVersion: string
@@ -71,6 +73,11 @@ export interface InsightCalls {
   'kube.why': {
     params: { readonly target: ObjectRef; readonly wantsSince: boolean }
     item: Cause | null
+  }
+  /** The machines whose loss the cluster would not survive now. */
+  'kube.survival': {
+    params: { readonly votes: readonly MemberVote[] }
+    item: readonly { readonly name: string; readonly reasons: readonly string[] }[]
   }
   'kube.rewindDiff': { params: Version; item: RewindDiff }
   /** Writes nothing unless the diff is still the same. */

@@ -42,6 +42,12 @@ export interface MemberSample {
   readonly rates?: MemberRates | undefined
 }
 
+/** A voting member, and whether it answers and has a leader. */
+export interface MemberVote {
+  readonly name: string
+  readonly isUp: boolean
+}
+
 /** All members at one moment. Times are milliseconds since the epoch. */
 export interface MembersSample {
   readonly time: number
@@ -110,6 +116,7 @@ interface Swap extends OfKey {
 export interface StoreCalls {
   /** A sample about every second, and rarely once no such call has started for a minute. */
   'store.members': { params: null; item: MembersSample }
+  'store.votes': { params: null; item: readonly MemberVote[] }
   'store.disarm': { params: Alarm; item: null }
 
   'store.folder': { params: FolderSpan; item: FolderPage }

@@ -122,6 +122,42 @@ export const CLUSTER_SCENARIOS: Scenarios = {
     t.notOk(await isCordoned())
   },
 
+  "the overview says what would survive, and a dead node's pod does not run": async (rig) => {
+    const { t, page, kube } = rig
+    await enter(rig, 'loss', '/pods')
+    // No agent serves this node, so the test reports for it.
+    const node = { name: 'by-hand' }
+    const ready = (status: string) => ({ conditions: [{ type: 'Ready', status }] })
+    await kube.create(Node, {
+      metadata: node,
+      spec: { unschedulable: true },
+      status: ready('True'),
+    })
+    const { metadata } = await kube.create(Pod, {
+      metadata: { namespace: 'loss', name: 'db' },
+      spec: { nodeName: node.name, containers: [{ name: 'app', image: 'db:1' }] },
+    })
+    const status = {
+      phase: 'Running',
+      conditions: ['Ready', 'ContainersReady'].map((type) => ({ type, status: 'True' })),
+      containerStatuses: [{ name: 'app', ready: true, state: { running: {} } }],
+    }
+    await kube.patch(Pod, metadata, { status }, { subresource: 'status' })
+    await rig.open('/overview')
+    const survival = card(page, 'What the cluster would survive')
+    await survival.getByText('by-hand: it has every ready pod of pod loss/db').waitFor()
+    t.notMatch(await survival.innerText(), 'cannot check the quorum')
+
+    await kube.patch(Node, node, { status: ready('Unknown') }, { subresource: 'status' })
+    await rig.open('/pods')
+    await page.getByText('Node down').waitFor()
+    t.match(await page.getByRole('row').nth(1).innerText(), /0\/1\s+Node down/)
+    await page.getByRole('link', { name: 'db', exact: true }).click()
+    t.notMatch(await page.getByRole('article', { name: 'Container app' }).innerText(), 'Running')
+    await kube.delete(Pod, metadata, { gracePeriodSeconds: 0 })
+    await kube.delete(Node, node)
+  },
+
   'the workloads are listed with their state, and can be searched': async (rig) => {
     const { t, page } = rig
     await enter(rig, 'workloads', '/workloads')

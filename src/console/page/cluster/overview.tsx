@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import { Event, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
+import { SurvivalCard } from '../insight/survival-card.tsx'
 import { countText } from '../kit/format.ts'
 import { Card, Heading } from '../kit/layout.tsx'
 import { Await, Empty } from '../kit/states.tsx'
@@ -37,6 +38,7 @@ export function Overview(): VNode {
       <Health rollouts={rollouts} />
       {moment.value === undefined && <TroublesCard rollouts={rollouts} />}
       <NodesCard />
+      {moment.value === undefined && <SurvivalCard />}
       <div class="halves">
         {isEmpty && moment.value === undefined ? <FirstSteps /> : <RolloutsCard {...rollouts} />}
         <WarningsCard />

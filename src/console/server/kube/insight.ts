@@ -32,6 +32,10 @@ const plans = new KeyedLock()
 export const INSIGHT_HANDLERS: Handlers<InsightCalls, KubeAccess> = {
   'kube.plan': once((params, context) => plans.hold([''], () => plan(params, context))),
   'kube.why': once(why),
+  'kube.survival': once(async ({ votes }, context) => {
+    const { readSurvival } = await import('../../../insight/plan/survival/index.ts')
+    return (await readSurvival(clientOf(context), { votes })).needed
+  }),
   'kube.rewindDiff': once(async (params, context) => (await prepare(params, context)).report),
   'kube.rewind': once(async (params, context) => {
     const { performRewind } = await import('../../../insight/rewind/index.ts')

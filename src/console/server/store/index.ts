@@ -3,7 +3,7 @@ import { bytesToLatin1, latin1ToBytes, showId } from '../../../base/index.ts'
 import { compare, op, prefix as withPrefix, type WatchEvent } from '../../../client/index.ts'
 import { AlarmAction, AlarmType, method } from '../../../proto/index.ts'
 import type { StoreCalls } from '../../protocol/index.ts'
-import { CallError, type Handlers, type StoreAccess } from '../call.ts'
+import { CallError, failureOf, type Handlers, type StoreAccess } from '../call.ts'
 import { changedKeys } from './changes.ts'
 import { readFolder } from './folder.ts'
 import { sampleMembers } from './member-sampler.ts'
@@ -25,6 +25,26 @@ const LEASE_KEYS_MAX = 1000
 /** The handlers of the store's calls. */
 export const storeHandlers: Handlers<StoreCalls, StoreAccess> = {
   'store.members': (_, context) => sampleMembers(context),
+
+  async *'store.votes'(_, { client, connectTo, signal }) {
+    const members = await client.members({ serializable: true, signal })
+    const votes = members
+      .filter(({ isLearner }) => !isLearner)
+      .map(async ({ name, clientUrls: [url] }) => {
+        if (url === undefined) return { name, isUp: false }
+        const own = connectTo(url)
+        try {
+          return { name, isUp: (await own.status(url, { signal })).leader !== 0n }
+        } catch (error) {
+          // A member that refuses this user is not down.
+          if (failureOf(error).code === 'forbidden') throw error
+          return { name, isUp: false }
+        } finally {
+          own.close()
+        }
+      })
+    yield await Promise.all(votes)
+  },
 
   async *'store.disarm'({ member, type }, { client, signal }) {
     if (type !== 'NOSPACE' && type !== 'CORRUPT') throw invalid('the alarm', 'NOSPACE or CORRUPT')

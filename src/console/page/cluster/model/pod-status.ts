@@ -1,5 +1,5 @@
 import type { Pod } from '../../../../kube/api/generated/core.ts'
-import { conditionOf } from '../../../../kube/api/objects/conditions.ts'
+import { conditionOf, isTrue } from '../../../../kube/api/objects/conditions.ts'
 import { summarizePod, type PodSummary } from '../../../../kube/api/objects/pod-summary.ts'
 import { isReady, isTerminal } from '../../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../../kube/api/objects/resource.ts'
@@ -28,11 +28,18 @@ export interface PodStatus extends Status {
   readonly problem: string | undefined
 }
 
+/** Replaces `Running` for the pods and containers of a node that is not ready. */
+export const NODE_DOWN: Status = { text: 'Node down', tone: 'bad' }
+
 const STARTING = /^(Pending|SchedulingGated|ContainerCreating|PodInitializing|Init:\d+\/\d+|)$/
 
 /** The status of a pod. */
 export const podStatus: (pod: Pod) => PodStatus = memoized((pod) => {
   const { status: text, ready, restarts, counted } = summarizePod(pod)
+  if (isOnDownNode(pod) && !isDeleting(pod)) {
+    const problem = `Its node ${pod.spec.nodeName} is not ready`
+    return { ...NODE_DOWN, stage: 'failing', ready: ready.replace(/^\d+/, '0'), restarts, problem }
+  }
   const stage = stageOf(pod, text)
   return {
     text,
@@ -43,6 +50,21 @@ export const podStatus: (pod: Pod) => PodStatus = memoized((pod) => {
     problem: stage === 'failing' ? failureText(pod, text, counted) : unschedulableText(pod),
   }
 })
+
+/**
+ * A dead node's pods keep their last status, but for `Ready`, which the control plane withdraws. No
+ * agent writes that combination, so it shows even to a user who may not read Nodes.
+ */
+export function isOnDownNode({ spec, status: { phase, conditions } }: Pod): boolean {
+  const gates = (spec.readinessGates ?? []).map(({ conditionType }) => conditionType)
+  const ready = conditionOf(conditions, 'Ready')
+  const isWithdrawn = ready?.status === 'False' && ready.reason !== 'ReadinessGatesNotReady'
+  return (
+    phase === 'Running' &&
+    isWithdrawn &&
+    ['ContainersReady', ...gates].every((type) => isTrue(conditions, type))
+  )
+}
 
 /** Whether the reason of a pod or a container only says that it is on its way. */
 export function isStarting(reason: string): boolean {

@@ -4,7 +4,7 @@ import { reasonOf } from '../../../../kube/api/objects/pod-summary.ts'
 import { isSidecar } from '../../../../kube/api/objects/pods.ts'
 import { Card, Facts } from '../../kit/layout.tsx'
 import { Age } from '../../kube/age.tsx'
-import { isStarting } from '../model/pod-status.ts'
+import { isOnDownNode, isStarting, NODE_DOWN } from '../model/pod-status.ts'
 import type { Status } from '../model/status.ts'
 import { StatusBadge } from '../parts/labels.tsx'
 
@@ -12,10 +12,12 @@ interface ContainerProps {
   readonly container: Container
   readonly role: string
   readonly status: ContainerStatus | undefined
+  readonly isNodeDown: boolean
 }
 
 /** The containers of a pod in the order of their start, each with its state. */
-export function Containers({ pod: { spec, status } }: { readonly pod: Pod }): VNode {
+export function Containers({ pod }: { readonly pod: Pod }): VNode {
+  const { spec, status } = pod
   const statuses = [
     ...(status.initContainerStatuses ?? []),
     ...(status.containerStatuses ?? []),
@@ -23,7 +25,15 @@ export function Containers({ pod: { spec, status } }: { readonly pod: Pod }): VN
   ]
   const panel = (container: Container, role: string): VNode => {
     const own = statuses.find(({ name }) => name === container.name)
-    return <ContainerPanel key={container.name} container={container} role={role} status={own} />
+    return (
+      <ContainerPanel
+        key={container.name}
+        container={container}
+        role={role}
+        status={own}
+        isNodeDown={isOnDownNode(pod)}
+      />
+    )
   }
   return (
     <Card title="Containers">
@@ -34,7 +44,7 @@ export function Containers({ pod: { spec, status } }: { readonly pod: Pod }): VN
   )
 }
 
-function ContainerPanel({ container, role, status }: ContainerProps): VNode {
+function ContainerPanel({ container, role, status, isNodeDown }: ContainerProps): VNode {
   const { name, image, ports, resources } = container
   const { running, waiting, terminated } = status?.state ?? {}
   const lastEnd = terminated ?? status?.lastState.terminated
@@ -44,7 +54,7 @@ function ContainerPanel({ container, role, status }: ContainerProps): VNode {
     Requests: amountsText(resources.requests),
     Limits: amountsText(resources.limits),
     Restarts: status?.restartCount,
-    'Running for': running && <Age since={running.startedAt} />,
+    'Running for': isNodeDown ? undefined : running && <Age since={running.startedAt} />,
     'Last exit': lastEnd && `${lastEnd.reason ?? 'Ended'}, code ${lastEnd.exitCode}`,
     Message: (waiting ?? lastEnd)?.message,
   }
@@ -52,7 +62,7 @@ function ContainerPanel({ container, role, status }: ContainerProps): VNode {
     <article class="container-panel" aria-label={`Container ${name}`}>
       <header class="row">
         <h3>{name}</h3>
-        <StatusBadge status={stateOf(status)} />
+        <StatusBadge status={running && isNodeDown ? NODE_DOWN : stateOf(status)} />
         <small>{role}</small>
       </header>
       <Facts of={facts} />

@@ -1,0 +1,57 @@
+import type { VNode } from 'preact'
+import type { ItemOf } from '../../protocol/index.ts'
+import { failureOf } from '../connection/failure.ts'
+import { useFollow, type Source } from '../connection/follow.ts'
+import { call } from '../connection/socket.ts'
+import { whileVisible } from '../connection/while-visible.ts'
+import { countText } from '../kit/format.ts'
+import { Card } from '../kit/layout.tsx'
+
+const SHOWN = 5
+/** The answer depends on all namespaces and on the members, which this page does not watch. */
+const AGAIN_MS = 10_000
+/** On a large cluster the pause is this many times as long as the answer took. */
+const REST_FACTOR = 10
+
+interface Verdict {
+  readonly needed: ItemOf<'kube.survival'>
+  readonly knowsStore: boolean
+}
+
+const verdicts: Source<Verdict> = async (publish, signal) => {
+  for (;;) {
+    const votes = await call('store.votes', null, signal).catch((error: unknown) => {
+      if (failureOf(error).code !== 'forbidden') throw error
+      return []
+    })
+    const began = performance.now()
+    publish({
+      needed: await call('kube.survival', { votes }, signal),
+      knowsStore: votes.length > 0,
+    })
+    const waitMs = Math.max(AGAIN_MS, REST_FACTOR * (performance.now() - began))
+    await new Promise((resolve) => setTimeout(resolve, waitMs))
+  }
+}
+
+/** Which machine the cluster could lose now. Nothing unless the session can tell, and for now. */
+export function SurvivalCard(): VNode | null {
+  const verdict = useFollow(whileVisible(verdicts), [])
+  if (verdict.state !== 'ready' || verdict.staleBy) return null
+  const { needed, knowsStore } = verdict.value
+  const more = needed.length - SHOWN
+  return (
+    <Card
+      title="What the cluster would survive"
+      actions={more > 0 && <small>and {countText(more)} more</small>}
+    >
+      {needed.length === 0 && <p>The loss of any one machine.</p>}
+      {needed.slice(0, SHOWN).map(({ name, reasons }) => (
+        <p key={name}>
+          <strong>Not the loss of {name}:</strong> {reasons.join('; ')}.
+        </p>
+      ))}
+      {!knowsStore && <p class="muted">This session cannot check the quorum of the store.</p>}
+    </Card>
+  )
+}
