@@ -54,6 +54,20 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(await run('why node/sim-1 -o json'), { code: 0, out: /^\{/ })
   })
 
+  await t.test('status says what the cluster would survive, as plan --lose does', async (t) => {
+    await statusShows(/^ok +survives +the loss of any one machine$/m)
+    await run('kubectl create deployment web --image=web')
+    await statusShows(
+      /^warning +survives +not sim-.: it has every ready pod of deployment default.web$/m,
+    )
+    const { survives } = JSON.parse((await run('status -o json')).out)
+    t.match(survives, { anyOneMachine: false, needed: { length: 1 } })
+    const plan = await run(`plan --lose=${survives.needed[0].name} -o json`)
+    t.match(JSON.parse(plan.out).outages, [{ kind: 'Deployment', name: 'web' }])
+    await run('kubectl scale deployment/web --replicas=4')
+    await statusShows(/^ok +survives/m)
+  })
+
   const needsRoot = { skip: process.geteuid?.() === 0 ? false : 'only root gives a folder away' }
   await t.test("another user's ./data is used only if it is named", needsRoot, async (t) => {
     chownSync(join(cwd, 'data'), 12_345, 12_345)
@@ -64,7 +78,9 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
 
   await t.test('a lost member is a warning, and a lost quorum a failure', async (t) => {
     await run('cluster kill m1')
-    await statusShows(/m1 does not answer[^]*2 of 3 members vote; the next loss/)
+    await statusShows(
+      /m1 does not answer[^]*2 of 3 members vote; the next loss[^]*not m2: .*quorum/,
+    )
     t.equal((await run('status --strict')).code, 1)
     await run('cluster kill m2')
     t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*nodes +not checked/m })

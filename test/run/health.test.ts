@@ -7,7 +7,9 @@ import {
   judgeMembers,
   judgeNodes,
   judgeQuorum,
+  judgeSurvival,
 } from '../../src/run/own-cluster/health.ts'
+import { survivalOf } from '../../src/insight/plan/survival/judge.ts'
 
 const HOUR = 3_600_000
 const NOW = 1000 * HOUR
@@ -24,6 +26,30 @@ void t.test('neither a learner nor a member that is cut off is a spare vote', as
     t.match(said(judgeQuorum([up(), up(), third], true)), /^warning: 2 of .*next loss/)
   }
   t.match(said(judgeQuorum([up(), up(), up()], false)), /^failure/, 'the read decides')
+})
+
+void t.test('a replica on a node that is down is no spare', async (t) => {
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  const object = (kind: string, name: string, spec = {}, more = {}) => {
+    const metadata = { name, uid: name, resourceVersion: '1', creationTimestamp: '', ...more }
+    return { apiVersion: 'v1', kind, metadata, spec, status }
+  }
+  const owner = { kind: 'ReplicationController', name: 'web', uid: 'web', controller: true }
+  const owned = { namespace: 'shop', ownerReferences: [owner] }
+  const objects = [
+    object(owner.kind, 'web', {}, { namespace: 'shop' }),
+    ...['a', 'b'].flatMap((nodeName) => [
+      object('Node', nodeName),
+      object('Pod', `web-${nodeName}`, { nodeName }, owned),
+    ]),
+  ]
+  const lines = (...silent: string[]) =>
+    judgeSurvival(survivalOf(objects, { votes: [], silent }), false).map(said)
+  t.same(lines(), ['ok: the loss of any one machine'])
+  t.match(lines('b'), [
+    /b is down, so its pods \(1\)/,
+    /not a: it has every ready pod .* shop.web$/,
+  ])
 })
 
 void t.test('an alarm is a failure', async (t) => {

@@ -10,7 +10,7 @@ import { CONSOLE_SOCKET } from '../../run/console/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../run/json-socket.ts'
 import { installedDir } from '../../run/machine/installed-dir.ts'
-import { MEMBER_FILES } from '../../run/machine/machine.ts'
+import { MEMBER_FILES, refuseVoteOnly } from '../../run/machine/machine.ts'
 import { CONTROL_SOCKET } from '../../run/up/control/control-socket.ts'
 import { show, type OutputForm } from '../printer.ts'
 
@@ -90,12 +90,17 @@ async function askForLink(given: string | undefined): Promise<ConsoleLink> {
   const dir = given ?? 'data'
   const machineDir = given ?? (await installedDir())
   const sockets = [join(dir, CONTROL_SOCKET), join(dir, CONSOLE_SOCKET)]
-  if (existsSync(join(machineDir, MEMBER_FILES.member))) {
+  const isMember = existsSync(join(machineDir, MEMBER_FILES.member))
+  if (isMember) {
     sockets.push(join(machineDir, MEMBER_FILES.store, CONSOLE_SOCKET))
   }
   for (const socket of sockets) {
     const reply = await ask(socket, { command: 'console' }, AbortSignal.timeout(ANSWER_MS))
     if (reply !== undefined) return reply.result as ConsoleLink
+  }
+  if (isMember) {
+    const { readMemberRecord } = await import('../../run/machine/machine-dir.ts')
+    refuseVoteOnly(await readMemberRecord(machineDir))
   }
   const advice = 'pass --data-dir, or --endpoints or --kubeconfig to serve one'
   throw new Error(

@@ -20,6 +20,24 @@ import { rootCommand, runCommand, withCommands } from '../run-command.ts'
 
 // What runs a machine is imported late, because every command loads this file.
 
+/** The settings that apply to a machine that only votes. */
+const OF_VOTER: readonly string[] = [
+  'ca-hash',
+  'certificate-key',
+  'config',
+  'control-plane',
+  'data-dir',
+  'install',
+  'keep-history',
+  'name',
+  'node-ip',
+  'output',
+  'server',
+  'server-flag',
+  'token',
+  'vote-only',
+] satisfies (keyof typeof JOIN_SETTINGS)[]
+
 /** Runs `keelson join` or `init` without loading the other commands, which would stay in memory. */
 export function runJoinCommand(args: readonly string[]): Promise<number> {
   return runCommand(withCommands(rootCommand(), [initCommand(), joinCommand()]), args, errorText)
@@ -59,6 +77,8 @@ export function joinCommand(): Command {
     const line = { ...parsed, given: { ...parsed.given, ...(url && { server: [url] }) } }
     const flags = readSettings(JOIN_SETTINGS, await withConfig(line, line.given))
     const server = checkJoin(flags)
+    // Before the member's code is loaded, which would grow the heap for good.
+    if (flags.voteOnly) (await import('../../run/supervisor/tune-engine.ts')).tuneEngineForUp()
     const { prepareJoin } = await import('../../run/machine/join.ts')
     await launch('join', line, (typed) => prepareJoin(server, { ...flags, typed }))
   })
@@ -75,7 +95,7 @@ export function upgradeCommand(): Command {
 async function upgrade({ force, output }: Output & { readonly force?: boolean }): Promise<void> {
   const { upgrade: run } = await import('../../run/machine/life/upgrade.ts')
   const json = await run(force ?? false, console.error)
-  const done = `the node ${json.node} is ready with Keelson ${json.version}`
+  const done = `the ${json.voteOnly ? 'member' : 'node'} ${json.node} is ready with Keelson ${json.version}`
   await show({ json, head: ['done'], rows: [[done]] }, output)
 }
 
@@ -105,13 +125,16 @@ async function launch(
   const triesPods = !('restore' in given)
   const done = await install({ command, config, given, prepare, triesPods, tell: console.error })
   if (output === 'json') return console.log(JSON.stringify(done))
-  console.log(`the node ${done.node} is ready`)
+  if (done.voteOnly) console.log(`the member ${done.node} votes`)
+  else if (done.podsTried) console.log(`the node ${done.node} is ready`)
+  else console.log(`the node ${done.node} is installed, but no pod was tried`)
   if (done.kubeconfig !== null) console.log(`export KUBECONFIG=${done.kubeconfig}`)
 }
 
 /** Returns the server's URL. The secrets are checked here: commander would repeat a bad value. */
 function checkJoin(flags: JoinSettings): string {
-  const { server, token, caHash, controlPlane, certificateKey, given } = flags
+  const { server, token, caHash, controlPlane, voteOnly, certificateKey, given } = flags
+  const isMember = controlPlane || voteOnly
   if (server === undefined || caHash === undefined) {
     const missing = server === undefined ? 'the URL of an API server' : '--ca-hash'
     throw new InvalidArgumentError(`${missing} is required; keelson token create prints the line`)
@@ -119,9 +142,15 @@ function checkJoin(flags: JoinSettings): string {
   if (token !== undefined && splitToken(token) === undefined) {
     throw new InvalidArgumentError('--token must have the form abcdef.0123456789abcdef')
   }
-  if (controlPlane && token !== undefined && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
+  if (isMember && token !== undefined && !/^[0-9a-f]{64}$/.test(certificateKey ?? '')) {
     const source = 'of 64 hexadecimal digits that keelson token create --control-plane prints'
-    throw new InvalidArgumentError(`--control-plane needs the --certificate-key ${source}`)
+    const flag = voteOnly ? '--vote-only' : '--control-plane'
+    throw new InvalidArgumentError(`${flag} needs the --certificate-key ${source}`)
+  }
+  const unused = Object.keys(given).find((name) => !OF_VOTER.includes(name))
+  if (voteOnly && unused !== undefined) {
+    const cause = 'such a machine runs no node, no API server and no backups'
+    throw new InvalidArgumentError(`--${unused} has no effect with --vote-only: ${cause}`)
   }
   const ofMember = [
     'api-address',
@@ -132,7 +161,7 @@ function checkJoin(flags: JoinSettings): string {
   ]
   // A node's agent has that flag too.
   const stray = ofMember.find((name) => name in given && name !== 'cluster-cidr')
-  if (stray !== undefined && !controlPlane) {
+  if (stray !== undefined && !isMember) {
     throw new InvalidArgumentError(`--${stray} needs --control-plane`)
   }
   return httpsUrl(server)

@@ -30,12 +30,15 @@ export function machineCommand(): Command {
 
 async function listMachines(flags: TokenFlags & Output): Promise<void> {
   const { listMachines: list } = await import('../../run/machine/cluster/list.ts')
-  const machines = await list(flags)
+  const { machines, problem } = await list(flags)
   const head = ['name', 'address', 'role', 'state', 'version', 'keelson']
   const rows = machines.map(({ name, address, role, state, version, keelsonVersion }) =>
     [name, address, role, state, version, keelsonVersion].map((cell) => printable(cell)),
   )
-  await show({ json: { machines }, head, rows }, flags.output)
+  await show({ json: { machines, problem }, head, rows }, flags.output)
+  if (problem === undefined) return
+  console.error(printable(problem))
+  process.exitCode = 1
 }
 
 async function removeMachine(

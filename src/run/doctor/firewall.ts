@@ -18,8 +18,8 @@ export interface FirewallFacts {
 
 /** What has to pass. */
 export interface FirewallNeeds {
-  /** The range of all pods' addresses. */
-  readonly podCidr: string
+  /** The range of all pods' addresses. Undefined on a machine without pods. */
+  readonly podCidr: string | undefined
   /** The ports that other machines call. */
   readonly ports: readonly Port[]
 }
@@ -83,7 +83,7 @@ export function judgeFirewall(facts: FirewallFacts, { podCidr, ports }: Firewall
     const remedy = (commands: readonly string[]): string =>
       `run ${commands.map((command) => `sudo ${command}`).join(' && ')}${ending}`
     const found: Finding[] = []
-    if (!names(podCidr) && !names(BRIDGE)) {
+    if (podCidr !== undefined && !names(podCidr) && !names(BRIDGE)) {
       const message = `${name} has no ${hook} rule for ${podCidr}, so ${LOSSES[hook]}`
       found.push(warning(message, remedy(filter.allowPods(podCidr))))
     }

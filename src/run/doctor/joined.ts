@@ -183,7 +183,8 @@ async function answersApi(dir: string, member: MemberRecord, node: string): Prom
   return (await text(body)) === 'ok'
 }
 
-async function reach(target: Target): Promise<ReachFact> {
+/** Tries one connection. */
+export async function reach(target: Target): Promise<ReachFact> {
   const socket = connect(target.port, target.host)
   const outcome = await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).then(
     () => 'open' as const,

@@ -18,6 +18,7 @@ const PATIENCE_MS = 5000
 const FIREWALL_PATIENCE_MS = 60_000
 /** The highest of the default thresholds for eviction. */
 const LEAST_FREE = 0.15
+const STORE_PORTS = [PORTS.client, PORTS.peer]
 
 /** The machine that a host is, or is to become. */
 export interface MachinePlan {
@@ -84,7 +85,31 @@ export async function assertFitHost(
   plan: NewMachinePlan,
   warn: (text: string) => void,
 ): Promise<void> {
-  const findings = await checkNewHost(plan)
+  assertFit(await checkNewHost(plan), warn)
+}
+
+/** The checks of a vote-only member's host, which needs none of a node's programs. */
+export async function checkVoterHost(dir: string): Promise<Finding[]> {
+  const [firewall, isSynchronized, disk] = await Promise.all([
+    gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
+    system.gatherClock(AbortSignal.timeout(PATIENCE_MS)),
+    gatherDisk(dir),
+  ])
+  const ports = STORE_PORTS.map((number): Port => ({ number, protocol: 'tcp' }))
+  return [
+    ...judgeFirewall(firewall, { podCidr: undefined, ports }),
+    system.judgeClock(isSynchronized),
+    ...judgeDisk(disk, 0),
+  ]
+}
+
+/** {@link checkVoterHost}, and the ports. */
+export async function checkNewVoterHost(dir: string, ip: string): Promise<Finding[]> {
+  return [...(await checkVoterHost(dir)), ...judgePorts(ip, await gatherPorts(ip, STORE_PORTS))]
+}
+
+/** Tells the warnings, or throws with all failures. */
+export function assertFit(findings: readonly Finding[], warn: (text: string) => void): void {
   const textsOf = (wanted: Finding['level']): string[] =>
     findings.filter(({ level }) => level === wanted).map(findingText)
   const failures = textsOf('failure')

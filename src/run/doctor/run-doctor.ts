@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { unlessThrown, UsageError } from '../../base/index.ts'
+import { errorText, unlessThrown, UsageError } from '../../base/index.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { defaultAddress } from '../agent/host.ts'
-import { FILES, readMemberRecord, readNodeRecord } from '../machine/machine-dir.ts'
+import { FILES, readMemberRecord, readNodeRecord, type NodeRecord } from '../machine/machine-dir.ts'
 import { rangesOf } from '../machine/member-flags.ts'
 import { hostNetworks } from '../machine/ranges.ts'
 import { inForce, NO_SETTINGS, overruled } from '../machine/settings/values.ts'
 import { DOCTOR_SETTINGS, type DoctorSettings } from '../settings/doctor.ts'
 import { readMachineConfig } from '../settings/machine-config.ts'
-import { CONFIG_FILE } from '../machine/machine.ts'
+import { CONFIG_FILE, refuseVoteOnly, urlOf, type MemberRecord } from '../machine/machine.ts'
 import { CONFIG_KEYS } from '../settings/machine.ts'
 import { readSettings } from '../settings/setting.ts'
 import { planCgroups } from '../up/lan/cgroups.ts'
@@ -25,10 +25,11 @@ import {
   judgeCertificates,
   judgeReach,
 } from './joined.ts'
-import { checkHost, checkNewHost } from './machine-checks.ts'
+import { checkHost, checkNewHost, checkVoterHost } from './machine-checks.ts'
 import { gatherKernel, judgeKernel, judgeResolver } from './system.ts'
 import { gatherTrials, judgeTrials } from './trials.ts'
 import { checkForRealNodes, NOT_LINUX } from './up-checks.ts'
+import { checkStore, type StoreHealth } from '../own-cluster/store-health.ts'
 
 /** What was checked, and what was found. */
 export interface Diagnosis {
@@ -49,6 +50,7 @@ export async function runDoctor(
   const dir = resolve((subject === 'machine' ? await withConfig(flags) : flags).dataDir)
   if (flags.try) {
     if (subject !== 'machine') throw new UsageError('--try needs root on a machine of init or join')
+    refuseVoteOnly(await readMemberRecord(dir))
     tell('trying pods; a check that fails takes 90 s or more')
     findings.push(...(await (await import('./proof/index.ts')).proveMachine(dir, 'cluster')))
   }
@@ -110,22 +112,47 @@ async function checkForMachine(
 
 async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding[]> {
   const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
+  const certificates = judgeCertificates(gatherCertificates(dir), Date.now())
+  const store = member && (await checkOwnStore(dir, member))
+  const ofStore = store?.findings ?? []
+  if (member?.isVoteOnly) return [...(await checkVoterHost(dir)), ...ofStore, ...certificates]
   const texts = overruled(DOCTOR_SETTINGS, given.given, inForce(node?.settings ?? NO_SETTINGS))
   const flags = { ...readSettings(DOCTOR_SETTINGS, texts), ...node }
   const ranges = member ? rangesOf(member.given) : { pods: flags.clusterCidr, services: '' }
   const hostRuntime = existsSync(join(dir, FILES.containerd)) ? undefined : flags.runtimeEndpoint
-  const [host, networks, reach] = await Promise.all([
+  const [host, networks, ofCluster] = await Promise.all([
     checkHost({ dir, isMember: member !== undefined, podCidr: ranges.pods, hostRuntime, flags }),
     hostNetworks().catch(() => []),
-    gatherReach(dir, flags.rootDir),
+    // Without a quorum, each question to the API would only time out.
+    store?.quorum === 'lost' ? ofStore : checkNode(dir, flags.rootDir, node),
   ])
+  return [...host, ...judgeRanges(ranges, networks), ...ofCluster, ...certificates]
+}
+
+async function checkNode(
+  dir: string,
+  rootDir: string,
+  node: NodeRecord | undefined,
+): Promise<Finding[]> {
+  const reach = await gatherReach(dir, rootDir)
   return [
-    ...host,
-    ...judgeRanges(ranges, networks),
     ...judgeReach(reach),
     ...(node ? judgeAgent(await gatherAgent(node, await clientOf(dir, reach))) : []),
-    ...judgeCertificates(gatherCertificates(dir), Date.now()),
   ]
+}
+
+/** It uses the member's own certificate, since a check must create no key. */
+async function checkOwnStore(dir: string, { ip }: MemberRecord): Promise<StoreHealth> {
+  const own = urlOf(ip, 'client')
+  const pair = textOrEmpty(join(dir, FILES.storeCertificate))
+  const tls = { cert: pair, key: pair, ca: textOrEmpty(join(dir, FILES.storeKeys, 'ca.crt')) }
+  const { withStore } = await import('../own-cluster/clients.ts')
+  try {
+    return await withStore({ endpoints: [own], tls }, (store) => checkStore(store, own, true))
+  } catch (error) {
+    const finding = verdictsOf('members').warning('not checked', errorText(error))
+    return { findings: [finding], members: [], quorum: 'unknown' }
+  }
 }
 
 /** The nodes of `up` have their own namespaces, so the host's ports and firewall do not matter. */

@@ -60,6 +60,10 @@ export async function prepareJoin(url: string, given: Order<JoinSettings>): Prom
       throw new UsageError('this machine needs a --token; keelson token create prints the line')
     }
     const invitation = { url, token, ca: await discoverCa(url, caHash) }
+    if (flags.voteOnly && certificateKey !== undefined) {
+      const { joinAsVoter } = await import('./voter/join.ts')
+      return joinAsVoter(opened, invitation, { ...flags, certificateKey })
+    }
     const machine = await withClusterSettings(opened, invitation)
     if (certificateKey === undefined) return joinAsNode(machine, invitation)
     return joinAsMember(machine, invitation, { ...flags, certificateKey, isEnrolled })

@@ -89,7 +89,10 @@ export async function writeMachine(machine: Machine): Promise<void> {
   const { rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns } = flags
   const node = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
   await writeJson(join(dir, FILES.node), { ...node, foundIp, settings } satisfies NodeRecord)
-  if (member === undefined) return
+  if (member !== undefined) await writeMemberRecord(dir, member)
+}
+
+export async function writeMemberRecord(dir: string, member: MemberRecord): Promise<void> {
   const { given, ...others } = member
   const stored: StoredMember = { ...others, serverFlags: flagsOf(given) }
   await writeJson(join(dir, FILES.member), stored)

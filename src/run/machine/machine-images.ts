@@ -7,8 +7,8 @@ import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
 import { RuntimeImages } from '../containerd/images.ts'
 import { snapshotterIn } from '../containerd/own-containerd.ts'
 import { upOrInstalledDir } from './installed-dir.ts'
-import type { Machine } from './machine.ts'
-import { FILES, readNodeRecord } from './machine-dir.ts'
+import { refuseVoteOnly, type Machine } from './machine.ts'
+import { FILES, readMemberRecord, readNodeRecord } from './machine-dir.ts'
 import { pauseArchiveIn } from '../containerd/own-pause.ts'
 import { pauseImage } from '../../kube/addons/images/pause.ts'
 
@@ -21,6 +21,7 @@ export async function machineImages(given: string | undefined): Promise<RuntimeI
   // Other users cannot look into a machine's directory, and mean their own `up`.
   const record = existsSync(join(dir, FILES.node)) ? await readNodeRecord(dir) : undefined
   if (record === undefined) return undefined
+  refuseVoteOnly(await readMemberRecord(dir))
   return RuntimeImages.open(record.runtimeEndpoint, snapshotterIn(join(dir, FILES.containerd)))
 }
 

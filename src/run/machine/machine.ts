@@ -1,4 +1,4 @@
-import { endpointUrl } from '../../base/index.ts'
+import { endpointUrl, UsageError } from '../../base/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { RuntimeSettings } from '../settings/runtime.ts'
 import type { Given } from '../settings/setting.ts'
@@ -9,7 +9,7 @@ export const NODE_COMMAND = '__node'
 /** The internal `keelson` command that systemd runs before it stops the service. */
 export const STOP_COMMAND = '__stop'
 
-/** The one record of a machine that is, or is about to be, a node of a cluster. */
+/** The one record of a machine that is, or is about to be, a part of a cluster. */
 export interface Machine {
   /** The data directory, as an absolute path. */
   readonly dir: string
@@ -38,6 +38,8 @@ export interface MemberRecord {
   readonly apiAddress?: string | undefined
   /** Whether it still has to be promoted. */
   readonly isLearner: boolean
+  /** Whether the machine runs nothing but this member. It never changes. */
+  readonly isVoteOnly?: boolean
 }
 
 /** A machine that runs a member. */
@@ -63,4 +65,11 @@ export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
 /** The URL of one of a member's ports. */
 export function urlOf(ip: string, port: keyof typeof PORTS): string {
   return endpointUrl(ip, PORTS[port], true)
+}
+
+/** Throws on a vote-only machine, for a command that needs a node or an API server here. */
+export function refuseVoteOnly(member: MemberRecord | undefined): void {
+  if (!member?.isVoteOnly) return
+  const advice = 'run this on another member'
+  throw new UsageError(`this machine only votes, and has no node and no API server; ${advice}`)
 }

@@ -14,6 +14,9 @@ import { givenRanges, type Ranges } from './ranges.ts'
 /** An operator may override these. Learners that failed joins left must not block later ones. */
 const DEFAULTS: Given = { ...historyGiven(), 'max-learners': ['8'] }
 
+/** A vote-only member has few clients, and a thread for them would need a heap of its own. */
+const SMALL: Given = { 'rpc-threads': ['0'] }
+
 /** For a member whose operator has chosen no place for backups. The keys lie next door anyway. */
 const DAILY_BACKUPS: Given = {
   'backup-to': [FILES.backups],
@@ -44,6 +47,19 @@ export async function memberGivenOf({ given, serverFlag = [] }: MachineSettings)
   if (unknown !== undefined) throw new UsageError(`--server-flag: unknown option '--${unknown}'`)
   await checkChoices((await readServerSetup(chosen, {})).flags)
   return chosen
+}
+
+/** Those of a vote-only member, which drops the `earlier` ones of parts that it does not run. */
+export async function voterGivenOf(earlier: Given, flags: MachineSettings): Promise<Given> {
+  const isUnused = (name: string): boolean =>
+    name in MEMBER_MACHINE_SETTINGS || name === 'listen-console-urls'
+  const chosen = await memberGivenOf(flags)
+  const stray = Object.keys(chosen).find(isUnused)
+  if (stray !== undefined) throw new UsageError(`--${stray} has no effect with --vote-only`)
+  return {
+    ...Object.fromEntries(Object.entries(earlier).filter(([name]) => !isUnused(name))),
+    ...chosen,
+  }
 }
 
 /**
@@ -78,6 +94,7 @@ export function memberSetup(
 ): Promise<ServerSetup> {
   const { ip, apiAddress, given } = record
   const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
+  if (record.isVoteOnly) return readServerSetup(joinGiven(DEFAULTS, SMALL, given, ...own), env)
   const hasPlace = 'backup-to' in given || Boolean(env['ETCD_BACKUP_TO'])
   const backups = hasPlace || given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
   // The API server of such a member listens on all addresses, so it must be told its own.
@@ -131,7 +148,9 @@ function ownFlags(dir: string, record: MemberRecord): Record<string, string> {
     // A machine with several addresses may call from another. Every member has the CA's key anyway.
     'peer-skip-client-san-verification': 'true',
     'revoked-names-file': join(dir, FILES.removedMachines),
-    'listen-object-urls': urlOf(apiAddress === undefined ? ip : '0.0.0.0', 'api'),
+    ...(!record.isVoteOnly && {
+      'listen-object-urls': urlOf(apiAddress === undefined ? ip : '0.0.0.0', 'api'),
+    }),
     'object-keys-dir': join(dir, FILES.keys),
   }
 }

@@ -23,6 +23,7 @@ import { promote, publishAddress } from './membership.ts'
 import { publishRanges, publishRole } from './published.ts'
 import type { Ranges } from './ranges.ts'
 import type { Running } from './running.ts'
+import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
 
 export { exitAs } from '../member/run-member.ts'
 
@@ -40,15 +41,16 @@ export async function runMemberMachine(
   const { dir, ip } = machine.value
   const renew = (): Promise<void> => renewCredentials(dir, record)
   await renew()
-  await ensureOwnCertificate(machine.value)
-  // The agent fills it.
+  if (!record.isVoteOnly) await ensureOwnCertificate(machine.value)
+  // The follower of the revocations fills it.
   const removed = join(dir, FILES.removedMachines)
   if (!existsSync(removed)) await createFile(removed, Buffer.from('{}'))
   const { file: kubeconfig, server } = adminKubeconfigOf(dir, record)
-  log.info('starting a member and a node', { server, kubeconfig })
+  if (record.isVoteOnly) log.info('starting a member that only votes')
+  else log.info('starting a member and a node', { server, kubeconfig })
   // A relative path in a server flag then means the same on every machine.
   process.chdir(dir)
-  const defaults = await consoleUrl(log)
+  const defaults = record.isVoteOnly ? {} : await consoleUrl(log)
   const { flags, warnings } = await memberSetup(dir, record, defaults)
   const settings = new Live(await checkSettings(flags))
 
@@ -65,6 +67,14 @@ export async function runMemberMachine(
     )
   })
   await running.start("the member's announcements", (signal) => announce(running, record, signal))
+  if (record.isVoteOnly) {
+    const { voterCompanion } = await import('./voter/companion.ts')
+    return keepMember(
+      { settings, companion: voterCompanion(machine.value), tune: tuneEngineForUp },
+      warnings,
+      ending,
+    )
+  }
   await startNode()
   const { apiAddress } = record
   const companion = apiAddress === undefined ? undefined : apiAddressHolder(apiAddress, ip)
@@ -82,13 +92,16 @@ async function announce(
   // The member's own server, since the cluster's address may be with a member that is down.
   const url = urlOf(record.ip, 'api')
   if (record.isLearner) {
-    const anonymous = commandClient({ url, ca: await readCa(dir) })
+    const anonymous = record.isVoteOnly ? undefined : commandClient({ url, ca: await readCa(dir) })
     await retried('the member cannot vote yet', deps, () => promote(dir, record, anonymous))
     const voter = { ...machine.value, member: { ...record, isLearner: false } }
     await writeMachine(voter)
     log.info('the member votes from now on')
     machine.set(voter)
   }
+  const checkAddress = (): Promise<void> =>
+    retried("cannot check the member's address", deps, () => publishAddress(dir, record, log))
+  if (record.isVoteOnly) return checkAddress()
   const file = join(dir, FILES.kubeconfig)
   // Read for each attempt, since the kubeconfig may have been renewed.
   const connect = async (): Promise<KubeClient> => {
@@ -96,7 +109,7 @@ async function announce(
   }
   const ranges = ({ member = record }: Machine): Ranges => rangesOf(member.given)
   await Promise.all([
-    retried("cannot check the member's address", deps, () => publishAddress(dir, record, log)),
+    checkAddress(),
     retried("cannot set the node's role", deps, async () => publishRole(await connect(), record)),
     machine.follow(ranges, stopping, (now, signal) => {
       const publish = async (): Promise<void> => publishRanges(await connect(), ranges(now))

@@ -42,6 +42,18 @@ export async function addLearner(place: Place, viaIp: string): Promise<MemberRec
   }
 }
 
+/** The members, as the one at `viaIp` lists them for a machine that is about to join. */
+export async function membersAt(place: Place, viaIp: string): Promise<readonly MemberInfo[]> {
+  const store = connect({ endpoints: [urlOf(viaIp, 'client')], tls: await storeIdentity(place) })
+  try {
+    return await store.members()
+  } catch (cause) {
+    throw new Error(`cannot reach the store at ${viaIp}: ${errorText(cause)}`, { cause })
+  } finally {
+    store.close()
+  }
+}
+
 /** Runs requests against the member of this machine. */
 export async function withOwnStore<Result>(
   dir: string,
@@ -107,15 +119,15 @@ async function addOnce(store: Client, { name, ip }: Place): Promise<MemberRecord
     .map((one) => ({ name: one.name, ip: hostOfUrl(one.peerUrls[0] ?? '') }))
 }
 
-/** Gives a learner its vote. Rejects until its API server answers and it is up to date. */
+/** Gives a learner its vote. Rejects until its API server, if any, answers and it is up to date. */
 export async function promote(
   dir: string,
   record: MemberRecord,
-  { api }: KubeClient,
+  client: KubeClient | undefined,
 ): Promise<void> {
   const { ip, peers } = record
   // Any answer will do, because a learner's API server cannot read the store yet.
-  await api.call('GET', '/version').catch((error: unknown) => {
+  await client?.api.call('GET', '/version').catch((error: unknown) => {
     if (!(error instanceof ApiRefusal)) throw error
   })
   const endpoints = peers.map((peer) => urlOf(peer.ip, 'client'))

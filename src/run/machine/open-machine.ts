@@ -32,7 +32,10 @@ export interface OpenMachine {
 }
 
 /** A machine keeps the name under which it joined, even if its host name changes. */
-export async function openMachine(given: MachineSettings, server?: string): Promise<OpenMachine> {
+export async function openMachine(
+  given: MachineSettings & { readonly voteOnly?: boolean },
+  server?: string,
+): Promise<OpenMachine> {
   const checked = checkedFlags(given)
   assertRoot()
   const dir = resolve(checked.dataDir)
@@ -40,6 +43,7 @@ export async function openMachine(given: MachineSettings, server?: string): Prom
   try {
     const record = await readMemberRecord(dir)
     const known = record?.name ?? (await certifiedName(dir))
+    if (known !== undefined) assertSameRole(record, given.voteOnly ?? false)
     const name = checkedName(checked.name ?? known ?? defaultName())
     if (known !== undefined && name !== known) {
       throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
@@ -66,7 +70,7 @@ export async function openMachine(given: MachineSettings, server?: string): Prom
       name,
       ip,
       foundIp,
-      ...runtimeOf(dir, flags, known),
+      ...(given.voteOnly ? { flags, containerdDir: undefined } : runtimeOf(dir, flags, known)),
       member: record,
       settings,
     }
@@ -75,6 +79,15 @@ export async function openMachine(given: MachineSettings, server?: string): Prom
     await unlock()
     throw error
   }
+}
+
+function assertSameRole(record: MemberRecord | undefined, isVoteOnly: boolean): void {
+  if ((record?.isVoteOnly ?? false) === isVoteOnly) return
+  const problem = isVoteOnly
+    ? 'this machine has a node, so it cannot take --vote-only'
+    : 'this machine only votes, and starts with keelson join --vote-only'
+  const advice = 'run keelson machine remove on another member and keelson reset here'
+  throw new UsageError(`${problem}; to change its role, ${advice}, and join again`)
 }
 
 /** A machine keeps the containerd that has its pods. A new one runs its own by default. */

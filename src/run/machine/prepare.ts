@@ -12,7 +12,7 @@ import { CLUSTER_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { serviceVariables } from './life/service-environment.ts'
 import { FILES, writeMachine } from './machine-dir.ts'
 import { urlOf, type Machine, type MemberMachine, type MemberRecord } from './machine.ts'
-import { checkMemberHere, memberGivenOf, rangesOf } from './member-flags.ts'
+import { checkMemberHere, memberGivenOf, rangesOf, voterGivenOf } from './member-flags.ts'
 import { openMachine, type OpenMachine } from './open-machine.ts'
 import { assertFree, RANGE_FLAGS, unfitRanges } from './ranges.ts'
 import { withSettings } from './settings/apply.ts'
@@ -47,7 +47,8 @@ export async function prepare(
     if (machine.containerdDir) await configureContainerd(machine.containerdDir, machine.flags, warn)
     await writeMachine(machine)
     await rm(join(machine.dir, FILES.restoring), { recursive: true, force: true })
-    const url = machine.member || server === undefined ? urlOf(machine.ip, 'api') : server
+    const hasApi = machine.member !== undefined && !machine.member.isVoteOnly
+    const url = hasApi || server === undefined ? urlOf(machine.ip, 'api') : server
     return { machine, url, unlock }
   } catch (error) {
     await unlock()
@@ -129,7 +130,9 @@ async function resumeMember(opened: Machine, record: MemberRecord, flags: Order)
   const apiAddress = isSame
     ? record.apiAddress
     : await apiAddressOf(opened, flags.apiAddress, record.apiAddress)
-  const machine = await withMember(opened, { ...record, ip, apiAddress }, flags)
+  const machine = record.isVoteOnly
+    ? { ...opened, member: { ...record, ip, given: await voterGivenOf(record.given, flags) } }
+    : await withMember(opened, { ...record, ip, apiAddress }, flags)
   if (flags.install || !isDeepStrictEqual(machine.member.given, record.given)) {
     // Without --install this may be the service itself, which backups must not keep from starting.
     await checkMemberHere(dir, machine.member, flags.install && (await serviceVariables()))

@@ -23,6 +23,7 @@ import { rangesOf } from './member-flags.ts'
 import { publishRanges } from './published.ts'
 import { publishSettings } from './settings/stored.ts'
 import { allowJoins, MEMBER_JOINERS, storeToken } from './token-objects.ts'
+import { refuseVoteOnly } from './machine.ts'
 
 const HOUR_MS = 3_600_000
 const LOOPBACK = /^(127\.[\d.]+|localhost|\[::1?\]|0\.0\.0\.0)$/
@@ -56,7 +57,7 @@ export async function createToken(flags: CreateFlags) {
   // The member publishes its ranges and settings too, but a new one may not have done so yet.
   const own = await readCa(flags.dataDir).catch(() => undefined)
   const record = own && hasCa(own, caHash) && (await readMemberRecord(flags.dataDir))
-  if (own && record) {
+  if (own && record && !record.isVoteOnly) {
     const dir = flags.dataDir
     await publishRanges(client, rangesOf(record.given))
     const known = (await readNodeRecord(dir))?.settings
@@ -109,9 +110,12 @@ export async function deleteTokens(given: readonly string[], flags: TokenFlags) 
 }
 
 /** The administrator's access on a member, unless the flags name another kubeconfig. */
-export function openAccess({ kubeconfig, context, dataDir }: TokenFlags): Promise<ApiAccess> {
+export async function openAccess({ kubeconfig, context, dataDir }: TokenFlags): Promise<ApiAccess> {
   const own = join(dataDir, FILES.kubeconfig)
   const file = kubeconfig ?? (existsSync(own) ? own : undefined)
+  if (file === undefined && existsSync(join(dataDir, FILES.member))) {
+    refuseVoteOnly(await readMemberRecord(dataDir))
+  }
   return loadKubeconfig({ file, context, env: process.env })
 }
 
@@ -136,6 +140,8 @@ async function sealedKeys(dir: string, caHash: string): Promise<ReturnType<typeo
     const advice = 'members can join only a cluster that keelson init has started'
     throw new Error(`${dir} holds no member, so run this on a machine that is one; ${advice}`)
   }
+  // It lacks the settings of the control plane, which a new member inherits.
+  refuseVoteOnly(record)
   if (!hasCa(ca, caHash)) throw new Error(`${dir} and the kubeconfig are of two clusters`)
   if ((await readRotation(dir))?.keys !== undefined) {
     const advice = 'run keelson certificate rotate, and then again with --finish'

@@ -42,8 +42,11 @@ const WAIT_ELECTION_TIMEOUTS = 2
 /** When damage was last found, in Unix seconds. It outlasts the restart that repairs the damage. */
 let damagedAt = 0
 
+/** A member, as its companion sees it. `resign` hands the lead over, if it has that. */
+export type CompanionHost = Member & { resign(): Promise<void> }
+
 /** Code of the caller that runs while the member serves. It is closed before leadership moves. */
-export type MemberCompanion = (member: Member, log: Log) => { close(): Promise<void> }
+export type MemberCompanion = (member: CompanionHost, log: Log) => { close(): Promise<void> }
 
 /** What the components of a member are made from. */
 export interface MemberPlan {

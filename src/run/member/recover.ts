@@ -10,6 +10,7 @@ import {
   type Survivor,
 } from '../../member/index.ts'
 import { damageText } from '../../raft/log/index.ts'
+import { MEMBER_FILES } from '../machine/machine.ts'
 
 /**
  * Why a recovery is refused:
@@ -46,7 +47,7 @@ const STATE_ALONE = 'with member/log moved aside its state counts, which may lac
 
 /** Reads the data directory of a stopped member. */
 export async function look(dir: string): Promise<Candidate | Unreadable> {
-  const log = join(dir, 'member', 'log')
+  const log = join(folderOf(dir), 'log')
   const linked = await linkedFolder(log)
   try {
     if (linked !== log && !existsSync(linked)) throw notMounted(linked)
@@ -74,8 +75,17 @@ function faultOf(error: unknown, logFolder: string): string {
   return [damageText(error), ...(isOfLog ? [STATE_ALONE] : []), KEEP].join('; ')
 }
 
+/** Whether this is the data directory of `init` or `join`, which holds that of a member. */
+export function isOfMachine(dir: string): boolean {
+  return [MEMBER_FILES.member, MEMBER_FILES.store].every((name) => existsSync(join(dir, name)))
+}
+
+function folderOf(dir: string): string {
+  return join(dir, isOfMachine(dir) ? MEMBER_FILES.store : '', 'member')
+}
+
 function diskOf(dir: string): Disk {
-  return createLevelDisk(join(dir, 'member'), SILENT_LOG)
+  return createLevelDisk(folderOf(dir), SILENT_LOG)
 }
 
 /** Rounded to the second, which every file system stores exactly. */
@@ -96,7 +106,8 @@ async function filesIn(folder: string): Promise<readonly string[]> {
 export function choose(found: readonly (Candidate | Unreadable)[]): Finding {
   for (const each of found) {
     if ('error' in each && each.error instanceof KeelsonError && each.error.code === 'locked') {
-      throw new RecoverError('running', `a process has ${each.dir} open: end it first`)
+      const how = isOfMachine(each.dir) ? ', as with systemctl stop keelson' : ''
+      throw new RecoverError('running', `a process has ${each.dir} open: end it first${how}`)
     }
   }
   const candidates = found

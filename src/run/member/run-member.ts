@@ -39,12 +39,12 @@ export async function runMember({ flags, warnings }: ServerSetup): Promise<never
 
 /** Runs a member until `outside` resolves, or it cannot go on. Resolves once it has stopped. */
 export async function keepMember(
-  parts: Omit<MemberPlan, 'log'>,
+  { tune = tuneEngine, ...parts }: Omit<MemberPlan, 'log'> & { readonly tune?: () => void },
   warnings: readonly string[],
   outside: Promise<Ending>,
 ): Promise<Ending> {
   const { flags } = parts.settings.value
-  tuneEngine()
+  tune()
   const log = openLog(flags)
   for (const warning of warnings) log.warn(warning)
   const stopping = new AbortController()

@@ -7,7 +7,7 @@ import { isApiUsed } from '../control-plane/api-in-use.ts'
 import { readRecord } from '../local-cluster/index.ts'
 import { commandClient } from '../machine/discovery.ts'
 import { readMemberRecord } from '../machine/machine-dir.ts'
-import { urlOf } from '../machine/machine.ts'
+import { refuseVoteOnly, urlOf } from '../machine/machine.ts'
 import { storeIdentity } from '../machine/membership.ts'
 import { findMembers } from '../up/control/member-pid.ts'
 import type { OwnCluster } from './find.ts'
@@ -50,9 +50,10 @@ export async function withStore<Result>(
 
 /** The administrator's client. Undefined for a plain store, which a request would write to. */
 export async function adminClient(
-  { kind, kubeconfig: file }: OwnCluster,
+  { kind, dir, kubeconfig: file }: OwnCluster,
   store: Client,
 ): Promise<KubeClient | undefined> {
   if (kind === 'up' && !(existsSync(file) && (await isApiUsed(store)))) return undefined
+  refuseVoteOnly(await readMemberRecord(dir))
   return commandClient(await loadKubeconfig({ file, env: {} }))
 }

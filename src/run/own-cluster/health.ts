@@ -1,5 +1,6 @@
 // What `keelson status` makes of the facts that it has gathered. Pure.
 import type { MemberStatus } from '../../client/index.ts'
+import type { Survival } from '../../insight/plan/survival/index.ts'
 import { durationText } from '../../kube/apiserver/tables/cells.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
 
@@ -56,15 +57,26 @@ export function judgeMembers(members: readonly MemberFact[]): Finding[] {
 }
 
 /** `hasQuorum` is whether a linearizable read was answered. */
-export function judgeQuorum(members: readonly MemberFact[], hasQuorum: boolean): Finding {
+export function judgeQuorum(
+  members: readonly MemberFact[],
+  hasQuorum: boolean,
+  isMachine = false,
+): Finding {
   const { ok, warning, failure } = verdictsOf('quorum')
   const voters = members.filter(({ isLearner }) => !isLearner)
   const majority = Math.floor(voters.length / 2) + 1
   if (!hasQuorum) {
+    const lost = voters.filter(({ status }) => status === undefined).map(({ name }) => name)
+    const need = `it needs ${majority} of its ${voters.length} voting members`
+    const cause = lost.length > 0 ? `, and has no answer from ${lost.toSorted().join(', ')}` : ''
+    const wayOut = isMachine
+      ? 'run systemctl stop keelson and keelson recover here, to go on with this data'
+      : 'save this member with keelson backup --no-volumes, and then see keelson help restore'
     return failure(
-      `the store takes no writes: it needs ${majority} of its ${voters.length} voting members`,
-      'bring them back; if they are lost, save this member with keelson backup --no-volumes, ' +
-        'and then see keelson help restore',
+      `the store takes no writes: ${need}${cause}`,
+      voters.length - lost.length >= majority
+        ? 'check that the members reach each other, and read their logs'
+        : `bring them back; if they are lost, ${wayOut}`,
     )
   }
   const working = voters.filter(({ status }) => status !== undefined && status.leader !== 0n)
@@ -73,6 +85,35 @@ export function judgeQuorum(members: readonly MemberFact[], hasQuorum: boolean):
   if (spare > 0) return ok(`${count}; the store survives the loss of ${spare}`)
   if (voters.length === 1) return ok('the store has one member, and stops with it')
   return warning(`${count}; the next loss stops the store`, 'bring a member back, or add one')
+}
+
+/** Whether a node has stopped renewing its Lease. */
+export function isSilent({ renewedAt }: NodeFact, now: number): boolean {
+  return renewedAt !== undefined && now - renewedAt > SILENT_MS
+}
+
+/** A cluster with one member is not meant to survive a loss, so it gets no warning for that. */
+export function judgeSurvival({ needed, down }: Survival, hasOneMember: boolean): Finding[] {
+  const { ok } = verdictsOf('survives')
+  const lost = down
+    .filter(({ pods }) => pods > 0)
+    .slice(0, NAMES_MAX)
+    .map(({ name, pods }) =>
+      verdictsOf('pods').warning(
+        `${name} is down, so its pods (${pods}) do not count as running, whatever kubectl shows`,
+        'bring it back, or remove it',
+      ),
+    )
+  if (needed.length === 0) return [...lost, ok('the loss of any one machine')]
+  const lines = needed
+    .slice(0, NAMES_MAX)
+    .map(({ name, reasons }) => `not ${name}: ${reasons.join('; ')}`)
+  if (needed.length > NAMES_MAX)
+    lines.push(`nor ${needed.length - NAMES_MAX} more; --output json names them`)
+  return [
+    ...lost,
+    ...lines.map((line): Finding => ({ ...ok(line), level: hasOneMember ? 'ok' : 'warning' })),
+  ]
 }
 
 export function judgeNodes(nodes: readonly NodeFact[], now: number): Finding {

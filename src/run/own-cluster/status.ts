@@ -1,7 +1,6 @@
 // `keelson status`: asks the members and the API how the cluster is doing.
 import { join } from 'node:path'
 import { errorText, metricValue } from '../../base/index.ts'
-import { ClientError, type Client, type MemberInfo } from '../../client/index.ts'
 import { Lease } from '../../kube/api/generated/coordination.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
@@ -10,17 +9,18 @@ import { realClock } from '../../os/index.ts'
 import { localVolumes } from '../backups/volumes/cluster.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from '../doctor/joined.ts'
-import { nameOf } from '../machine/cluster/list.ts'
-import { FILES, readNodeRecord } from '../machine/machine-dir.ts'
+import { FILES, readMemberRecord, readNodeRecord } from '../machine/machine-dir.ts'
 import { reportOf } from '../machine/settings/stored.ts'
 import { readMetrics } from '../read-metrics.ts'
 import { backupSettingsOf } from './backup-settings.ts'
 import { adminClient, storeAccess, withStore, type StoreAccess } from './clients.ts'
 import type { OwnCluster } from './find.ts'
-import { judgeBackups, judgeMembers, judgeNodes, judgeQuorum } from './health.ts'
+import { isSilent, judgeBackups, judgeNodes, judgeSurvival } from './health.ts'
 import type { BackupFact, MemberFact, NodeFact } from './health.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 import { judgePaths } from '../doctor/agent.ts'
+import { checkStore } from './store-health.ts'
+import { readSurvival, type Survival } from '../../insight/plan/survival/index.ts'
 
 /** One broken node shows on all of its peers. */
 const PATH_FINDINGS_MAX = 5
@@ -31,6 +31,8 @@ export interface Health {
   /** A member of this host comes first. */
   readonly members: readonly MemberFact[]
   readonly nodes: readonly NodeFact[]
+  /** Missing where it was not checked. */
+  readonly survives?: Survival | undefined
 }
 
 type NodeHealth = Omit<Health, 'members'>
@@ -47,46 +49,33 @@ async function seenByMember(cluster: OwnCluster): Promise<Health> {
   const access = await storeAccess(cluster)
   const [own = ''] = access.endpoints
   return withStore(access, async (store) => {
-    let known: readonly MemberInfo[]
-    try {
-      known = await store.members({ serializable: true })
-    } catch (error) {
-      return withoutStore(own, error)
+    const {
+      findings: ofStore,
+      members,
+      quorum,
+    } = await checkStore(store, own, cluster.kind !== 'up')
+    if (quorum === 'unknown') return { findings: ofStore, members, nodes: [] }
+    if ((await readMemberRecord(cluster.dir))?.isVoteOnly) {
+      const rest = notChecked(
+        'nodes',
+        'this machine only votes; run keelson status on another member',
+      )
+      return { findings: [...ofStore, rest], members, nodes: [] }
     }
-    const [members, hasQuorum] = await Promise.all([
-      Promise.all(known.map((member) => askMember(store, member))),
-      store.members().then(Boolean, () => false),
-    ])
-    const rank = ({ endpoint }: MemberFact): number => Number(endpoint !== own)
-    members.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name))
-    const { findings, nodes } = hasQuorum
-      ? await checkNodes(cluster, () => adminClient(cluster, store))
-      : { findings: [notChecked('nodes', 'the API needs a quorum')], nodes: [] }
+    const { findings, ...ofNodes }: NodeHealth =
+      quorum === 'held'
+        ? await checkNodes(cluster, members, () => adminClient(cluster, store))
+        : { findings: [notChecked('nodes', 'the API needs a quorum')], nodes: [] }
     const backups = await checkBackups(cluster, access, members).catch((error: unknown) => {
       return notChecked('backups', errorText(error))
     })
-    const ofStore = [...judgeMembers(members), judgeQuorum(members, hasQuorum)]
-    return { findings: [...ofStore, ...findings, backups], members, nodes }
+    return { findings: [...ofStore, ...findings, backups], members, ...ofNodes }
   })
-}
-
-function withoutStore(endpoint: string, cause: unknown): Health {
-  const { failure } = verdictsOf('members')
-  const error = errorText(cause)
-  const finding =
-    cause instanceof ClientError && cause.code === 'refused'
-      ? failure(`the store refuses: ${error}`, 'run keelson status --cluster --user NAME')
-      : failure(
-          `this host's member does not answer at ${endpoint}, so the others were not checked`,
-          'start it, or read its log; for a service, run journalctl -u keelson',
-        )
-  const members = [{ name: '', endpoint, isLearner: false, error }]
-  return { findings: [finding], members, nodes: [] }
 }
 
 async function seenByNode(cluster: OwnCluster): Promise<Health> {
   const { dir } = cluster
-  const { findings, nodes } = await checkNodes(cluster, async () => {
+  const { findings, nodes } = await checkNodes(cluster, [], async () => {
     const record = await readNodeRecord(dir)
     const client = record && (await clientOf(dir, await gatherReach(dir, record.rootDir)))
     if (client === undefined) throw new Error('this node reaches no API server')
@@ -100,18 +89,9 @@ function notChecked(check: string, reason: string): Finding {
   return verdictsOf(check).warning('not checked', reason)
 }
 
-function askMember(store: Client, member: MemberInfo): Promise<MemberFact> {
-  const [endpoint = ''] = member.clientUrls
-  const known = { name: nameOf(member), endpoint, isLearner: member.isLearner }
-  if (endpoint === '') return Promise.resolve({ ...known, error: 'it has never started' })
-  return store.status(endpoint).then(
-    (status) => ({ ...known, status }),
-    (error: unknown) => ({ ...known, error: errorText(error) }),
-  )
-}
-
 async function checkNodes(
   cluster: OwnCluster,
+  members: readonly MemberFact[],
   open: () => Promise<KubeClient | undefined>,
 ): Promise<NodeHealth> {
   const { ok, failure } = verdictsOf('nodes')
@@ -132,18 +112,39 @@ async function checkNodes(
       const renewedAt = Date.parse(renewals.get(name) ?? '') || undefined
       return { name, isReady: isReady(node), renewedAt }
     })
+    const survival =
+      cluster.kind === 'node' ? undefined : await checkSurvival(client, members, nodes)
     return {
       findings: [
         judgeNodes(nodes, realClock.wallTime()),
+        ...(survival?.findings ?? []),
         ...checkPaths(items, nodes),
         ...checkSettings(items),
         ...(await checkVolumes(cluster, client)),
       ],
       nodes,
+      survives: survival?.survives,
     }
   } catch (error) {
     const message = `the Kubernetes API does not list them: ${errorText(error)}`
     return { findings: [failure(message, 'run keelson doctor')], nodes: [] }
+  }
+}
+
+async function checkSurvival(
+  client: KubeClient,
+  members: readonly MemberFact[],
+  nodes: readonly NodeFact[],
+): Promise<Pick<Health, 'findings' | 'survives'>> {
+  const votes = members
+    .filter(({ isLearner }) => !isLearner)
+    .map(({ name, status }) => ({ name, isUp: Boolean(status?.leader) }))
+  const silent = nodes.filter((one) => isSilent(one, realClock.wallTime())).map(({ name }) => name)
+  try {
+    const survives = await readSurvival(client, { votes, silent })
+    return { findings: judgeSurvival(survives, votes.length === 1), survives }
+  } catch (error) {
+    return { findings: [notChecked('survives', errorText(error))] }
   }
 }
 

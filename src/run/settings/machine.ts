@@ -103,6 +103,7 @@ export const CONFIG_KEYS = {
   token: named('<token>')(undefined, 'bootstrap token; needed only until the machine has joined'),
   'ca-hash': hash(undefined, "hash of the public key of the cluster's CA; required"),
   'control-plane': toggle('false', 'also run a member of the store and an API server'),
+  'vote-only': toggle('false', 'with a line for --control-plane: run only a member of the store'),
   'certificate-key': named('<hex>')(undefined, "decrypts the cluster's keys, for --control-plane"),
   ...MACHINE_KEYS,
 }

@@ -54,7 +54,7 @@ export function tuneEngineForAgent(): void {
   setFlagsFromString('--optimize-for-size')
 }
 
-/** For `keelson up`, which relays bytes and waits. An unused compiler is never paged in. */
+/** For `up` and a vote-only member, which mostly wait. An unused compiler is never paged in. */
 export function tuneEngineForUp(): void {
   tuneEngineForAgent()
   setFlagsFromString('--no-opt')

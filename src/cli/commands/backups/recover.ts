@@ -1,8 +1,9 @@
 import { Command } from 'commander'
-import { showId } from '../../../base/index.ts'
+import { showId, UsageError } from '../../../base/index.ts'
 import type { Candidate, Finding, Unreadable } from '../../../run/member/recover.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, write, type OutputForm, type View } from '../../printer.ts'
+import { installedDir } from '../../../run/machine/installed-dir.ts'
 
 const REMOVED = ', removed from the cluster'
 
@@ -11,12 +12,16 @@ export function recoverCommand(): Command {
   return new Command('recover')
     .description('after a lost quorum, make a one-member cluster from the most recent data')
     .argument(
-      '<data-dirs...>',
-      'the data directories of all surviving members, which must be stopped',
+      '[data-dirs...]',
+      "those of all surviving members, which must be stopped (default: this machine's)",
     )
     .option('--apply', 'perform the recovery; without it, only print the plan')
-    .action(async (dirs: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
-      const { choose, look } = await import('../../../run/member/recover.ts')
+    .action(async (given: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
+      const { choose, isOfMachine, look } = await import('../../../run/member/recover.ts')
+      const dirs = given.length > 0 ? given : [await installedDir()].filter(isOfMachine)
+      if (dirs.length === 0) {
+        throw new UsageError('name the data directories, or run this as root on a member machine')
+      }
       const found = await Promise.all(dirs.map((dir) => look(directory(dir))))
       const finding = choose(found)
       const { best, removed } = finding
@@ -45,8 +50,13 @@ function proposal({ survivor }: Candidate): readonly string[] {
   ]
 }
 
-async function recover({ dir, survivor }: Candidate): Promise<readonly string[]> {
-  const removed = await (await import('../../../run/member/recover.ts')).continueAlone(dir)
+async function recover(best: Candidate): Promise<readonly string[]> {
+  const { dir, survivor } = best
+  const { continueAlone, isOfMachine } = await import('../../../run/member/recover.ts')
+  if (isOfMachine(dir)) {
+    return (await import('../../../run/machine/life/recover.ts')).recoverMachine(best)
+  }
+  const removed = await continueAlone(dir)
   if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED
   return [
     `done: it is the only member now, without ${removed.map(showId).join(', ')}`,

@@ -32,6 +32,8 @@ const RETRY_MS = 500
 const QUIET_TRIES = 60
 const IDLE_MS = 24 * 3_600_000
 
+type Publish = (report: Report) => Promise<void>
+
 /** Loaded late: a node that is no member needs no X.509 library. */
 const memberCode = () => import('./member-credentials.ts')
 
@@ -74,8 +76,8 @@ export class RotationFollower {
     return { ...pair, cert: pemOf([pair.cert, this.#applied.bridge]) }
   }
 
-  /** Runs until the signal aborts. */
-  async run(deps: KubeDeps): Promise<void> {
+  /** Runs until the signal aborts. A machine without a Node reports by `publish`. */
+  async run(deps: KubeDeps, publish?: Publish): Promise<void> {
     const { clock, informers, log, signal } = deps
     const notes = new ThrottledLog(clock, log)
     let isDue = true
@@ -89,7 +91,7 @@ export class RotationFollower {
     for (let tries = 0; !signal.aborted;) {
       isDue = false
       const problem = await this.#step(deps).catch(errorText)
-      const failure = (await this.#report(deps, problem).catch(errorText)) ?? problem
+      const failure = (await this.#report(deps, problem, publish).catch(errorText)) ?? problem
       tries = failure === undefined ? 0 : tries + 1
       if (tries > QUIET_TRIES) notes.warn('cannot update the certificates', { error: failure })
       if (!isDue) await nap(clock, tries > 0 ? RETRY_MS : IDLE_MS, signal, (end) => (wake = end))
@@ -155,6 +157,7 @@ export class RotationFollower {
 
   async #missing(): Promise<string | undefined> {
     const { dir } = this.#machine
+    if (this.#member?.isVoteOnly) return undefined
     if (this.#member && !(await (await memberCode()).hasLoadedKeys(dir, this.#member))) {
       return 'its API server has not loaded the keys yet'
     }
@@ -166,14 +169,19 @@ export class RotationFollower {
     return this.podTokens.outdated > 0 ? 'tokens of its pods are not renewed yet' : undefined
   }
 
-  async #report({ client }: KubeDeps, problem: string | undefined): Promise<undefined> {
+  async #report(
+    { client }: KubeDeps,
+    problem: string | undefined,
+    publish?: Publish,
+  ): Promise<undefined> {
     const { dir, name } = this.#machine
     const state = { done: this.#done, problem }
     if (JSON.stringify(state) === this.#reported) return
     const member = this.#member
     const recipient = member && (await (await memberCode()).signedRecipient(dir, member))
     const annotations = { [REPORT]: JSON.stringify({ ...state, recipient } satisfies Report) }
-    await client.patch(Node, { name }, { metadata: { annotations } })
+    if (publish) await publish({ ...state, recipient })
+    else await client.patch(Node, { name }, { metadata: { annotations } })
     this.#reported = JSON.stringify(state)
   }
 }

@@ -21,7 +21,7 @@ import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { createFile, replaceFile, textOrEmpty } from '../../../os/index.ts'
 import { commandClient } from '../discovery.ts'
 import { FILES, writePair } from '../machine-dir.ts'
-import { urlOf, type MemberRecord } from '../machine.ts'
+import { refuseVoteOnly, urlOf, type MemberRecord } from '../machine.ts'
 import { storeIdentity } from '../membership.ts'
 import { certificateIn } from './files.ts'
 import { signed, type NewKeys, type Order } from './order.ts'
@@ -33,7 +33,9 @@ export { writeKeys } from './member-keys.ts'
 const OWNER = 'keelson:member'
 
 /** An administrator's access to the member's own API server, with the keys as they are now. */
-export async function ownAccess(dir: string, { name, ip }: MemberRecord): Promise<ApiAccess> {
+export async function ownAccess(dir: string, record: MemberRecord): Promise<ApiAccess> {
+  refuseVoteOnly(record)
+  const { name, ip } = record
   const authority = await ApiAuthority.open(join(dir, FILES.keys))
   const pair = await authority.issue({ name: OWNER, groups: [MASTERS], machine: name, days: 1 })
   return { url: urlOf(ip, 'api'), ca: authority.cert, credentials: { get: async () => pair } }
@@ -55,7 +57,7 @@ export async function renewStoreCertificate(dir: string, record: MemberRecord): 
 /** Signs the store's certificate and the administrator's anew. */
 export async function renewCredentials(dir: string, record: MemberRecord): Promise<void> {
   await renewStoreCertificate(dir, record)
-  await writeAdminKubeconfig(adminKubeconfigOf(dir, record))
+  if (!record.isVoteOnly) await writeAdminKubeconfig(adminKubeconfigOf(dir, record))
 }
 
 /** Passes removed machines on to the store's ports, and replaces a revoked `admin.kubeconfig`. */
@@ -70,6 +72,7 @@ export async function applyRevocations(
   const text = JSON.stringify(Object.fromEntries(removed.map(({ name, time }) => [name, time])))
   const file = join(dir, FILES.removedMachines)
   if (text !== textOrEmpty(file)) await replaceFile(file, Buffer.from(text))
+  if (record.isVoteOnly) return
   const holdsRevoked = (name: string): boolean => {
     const certificate = new X509Certificate(certificateIn(join(dir, name)))
     return isRevoked(shownCertificate(certificate.toLegacyObject()), data)

@@ -9,6 +9,8 @@ export interface Machines {
   readonly nodes: readonly Node[]
   /** The names of the store's members. */
   readonly members: readonly string[]
+  /** The reports of vote-only members, which have no Node. */
+  readonly voters?: ReadonlyMap<string, Report>
   /** Nodes that the operator has left out. */
   readonly without: readonly string[]
 }
@@ -23,21 +25,28 @@ export function reportOf(node: Node | undefined): Report | undefined {
 }
 
 /** A line for each machine that has not carried out `order`, or without one cannot take part. */
-export function obstaclesOf({ nodes, members, without }: Machines, order?: Order): string[] {
+export function obstaclesOf(
+  { nodes, members, voters, without }: Machines,
+  order?: Order,
+): string[] {
   const real = nodes.filter(({ metadata }) => metadata.labels?.[SIMULATED_LABEL] !== 'true')
   const others = order?.phase === 'sign' ? [] : real.map(({ metadata }) => metadata.name)
   const names = new Set([...members, ...others.filter((name) => !without.includes(name))])
   return [...names].toSorted().flatMap((name) => {
     const node = real.find(({ metadata }) => metadata.name === name)
-    const obstacle = obstacleOf(node, order)
+    const obstacle = obstacleOf(node, order, voters?.get(name))
     return obstacle === undefined ? [] : [`${name}: ${obstacle}`]
   })
 }
 
-function obstacleOf(node: Node | undefined, order: Order | undefined): string | undefined {
-  const report = reportOf(node)
+function obstacleOf(
+  node: Node | undefined,
+  order: Order | undefined,
+  ofVoter?: Report,
+): string | undefined {
+  const report = ofVoter ?? reportOf(node)
   if (order && report?.done?.id === order.id && !isAfter(order, report.done)) return undefined
-  if (node === undefined || !isReady(node)) {
+  if (!ofVoter && (node === undefined || !isReady(node))) {
     return 'it is not ready; start it, or run keelson machine remove'
   }
   if (!report) {

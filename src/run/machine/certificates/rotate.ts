@@ -7,11 +7,12 @@ import { TokenKey } from '../../../kube/apiserver/authn/token-key.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { realClock } from '../../../os/index.ts'
-import { nameOf } from '../cluster/list.ts'
+import { nameOf } from '../cluster/members.ts'
 import { caHashOf, commandClient } from '../discovery.ts'
 import { FILES, readMemberRecord } from '../machine-dir.ts'
 import type { MemberRecord } from '../machine.ts'
 import { withOwnStore } from '../membership.ts'
+import { readVoters } from '../voter/index.ts'
 import { ownAccess } from './member-credentials.ts'
 import { planKeys } from './member-keys.ts'
 import {
@@ -121,7 +122,8 @@ async function begin(run: Run): Promise<Order> {
   const { ca = '' } = await ownAccess(dataDir, record)
   const sealed = machines.members.map((name) => {
     const node = machines.nodes.find(({ metadata }) => metadata.name === name)
-    const recipient = verified(ca, 'recipient', reportOf(node)?.recipient)
+    const report = machines.voters?.get(name) ?? reportOf(node)
+    const recipient = verified(ca, 'recipient', report?.recipient)
     if (recipient?.member === name) return [name, sealFor(keys, recipient.key)] as const
     throw new Error(
       `the Node ${name} has no report that its member has signed; restart Keelson there`,
@@ -178,12 +180,15 @@ async function missingOf(run: Run, order: Order): Promise<readonly string[]> {
 
 async function machinesOf(run: Run): Promise<Machines> {
   const { dataDir, record, without = [] } = run
-  const members = (await withOwnStore(dataDir, record, (store) => store.members())).map(nameOf)
+  const listed = await withOwnStore(dataDir, record, (store) => store.members())
+  const members = listed.map(nameOf)
   const member = without.find((name) => members.includes(name))
   if (member !== undefined) {
     throw new UsageError(`--without cannot leave out the member ${member}; remove it instead`)
   }
-  return { nodes: (await (await clientOf(run)).list(Node)).items, members, without }
+  const client = await clientOf(run)
+  const voters = await readVoters(client, listed)
+  return { nodes: (await client.list(Node)).items, members, voters, without }
 }
 
 /** A new one each time, because the keys change. */

@@ -17,8 +17,9 @@ import { commandClient } from '../discovery.ts'
 import { readMemberRecord } from '../machine-dir.ts'
 import { removeMember, withOwnStore } from '../membership.ts'
 import { MEMBER_LABEL } from '../published.ts'
+import { forgetVoter } from '../voter/index.ts'
 import { drain } from './drain.ts'
-import { nameOf } from './list.ts'
+import { nameOf } from './members.ts'
 
 const DRAIN_MS = 300_000
 
@@ -69,6 +70,7 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
       if (member !== undefined) {
         tell(`taking ${name} out of the store`)
         await withOwnStore(dataDir, record, (store) => removeMember(store, member.id))
+        await forgetVoter(client, member.id)
       }
       tell(`ending the access of ${name}`)
       await removeNode(client, name, volumes)

@@ -12,7 +12,7 @@ import { updateMachineConfig } from '../../settings/machine-config.ts'
 import { CONFIG_KEYS } from '../../settings/machine.ts'
 import { without, type Given } from '../../settings/setting.ts'
 import { commandClient } from '../discovery.ts'
-import { FILES, readCa, readPair } from '../machine-dir.ts'
+import { FILES, readCa, readMemberRecord, readPair } from '../machine-dir.ts'
 import { CONFIG_FILE, type Machine } from '../machine.ts'
 import type { Prepared } from '../prepare.ts'
 import { adoptKeys, serviceVariables } from './service-environment.ts'
@@ -37,13 +37,15 @@ export interface InstallOrder {
   readonly triesPods?: boolean
 }
 
-/** The JSON of `--install`. Only a member has a kubeconfig. */
+/** The JSON of `--install`. Only a machine with an API server has a kubeconfig. */
 export interface Installed {
   readonly node: string
   readonly server: string
   readonly unit: string
   readonly config: string
   readonly kubeconfig: string | null
+  readonly voteOnly: boolean
+  readonly podsTried: boolean
 }
 
 /** Resolves when the node is ready. A second run changes the settings, and restarts the service. */
@@ -64,29 +66,39 @@ export async function install(order: InstallOrder): Promise<Installed> {
   const began = realClock.wallTime()
   await systemctl('enable', UNIT)
   await systemctl('start', UNIT)
-  order.tell(`waiting for the node ${prepared.machine.name}`)
-  await awaitReady(prepared, began)
   const { machine, url } = prepared
-  if (order.triesPods) await tryPods(machine, order.tell)
-  const kubeconfig = machine.member === undefined ? null : join(machine.dir, FILES.kubeconfig)
-  return { node: machine.name, server: url, unit: UNIT, config, kubeconfig }
+  const voteOnly = machine.member?.isVoteOnly ?? false
+  order.tell(`waiting for the ${voteOnly ? 'member' : 'node'} ${machine.name}`)
+  await awaitReady(prepared, began)
+  const podsTried = !!order.triesPods && !voteOnly && (await tryPods(machine, order.tell))
+  const kubeconfig =
+    machine.member === undefined || voteOnly ? null : join(machine.dir, FILES.kubeconfig)
+  return { node: machine.name, server: url, unit: UNIT, config, kubeconfig, voteOnly, podsTried }
 }
 
-/** Rejects with the failures. The service keeps running, so that the cause can be mended. */
-async function tryPods(machine: Machine, tell: InstallOrder['tell']): Promise<void> {
-  const { dir, name, flags, containerdDir } = machine
+/** Why no pod can be tried on this machine now. */
+function obstacleToPods({ flags, containerdDir }: Machine): string | undefined {
   // What these need can only be installed after this command has returned.
   const isComplete =
     flags.podNetwork !== 'none' && flags.dns && flags.serviceProxy && !flags.cloudProvider
-  if (!isComplete) return tell('no pod was tried; run keelson doctor --try once your add-ons run')
-  if (flags.sandboxImage || !containerdDir) {
-    return tell("no pod was tried, since that needs Keelson's own containerd and sandbox image")
+  if (!isComplete) return 'no pod was tried; run keelson doctor --try once your add-ons run'
+  if (containerdDir && !flags.sandboxImage) return undefined
+  return "no pod was tried, since that needs Keelson's own containerd and sandbox image"
+}
+
+/** False if none can be tried. Rejects with the failures, and leaves the service running. */
+async function tryPods(machine: Machine, tell: InstallOrder['tell']): Promise<boolean> {
+  const { dir, name } = machine
+  const obstacle = obstacleToPods(machine)
+  if (obstacle !== undefined) {
+    tell(obstacle)
+    return false
   }
   tell('trying pods; a check that fails takes 90 s or more')
   const { proveMachine } = await import('../../doctor/proof/index.ts')
   const findings = await proveMachine(dir, 'node')
   for (const one of findings) tell(printable(`${one.level}: ${one.check}: ${findingText(one)}`))
-  if (!findings.some(({ level }) => level === 'failure')) return
+  if (!findings.some(({ level }) => level === 'failure')) return true
   const advice = 'mend the failures above, and run keelson doctor --try'
   throw new Error(`the node ${name} is installed, but its pods do not work; ${advice}`)
 }
@@ -152,13 +164,15 @@ async function awaitReady(prepared: Prepared, since: number): Promise<void> {
     if (!isRunning || restarts > before.restarts) {
       throw new Error(`${UNIT} is installed, but it has ended; ${LOG_ADVICE}`)
     }
-    if (realClock.now() > end) throw new Error(`the node is not ready: ${problem}; ${LOG_ADVICE}`)
+    if (realClock.now() > end)
+      throw new Error(`the machine is not ready: ${problem}; ${LOG_ADVICE}`)
   }
 }
 
 /** The Node's condition may be an earlier run's, so its Lease must be new too. */
 async function problemOf({ machine, url }: Prepared, since: number): Promise<string | undefined> {
   const { dir, name } = machine
+  if (machine.member?.isVoteOnly) return problemOfVoter(dir)
   const pair = await readPair(join(dir, FILES.client))
   if (pair === undefined) return 'it has no certificate'
   const client = commandClient({
@@ -173,4 +187,13 @@ async function problemOf({ machine, url }: Prepared, since: number): Promise<str
   // A network add-on can only be installed after this command has returned.
   if (ready?.status === 'True' || machine.flags.podNetwork === 'none') return undefined
   return ready?.message ?? 'it has no status'
+}
+
+/** Rejects until the member answers a read that needs the quorum. */
+async function problemOfVoter(dir: string): Promise<string | undefined> {
+  const record = await readMemberRecord(dir)
+  if (record?.isLearner !== false) return 'its member does not vote yet'
+  const { withOwnStore } = await import('../membership.ts')
+  await withOwnStore(dir, record, (store) => store.members())
+  return undefined
 }

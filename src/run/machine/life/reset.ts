@@ -60,7 +60,7 @@ export async function planReset(given: Given): Promise<ResetPlan | undefined> {
   const hasUnit = config === installed && resolve(readSettings(CONFIG_KEYS, stored).dataDir) === dir
   const record = await readNodeRecord(dir)
   const has = (name: string): boolean => existsSync(join(dir, name))
-  const marks = [FILES.client, FILES.member, FILES.containerd, FILES.restoring]
+  const marks = [FILES.client, FILES.member, FILES.containerd, FILES.restoring, FILES.storeKeys]
   if (record === undefined && !hasUnit && !marks.some(has)) return undefined
   const node = record ?? { ...flags, name: flags.name ?? '', rootDir: resolve(flags.rootDir) }
   const driverDir = join(node.rootDir, 'plugins', LOCAL_DRIVER)
