@@ -4,6 +4,7 @@ import { IMAGE, PATIENCE_MS, writeImage, writeVolume } from '../../promises/cont
 import { needsNodes } from '../pods/set-up.ts'
 import { MAIN, until } from '../processes.ts'
 import { NODE_FLAGS, startHosts, type Host } from './installed.ts'
+import { checkLosses, checkVoter } from './vote-only.ts'
 
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const ports = [{ containerPort: 80, hostPort: 8080 }]
@@ -39,6 +40,8 @@ async function loadImage(host: Host): Promise<string> {
 void t.test('the life of a cluster', await needsNodes(), async (t) => {
   const addHost = await startHosts(t)
   const [first, worker] = [await addHost('first'), await addHost('worker')]
+  const box = await addHost('box')
+  const apiAddress = first.machine.ip.replace(/\d+$/, '200')
   const { kubectl } = first
   await first.shell(ROUTES)
   const before = await Promise.all([first, worker].map(stateOf))
@@ -104,7 +107,7 @@ void t.test('the life of a cluster', await needsNodes(), async (t) => {
     )
     await first.shell('cat >/etc/keelson/environment', keys.join('\n'))
     const changes = ['--capacity=pods=77', '--cluster-cidr=10.99.0.0/16', ...toS3]
-    await first.keelson('init', '--install', ...changes)
+    await first.keelson('init', '--install', `--api-address=${apiAddress}`, ...changes)
     const callsS3 = () => /ECONNREFUSED.*the backup failed/.test(first.log())
     await until('the service calls S3 with the keys of its file', callsS3, PATIENCE_MS)
     await kubectl(`wait node/first --for=jsonpath={.status.capacity.pods}=77 ${WAIT}`)
@@ -124,18 +127,28 @@ void t.test('the life of a cluster', await needsNodes(), async (t) => {
     await worker.shell('ip route add 10.196.5.0/24 dev eth0')
     await t.rejects(worker.keelson(...line), /10.196.0.0\/16 overlaps the route to 10.196.5.0\/24/)
     await worker.shell('ip route delete 10.196.5.0/24')
-    t.equal(await worker.keelson(...line, ...NODE_FLAGS), 'the node worker is ready')
+    t.equal(
+      await worker.keelson(...line, ...NODE_FLAGS),
+      'the node worker is installed, but no pod was tried',
+    )
     t.notMatch(await worker.shell('cat /etc/keelson/config.yaml'), /token/)
     t.equal(await kubectl('get node/worker -o=jsonpath={.spec.podCIDR}'), '10.200.1.0/24')
     t.match(await worker.shell('nft list table ip keelson-pods'), '10.200.0.0/14')
   })
 
-  await t.test('reset asks about data, and then leaves the host as it was', async (t) => {
+  await t.test('reset asks about data', async (t) => {
     await t.rejects(first.keelson('reset'), /deletes the local volume[^]*pass --yes/)
     await first.shell('mkdir /run/stale; cp /var/lib/keelson/machine/node.json /run/stale')
     await t.rejects(first.keelson('reset', '--yes', '--data-dir=/run/stale'), /already runs in/)
     t.equal(await kubectl('exec old -- cat /data/file'), 'old')
-    await Promise.all([worker.keelson('reset'), first.keelson('reset', '--yes')])
+  })
+
+  const trio = { first, second: worker, box, apiAddress }
+  await t.test('a small third machine only votes', (t) => checkVoter(t, trio))
+  await t.test('one member is lost, and then two', (t) => checkLosses(t, trio))
+
+  await t.test('reset leaves the host as it was', async (t) => {
+    await Promise.all([worker.keelson('reset', '--yes'), first.keelson('reset', '--yes')])
     t.same(await Promise.all([first, worker].map(stateOf)), before)
     t.match(await first.keelson('reset'), 'nothing to remove')
   })
