@@ -279,7 +279,7 @@ void t.test('three machines', { skip }, async (t) => {
   await t.test('the removed machine joins again under its name, with a new token', async (t) => {
     await leaving.keelson('reset', '--yes')
     const [, ...line] = (await kept.keelson('token', 'create')).split(' ')
-    t.match(await leaving.keelson(...line, '--install', ...NODE_FLAGS), /is ready/)
+    t.match(await leaving.keelson(...line, '--install', ...NODE_FLAGS), /is installed/)
     t.match(await leaving.keelson('status'), /members +not checked[^]*of 2 are ready/)
     await t.rejects(leaving.keelson('backup'), /only a node/)
   })
@@ -307,7 +307,7 @@ void t.test('three machines', { skip }, async (t) => {
     writeFileSync(kubeconfig, await kubeconfigFor(kept, 'desk'))
     written = { ...written, token: await kubectl('create token robot') }
     t.equal(await health(), 'ok', 'a node that is no member has followed')
-    t.match(await leaving.keelson('join', '--install'), /is ready/, 'with its old --ca-hash')
+    t.match(await leaving.keelson('join', '--install'), /is installed/, 'with its old --ca-hash')
     t.equal(await health(), 'ok')
     const saved = `tar -xOf "$(ls ${DIR}/backups/*.tar | tail -1)" ./ca.crt`
     const isSaved = `${saved} | cmp - ${DIR}/keys/ca.crt`
