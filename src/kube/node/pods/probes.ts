@@ -4,6 +4,8 @@ import type { ProbeKind } from '../runtime/runtime.ts'
 import { probeKey, type ContainerView } from './containers.ts'
 import type { Memory, Observation, ProbeState, TimedAction } from './model.ts'
 
+const EARLY_RETRY_MS = 250
+
 /** Adds one result. The verdict changes when enough results in a row agree. */
 export function afterProbe(
   before: ProbeState | undefined,
@@ -32,8 +34,12 @@ export function probeSteps(
     const firstAt = startedAt + (probe.initialDelaySeconds ?? 0) * 1000
     const action = { type: 'probe', key, id, name, kind, probe } as const
     if (last === undefined) return [{ action, at: isFarAhead(startedAt, now) ? now : firstAt }]
+    // Most servers listen a moment after their start, and would lose a whole period.
+    const isAwaited = kind === 'readiness' && !last.didPass
+    const earlyMs = isAwaited ? Math.max(EARLY_RETRY_MS, Math.abs(last.at - firstAt)) : Infinity
+    const pauseMs = Math.min(earlyMs, probe.periodSeconds * 1000)
     // A clock that was set back must not suspend the probes until it has caught up.
-    return [{ action, at: last.at > now ? now : last.at + probe.periodSeconds * 1000 }]
+    return [{ action, at: last.at > now ? now : last.at + pauseMs }]
   })
 }
 

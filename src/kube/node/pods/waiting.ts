@@ -68,6 +68,8 @@ export function sandboxWaitOf({ memory }: Observation): Partial<Cause> | undefin
 /** The number of quick restarts so far that count against the container's next run. */
 export function streakOf({ spec, run }: ContainerView): number {
   if (run?.exit === undefined || run.image !== spec.image) return 0
+  // containerd gives this reason to a container that has gone with a power cut.
+  if (run.exit.reason === 'Unknown') return 0
   return run.exit.at - (run.startedAt ?? run.exit.at) >= STABLE_MS ? 0 : run.streak
 }
 

@@ -1,6 +1,6 @@
 // What longer runs of chaos have found, reduced to one fault.
 import t from 'tap'
-import { Pod } from '../../../../src/kube/api/generated/core.ts'
+import { Event, Pod } from '../../../../src/kube/api/generated/core.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
 import { Site, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { until } from '../../../cluster/processes.ts'
@@ -22,7 +22,11 @@ void t.test('an image that was just pulled survives a power cut', { skip }, asyn
     return status?.ready === true && status.restartCount >= restarts
   }
   await until('the pod is ready', isReady(0), 120_000)
-  await site.hosts[0]?.cutPower()
-  await site.hosts[0]?.machine.start()
-  await t.resolves(until('the pod is ready again', isReady(1), 120_000))
+  for (const cuts of [1, 2]) {
+    await site.hosts[0]?.cutPower()
+    await site.hosts[0]?.machine.start()
+    await t.resolves(until('the pod is ready again', isReady(cuts), 120_000))
+  }
+  const { items } = await client.list(Event, { fieldSelector: 'reason=BackOff' })
+  t.strictSame(items, [], 'power cuts are no crash loop')
 })
