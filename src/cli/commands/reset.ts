@@ -27,9 +27,11 @@ async function run({ dataDir, config, yes = false, output }: ResetFlags): Promis
     ...(config !== undefined && { config: [config] }),
   })
   if (plan !== undefined) {
+    const advice = plan.isClone
+      ? 'do not run keelson machine remove, which would remove the other machine of this name'
+      : 'if the cluster is to go on, run keelson machine remove on another member first'
     const store =
-      `this deletes the copy of the store, the keys and the backups in ${plan.dir}; ` +
-      'if the cluster is to go on, run keelson machine remove on another member first'
+      `this deletes the copy of the store, the keys and the backups in ${plan.dir}; ` + advice
     const volumes = plan.volumes.map((name) => `this deletes the local volume or snapshot ${name}`)
     await confirmLosses([...volumes, ...(plan.isMember ? [store] : [])], yes)
     await reset(plan, console.error)

@@ -28,8 +28,9 @@ export async function maintainAdminKubeconfig(
 /** Writes it once, with a new certificate. */
 export async function writeAdminKubeconfig(kubeconfig: AdminKubeconfig): Promise<void> {
   const { file, keysDir, server, machine } = kubeconfig
-  // A copy must still work after a clock that was ahead is corrected.
-  const subject = { name: 'admin', groups: [MASTERS], machine, earlierMs: Infinity }
+  // A copy survives a clock in the wrong time zone. With more, a postdated one would work for long,
+  // and no revocation would cover it.
+  const subject = { name: 'admin', groups: [MASTERS], machine, earlierMs: 14 * 3_600_000 }
   const text = await kubeconfigText(keysDir, server, subject)
   await replaceFile(file, Buffer.from(text))
 }

@@ -18,7 +18,7 @@ export async function markClone({ dir, name, holderIp }: Clone): Promise<Error> 
   const file = join(dir, FILES.clone)
   const text =
     `another machine already runs as ${name} at ${holderIp}, as after a disk is cloned; ` +
-    'run keelson reset here, and join with another --name; ' +
+    'either may be the copy; if this one is, run keelson reset here and join with a new --name; ' +
     `to use this machine instead, turn the other one off for good and delete ${file}`
   await replaceFile(file, Buffer.from(`${text}\n`))
   return new Error(text)
@@ -42,7 +42,7 @@ export async function reportClone(client: KubeClient, clone: Clone): Promise<voi
     reason: 'ClonedMachine',
     message:
       `The machine at ${ip} has the identity of the one at ${holderIp}, and stands back. ` +
-      'Run keelson reset on it, and join it with another --name.',
+      'Run keelson reset on the copy, which may be either, and join it with another --name.',
     source: { component: 'kubelet', host: name },
     firstTimestamp: now,
     lastTimestamp: now,

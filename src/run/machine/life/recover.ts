@@ -4,9 +4,12 @@ import { reach } from '../../doctor/joined.ts'
 import { continueAlone, type Candidate } from '../../member/recover.ts'
 import { readMemberRecord, writeMemberRecord } from '../machine-dir.ts'
 import { PORTS } from '../machine.ts'
+import { cloneCause } from '../clones/stand-back.ts'
 
 /** Makes the machine's member the only one, and resolves with what the operator does next. */
 export async function recoverMachine({ dir, survivor }: Candidate): Promise<readonly string[]> {
+  const clone = cloneCause(dir)
+  if (clone !== undefined) throw clone
   const record = await readMemberRecord(dir)
   const others = survivor.members
     .filter(({ ID }) => ID !== survivor.memberId)
@@ -21,11 +24,12 @@ export async function recoverMachine({ dir, survivor }: Candidate): Promise<read
   const names = others.map(({ name }) => name).join(', ')
   return [
     `done: it is the only member now${names && `, without ${names}`}`,
-    'start it as before: systemctl start keelson',
+    `start the machine of ${dir} as before: systemctl start keelson`,
     record?.isVoteOnly
       ? 'it has no API server, so then run keelson backup --to PLACE --keys here, ' +
         'and keelson restore machine PLACE on a new machine'
       : 'then run keelson machine remove NAME --force for each lost node, and join new members',
+    'if others may read the lost disks, run keelson certificate rotate',
     'never start the former members with their data: together they would be a second cluster',
   ]
 }

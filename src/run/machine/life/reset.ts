@@ -46,6 +46,7 @@ export interface ResetPlan {
   /** The names of the local volumes and of their snapshots. */
   readonly volumes: readonly string[]
   readonly isMember: boolean
+  readonly isClone: boolean
 }
 
 /** Undefined if this host has no such machine. `given` has `config` and `data-dir`, or neither. */
@@ -66,7 +67,8 @@ export async function planReset(given: Given): Promise<ResetPlan | undefined> {
   const driverDir = join(node.rootDir, 'plugins', LOCAL_DRIVER)
   const lists = ['volumes', 'snapshots'].map((kind) => ifExists(readdir(join(driverDir, kind))))
   const volumes = (await Promise.all(lists)).flatMap((names) => names ?? [])
-  return { dir, node, config, hasUnit, volumes, isMember: [FILES.member, FILES.backups].some(has) }
+  const isMember = [FILES.member, FILES.backups].some(has)
+  return { dir, node, config, hasUnit, volumes, isMember, isClone: has(FILES.clone) }
 }
 
 /** Rejects if the machine runs in the foreground, or if a mount would expose other data. */
