@@ -128,7 +128,11 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
     }),
     serving,
   ])
-  await Promise.race([parts, aborted(deps.signal)]).finally(() => deps.signal.aborted && serving)
+  try {
+    await Promise.race([parts, aborted(deps.signal)])
+  } finally {
+    if (deps.signal.aborted) await serving
+  }
 }
 
 /** Resolves when the signal has aborted, and the pods need this process no more. */

@@ -34,7 +34,8 @@ void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
 
   await t.test('a restart of the service fails no request or lookup', async (t) => {
     const host = await shop.holderOf(SHOP.balancer)
-    const hasStandIn = async () => (await host.processes()).some(({ line }) => / __dns$/.test(line))
+    const hasStandIn = async () =>
+      (await host.processes()).some(({ line }) => line.endsWith(' __dns'))
     const calls = await shop.during(async () => {
       await host.shell('systemctl stop keelson')
       t.ok(await hasStandIn())
@@ -71,15 +72,18 @@ void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
       await eventually(`${other.name} avoids it`, steers)
     }
     const calls = await shop.during(async () => {
-      await hasEvent(new RegExp(`^${host.name} NodeSilent`))
-      await hasEvent(new RegExp(`AddressMoved .* because ${host.name} does not answer`))
-      const { items } = await client.list(EndpointSlice, { namespace: NAMESPACE })
+      const list = () => client.list(EndpointSlice, { namespace: NAMESPACE })
+      await eventually('the API answers', () => list().then(Boolean))
+      const { items } = await list()
+      await eventually('clients have called', async () => shop.callers.calls.length > 80)
       t.equal(items[0]?.endpoints?.filter(({ conditions }) => conditions.ready).length, 3)
       await host.machine.start()
       await hasEvent(new RegExp(`^${host.name} NodeAnswers`))
       await shop.steady()
     })
     t.strictSame(failures(calls, host), [], 'nor does its return fail a request')
+    await hasEvent(new RegExp(`^${host.name} NodeSilent`))
+    await hasEvent(new RegExp(`AddressMoved .* because ${host.name} does not answer`))
   })
 
   await t.test('one holder is left when a partition heals', async (t) => {

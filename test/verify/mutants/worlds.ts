@@ -1,7 +1,7 @@
 import type { ClusterRunOptions } from '../../../src/verify/sim/cluster/index.ts'
 import type { MemberRunOptions, RaftProfile } from '../../../src/verify/sim/index.ts'
 
-/** Where a mutant is looked for: raft cores alone, whole members, a LAN, or a Kubernetes cluster. */
+/** Where a mutant is looked for: raft cores, whole members, a LAN, or a Kubernetes cluster. */
 export type MutantWorld =
   | { readonly type: 'cores'; readonly profile?: Partial<RaftProfile> }
   | { readonly type: 'members'; readonly options: MemberRunOptions }

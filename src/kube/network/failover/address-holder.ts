@@ -96,6 +96,10 @@ export class AddressHolder {
     return this.#choice.holder === this.#name
   }
 
+  get #seemsCutOff(): boolean {
+    return this.#suspects.length > 1
+  }
+
   async #run(): Promise<void> {
     const { clock, random, signal } = this.#deps
     this.#isRunning = true
@@ -129,13 +133,14 @@ export class AddressHolder {
     this.#rivalSince = isAnswered ? (this.#rivalSince ?? this.#deps.clock.now()) : undefined
     if (this.#rivalSince !== undefined) return this.#giveWay(this.#rivalSince)
     if (!this.#isHeld) await this.#take()
-    if (this.#checks <= REPEATS) this.#lan.announce()
+    // A deaf node is still heard, and must not have the last word.
+    if (this.#checks <= (this.#seemsCutOff ? 1 : REPEATS)) this.#lan.announce()
   }
 
   async #giveWay(rivalSince: number): Promise<void> {
     const forMs = this.#deps.clock.now() - rivalSince
     const claim = this.#choice.passed.length === 0 ? 'rightful' : 'standIn'
-    const patienceMs = PATIENCE_MS[this.#suspects.length > 1 ? 'cutOff' : claim]
+    const patienceMs = PATIENCE_MS[this.#seemsCutOff ? 'cutOff' : claim]
     if (this.#isHeld && forMs >= patienceMs) await this.#release()
     if (claim === 'standIn' || this.#suspects.length > 0 || forMs < patienceMs) return
     throw new Error(`${this.#lan.address} is in use on the LAN, so the node does not announce it`)

@@ -14,6 +14,8 @@ import { answersArp, type Check } from './arp.ts'
 const MARK = 6443
 /** The kernel advertises a new IPv6 address a moment after it was added. */
 const ADVERTISED_MS = 200
+/** The search for duplicates takes seconds, and the flag `nodad` would skip the advertisement. */
+const ADVERTISING = { ndisc_notify: '1', accept_dad: '0' }
 
 /** The link of a machine's own address, if `address` is another one of the same subnet. */
 export function linkFor(address: string, ownIp: string): string | undefined {
@@ -39,14 +41,14 @@ function cardOf(ownIp: string): { link: string; cidr: string | null } | undefine
 export async function holdAddress(address: string, link: string, seconds?: number): Promise<void> {
   const life = seconds ?? 'forever'
   // A deprecated IPv6 address is never chosen as the source of a connection.
-  const use = isIPv6(address) ? [0, 'nodad', 'noprefixroute'] : [life]
+  const use = isIPv6(address) ? [0, 'noprefixroute'] : [life]
   const options = ['metric', MARK, 'valid_lft', life, 'preferred_lft', ...use]
   await ip('replace', prefixOf(address), 'dev', link, ...options)
 }
 
 /**
  * Adds an address and tells the neighbours. For IPv6 no common program does that, but the kernel
- * does while the link's `ndisc_notify` is on.
+ * does while the link has the settings {@link ADVERTISING}.
  */
 export async function holdAndAnnounce(
   address: string,
@@ -58,12 +60,19 @@ export async function holdAndAnnounce(
     await holdAddress(address, link, seconds)
     return void announceAddress(address, link).catch(onError)
   }
-  const file = `/proc/sys/net/ipv6/conf/${link}/ndisc_notify`
-  const before = await readFile(file)
-  await writeFile(file, '1').catch(onError)
-  await holdAddress(address, link, seconds).catch(onError)
-  await wait(ADVERTISED_MS)
-  await writeFile(file, before)
+  const undo: (() => Promise<void>)[] = []
+  try {
+    for (const [name, value] of Object.entries(ADVERTISING)) {
+      const file = `/proc/sys/net/ipv6/conf/${link}/${name}`
+      const before = await readFile(file)
+      await writeFile(file, value)
+      undo.push(() => writeFile(file, before))
+    }
+    await holdAddress(address, link, seconds)
+    await wait(ADVERTISED_MS)
+  } finally {
+    for (const step of undo) await step()
+  }
 }
 
 /** Tells the neighbours by ARP, which would otherwise send to the former holder for a minute. */

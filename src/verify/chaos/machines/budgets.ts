@@ -3,6 +3,7 @@ import { groupBy } from '../../../base/index.ts'
 import type { MachineHit } from './faults.ts'
 import type { Problem } from './judges.ts'
 import type { MachineFault } from './schedule.ts'
+import { CALL_MS } from './http-get.ts'
 
 /** The ways into a cluster, with their names in a report. */
 export const ENTRANCES = {
@@ -14,9 +15,6 @@ export const ENTRANCES = {
 } as const
 
 export type Entrance = keyof typeof ENTRANCES
-
-/** A call fails unless it is answered within this time. */
-export const CALL_MS = 2000
 
 /** One request on a new connection, or one lookup. */
 export interface Call {

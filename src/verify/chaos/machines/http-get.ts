@@ -3,6 +3,9 @@ import { addAbortSignal } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { aborted } from '../../../base/index.ts'
 
+/** A call fails unless it is answered within this time. */
+export const CALL_MS = 2000
+
 /** The body of a response on a new connection. Rejects if that is late, or its status not 200. */
 export async function httpGet(
   connecting: Promise<Socket>,

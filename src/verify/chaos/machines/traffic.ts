@@ -3,8 +3,7 @@ import { realClock } from '../../../os/index.ts'
 import type { Host } from './host.ts'
 import type { Site } from './site.ts'
 import { LEDGERS, WEB_PORT } from './workloads.ts'
-import { httpGet } from './http-get.ts'
-import { CALL_MS } from './budgets.ts'
+import { CALL_MS, httpGet } from './http-get.ts'
 
 const WEB_EVERY_MS = 200
 const RECORD_EVERY_MS = 500

@@ -18,6 +18,7 @@ function chaos(line: string) {
 
 void t.test('flags that do not apply to machines are refused', async (t) => {
   t.match(chaos('--machines 3 --members 5'), { status: 2, stderr: /--machines.*--members/ })
+  t.match(chaos('--budgets'), { status: 2, stderr: /needs --machines 3/ })
   t.match(chaos('--faults cutPower'), { status: 2, stderr: /cutPower cannot be injected/ })
   t.match(chaos('--machines 3 --minutes 600'), { status: 2, stderr: /at most \d+ minutes/ })
 })
