@@ -1,4 +1,4 @@
-// Nodes may disagree on who should hold an address, so the LAN decides: a node takes an address
+// Nodes may disagree on the holder of an address, so the LAN decides: a node takes an address
 // only if no host answers for it, and gives it up if another does. A move breaks before it makes.
 // That loses no packet, because clients go on sending to the former holder, which forwards them.
 import { aborted, backoffMs, errorText, sleep, type Backoff } from '../../../base/index.ts'

@@ -10,7 +10,7 @@ export interface Candidate {
   readonly isCordoned: boolean
 }
 
-/** Who should hold an address. */
+/** The node that should hold an address. */
 export interface Choice {
   readonly holder: string | undefined
   /** The nodes that would come first if they were trusted. */
