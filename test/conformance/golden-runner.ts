@@ -40,7 +40,8 @@ export async function runCase(
 ): Promise<string | undefined> {
   if (golden.http !== undefined) return runHttp(target, golden)
   if (golden.steps !== undefined) return runSteps(target, golden)
-  if (golden.on_the_second === true) await setTimeout(1000 - (Date.now() % 1000))
+  // A timer may fire early, which would be in the second before.
+  if (golden.on_the_second === true) await setTimeout(1010 - (Date.now() % 1000))
   const { method = '', withheld, request = LARGE_REQUESTS[golden.id]?.() ?? {} } = golden
   return runUnary(target, { ...golden, method, request }, withheld === true)
 }

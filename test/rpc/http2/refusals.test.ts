@@ -62,6 +62,8 @@ async function flood(peer: RawPeer, next: (round: number) => Buffer): Promise<vo
     const bytes = next(round)
     sent += bytes.length
     if (!peer.send(bytes) || round % 16 === 0) await new Promise(setImmediate)
+    // What waits in the sender would count as the server's memory.
+    while (!peer.closed && peer.socket.writableLength > MEGABYTE) await new Promise(setImmediate)
   }
 }
 
