@@ -1,4 +1,4 @@
-import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
+import { errorText, sleep, ThrottledLog, type Log } from '../../base/index.ts'
 import { metrics } from '../addons/metrics/addon.ts'
 import type { AdmissionPlugin } from '../apiserver/admission/plugin.ts'
 import {
@@ -51,7 +51,7 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
     authorizer: addonAuthorizer,
     admission: [
       addonRestriction,
-      ...heartbeatsOf(options.components),
+      ...heartbeatsOf(options.components, log),
       ...withInjections(options.components?.addons ?? [], options.admission),
     ],
     prepare: async ({ url }, user): Promise<void> => {
@@ -88,9 +88,10 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
   return { ...server, ready, close }
 }
 
-function heartbeatsOf(options: ComponentOptions | undefined): readonly AdmissionPlugin[] {
+function heartbeatsOf(options: ComponentOptions | undefined, log: Log): readonly AdmissionPlugin[] {
   if (options === undefined || options.takesHeartbeats === false) return []
-  return [heartbeatAdmission(options.controllers.some(({ name }) => name === nodeLifecycle.name))]
+  const judgesNodes = options.controllers.some(({ name }) => name === nodeLifecycle.name)
+  return [heartbeatAdmission(judgesNodes, log)]
 }
 
 /** Retries until the store answers: a member that has just started has no leader yet. */

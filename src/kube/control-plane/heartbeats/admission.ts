@@ -1,3 +1,4 @@
+import { errorText, type Log } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Lease } from '../../api/generated/coordination.ts'
 import { partOf } from '../../api/json.ts'
@@ -30,7 +31,7 @@ const PAUSE_MS = 60_000
  * Turns most heartbeats into writes that change nothing, and so are not stored. `judgesNodes` says
  * whether the built-in controllers include the one that watches the nodes' Leases.
  */
-export function heartbeatAdmission(judgesNodes: boolean): AdmissionPlugin {
+export function heartbeatAdmission(judgesNodes: boolean, log: Log): AdmissionPlugin {
   let pausedUntil = -Infinity
   return {
     name: 'LeaseHeartbeats',
@@ -48,7 +49,15 @@ export function heartbeatAdmission(judgesNodes: boolean): AdmissionPlugin {
       if (!renewTime || !isOrdinary || !isUnderstood(lease, main.registry)) return object
       const name = await beat(main.client, live)
         .then((known) => known ?? begin(main.client, lease, silenceSecondsOf(duration), random))
-        .catch(() => void (pausedUntil = clock.now() + PAUSE_MS))
+        .catch((error: unknown) => {
+          if (clock.now() >= pausedUntil) {
+            log.warn('a heartbeat failed, so renewals are written for a minute', {
+              error: errorText(error),
+            })
+          }
+          pausedUntil = clock.now() + PAUSE_MS
+          return undefined
+        })
       if (name === undefined) return object
       const isKept = name === heartbeatOf(live) && !isDue(live, renewTime, main.registry)
       const time = (isKept && live.spec.renewTime) || renewTime
