@@ -1,4 +1,4 @@
-import { connect, type IncomingHttpHeaders } from 'node:http2'
+import type { IncomingHttpHeaders } from 'node:http2'
 import { codec } from '../../../proto/index.ts'
 import type { GRPCAction } from '../../api/generated/core.ts'
 import { dialFailure, type Endpoint } from './endpoint.ts'
@@ -46,11 +46,13 @@ function verdictOf({ fields, body }: Answer): string | undefined {
   return name === 'SERVING' ? undefined : `service unhealthy (responded with "${name}")`
 }
 
-function call(
+async function call(
   origin: string,
   frame: Buffer,
   { signal, localAddress }: { readonly signal: AbortSignal } & Pick<Endpoint, 'localAddress'>,
 ): Promise<Answer> {
+  // Few nodes have such a probe, and nothing else of a machine needs this module.
+  const { connect } = await import('node:http2')
   const options = { rejectUnauthorized: false, localAddress }
   const session = connect(origin, options)
   const headers = {
