@@ -14,9 +14,6 @@ import { givenRanges, type Ranges } from './ranges.ts'
 /** An operator may override these. Learners that failed joins left must not block later ones. */
 const DEFAULTS: Given = { ...historyGiven(), 'max-learners': ['8'] }
 
-/** A vote-only member has few clients, and a thread for them would need a heap of its own. */
-const SMALL: Given = { 'rpc-threads': ['0'] }
-
 /** For a member whose operator has chosen no place for backups. The keys lie next door anyway. */
 const DAILY_BACKUPS: Given = {
   'backup-to': [FILES.backups],
@@ -94,7 +91,7 @@ export function memberSetup(
 ): Promise<ServerSetup> {
   const { ip, apiAddress, given } = record
   const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
-  if (record.isVoteOnly) return readServerSetup(joinGiven(DEFAULTS, SMALL, given, ...own), env)
+  if (record.isVoteOnly) return readServerSetup(joinGiven(DEFAULTS, given, ...own), env)
   const hasPlace = 'backup-to' in given || Boolean(env['ETCD_BACKUP_TO'])
   const backups = hasPlace || given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
   // The API server of such a member listens on all addresses, so it must be told its own.
