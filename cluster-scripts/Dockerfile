@@ -18,7 +18,8 @@ RUN --mount=from=build,source=/build,target=/build \
     && npm cache clean --force \
     && install -d -m 700 -o node -g node /var/lib/keelson
 USER node
-ENV ETCD_DATA_DIR=/var/lib/keelson \
+ENV MALLOC_ARENA_MAX=1 \
+    ETCD_DATA_DIR=/var/lib/keelson \
     ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
     ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2379
 VOLUME /var/lib/keelson

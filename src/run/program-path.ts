@@ -8,3 +8,9 @@ export const SOCKET_MAKER_COMMAND = '__sockets'
 
 /** The internal `keelson` command that serves a node's DNS between two agents. */
 export const DNS_STAND_IN_COMMAND = '__dns'
+
+/**
+ * The variables for Keelson's servers. glibc would give each thread an arena, and keep there what
+ * the thread has freed. It reads the limit only when a process starts.
+ */
+export const SERVER_ENV = { MALLOC_ARENA_MAX: '1' } as const

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import type { Channel, ClientTls } from '../../src/rpc/index.ts'
+import { SERVER_ENV } from '../../src/run/program-path.ts'
 import { connect } from './connect.ts'
 
 /** The time allowed after SIGTERM. A server may need a while to flush a large state. */
@@ -55,7 +56,9 @@ export class ServerProcess {
     if (this.#child !== undefined) return
     const [program = '', ...args] = this.#command
     const log = openSync(this.#logFile, 'a')
-    const child = spawn(program, args, { stdio: ['ignore', log, log] })
+    // As the release's launcher does. Go has an allocator of its own.
+    const env = { ...SERVER_ENV, ...process.env }
+    const child = spawn(program, args, { env, stdio: ['ignore', log, log] })
     closeSync(log)
     this.#child = child
     const ended = (): void => {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { Log } from '../../base/index.ts'
 import { WAITING_CONNECTIONS_MAX, type ApiListener } from '../../kube/control-plane/listener.ts'
 import { Child } from '../../os/index.ts'
-import { MAIN } from '../program-path.ts'
+import { MAIN, SERVER_ENV } from '../program-path.ts'
 import { heapFlags, memoryLimitBytes } from './heap-limit.ts'
 import { keepRunning } from './keep-running.ts'
 import { STORE_FD, type Report, type ServingCalls } from './messages.ts'
@@ -73,8 +73,7 @@ function startChild({ title, command, serveStore, log }: ProcessOptions): {
   const child = new Child<ServingCalls, Report>(argv, {
     title,
     stdio: ['ignore', 'ignore', 'pipe', serveStore ? 'pipe' : 'ignore'],
-    // glibc gives each of V8's helper threads an arena, and keeps what the thread has freed.
-    env: { MALLOC_ARENA_MAX: '1', ...process.env },
+    env: { ...SERVER_ENV, ...process.env },
     onNotice: (report) => {
       if (report.type === 'log') log[report.level](report.message, report.fields)
       else failure ??= report.cause

@@ -8,6 +8,7 @@ import { Node } from '../../../src/kube/api/generated/core.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { textOrEmpty } from '../../../src/os/index.ts'
+import { SERVER_ENV } from '../../../src/run/program-path.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
 import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
@@ -40,7 +41,10 @@ export interface MemberMachines {
 }
 
 /** Resolves when all members vote and their nodes are ready. */
-export async function startMembers(count: number): Promise<MemberMachines> {
+export async function startMembers(
+  count: number,
+  env: NodeJS.ProcessEnv = {},
+): Promise<MemberMachines> {
   const obstacle = await findObstacle()
   if (obstacle !== undefined) throw new Error(obstacle)
   const dir = mkdtempSync(join(tmpdir(), 'keelson-members-'))
@@ -52,10 +56,11 @@ export async function startMembers(count: number): Promise<MemberMachines> {
     await lan.stop()
     await removeLanDir(dir)
   }
+  const variables = Object.entries({ ...SERVER_ENV, ...env }).map((pair) => pair.join('='))
   try {
     let line = ['init']
     for (let index = 1; index <= count; index++) {
-      const services = { [SERVICE]: keelsonCommand(...line, ...FLAGS) }
+      const services = { [SERVICE]: ['env', ...variables, ...keelsonCommand(...line, ...FLAGS)] }
       const machine = await lan.addMachine({ name: `machine-${index}`, index, services })
       const awaited = index === 1 ? 'objects are ready' : 'the member votes from now on'
       await untilTrue(machine, async () => logOf(machine).includes(awaited))

@@ -24,7 +24,8 @@ const STAGES = [
 /** What a reader of the figures must know. */
 export const UNDER_METHOD: string =
   `kube-apiserver, the controller manager and the scheduler start and delete ${PODS} pods on ` +
-  `${NODES} simulated nodes. Only the store's processes count.`
+  `${NODES} simulated nodes. Only the store's processes count. Memory is what is resident ` +
+  "at the end, with etcd's mapped file. Keelson has MALLOC_ARENA_MAX=1, as in its release."
 
 /** The targets are those of one member. */
 export const UNDER_CASES: readonly Titled[] = [1, 3].flatMap((members) =>

@@ -1,6 +1,7 @@
 // The systemd unit of a machine. Pure.
 import { basename } from 'node:path'
 import { RUNTIME_DIR } from '../../agent/shutdown.ts'
+import { SERVER_ENV } from '../../program-path.ts'
 import { STOP_COMMAND } from '../machine.ts'
 
 /** The name that `systemctl` and `journalctl` take. */
@@ -36,6 +37,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=exec
 Environment=${quoted(`PATH=${path}`)}
+Environment=MALLOC_ARENA_MAX=${SERVER_ENV.MALLOC_ARENA_MAX}
 EnvironmentFile=-${ENVIRONMENT_FILE}
 ExecStart=${commandLine(command)}
 # Ends the pods, but only when the machine shuts down.

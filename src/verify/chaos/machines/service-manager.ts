@@ -22,6 +22,7 @@ case $1 in
     echo $! >/run/unit.loop ;;
   loop)
     line=$(sed -n 's/^ExecStart=//p' /etc/systemd/system/keelson.service)
+    eval "$(sed -n 's/^Environment=MALLOC/export MALLOC/p' /etc/systemd/system/keelson.service)"
     set -a; [ ! -e ${ENVIRONMENT_FILE} ] || . ${ENVIRONMENT_FILE}; set +a
     while [ -e /run/unit.wanted ]; do
       sh -c "echo \\$\\$ >/run/unit.pid; exec $line"
