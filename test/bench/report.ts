@@ -21,6 +21,7 @@ const OTHERS: readonly MetricName[] = [
   'polls',
   'futexes',
   'wakeUps',
+  'allocated',
 ]
 const GO_METHOD = `"Go" is etcd's benchmark tool over all endpoints, with a connection per ${CLIENTS_PER_CONNECTION} clients.`
 

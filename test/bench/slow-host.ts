@@ -27,10 +27,15 @@ const VISIBLE_SYNCS = `#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
-ssize_t writev(int fd, const struct iovec *parts, int count) {
-  ssize_t written = syscall(SYS_writev, fd, parts, count);
+static ssize_t synced(int fd, ssize_t written) {
   if (written > 0 && fcntl(fd, F_GETFL) & O_DSYNC) fdatasync(fd);
   return written;
+}
+ssize_t write(int fd, const void *bytes, size_t count) {
+  return synced(fd, syscall(SYS_write, fd, bytes, count));
+}
+ssize_t writev(int fd, const struct iovec *parts, int count) {
+  return synced(fd, syscall(SYS_writev, fd, parts, count));
 }`
 
 /** Calls `use` with the slowed server, whose processes it must end. */

@@ -3,12 +3,14 @@ import { once } from 'node:events'
 import { compare, connect, op, type Client } from '../../src/client/index.ts'
 import { findProgram } from '../../src/os/index.ts'
 import { SkippedError, type Case } from './case.ts'
-import type { Figures } from './figures.ts'
-import { cpuMs, wakeUpsOf } from './usage.ts'
+import { median, type Figures } from './figures.ts'
+import { wakeUpsOf } from './usage.ts'
 
 const KEY = 'steps'
 const VALUE = Buffer.alloc(2048, 'v')
 const CALLS = 1000
+/** So few calls that most samples have no garbage collection. */
+const SAMPLES = { count: 21, calls: 10 }
 
 /** Counts what all members do for one transaction of kube-apiserver's kind and its watch event. */
 export function steps(): Case['prepare'] {
@@ -19,12 +21,13 @@ export function steps(): Case['prepare'] {
       const client = connect({ endpoints: [(await cluster.leader()).endpoint] })
       try {
         await update(client)
-        // strace stops the threads at each call, so these two are counted without it.
-        const before = { cpuMs: cpuMs(pids), wakeUps: wakeUpsOf(pids) }
+        // strace stops the threads at each call, so these are counted without it.
+        const before = wakeUpsOf(pids)
         await update(client)
-        const cpu = (1000 * (cpuMs(pids) - before.cpuMs)) / CALLS
-        const wakeUps = (wakeUpsOf(pids) - before.wakeUps) / CALLS
-        return { cpu, wakeUps, ...(await traced(pids, () => update(client))) }
+        const wakeUps = (wakeUpsOf(pids) - before) / CALLS
+        let allocated = 0
+        for (const { endpoint } of cluster.members) allocated += await allocatedKb(endpoint, client)
+        return { wakeUps, allocated, ...(await traced(pids, () => update(client))) }
       } finally {
         client.close()
       }
@@ -32,15 +35,39 @@ export function steps(): Case['prepare'] {
 }
 
 /** Each event leads to the next transaction. */
-async function update(client: Client): Promise<void> {
+async function update(client: Client, calls: number = CALLS): Promise<void> {
   let { revision } = await client.put(KEY, VALUE)
-  let left = CALLS
+  let left = calls
   for await (const { type } of client.watch(KEY, { startRevision: revision, previous: true })) {
     if (type !== 'events') continue
     if (left-- === 0) return
     const unchanged = client.txn().if(compare.modRevision(KEY).equals(revision))
     revision = (await unchanged.then(op.put(KEY, VALUE)).else(op.get(KEY)).commit()).revision
   }
+}
+
+/**
+ * The growth of a member's heap and buffers per call, without that of the sampling itself. It
+ * leaves out what Node and LevelDB allocate in C++, and most of either side's periodic flushes.
+ */
+async function allocatedKb(endpoint: string, client: Client): Promise<number> {
+  const held = async (): Promise<number> => {
+    const answer = await fetch(`${endpoint}/debug/vars`)
+    const { memstats } = (await answer.json()) as {
+      memstats: Record<'HeapAlloc' | 'OtherSys', number>
+    }
+    return memstats.HeapAlloc + memstats.OtherSys
+  }
+  const growth = async (calls: number): Promise<number> => {
+    const samples: number[] = []
+    while (samples.length < SAMPLES.count) {
+      const before = await held()
+      await update(client, calls)
+      samples.push((await held()) - before)
+    }
+    return median(samples.filter((bytes) => bytes > 0))
+  }
+  return ((await growth(SAMPLES.calls)) - (await growth(0))) / SAMPLES.calls / 1024
 }
 
 async function traced(pids: readonly number[], work: () => Promise<void>): Promise<Figures> {

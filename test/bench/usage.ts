@@ -12,6 +12,8 @@ const TMPFS = 0x01021994
 const QUIET_SHARE = 0.15
 const QUIET_MS = 200
 const QUIET_TRIES = 100
+/** An entry of /proc/PID/smaps: its offset, device and inode, and two of its sizes. */
+const MAPPING = /^\w+-\w+ \S+ (\S+ \S+ \d+)[^]*?^Rss: +(\d+)[^]*?^Anonymous: +(\d+)/gm
 
 /** CPU time that these processes have spent so far, in milliseconds (from Linux' /proc). */
 export function cpuMs(pids: readonly number[]): number {
@@ -38,7 +40,7 @@ export async function idleUsage(
   const before = cpuMs(pids)
   await wait(durationMs)
   const idleCpu = ((cpuMs(pids) - before) / durationMs) * 100
-  return { idleCpu, rss: residentMb(pids), pss: proportionalMb(pids) }
+  return { idleCpu, rss: residentMb(pids), pss: jointMb(pids) }
 }
 
 /** These processes and all that they have started. */
@@ -89,9 +91,21 @@ export function residentMb(pids: readonly number[]): number {
   return sumOf(pids, 'status', /^VmRSS:\s+(\d+) kB$/m) / 1024
 }
 
-/** Their memory with each shared page divided among its users, in megabytes. */
-export function proportionalMb(pids: readonly number[]): number {
-  return sumOf(pids, 'smaps_rollup', /^Pss:\s+(\d+) kB$/m) / 1024
+/**
+ * Their memory in megabytes, with each mapping of a file counted once, where it is largest. The
+ * kernel's PSS would charge a part of Node's code to the benchmark, which runs on Node too.
+ */
+function jointMb(pids: readonly number[]): number {
+  const files = new Map<string, number>()
+  let ownKb = 0
+  for (const pid of pids) {
+    const mappings = readFileSync(`/proc/${pid}/smaps`, 'utf8').matchAll(MAPPING)
+    for (const [, place = '', resident, own] of mappings) {
+      ownKb += Number(own)
+      files.set(place, Math.max(files.get(place) ?? 0, Number(resident) - Number(own)))
+    }
+  }
+  return [...files.values()].reduce((sum, kb) => sum + kb, ownKb) / 1024
 }
 
 /** The allocated size of all files under these directories, in megabytes. */

@@ -1,5 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { connect } from '../../../src/client/index.ts'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
+import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
+import { MANAGER_LEASE } from '../../../src/kube/controllers/index.ts'
 import type { Progress } from '../compare.ts'
 import { keelson } from '../contender.ts'
 import { median, type Figures } from '../figures.ts'
@@ -47,6 +50,7 @@ export const SLOW: ClusterBench = {
 async function measure(stack: Stack, minutes: number, progress: Progress): Promise<Figures> {
   const world = await stack.connect('bench')
   const lost = lostNodesOf(world)
+  const tenures = tenuresOf(world)
   const firstTerm = await termOf(stack)
   await addNodes(world, members)
   const began = performance.now()
@@ -58,10 +62,24 @@ async function measure(stack: Stack, minutes: number, progress: Progress): Promi
     await wait(Math.max(0, began + minute * MINUTE_MS - performance.now()))
     await deletePods(world)
     const elections = (await termOf(stack)) - firstTerm
-    figures = { elections, lostNodes: lost.size, available: median(starts) }
+    figures = {
+      elections,
+      lostNodes: lost.size,
+      takeovers: tenures.size - 1,
+      available: median(starts),
+    }
     progress(`minute ${minute} of ${minutes}: ${elections} elections, ${lost.size} lost nodes`)
   }
   return figures
+}
+
+/** Controllers that lose their Lease forget how long a node has been silent. */
+function tenuresOf({ informers }: KubeDeps): ReadonlySet<string | undefined> {
+  const tenures = new Set<string | undefined>()
+  informers.of(Lease).subscribe((lease) => {
+    if (lease?.metadata.name === MANAGER_LEASE) tenures.add(lease.spec.acquireTime)
+  })
+  return tenures
 }
 
 async function termOf({ storeUrl }: Stack): Promise<number> {

@@ -8,6 +8,7 @@ import { measureDamage, type Part } from './block-damage.ts'
 import { measureDurability } from './durability.ts'
 import { measureFailover } from './failover-gap.ts'
 import { LARGE_WORKS, measureLargeStore, type LargeWork } from './large-store.ts'
+import { measureMachineMemory } from './machine-memory.ts'
 import { showJson, showTable, type Measurement } from './measurement.ts'
 import { measureLeaks, type LeakOptions } from './leaks/leaks.ts'
 import { measureLeases } from './lease-lateness.ts'
@@ -49,6 +50,8 @@ function program(): Command {
   add(measure, 'memory', 'resident memory of a member', ['keys', 100_000], (flags) =>
     measureMemory(flags.keys, flags.valueBytes),
   ).option('--value-bytes <n>', 'size of a value', wholeNumber, 256)
+  const held = 'what each process of a machine holds, around a burst of writes; needs root'
+  add(measure, 'machine', held, ['seconds', 120], (flags) => measureMachineMemory(flags.seconds))
   add(measure, 'damage', 'repair of damaged disk blocks on one member', ['tries', 1e8], (flags) =>
     measureDamage(flags.tries, flags.part, join(tmpdir(), `keelson-damage-${process.pid}`)),
   ).option('--part <n/of>', 'damage only this share of the blocks, such as 3/8', onePart, {
