@@ -55,7 +55,8 @@ export class LocalMembers {
     const names = this.members.map((member) => member.name).join(', ')
     throw new LocalMembersError(
       'unknownMember',
-      `there is no member ${name}; the members are ${names}, and nodes are named as in node-1`,
+      `there is no member ${name}; the members are ${names}. ` +
+        'Real nodes are named as in node-1, and simulated ones cannot be stopped',
     )
   }
 
