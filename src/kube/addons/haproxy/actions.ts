@@ -12,11 +12,10 @@ import type {
   Relocate,
   Rewrite,
   Route,
-  Server,
 } from './model.ts'
+import { serverLines } from './servers.ts'
 import { isChangeable, isHeaderValue, isHostName, isPath, isRewriteTarget } from './syntax.ts'
-import { serverTlsOptions } from './tls.ts'
-import { identifier, integer, literal, pattern, socketAddress, word } from './words.ts'
+import { integer, literal, pattern, word } from './words.ts'
 
 // Each action of a route becomes a backend section. The functions return its name.
 
@@ -96,12 +95,6 @@ export function forward(
   ])
 }
 
-/** Passes connections to a pool, or closes them if there is none. */
-export function forwardTcp(config: Configuration, pool: Pool | undefined): string {
-  const servers = pool === undefined ? [] : serverLines(config, { ...pool, isHttp2: false })
-  return config.backend(pool?.name ?? 'closed', ['mode tcp', ...servers])
-}
-
 /** The groups are taken from the path as it was sent, so that they keep their encoding. */
 function rewriteLines({ pattern: text, target }: Rewrite): readonly string[] {
   assert(isRewriteTarget(target), 'a new path is valid')
@@ -132,32 +125,6 @@ function timingLines({ timeoutMs, connectTimeoutMs, retry }: Forward): readonly 
       ? 'http-request disable-l7-retry unless METH_GET || METH_OPTIONS'
       : `retries ${integer(retry.attempts)}`,
   ]
-}
-
-function serverLines(config: Configuration, pool: Pool): readonly string[] {
-  const servers = pool.servers.map((server) => {
-    const { address, port, tls = pool.tls } = server
-    const isNested = server.tls !== undefined && pool.tls !== undefined
-    const own = isNested ? pool.tls : tls
-    const options = own === undefined ? [] : serverTlsOptions(config, own)
-    const protocol = pool.isHttp2 === true ? [own === undefined ? 'proto h2' : 'alpn h2'] : []
-    const target = isNested ? tunnelTo(config, server) : socketAddress(address, port)
-    return ['server', identifier(`${address}:${port}`), target, ...options, ...protocol].join(' ')
-  })
-  return pool.isSticky === true ? ['balance source', 'hash-type consistent', ...servers] : servers
-}
-
-/** A server line has one layer of TLS, so a frontend at this address adds the second. */
-function tunnelTo(config: Configuration, server: Server): string {
-  const name = identifier(`tunnel-${server.address}-${server.port}`).replaceAll(':', '_')
-  const socket = `abns@keelson-${name}`
-  const backend = forwardTcp(config, { name, servers: [server] })
-  config.sectionOnce(`frontend to-${name}`, [
-    'mode tcp',
-    `bind ${socket}`,
-    `default_backend ${backend}`,
-  ])
-  return socket
 }
 
 function headerLines(of: Route | Backend | undefined): readonly string[] {

@@ -40,6 +40,17 @@ const DEFAULTS = [
   'option idle-close-on-response',
 ]
 
+/**
+ * A server with `check` is left out from its first failed connection until it accepts one again.
+ * Readiness probes watch the others, so a load of the configuration checks those once at most.
+ */
+const SKIP_DEAD_SERVERS = [
+  'default-server observe layer4 error-limit 1 on-error mark-down no-check-ssl',
+  'default-server inter 20d fastinter 1s downinter 1s rise 1 fall 1',
+  'timeout check 1s',
+  'option allbackups',
+]
+
 /** The content of the file in which HAProxy finds a key pair. */
 export function pemOf({ certificate, key }: KeyPair): string {
   return `${certificate.trim()}\n${key.trim()}\n`
@@ -56,6 +67,7 @@ function hashOf(text: string): string {
 
 /** Collects the sections and files of one configuration. Lines must be made of escaped words. */
 export class Configuration {
+  readonly skipsDeadServers: boolean
   readonly #global = [...GLOBAL]
   readonly #sections: string[] = []
   readonly #files: Record<string, string> = {}
@@ -63,6 +75,10 @@ export class Configuration {
   /** For each wanted name, the given names by the text of their sections. */
   readonly #backends = new Map<string, Map<string, string>>()
   #reservedBytes = 0
+
+  constructor({ skipsDeadServers }: Pick<Configuration, 'skipsDeadServers'>) {
+    this.skipsDeadServers = skipsDeadServers
+  }
 
   /** Adds a section with a heading such as `frontend web`. */
   section(heading: string, lines: readonly string[]): void {
@@ -142,7 +158,7 @@ export class Configuration {
     ]
     const head = [
       sectionText('global', [...buffer, ...this.#global]),
-      sectionText('defaults', DEFAULTS),
+      sectionText('defaults', [...DEFAULTS, ...(this.skipsDeadServers ? SKIP_DEAD_SERVERS : [])]),
     ]
     return { [CONFIG_FILE]: [...head, ...this.#sections].join('\n'), ...this.#files }
   }

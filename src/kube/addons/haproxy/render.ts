@@ -12,7 +12,10 @@ const ANY_ADDRESS = '0.0.0.0'
  * The files that make HAProxy 2.6 or later carry out a model. `config` may hold further sections.
  * It throws for a value that fails the checks of `syntax.ts`.
  */
-export function renderProxy(model: ProxyModel, config = new Configuration()): ProxyFiles {
+export function renderProxy(
+  model: ProxyModel,
+  config = new Configuration({ skipsDeadServers: true }),
+): ProxyFiles {
   for (const listener of model.listeners) {
     const lines = frontendLines(config, listener)
     const bind = bindLine(config, listener)

@@ -1,5 +1,6 @@
 import { assert } from '../../../base/index.ts'
-import { forward, forwardTcp, redirect, relocate, respond } from './actions.ts'
+import { forward, redirect, relocate, respond } from './actions.ts'
+import { forwardTcp } from './servers.ts'
 import type { Configuration } from './configuration.ts'
 import type { Backend, HostMatch, Match, PathMatch, Route, SniRoute } from './model.ts'
 import { CHOSEN, split, type Choice } from './split.ts'

@@ -1,7 +1,8 @@
 // A sidecar's frontends. The node agent redirects all TCP to two ports, and HAProxy learns from the
 // kernel where each connection was going. Inner frontends get that address by the PROXY protocol.
 import { MESH_DELIVERY_ADDRESS, MESH_PORTS } from '../../api/objects/mesh.ts'
-import { forwardTcp, LONGEST_TIMEOUT_MS } from '../haproxy/actions.ts'
+import { LONGEST_TIMEOUT_MS } from '../haproxy/actions.ts'
+import { forwardTcp } from '../haproxy/servers.ts'
 import { Configuration, type ProxyFiles } from '../haproxy/configuration.ts'
 import { handOverLines, innerSocket, inRuleOrder, renderProxy } from '../haproxy/render.ts'
 import { routeLines } from '../haproxy/routing.ts'
@@ -27,7 +28,8 @@ const PATIENT_CLIENT = 'timeout client 1h'
 
 /** The files of a sidecar. */
 export function renderSidecar({ credentials, access, outbound }: Sidecar): ProxyFiles {
-  const config = new Configuration()
+  // A check would make the pod call Services that its program never uses.
+  const config = new Configuration({ skipsDeadServers: false })
   // This bounds the old workers, and how long a connection outlives the policy that allowed it.
   config.section('global', ['hard-stop-after 1h'])
   addInbound(config, access)
