@@ -2,7 +2,7 @@ import t from 'tap'
 import { PROXY_STAND_IN } from '../addons/proxy-image.ts'
 import { TOOLS_IMAGE } from './images.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
-import { COMMAND } from './why/command.ts'
+import { COMMAND, WHEN_CALM } from './why/command.ts'
 import { CONTAINERS } from './why/containers.ts'
 import { INSIDE } from './why/inside.ts'
 import { MESH } from './why/mesh.ts'
@@ -27,5 +27,7 @@ const ALL = {
 
 void t.test('why names the cause of ordinary breakages', await needsNodes('haproxy'), async (t) => {
   const images = [TOOLS_IMAGE, PROXY_STAND_IN]
-  await runBreakages(t, await clusterFor(t, { agents: 'keelson', nodes: 2, images }), ALL)
+  const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images })
+  await runBreakages(t, cluster, ALL)
+  await runBreakages(t, cluster, WHEN_CALM)
 })

@@ -45,13 +45,6 @@ export const COMMAND: Breakages = {
       (await scene.healthy('sa default')).summary,
       /no checks for what a ServiceAccount/,
     )
-    const lines = [/^No finding/, /^Checked: +its rollout and pods/, /^Not checked: what the prog/]
-    // The command gives up on a busy node after a few seconds, and says so.
-    const answer = await box.until('the node answers in time', async () => {
-      const one = await why(scene, ['sts', 'web'])
-      return !/node that answers|could not be read/.test(one.lines.join()) && one
-    })
-    scene.t.match(answer, { code: 0, lines })
   },
 
   async 'without a name it lists each cause once, the worst first'(scene) {
@@ -160,5 +153,21 @@ export const COMMAND: Breakages = {
       .filter(({ path }) => path.includes('/secrets'))
       .map(({ headers }) => String(headers['accept']).split(';')[1])
     t.same([...new Set(forms)], ['as=PartialObjectMetadata'])
+  },
+}
+
+/** These need a node that the other cases do not keep busy. */
+export const WHEN_CALM: Breakages = {
+  async 'the command says what it has checked'(scene) {
+    const { box } = scene
+    await box.create(StatefulSet, { metadata, spec: { selector, template: template('web') } })
+    await scene.healthy('sts/web')
+    const lines = [/^No finding/, /^Checked: +its rollout and pods/, /^Not checked: what the prog/]
+    // The command gives up on a busy node after a few seconds, and says so.
+    const answer = await box.until('the node answers in time', async () => {
+      const one = await why(scene, ['sts', 'web'])
+      return !/node that answers|could not be read/.test(one.lines.join()) && one
+    })
+    scene.t.match(answer, { code: 0, lines })
   },
 }

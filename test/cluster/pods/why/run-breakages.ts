@@ -8,6 +8,7 @@ import { SPARE } from './placement.ts'
 import { Scene, type Breakages } from './scene.ts'
 
 const AT_ONCE = 16
+let cases = 0
 
 /** Runs each in its own namespace, on two nodes. SCENARIO=PATTERN chooses some by their title. */
 export async function runBreakages(t: Test, cluster: PodCluster, all: Breakages): Promise<void> {
@@ -16,9 +17,9 @@ export async function runBreakages(t: Test, cluster: PodCluster, all: Breakages)
   const chosen = Object.entries(all).filter(([title]) => pattern.test(title))
   t.jobs = AT_ONCE
   await Promise.all(
-    chosen.map(([title, breakage], at) =>
+    chosen.map(([title, breakage]) =>
       t.test(title, async (t) => {
-        const box = await openBox(t, `case-${at}`, cluster)
+        const box = await openBox(t, `case-${cases++}`, cluster)
         await breakage(new Scene(t, box, cluster))
         // Pods that go on crashing and failing their probes would slow the later cases down.
         await box.client.api.call(
