@@ -42,7 +42,7 @@ const DEFAULTS = [
 
 /**
  * A server with `check` is left out from its first failed connection until it accepts one again.
- * Readiness probes watch the others, so a load of the configuration checks those once at most.
+ * Readiness probes watch the others, so `inter` is very long. A reload may still check them once.
  */
 const SKIP_DEAD_SERVERS = [
   'default-server observe layer4 error-limit 1 on-error mark-down no-check-ssl',
