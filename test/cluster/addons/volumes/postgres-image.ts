@@ -10,7 +10,7 @@ const CLIENTS = ['psql', 'pg_isready', 'pgbench']
 /** The modules that `initdb` loads, and the checker. */
 const MODULES = ['plpgsql.so', 'dict_snowball.so', 'amcheck.so']
 
-/** What the usual image does at its start. */
+/** What the usual image does at its start, with a sync because a power cut may follow at once. */
 function entryPoint(bin: string): string {
   return `#!/bin/sh
 set -e
@@ -22,6 +22,7 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   echo "\${POSTGRES_PASSWORD:?}" >/tmp/password
   su postgres -c '${bin}/initdb --pwfile=/tmp/password'
   echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+  sync "$PGDATA/pg_hba.conf"
 fi
 exec su postgres -c 'exec ${bin}/postgres -c listen_addresses=*'
 `
