@@ -25,10 +25,19 @@ export function cpuMs(pids: readonly number[]): number {
 
 /** Waits until these processes have finished their background work, for at most 20 seconds. */
 export async function untilQuiet(pids: readonly number[]): Promise<void> {
+  const spentMs = (pid: number): number => {
+    try {
+      return cpuMs([pid])
+    } catch {
+      // A short-lived child has ended, such as kube-proxy's nft.
+      return 0
+    }
+  }
   for (let tries = 0; tries < QUIET_TRIES; tries++) {
-    const before = cpuMs(pids)
+    const before = pids.map(spentMs)
     await wait(QUIET_MS)
-    if (cpuMs(pids) - before < QUIET_SHARE * QUIET_MS) return
+    const gains = pids.map((pid, at) => Math.max(0, spentMs(pid) - (before[at] ?? 0)))
+    if (gains.reduce((sum, ms) => sum + ms, 0) < QUIET_SHARE * QUIET_MS) return
   }
 }
 
