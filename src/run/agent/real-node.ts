@@ -37,6 +37,7 @@ import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
 import type { PodTokens } from '../../kube/node/volumes/token.ts'
 import { configzOf } from './configz.ts'
+import { PULLS_DIR } from '../../kube/node/cri/pull-journal.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { KEELSON_VERSION } from '../version.ts'
@@ -231,7 +232,7 @@ export class RealNode {
       devices: this.#devices,
       ...this.#enforcePolicies(),
       keepLog: (logPath) => this.evidence.lastLogs.keep(logPath),
-      pullsDir: join(rootDir, 'keelson-pulls'),
+      pullsDir: join(rootDir, PULLS_DIR),
       share: podsShare(flags),
       localRegistry: flags.localRegistry,
       runtimeLogsIn: this.#setup.hasOwnRuntime,

@@ -20,6 +20,7 @@ import { failoverDeps } from './api-servers.ts'
 import type { AgentSettings, NodeSettings } from '../settings/node.ts'
 import { nodeAddresses, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { checkedFlags } from './checked-flags.ts'
+import { releaseStaleAddresses } from '../../kube/network/pod-network/stale-addresses.ts'
 import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } from './host.ts'
 import { RealNode, type NodeSetup } from './real-node.ts'
 import { ownPorts } from '../machine/ports.ts'
@@ -67,6 +68,7 @@ async function runParts(deps: NetworkDeps, setup: NodeSetup): Promise<void> {
   const ipv4 = nodeIps.find((ip) => familyOf(ip) === 'IPv4')
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
   await thawLeftPods(deps.clock, flags.rootDir)
+  if (backend !== 'none') await releaseStaleAddresses()
   if (flags.serviceProxy && backend !== 'none') await noteBoot(deps)
   const hasLoopbackBalancers =
     flags.loopbackLoadBalancers &&

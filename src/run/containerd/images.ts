@@ -10,8 +10,10 @@ import {
   formatImageReference,
   parseImageReference,
 } from '../../kube/api/objects/image-reference.ts'
+import { callsOf } from '../../kube/node/cri/calls.ts'
 import { CRI_NAMESPACE, CriClient } from '../../kube/node/cri/client.ts'
 import { flushImages } from '../../kube/node/cri/flush-images.ts'
+import type { PullJournal } from '../../kube/node/cri/pull-journal.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { isAnswering } from './own-containerd.ts'
 import { pauseImage } from '../../kube/addons/images/pause.ts'
@@ -28,27 +30,37 @@ export interface NamedImage {
 export class RuntimeImages {
   readonly #socket: string
   readonly #snapshotter: string | undefined
+  readonly #journal: PullJournal
 
-  private constructor(socket: string, snapshotter: string | undefined) {
+  private constructor(socket: string, snapshotter: string | undefined, journal: PullJournal) {
     this.#socket = socket.replace(/^unix:\/\//, '')
     this.#snapshotter = snapshotter
+    this.#journal = journal
   }
 
   /** Rejects if containerd is down. Without a snapshotter, its default unpacks the images. */
-  static async open(socket: string, snapshotter: string | undefined): Promise<RuntimeImages> {
-    if (await isAnswering(socket)) return new RuntimeImages(socket, snapshotter)
+  static async open(
+    socket: string,
+    snapshotter: string | undefined,
+    journal: PullJournal,
+  ): Promise<RuntimeImages> {
+    if (await isAnswering(socket)) return new RuntimeImages(socket, snapshotter, journal)
     throw new Error(`containerd does not answer at ${socket}; start keelson init or join first`)
+  }
+
+  /** Removes the images that a power cut has left incomplete, unless the agent has done so. */
+  async recover(): Promise<void> {
+    const cri = new CriClient(this.#socket)
+    await this.#journal.undoEarlierBoots(callsOf(cri)).finally(() => cri.close())
   }
 
   /** Imports an archive, plain or gzipped. `name` is a further name for its only image. */
   async load(archive: Readable, name: string | undefined): Promise<readonly NamedImage[]> {
-    const images = [...(await this.#import(archive)).matchAll(/^unpacking (\S+) \((\S+)\)/gm)].map(
-      ([, found = '', digest = '']) => ({ name: found, digest }),
-    )
+    const images = [
+      ...(await this.#importDurably(archive)).matchAll(/^unpacking (\S+) \((\S+)\)/gm),
+    ].map(([, found = '', digest = '']) => ({ name: found, digest }))
     const [first] = images
     if (first === undefined) throw new Error('the archive names no image; save it by its tag')
-    const cri = new CriClient(this.#socket)
-    await flushImages(cri).finally(() => cri.close())
     if (name === undefined) return images
     if (images.some(({ digest }) => digest !== first.digest)) {
       throw new Error('the archive has several images, which were loaded under their own names')
@@ -86,12 +98,34 @@ export class RuntimeImages {
     return { removed: gone.map(({ name }) => name), freedBytes: sizes.reduce((a, b) => a + b, 0) }
   }
 
-  async #import(archive: Readable): Promise<string> {
+  /** Each image is in the journal from before containerd has it until its files are on disk. */
+  async #importDurably(archive: Readable): Promise<string> {
+    const source = await unzipped(archive)
+    // An agent that has its sandbox image needs no tar library.
+    const { announcingImages } = await import('./image-ids.ts')
+    // containerd would otherwise reuse the damaged layers.
+    await this.recover()
+    const cri = new CriClient(this.#socket)
+    const settlers: (() => Promise<void>)[] = []
+    const record = async (id: string): Promise<void> => {
+      const { image } = await cri.call('ImageStatus', { image: { image: id } })
+      // With the id as its name, the entry replaces that of a load that was killed.
+      settlers.push(await this.#journal.add({ image: id, had: image ? [id] : [] }, id))
+    }
+    try {
+      return await this.#import(announcingImages(source, record))
+    } finally {
+      // An import that fails may have finished some of its images.
+      await flushImages(cri).finally(() => cri.close())
+      for (const settle of settlers) await settle()
+    }
+  }
+
+  async #import(source: AsyncIterable<Buffer>): Promise<string> {
     // Since 1.7, only an import by the client itself prints the images' names in a stable form.
     const help = await runProgram([...this.#ctr(), 'import', '--help'])
     const local = help.includes('--local') ? ['--local'] : []
     const unpack = this.#snapshotter === undefined ? [] : [`--snapshotter=${this.#snapshotter}`]
-    const source = await unzipped(archive)
     const [, ...args] = [...this.#ctr(), 'import', ...local, ...unpack, '-']
     const child = spawn(findProgram('ctr') ?? 'ctr', args)
     const [output, errors, [status], failure] = await Promise.all([
@@ -115,7 +149,9 @@ async function unzipped(archive: Readable): Promise<Readable> {
   const head = archive.read() as Buffer | null
   if (head === null) throw new Error('the archive is empty')
   archive.unshift(head)
-  return head[0] === GZIP_FIRST_BYTE ? archive.compose(createGunzip()) : archive
+  const source = head[0] === GZIP_FIRST_BYTE ? archive.compose(createGunzip()) : archive
+  // An error that comes before the import reads the stream is thrown by that read.
+  return source.on('error', () => undefined)
 }
 
 function fullName(name: string): string {

@@ -1,9 +1,11 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorText } from '../../base/index.ts'
+import { errorText, SILENT_LOG } from '../../base/index.ts'
 import type { NodeHealth } from '../../kube/node/node-health.ts'
 import type { ClientDeps } from '../../kube/client/deps.ts'
 import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
+import { PullJournal, PULLS_DIR } from '../../kube/node/cri/pull-journal.ts'
+import { realClock } from '../../os/index.ts'
 import { RuntimeImages } from '../containerd/images.ts'
 import { snapshotterIn } from '../containerd/own-containerd.ts'
 import { upOrInstalledDir } from './installed-dir.ts'
@@ -22,7 +24,15 @@ export async function machineImages(given: string | undefined): Promise<RuntimeI
   const record = existsSync(join(dir, FILES.node)) ? await readNodeRecord(dir) : undefined
   if (record === undefined) return undefined
   refuseVoteOnly(await readMemberRecord(dir))
-  return RuntimeImages.open(record.runtimeEndpoint, snapshotterIn(join(dir, FILES.containerd)))
+  const journal = new PullJournal(join(record.rootDir, PULLS_DIR), {
+    clock: realClock,
+    log: SILENT_LOG,
+  })
+  return RuntimeImages.open(
+    record.runtimeEndpoint,
+    snapshotterIn(join(dir, FILES.containerd)),
+    journal,
+  )
 }
 
 /**
@@ -35,8 +45,10 @@ export async function loadPause(
   health: NodeHealth,
 ): Promise<string | undefined> {
   if (!dir || flags.sandboxImage || !existsSync(pauseArchiveIn(dir))) return undefined
+  const journal = new PullJournal(join(flags.rootDir, PULLS_DIR), deps)
   const load = async (): Promise<void> => {
-    const images = await RuntimeImages.open(flags.runtimeEndpoint, snapshotterIn(dir))
+    const images = await RuntimeImages.open(flags.runtimeEndpoint, snapshotterIn(dir), journal)
+    await images.recover()
     const isLoaded = (await images.list()).some(({ name }) => name === pauseImage())
     if (!isLoaded) await images.load(createReadStream(pauseArchiveIn(dir)), undefined)
   }

@@ -135,10 +135,11 @@ function routingFacts(node: Node | undefined, families: readonly Family[]): stri
 
 async function writeCniConfig(self: Self, options: PodNetworkOptions): Promise<void> {
   const { cniConfDir, hasLoopbackBalancers = false } = options
-  // containerd loads the file at once, so it must never see a part of it.
+  // containerd loads the file at once, so it must never see a part of it, even after a power cut.
   const path = join(cniConfDir, CNI_CONFIG_FILE)
   await mkdir(cniConfDir, { recursive: true })
-  await writeFile(`${path}.new`, cniConfig(self.subnets, podMtu(self), hasLoopbackBalancers))
+  const text = cniConfig(self.subnets, podMtu(self), hasLoopbackBalancers)
+  await writeFile(`${path}.new`, text, { flush: true })
   await rename(`${path}.new`, path)
 }
 

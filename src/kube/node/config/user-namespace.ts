@@ -23,7 +23,9 @@ export function idMappingOf(podDir: string): IDMapping {
   while (taken.has(hostId)) hostId += LENGTH
   const mapping = { hostId, containerId: 0, length: LENGTH }
   const file = join(podDir, FILE)
-  writeFileSync(`${file}.new`, JSON.stringify({ uidMappings: [mapping], gidMappings: [mapping] }))
+  const text = JSON.stringify({ uidMappings: [mapping], gidMappings: [mapping] })
+  // The pod must have the same range after a power cut.
+  writeFileSync(`${file}.new`, text, { flush: true })
   renameSync(`${file}.new`, file)
   return mapping
 }

@@ -22,12 +22,12 @@ export async function releaseOrphanedSnapshots(call: Call, before: number): Prom
   return count
 }
 
-/** Deletes the leases that hold layers, and with them the layers that no image has. */
+/** Deletes the leases that hold layers or blobs, and with them all of those that no image has. */
 export async function releaseInterruptedPulls(call: Call): Promise<void> {
   const { leases = [] } = await call('List', {})
   for (const { id } of leases.filter(({ labels }) => labels?.[EXPIRY_LABEL] !== undefined)) {
     const { resources = [] } = (await call('ListResources', { id }).catch(ignoreNotFound)) ?? {}
-    if (!resources.some(({ type = '' }) => type.startsWith('snapshots/'))) continue
+    if (!resources.some(({ type = '' }) => /^(snapshots\/|content|ingests)/.test(type))) continue
     await call('Delete', { id, sync: true }).catch(ignoreNotFound)
   }
 }

@@ -11,7 +11,10 @@ import { releaseInterruptedPulls } from './orphaned-snapshots.ts'
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 
-/** A pull whose files may not be on disk yet. */
+/** The journal's folder in the agent's root directory. */
+export const PULLS_DIR = 'keelson-pulls'
+
+/** A pull or a load whose files may not be on disk yet. */
 export interface UnsyncedPull {
   /** Undefined for the sandbox image, which the runtime pulls by itself. */
   readonly image?: string | undefined
@@ -39,10 +42,12 @@ export class PullJournal {
     this.#deps = deps
   }
 
-  /** Resolves with the function that removes the entry. Neither rejects: a pull matters more. */
-  async add(pull: UnsyncedPull): Promise<() => Promise<void>> {
+  /**
+   * Resolves with the function that removes the entry. Neither rejects: a pull matters more. The
+   * entry replaces an earlier one of the same name.
+   */
+  async add(pull: UnsyncedPull, name: string = randomUUID()): Promise<() => Promise<void>> {
     const { clock, log } = this.#deps
-    const name = randomUUID()
     const entry: Entry = { ...pull, boot: this.#boot, since: clock.wallTime() }
     const warn = (error: unknown): void => {
       log.warn('cannot write the journal of pulls', { error: errorText(error) })
@@ -53,25 +58,37 @@ export class PullJournal {
     return () => this.#remove(name).catch(warn)
   }
 
-  /** Removes what the pulls of an earlier boot have left. Call it before any pod starts. */
+  /** Settles the entries that an earlier agent has left. Call it before any pod starts. */
   async recover(call: Call, flush: () => Promise<void>): Promise<void> {
-    const names = (await ifExists(readdir(this.#dir))) ?? []
-    // A pull begins only when its entry is complete.
-    const entries = names
-      .flatMap((name) => parseRecord(textOrEmpty(join(this.#dir, name))) ?? [])
-      .map((record) => record as Entry)
-    const cut = entries.filter(({ boot }) => boot !== this.#boot)
+    await this.undoEarlierBoots(call)
+    const names = await this.#names()
+    if (names.length > 0) await flush()
+    await this.#removeAll(names)
+  }
+
+  /** Removes what the pulls of an earlier boot have left. Those of this boot may still run. */
+  async undoEarlierBoots(call: Call): Promise<void> {
+    const cut = new Map<string, Entry>()
+    for (const name of await this.#names()) {
+      // A pull begins only when its entry is complete.
+      const entry = parseRecord(textOrEmpty(join(this.#dir, name))) as Entry | undefined
+      if (entry !== undefined && entry.boot !== this.#boot) cut.set(name, entry)
+    }
+    const names = [...cut.keys()]
     try {
-      for (const entry of cut) await this.#discard(call, entry)
+      for (const entry of cut.values()) await this.#discard(call, entry)
       // Their leases hold the finished layers, which the next pull would take as they are.
-      if (cut.length > 0) await releaseInterruptedPulls(call)
-      if (cut.length < entries.length) await flush()
+      if (cut.size > 0) await releaseInterruptedPulls(call)
     } catch (error) {
       // After any other failure pods start, and a later recovery would remove what they run on.
       if (!(error instanceof RuntimeDownError)) await this.#removeAll(names)
       throw error
     }
     await this.#removeAll(names)
+  }
+
+  async #names(): Promise<readonly string[]> {
+    return (await ifExists(readdir(this.#dir))) ?? []
   }
 
   async #removeAll(names: readonly string[]): Promise<void> {
@@ -83,9 +100,10 @@ export class PullJournal {
     const pulled = found.filter(({ id = '' }) => !had.includes(id))
     if (image === undefined && pulled.length > 0) await removeSandboxesSince(call, since)
     for (const { id = '', repoTags } of pulled) {
-      this.#deps.log.warn('removing an image whose pull a power cut has interrupted', {
+      this.#deps.log.warn('removing an image whose pull or load a power cut has interrupted', {
         image: repoTags?.[0] ?? id,
       })
+      await removeContainersOf(call, id)
       await call('RemoveImage', { image: { image: id } })
     }
   }
@@ -106,6 +124,14 @@ async function sandboxImages(call: Call): Promise<readonly Image[]> {
   const name = await sandboxImageName(call)
   if (name !== undefined) return imageNamed(call, name)
   return ((await call('ListImages', {})).images ?? []).filter(({ pinned }) => pinned)
+}
+
+/** A pod that waits for an image can start before its load ends, and would keep the layers. */
+async function removeContainersOf(call: Call, imageId: string): Promise<void> {
+  const { containers = [] } = await call('ListContainers', { filter: { labelSelector: OWNED } })
+  for (const { id } of containers.filter(({ image }) => image?.image === imageId)) {
+    await call('RemoveContainer', { containerId: id }).catch(ignoreNotFound)
+  }
 }
 
 /** Their snapshots would keep the layers of the sandbox image. */

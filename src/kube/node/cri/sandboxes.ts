@@ -4,6 +4,7 @@ import type { Pod } from '../../api/generated/core.ts'
 import { podResources } from '../config/resources.ts'
 import { StartError } from '../runtime/start-error.ts'
 import { ignoreNotFound } from './calls.ts'
+import { despiteDamagedResults } from './cni-results.ts'
 import { labelsOf } from './labels.ts'
 import type { Parts } from './parts.ts'
 import { readProblem } from './runtime-facts.ts'
@@ -44,7 +45,7 @@ export async function stopSandbox(
   podSandboxId: string,
 ): Promise<void> {
   const stop = () => call('StopPodSandbox', { podSandboxId }).catch(ignoreNotFound)
-  await cache.end(podSandboxId, stop)
+  await cache.end(podSandboxId, () => despiteDamagedResults(podSandboxId, stop))
   onDetached?.()
 }
 
@@ -54,7 +55,7 @@ export async function removeSandbox(
   podSandboxId: string,
 ): Promise<void> {
   const remove = () => call('RemovePodSandbox', { podSandboxId }).catch(ignoreNotFound)
-  await cache.end(podSandboxId, remove)
+  await cache.end(podSandboxId, () => despiteDamagedResults(podSandboxId, remove))
   onDetached?.()
 }
 

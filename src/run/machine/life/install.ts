@@ -66,6 +66,7 @@ export async function install(order: InstallOrder): Promise<Installed> {
   order.tell(`starting ${UNIT}`)
   const began = realClock.wallTime()
   await systemctl('enable', UNIT)
+  await syncInstallation(prepared.machine)
   await systemctl('start', UNIT)
   const { machine, url } = prepared
   const voteOnly = machine.member?.isVoteOnly ?? false
@@ -141,6 +142,14 @@ async function writeService(order: InstallOrder, config: string): Promise<Prepar
   await systemctl('daemon-reload')
   order.tell(`wrote ${config} and ${UNIT_FILE}`)
   return prepared
+}
+
+/**
+ * Writes to disk all that the next boot needs. systemd does not sync the link that enables a unit,
+ * and the program itself may have been unpacked only seconds ago.
+ */
+async function syncInstallation({ dir, flags }: Machine): Promise<void> {
+  await runProgram(['sync', '-f', ...[MAIN, dir, flags.rootDir, UNIT_FILE].filter(existsSync)])
 }
 
 /** The service runs the programs that were checked, wherever this user's PATH has them. */

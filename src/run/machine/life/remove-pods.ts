@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { SILENT_LOG, sleep } from '../../../base/index.ts'
 import { thawLeftPods } from '../../../kube/addons/local-volumes/built-in.ts'
 import { CriClient } from '../../../kube/node/cri/client.ts'
+import { despiteDamagedResults } from '../../../kube/node/cri/cni-results.ts'
 import { OWNED } from '../../../kube/node/cri/labels.ts'
 import { removePodLogs } from '../../../kube/node/cri/logs.ts'
 import { ifExists, realClock, runProgram } from '../../../os/index.ts'
@@ -78,8 +79,8 @@ async function removeThrough({ runtimeEndpoint, podLogsDir }: NodeRecord): Promi
     // Stopping the sandbox kills what is left.
     await Promise.allSettled(stops)
     const { items = [] } = await cri.call('ListPodSandbox', { filter })
-    for (const { id: podSandboxId, metadata } of items) {
-      await cri.call('StopPodSandbox', { podSandboxId })
+    for (const { id: podSandboxId = '', metadata } of items) {
+      await despiteDamagedResults(podSandboxId, () => cri.call('StopPodSandbox', { podSandboxId }))
       await removePodLogs(podLogsDir, metadata?.uid ?? '')
       await cri.call('RemovePodSandbox', { podSandboxId })
     }

@@ -14,7 +14,7 @@ import { CNI_CONFIG_FILE } from '../../../kube/network/pod-network/pod-network.t
 import { logLinksDir } from '../../../kube/node/cri/logs.ts'
 import { removeTree } from '../../../kube/node/volumes/mount-table.ts'
 import { isKubeletDir, KUBELET_DIR } from '../../../kube/node/volumes/paths.ts'
-import { ifExists, textOrEmpty } from '../../../os/index.ts'
+import { ifExists, syncFolder, textOrEmpty } from '../../../os/index.ts'
 import { assertRoot } from '../../agent/host.ts'
 import { STATE_DIR } from '../../containerd/own-containerd.ts'
 import { CONFIG_KEYS } from '../../settings/machine.ts'
@@ -131,6 +131,8 @@ async function removeUnit(config: string): Promise<void> {
   await rm(SCOPES_FILE, { force: true })
   await removeIfEmpty(dirname(SCOPES_FILE))
   await rm(UNIT_FILE, { force: true })
+  // A unit that a power cut brought back would make a new cluster at the next boot.
+  await syncFolder(dirname(UNIT_FILE))
   await systemctl('daemon-reload')
   // A file in another place is the operator's own.
   if (config === CONFIG_FILE) await remove(dirname(config), ['config.yaml'])
