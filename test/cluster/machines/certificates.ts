@@ -197,8 +197,12 @@ export async function checkRotation(t: Test, hosts: readonly [Host, Host, Host],
 }
 
 /** Requests with the files that a removed member has left, to a member that stays. */
-export function asRemoved(t: Test, removed: Host, kept: Host, desk: Host) {
-  const dir = join(removed.machine.dir, 'lib/keelson/machine')
+export async function asRemoved(t: Test, removed: Host, kept: Host, desk: Host) {
+  const dir = join(desk.machine.dir, randomUUID())
+  await desk.shell(`mkdir ${dir}`)
+  for (const name of ['admin.kubeconfig', 'store.pem', 'keys']) {
+    await removed.copyOut(`/var/lib/keelson/machine/${name}`, join(dir, name))
+  }
   const server = `--server=https://${kept.machine.ip}:6443`
   const admin = [`--kubeconfig=${dir}/admin.kubeconfig`, server]
   const tls = [

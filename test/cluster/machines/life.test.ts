@@ -23,7 +23,7 @@ iptables -t nat -S; nft list tables | grep keelson || :
 cut -d' ' -f5 /proc/self/mountinfo
 find /sys/fs/cgroup -name 'kubepods*'
 find /var/lib /var/log/pods /run/keelson /run/netns/* /etc/keelson /etc/systemd/system/keelson* \
-  -path /var/lib/containerd -prune -o -print 2>/dev/null | sort
+  -path /var/lib/etc -prune -o -path /var/lib/containerd -prune -o -print 2>/dev/null | sort
 ps -eo comm= | grep -E 'node|keelson|containerd|sleep' | sort`
 
 /** The kernel keeps the folder of network namespaces as a mount of its own. */

@@ -27,11 +27,16 @@ function systemctl(host: Host, verb: 'start' | 'stop'): Promise<string> {
   return host.shell(`${host.bin}/systemctl ${verb}`)
 }
 
-/** Makes `second` a member, and `box` one that only votes. */
-export async function checkVoter(t: Test, { first, second, box, apiAddress }: Trio): Promise<void> {
+/** This lasts until the next boot. */
+async function hideNodePrograms(box: Host): Promise<void> {
   for (const path of NODE_PROGRAMS.flatMap((name) => findProgram(name) ?? [])) {
     await box.machine.run(['mount', '--bind', '/dev/null', path])
   }
+}
+
+/** Makes `second` a member, and `box` one that only votes. */
+export async function checkVoter(t: Test, { first, second, box, apiAddress }: Trio): Promise<void> {
+  await hideNodePrograms(box)
   await first.keelson('settings', 'unset', 'backup-to', 'backup-s3-endpoint')
   const line = await joinLine(first)
   const asVoter = [...line, '--vote-only']
@@ -40,6 +45,10 @@ export async function checkVoter(t: Test, { first, second, box, apiAddress }: Tr
   await t.rejects(box.keelson(...asVoter, '--name=first'), /taken by a Node/)
   t.equal(await box.shell(`ls ${DIR}`), '', 'a refused machine keeps no keys')
   t.equal(await box.keelson(...asVoter), 'the member box votes')
+  // All that follows relies on the unit, the settings and the keys that the join has just written.
+  await box.cutPower()
+  await box.machine.start()
+  await hideNodePrograms(box)
   await soon('it is listed', async () =>
     /box.*vote-only.*ready/.test(await first.keelson('machine', 'list')),
   )

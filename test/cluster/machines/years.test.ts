@@ -1,7 +1,7 @@
 // What three machines go through in their years, by the commands of docs/machines.md: an upgrade
 // from 0.2.0 and back, a rotation of the keys, a power cut, a removal, the loss of all, and a
 // new address.
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { CNI_CONF_DIR } from '../../../src/run/up/lan/containerd-config.ts'
@@ -28,8 +28,6 @@ const OLD_FLAGS = [
   '--image-gc-high-threshold=100',
   '--no-cgroups',
 ]
-const STOP_SERVICE = `kill "$(cat /run/unit.pid)"
-while kill -0 "$(cat /run/unit.pid)" 2>/dev/null; do sleep 0.1; done`
 const WEB = `
 apiVersion: apps/v1
 kind: DaemonSet
@@ -134,7 +132,7 @@ void t.test('three machines', { skip }, async (t) => {
     const before = await a.kubectl(containers)
     await stops[0]?.()
     await a.keelson('init', ...OLD_FLAGS, '--install', `--api-address=${API}`)
-    await a.shell(STOP_SERVICE)
+    await a.shell(`${a.bin}/systemctl stop`)
     stops[0] = await startOld(a, ['init'])
     const byName = () => a.kubectl('exec load -- timeout 3 wget -qO- web')
     await soon('a Service answers by name after the rollback', byName)
@@ -146,7 +144,7 @@ void t.test('three machines', { skip }, async (t) => {
     }
     const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
     t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
-    cpSync(join(a.machine.dir, 'lib/keelson/machine/admin.kubeconfig'), kubeconfig)
+    await a.copyOut(`${DIR}/admin.kubeconfig`, kubeconfig)
     t.equal(await kubectl(containers), before, 'the same containers run')
     const files = 'cat /var/lib/keelson/pods/*/volumes/kubernetes.io~empty-dir/www/index.html'
     const links = 'ls -L /var/log/containers/web-*_shop_main-*.log | wc -l'
@@ -222,7 +220,7 @@ void t.test('three machines', { skip }, async (t) => {
   const [kept, leaving] = [a, b, c].filter((host) => host !== lost) as [Host, Host]
 
   await t.test("one kubeconfig survives a power cut of the address's holder", async (t) => {
-    await lost.machine.kill()
+    await lost.cutPower()
     const cut = performance.now()
     await soon('kubectl works', () => impatient('annotate cm/settings --overwrite cut=yes'))
     t.comment(`kubectl worked again after ${Math.round(performance.now() - cut)} ms`)
@@ -231,7 +229,7 @@ void t.test('three machines', { skip }, async (t) => {
     await t.rejects(kept.keelson('upgrade'), `the member ${lost.machine.name} does not answer`)
     const waits = new RegExp(`${lost.machine.name}: it (has not answered|is not ready)`)
     await t.rejects(kept.keelson('certificate', 'rotate', '--timeout=1s'), waits)
-    const removed = asRemoved(t, lost, kept, desk)
+    const removed = await asRemoved(t, lost, kept, desk)
     await removed.works()
     const removal = await kept.keelson(
       'machine',
@@ -252,9 +250,11 @@ void t.test('three machines', { skip }, async (t) => {
     await kubectl(`wait statefulset/db --for=jsonpath={.status.readyReplicas}=1 ${WAIT}`)
     await kubectl(`uncordon ${kept.machine.name}`)
     t.match(await kept.keelsonOutput('status'), /^warning +volumes +no schedule saves/m)
-    const asNode = (): Promise<string> => {
-      const pair = join(leaving.machine.dir, 'lib/keelson/machine/node-client.pem')
-      const ca = join(leaving.machine.dir, 'lib/keelson/machine/ca.crt')
+    const pair = join(desk.machine.dir, 'node-client.pem')
+    const ca = join(desk.machine.dir, 'ca.crt')
+    const asNode = async (): Promise<string> => {
+      await leaving.copyOut(`${DIR}/node-client.pem`, pair)
+      await leaving.copyOut(`${DIR}/ca.crt`, ca)
       const own = [`--client-certificate=${pair}`, `--client-key=${pair}`]
       const server = [`--server=https://${kept.machine.ip}:6443`, `--certificate-authority=${ca}`]
       return kubectlWith(t, [...server, ...own], desk.machine.enter())('auth whoami')
@@ -286,7 +286,7 @@ void t.test('three machines', { skip }, async (t) => {
   })
 
   await t.test("only a rotation takes a removed member's keys away", async (t) => {
-    const removed = asRemoved(t, lost, kept, desk)
+    const removed = await asRemoved(t, lost, kept, desk)
     await t.resolves(removed.signs())
     const { name, ip } = leaving.machine
     const hosts = '-n=kube-system cm/keelson-api-server-hosts'
@@ -326,9 +326,11 @@ void t.test('three machines', { skip }, async (t) => {
       '--backup-keys',
     )
     await soon('a backup exists', () => kept.shell('ls /var/lib/saved/*.db /var/lib/saved/*.tar'))
-    await Promise.all([kept, leaving].map(({ machine }) => machine.kill()))
+    // The names show a moment before the member has synced their folder.
+    await kept.shell('sync /var/lib/saved')
+    await Promise.all([kept, leaving].map((host) => host.cutPower()))
     const backups = temporaryDir(t)
-    cpSync(join(kept.machine.dir, 'lib/saved'), backups, { recursive: true })
+    await kept.copyOut('/var/lib/saved', backups)
     const init = ['init', '--install', `--api-address=${API}`, ...NODE_FLAGS]
     await t.rejects(fresh.keelson(...init, '--restore=/etc/passwd'), /passwd/)
     await t.rejects(fresh.keelson(...init, `--api-address=${desk.machine.ip}`), /in use by another/)
@@ -352,7 +354,7 @@ void t.test('three machines', { skip }, async (t) => {
 
   await t.test('a single machine goes on at a new address', async (t) => {
     const moved = onLan(77)
-    await fresh.shell(`${STOP_SERVICE}
+    await fresh.shell(`${fresh.bin}/systemctl stop
       ip address flush dev eth0; ip address add ${moved}/24 dev eth0
       ip route replace default via ${onLan(1)}`)
     await fresh.keelson('init', '--install')

@@ -18,6 +18,7 @@ export interface InitSettings {
   /** Host folders that must stay visible even if they lie below a private folder. */
   readonly keptDirs: readonly string[]
   readonly services: Readonly<Record<string, readonly string[]>>
+  readonly mountDisk: string
   readonly prepare: string
 }
 
@@ -71,11 +72,10 @@ mount -t sysfs -o ro sysfs /sys
 ${mountScript(hierarchies)}
 mkdir -p "$dir/run" "$dir/lib" "$dir/log"
 mount -t tmpfs -o mode=755 tmpfs "$dir/run"
+${settings.mountDisk}
 ${privateMounts(settings).join('\n')}
 ${RESOLV_CONF}
 mount --make-rshared /
-# No pod outlives the machine, so no address is in use. /var/lib/cni/bin may be the host's.
-rm -rf /var/lib/cni/networks /var/lib/cni/results
 mkdir -p /run/keelson/covered/proc ${CNI_CONF_DIR}
 # The kernel gives a pod's user namespace a /proc only if the node has one with no mounts inside.
 # It is covered, so that no path leads to its writable settings.

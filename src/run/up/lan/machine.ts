@@ -33,6 +33,8 @@ export interface LanMachineSpec {
   readonly mirrorPort?: number | undefined
   /** The command lines that run beside containerd, by name. Each logs to `NAME.log`. */
   readonly services: Readonly<Record<string, readonly string[]>>
+  /** Shell text that mounts a disk on `lib` in its directory, which then becomes its /var/lib. */
+  readonly mountDisk?: string
   /** Shell text that runs inside at each start, before the services. */
   readonly prepare?: string
   /** Called when a service or the whole machine ends by itself. */
@@ -208,6 +210,7 @@ export class LanMachine {
       hierarchies,
       keptDirs,
       services: this.#services,
+      mountDisk: this.#spec.mountDisk ?? '',
       prepare,
     })
     await mkdir(dir, { recursive: true })

@@ -1,5 +1,5 @@
-import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join, relative } from 'node:path'
 import { quote } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
 import { CONSOLE_COMMAND } from '../../../run/console/setup.ts'
@@ -8,20 +8,29 @@ import { NODE_COMMAND } from '../../../run/machine/machine.ts'
 import { MAIN } from '../../../run/program-path.ts'
 import type { Lan } from '../../../run/up/lan/lan.ts'
 import type { LanMachine } from '../../../run/up/lan/machine.ts'
+import { withProgramDirs } from '../../../run/up/lan/script.ts'
 import { CLOCK_FILE } from '../faults/clock-file.ts'
-import { ENVIRONMENT_FILE, OWN_ETC, SYSTEMCTL } from './service-manager.ts'
+import { dropUnsyncedCommand, makeDisk, mountDiskScript } from './disk.ts'
+import { DEFAULT_ENVIRONMENT, ownEtcScript, SYSTEMCTL } from './service-manager.ts'
 
-/** Where a host's disk is mounted. It holds the store, the images and the volumes. */
+/** Where a host's disk is mounted. */
+export const DISK_MOUNT = '/var/lib'
+
+/** Keelson's folder on that disk. It holds the store, the images and the volumes. */
 export const DISK = '/var/lib/keelson'
 
 const DISK_BYTES = 2 ** 31
 const SHIFTED_CLOCK = new URL('../faults/shifted-clock.js', import.meta.url).href
 
+/** The store and the agent tell by this id whether unsynced writes may have been lost. */
+const NEW_BOOT_ID = `cat /proc/sys/kernel/random/uuid >/run/boot_id
+mount --bind /run/boot_id /proc/sys/kernel/random/boot_id`
+
 /**
- * ext4's shutdown ioctl with the flag NOLOGFLUSH, which drops all that was not synced. Node cannot
- * make an ioctl.
+ * Suspends the machine's processes, except those whose parent is outside. nsenter would stop with
+ * its child and never reap it, and the machine could then not end.
  */
-const DROP_UNSYNCED = 'open(D, "<", $ARGV[0]) && ioctl(D, 0x8004587D, $f = pack("L", 2)) or die $!'
+const SUSPEND = `kill -STOP $(grep -sL '^PPid:.0$' /proc/[0-9]*/status | cut -d/ -f3) || true`
 
 /** How the command line of each process of Keelson looks. */
 const PROGRAMS = {
@@ -42,43 +51,71 @@ export interface Process {
   readonly program: Program | undefined
 }
 
-/** A machine in namespaces with a disk and a clock of its own, on which `--install` works. */
+/** Describes a host. */
+export interface HostSpec {
+  readonly name: string
+  /** Counts from 1, and decides the address. */
+  readonly index: number
+  readonly diskBytes: number
+  /** The URLs of modules that each Node process of its service imports first. */
+  readonly preloads?: readonly string[]
+  /** For the host's own containerd, which runs beside Keelson's. */
+  readonly sandboxImage?: string | undefined
+  /** Another distribution: its root folder, and shell text that mounts its programs at each boot. */
+  readonly system?: { readonly root: string; readonly mountPrograms: string } | undefined
+}
+
+/** A machine in namespaces with a disk of its own, on which `--install` works. */
 export class Host {
   readonly name: string
   readonly machine: LanMachine
+  /** The shell assignment of the PATH of its commands. */
+  readonly #setPath: string
 
-  private constructor(machine: LanMachine) {
+  private constructor(machine: LanMachine, setPath: string) {
     this.name = machine.name
     this.machine = machine
+    this.#setPath = setPath
   }
 
-  /** `preloads` are the URLs of modules that each of its Node processes imports first. */
-  static async start(
+  /** Starts a numbered host whose clock can be shifted. */
+  static start(
     lan: Lan,
     index: number,
     preloads: readonly string[],
     diskBytes: number = DISK_BYTES,
   ): Promise<Host> {
     const name = `machine-${index}`
+    return Host.create(lan, { name, index, diskBytes, preloads: [SHIFTED_CLOCK, ...preloads] })
+  }
+
+  /** Makes a host with an empty disk, and boots it. */
+  static async create(lan: Lan, spec: HostSpec): Promise<Host> {
+    const { name, index, preloads = [], sandboxImage, system } = spec
     const dir = lan.dirOf(name)
     const systemctl = join(dir, 'bin/systemctl')
-    const disk = join(dir, 'disk')
     await mkdir(dirname(systemctl), { recursive: true })
     await writeFile(systemctl, SYSTEMCTL, { mode: 0o755 })
     await writeFile(join(dir, 'clock'), '0')
-    await writeFile(disk, '')
-    await truncate(disk, diskBytes)
-    await runProgram(['mkfs.ext4', '-q', '-m0', disk])
-    const imports = [SHIFTED_CLOCK, ...preloads].map((url) => `--import=${url}`).join(' ')
+    await makeDisk(diskIn(dir), spec.diskBytes)
+    const imports = preloads.map((url) => `--import=${url}`).join(' ')
     const variables = [`NODE_OPTIONS=${quote(imports)}`, `${CLOCK_FILE}=${quote(`${dir}/clock`)}`]
-    // A mount would share the file system of the last boot while the kernel still has it.
-    const prepare = `${OWN_ETC}
-mkdir -p ${DISK} ${dirname(ENVIRONMENT_FILE)}
-printf '%s\\n' ${quote(...variables)} >${ENVIRONMENT_FILE}
-while [ -n "$(losetup --associated ${quote(disk)})" ]; do sleep 0.05; done
-mount -o loop ${quote(disk)} ${DISK}
-${quote(systemctl)} boot`
-    return new Host(await lan.addMachine({ name, index, services: {}, prepare }))
+    const setPath = `PATH=${quote(dirname(systemctl))}:${system ? '/usr/sbin:/usr/bin' : '$PATH'}`
+    const prepare = `${NEW_BOOT_ID}
+${system?.mountPrograms ?? ''}
+${ownEtcScript(system?.root ?? '')}
+printf '%s\\n' ${quote(...variables)} >${DEFAULT_ENVIRONMENT}
+${setPath} ${quote(systemctl)} boot`
+    const mountDisk = mountDiskScript(diskIn(dir), join(dir, 'lib'))
+    const machine = await lan.addMachine({
+      name,
+      index,
+      sandboxImage,
+      services: {},
+      mountDisk,
+      prepare,
+    })
+    return new Host(machine, setPath)
   }
 
   get isOn(): boolean {
@@ -87,8 +124,9 @@ ${quote(systemctl)} boot`
 
   /** Runs shell text, whose arguments start at `$1`, and resolves with its output. */
   async shell(script: string, ...args: readonly string[]): Promise<string> {
-    const bin = join(this.machine.dir, 'bin')
-    return (await this.machine.run(['sh', '-ec', `PATH=$0:$PATH\n${script}`, bin, ...args])).trim()
+    return (
+      await this.machine.run(['sh', '-ec', `${this.#setPath}\n${script}`, 'sh', ...args])
+    ).trim()
   }
 
   /** Runs a command of the build whose `main.js` is `program`. */
@@ -110,12 +148,35 @@ ${quote(systemctl)} boot`
   /** The others hear nothing more from it, and its disk loses what was not synced. */
   async cutPower(): Promise<void> {
     await this.machine.isolate()
-    await this.machine.run(['perl', '-e', DROP_UNSYNCED, DISK])
-    await this.machine.kill()
+    try {
+      // A process that ran on would see I/O errors, which no real power cut lets it act on.
+      await this.shell(
+        `${SUSPEND}\nexec "$@"`,
+        ...dropUnsyncedCommand(DISK_MOUNT, diskIn(this.machine.dir)),
+      )
+    } finally {
+      await this.machine.kill()
+    }
+  }
+
+  /** Copies a file or a folder of its disk to a path outside, also while the power is off. */
+  async copyOut(path: string, target: string): Promise<void> {
+    const { dir } = this.machine
+    const lib = join(dir, 'lib')
+    const copy = quote('cp', '-RT', join(lib, relative(DISK_MOUNT, path)), target)
+    if (this.isOn) await this.shell(copy)
+    else {
+      const script = `${mountDiskScript(diskIn(dir), lib)}\n${copy}`
+      await runProgram(['unshare', '--mount', ...withProgramDirs(), 'sh', '-ec', script])
+    }
   }
 
   /** Sets the wall clock of its Node processes. containerd and the pods keep the true time. */
   shiftClock(offsetMs: number): Promise<void> {
     return writeFile(join(this.machine.dir, 'clock'), String(offsetMs))
   }
+}
+
+function diskIn(dir: string): string {
+  return join(dir, 'disk')
 }
