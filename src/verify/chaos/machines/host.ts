@@ -61,7 +61,9 @@ export interface HostSpec {
   readonly preloads?: readonly string[]
   /** For the host's own containerd, which runs beside Keelson's. */
   readonly sandboxImage?: string | undefined
-  /** Another distribution: its root folder, and shell text that mounts its programs at each boot. */
+  /**
+   * Another distribution: its root folder, and shell text that mounts its programs at each boot.
+   */
   readonly system?: { readonly root: string; readonly mountPrograms: string } | undefined
 }
 

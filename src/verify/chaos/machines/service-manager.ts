@@ -47,7 +47,9 @@ esac
 exit 0
 `
 
-/** Shell text for each boot. The machine gets the /etc of `root`, and its changes go to its disk. */
+/**
+ * Shell text for each boot. The machine gets the /etc of `root`, and its changes go to its disk.
+ */
 export function ownEtcScript(root: string): string {
   const layers = `lowerdir=${root}/etc,upperdir=/var/lib/etc/upper,workdir=/var/lib/etc/work`
   return `mkdir -p /run/systemd/system /var/lib/etc/upper /var/lib/etc/work

@@ -101,7 +101,8 @@ void t.test('power cuts', { skip }, async (t) => {
     await remove('web')
   })
 
-  // An agent syncs the disk after its first sandbox and after a pull, so this pod must need neither.
+  // An agent syncs the disk after its first sandbox and after a pull, so this pod must need
+  // neither.
   await t.test('a pod that has just started runs again, and leaves nothing', async (t) => {
     await host.shell('for file; do install -D /dev/null "$file"; done', ...FOREIGN)
     await run('young')
