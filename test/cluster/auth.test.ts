@@ -257,7 +257,7 @@ t.test('a cluster enforces permissions, whichever member is asked', async (t) =>
     await root.call(lease('LeaseGrant'), { ID: 5n, TTL: 2 })
     await root.call(kv('Put'), { key: bytes('short'), lease: 5n })
     const gone = async () => (await root.call(kv('Range'), { key: bytes('short') })).count === 0
-    await until('the end of the lease', gone, 15_000)
+    await until('the end of the lease', gone)
     t.pass('the leader needs no login')
   })
 

@@ -276,10 +276,8 @@ t.test('connections that say nothing do not hold up the end', async (t) => {
     return socket
   })
   await until('all are connected', () => idle.every(({ readyState }) => readyState === 'open'))
-  const begin = performance.now()
-  await cluster.member(0).stop(10_000)
-  const tookMs = performance.now() - begin
-  t.ok(tookMs < 5000, `it ended in ${tookMs.toFixed()} ms`)
+  // A member that waits for them is killed after this time, and then does not log its end.
+  await cluster.member(0).stop(8000)
   const log = readLog(spec.logFile)
   t.strictSame(errorsIn(log), [], 'nobody outside can make it log an error')
   t.equal(countOf(log, 'stopped'), 1)

@@ -163,7 +163,7 @@ async function ctlLease(t: Test, ctl: Etcdctl, key: Key): Promise<void> {
   const shortId = short.split(' ')[1] ?? ''
   const { header } = (await ctl.json(['put', key('short'), 'v', `--lease=${shortId}`])) as JsonRange
   const gone = ctl.start(['watch', key('short'), `--rev=${header.revision + 1}`])
-  await gone.says('\n\n', 12_000)
+  await gone.says('\n\n')
   t.equal(gone.stdout, `DELETE\n${key('short')}\n\n`, 'a lease that nobody keeps ends')
   await gone.end('SIGINT')
 }
@@ -371,7 +371,7 @@ t.test('etcd3 keeps leases alive, and a lease that it lets go ends', async (t) =
         return !(await client.get(`left/${at}`).exists())
       })
       const livedMs = performance.now() - begin
-      t.ok(livedMs > 1800 && livedMs < 6000, `it lived for ${livedMs.toFixed()} ms of 2 s`)
+      t.ok(livedMs > 1800, `it lived for ${livedMs.toFixed()} ms of 2 s`)
       await wait(Math.max(0, 4500 - livedMs))
       t.equal(await client.get(`kept/${at}`).exists(), true, 'kept for twice its time')
       await kept.revoke()

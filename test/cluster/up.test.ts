@@ -167,7 +167,7 @@ t.test('up on a pipe speaks in plain lines; Ctrl-C is a success', async (t) => {
 
   const leader = record.members.find(({ name }) => name === record.leader)
   process.kill(leader?.pid ?? 0, 'SIGKILL')
-  await up.says(`${leader?.name}: down`, 10_000)
+  await up.says(`${leader?.name}: down`)
   await until('another leader in the record', () => {
     const now = recordIn(dir)
     return now.leader !== '' && now.leader !== record.leader

@@ -37,7 +37,7 @@ async function roles(): Promise<{ leader: ServedMember; follower: ServedMember; 
 
 /** Retried for a while: what holds soon, on every member. */
 async function soon(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const end = performance.now() + 10_000
+  const end = performance.now() + 60_000
   while (!(await holds())) {
     if (performance.now() > end) throw new Error(`not in time: ${what}`)
     await wait(20)

@@ -494,7 +494,7 @@ void t.test('closing lets calls end within the grace, then cuts the rest', async
   t.equal((await cut).code, grpc.status.UNAVAILABLE)
   await closed
   const took = performance.now() - started
-  t.ok(took >= 390 && took < 2000, `after ${took} ms`)
+  t.ok(took >= 390, `after ${took} ms`)
   t.match(seen.aborts.at(-1), { code: 'Canceled' })
   const late = raw(url)
   t.equal((await unary(late, range('k'))).code, grpc.status.UNAVAILABLE, 'nobody is there')

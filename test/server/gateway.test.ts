@@ -37,10 +37,10 @@ t.test('what is wrong in a large text costs little more than reading it', (t) =>
   const open = '{"success":[{"requestTxn":'
   const close = '}]}'
   const text = open.repeat(40) + inner + close.repeat(40)
-  const before = performance.now()
+  const before = process.cpuUsage()
   const read = () => readRequest(codec('etcdserverpb.TxnRequest'), Buffer.from(text), 2 ** 21)
   t.throws(read, { code: 'InvalidArgument', message: /request_txn\.success: must be/ })
-  t.ok(performance.now() - before < 1_000, 'in less than a second')
+  t.ok(process.cpuUsage(before).user < 1e6, 'in less than a second of the processor')
   const cut = () => readRequest(codec('etcdserverpb.TxnRequest'), Buffer.from(inner + ','), 2 ** 21)
   t.throws(cut, { message: /the text is not JSON/ })
   const many = Buffer.from(`{"compare":[${'{},'.repeat(100_000)}{}]}`)

@@ -495,14 +495,14 @@ void t.test('a peer that stops reading: bounded queue, noticed, found again', as
     await wait(0)
   }
   t.ok(sent >= 32 && sent <= 45, `${sent} MB went into the queue and the sockets`)
-  t.ok(await until(() => !isUp(one), 8000), 'the silence is noticed')
+  t.ok(await until(() => !isUp(one)), 'the silence is noticed')
   t.equal(states, 0, 'a link is not up before the peer has greeted')
   await until(() => uploadError !== undefined, 2000)
   t.match(uploadError, { code: 'unreachable' }, "an upload fails with the link's attempt")
   const before = two.frames.length
   t.ok(before < sent)
   proxy.heal()
-  t.ok(await until(() => isUp(one), 6000))
+  t.ok(await until(() => isUp(one)))
   one.transport.send([beat(1n, 2n, 3)])
   t.ok(await until(() => rounds(two).at(-1) === 3))
   t.equal(two.frames.length, before + 1, 'nothing of the old queue comes late')

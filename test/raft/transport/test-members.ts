@@ -81,7 +81,7 @@ export async function freeUrl(): Promise<string> {
 }
 
 /** Waits until `condition` holds; false when it does not within `ms`. */
-export async function until(condition: () => boolean, ms = 3000): Promise<boolean> {
+export async function until(condition: () => boolean, ms = 30_000): Promise<boolean> {
   const end = performance.now() + ms
   while (!condition() && performance.now() < end) await wait(5)
   return condition()

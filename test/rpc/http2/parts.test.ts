@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { createServer, connect, type AddressInfo, type Socket } from 'node:net'
 import { deflateSync, gzipSync } from 'node:zlib'
+import { mock } from 'node:test'
 import t from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { codec } from '../../../src/proto/index.ts'
@@ -285,28 +286,26 @@ void t.test('a bucket of tokens runs dry and fills again', async (t) => {
 })
 
 void t.test('a connection is pinged once it has been silent for the interval', async (t) => {
-  const begin = performance.now()
-  const pings: number[] = []
-  // The timers of a keepalive keep no process alive.
-  const awake = setInterval(() => {}, 1000)
-  await new Promise<void>((resolve) => {
+  let now = 0
+  const events: string[] = []
+  mock.timers.enable({ apis: ['setTimeout'] })
+  mock.method(performance, 'now', () => now)
+  try {
     const keepalive = new Keepalive(500, 200, {
       wanted: () => true,
-      ping: () => {
-        pings.push(performance.now() - begin)
-        if (pings.length === 1) setTimeout(() => keepalive.heard(), 10)
-      },
-      dead: resolve,
+      ping: () => events.push(`ping at ${now}`),
+      dead: () => events.push(`dead at ${now}`),
     })
     keepalive.start()
-    // As the settings of its peer are.
-    setTimeout(() => keepalive.heard(), 20)
-  })
-  clearInterval(awake)
-  const [first = 0, second = 0] = pings
-  t.equal(pings.length, 2, 'the first is answered, the second is not')
-  t.ok(first >= 519 && first < 950, `${first} ms`)
-  t.ok(second - first >= 509, `${second - first} ms later`)
+    while (++now < 2000) {
+      mock.timers.tick(1)
+      // The peer's settings arrive, and later its answer to the first ping.
+      if (now === 20 || now === 530) keepalive.heard()
+    }
+  } finally {
+    mock.reset()
+  }
+  t.strictSame(events, ['ping at 520', 'ping at 1030', 'dead at 1230'])
 })
 
 void t.test('no block is written again while the socket still holds it', async (t) => {

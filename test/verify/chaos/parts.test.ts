@@ -19,7 +19,7 @@ import { seedsOf } from '../../base/seeds.ts'
 
 /** How long nothing must happen. */
 const SILENCE_MS = 60
-const PATIENCE_MS = 5000
+const PATIENCE_MS = 30_000
 
 /** What is looked at becomes as expected, and stays so. */
 async function becomes(

@@ -117,7 +117,7 @@ void t.test('a watch ends when its definition changes, and cannot be resumed', a
   const redefine = (change: JsonObject) => api.must('PATCH', DEFINITION, change, MERGE)
   const watch = async () => {
     const { resourceVersion } = metadataOf(await api.must('GET', PROBES))
-    const path = `${PROBES}?watch=1&timeoutSeconds=20&resourceVersion=${textOf(resourceVersion)}`
+    const path = `${PROBES}?watch=1&resourceVersion=${textOf(resourceVersion)}`
     return { path, ended: (await rig.send('GET', path)).text() }
   }
   await api.must('POST', DEFINITIONS, definitionOf({ z: INT }))
@@ -133,10 +133,9 @@ void t.test('a watch ends when its definition changes, and cannot be resumed', a
   const fresh = await watch()
   await api.must('DELETE', `${PROBES}/x`)
   runEach(worldOf(t, rig.client()), crdFinalizer)
-  const startedAt = Date.now()
   await api.must('DELETE', DEFINITION)
+  // The watch has no timeout, so only the definition's end can end it.
   t.match(JSON.parse(await fresh.ended), { type: 'DELETED', object: { a: 1, b: 2 } })
-  t.ok(Date.now() - startedAt < 15_000, 'it ends with the definition, before its timeout')
 })
 
 void t.test('an informer gets the fields and defaults that a definition gains', async (t) => {
