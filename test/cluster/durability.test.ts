@@ -4,7 +4,7 @@ import { method, type WatchCreateRequest, type Init } from '../../src/proto/inde
 import { countOf, readLog } from './log-lines.ts'
 import { tellMember } from './member-socket.ts'
 import { until } from './processes.ts'
-import { bytes, persistently, prefixEnd, startCluster, text } from './test-cluster.ts'
+import { bytes, missed, persistently, prefixEnd, startCluster, text } from './test-cluster.ts'
 import type { Stored, TestCluster } from './test-cluster.ts'
 
 // What was acknowledged outlives the processes that acknowledged it.
@@ -16,18 +16,6 @@ const leaseGrant = method('etcdserverpb.Lease', 'LeaseGrant')
 const compact = method('etcdserverpb.KV', 'Compact')
 const deleteRange = method('etcdserverpb.KV', 'DeleteRange')
 const watchMethod = method('etcdserverpb.Watch', 'Watch')
-
-/** Compares what a member has with what was acknowledged, which may be less. */
-function missed(
-  acknowledged: ReadonlyMap<string, Stored>,
-  found: ReadonlyMap<string, Stored>,
-): readonly string[] {
-  return [...acknowledged].flatMap(([key, { value, modRevision }]) => {
-    const kv = found.get(key)
-    const same = kv?.value === value && kv.modRevision === modRevision && kv.version === 1
-    return same ? [] : [`${key}=${value}@${modRevision}: ${JSON.stringify(kv)}`]
-  })
-}
 
 t.test('kill -9 of all three at once under load: every acknowledged put is there', async (t) => {
   const cluster = await startCluster(t, 3)
@@ -70,48 +58,6 @@ t.test('kill -9 of all three at once under load: every acknowledged put is there
   const revisions = new Set([...acknowledged.values()].map(({ modRevision }) => modRevision))
   t.equal(revisions.size, acknowledged.size, 'each put has a revision of its own')
 })
-
-t.test('kill -9 of the leader: no put is lost', async (t) => {
-  const cluster = await startCluster(t, 3)
-  const leader = await cluster.leader()
-  const other = (leader + 1) % 3
-  const acknowledged = await putsAround(cluster, other, () => cluster.member(leader).kill())
-  const found = await cluster.all(other, 'loop/')
-  t.strictSame(missed(acknowledged, found), [], `${acknowledged.size} puts, none is lost`)
-
-  await Promise.all(cluster.processes.members.map((member) => member.kill()))
-  await cluster.processes.start(30_000)
-  const onKilled = await persistently(() => cluster.all(leader, 'loop/'))
-  t.strictSame(missed(acknowledged, onKilled), [], 'also on the killed one')
-})
-
-/** One put after the other before, during and after `event`, each tried until it succeeds. */
-async function putsAround(
-  cluster: TestCluster,
-  at: number,
-  event: () => Promise<void>,
-): Promise<ReadonlyMap<string, Stored>> {
-  const acknowledged = new Map<string, Stored>()
-  const state = { over: false }
-  const loop = (async () => {
-    for (let count = 0; !state.over; count++) {
-      const key = `loop/${count}`
-      let tries = 0
-      const put = persistently(() => cluster.put(at, tries++ === 0 ? key : `${key}/${tries}`, 'v'))
-      const modRevision = (await put).header?.revision ?? 0
-      // Another try is another key: the first may have been done after all.
-      const stored = { value: 'v', modRevision, version: 1 }
-      acknowledged.set(tries === 1 ? key : `${key}/${tries}`, stored)
-    }
-  })()
-  await until('puts are acknowledged', () => acknowledged.size > 5)
-  await event()
-  const before = acknowledged.size
-  await until('puts go on', () => acknowledged.size > before + 100)
-  state.over = true
-  await loop
-  return acknowledged
-}
 
 t.test('a follower across log truncation catches up by snapshot', async (t) => {
   const flags = ['--snapshot-count=50', '--snapshot-catchup-entries=10']

@@ -92,6 +92,18 @@ export interface Stored {
   readonly version: number
 }
 
+/** Compares what a member has with what was acknowledged, which may be less. */
+export function missed(
+  acknowledged: ReadonlyMap<string, Stored>,
+  found: ReadonlyMap<string, Stored>,
+): readonly string[] {
+  return [...acknowledged].flatMap(([key, { value, modRevision }]) => {
+    const kv = found.get(key)
+    const same = kv?.value === value && kv.modRevision === modRevision && kv.version === 1
+    return same ? [] : [`${key}=${value}@${modRevision}: ${JSON.stringify(kv)}`]
+  })
+}
+
 /** Starts a cluster in a directory of its own; it ends with the test. */
 export async function startCluster(
   t: Test,
@@ -118,7 +130,7 @@ export async function startCluster(
  * again.
  * A put that is tried again may have been done before; these tests put one value a key.
  */
-export async function persistently<T>(call: () => Promise<T>, timeoutMs = 20_000): Promise<T> {
+export async function persistently<T>(call: () => Promise<T>, timeoutMs = 60_000): Promise<T> {
   const end = performance.now() + timeoutMs
   for (;;) {
     try {

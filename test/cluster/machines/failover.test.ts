@@ -7,11 +7,10 @@ import type { Host } from '../../../src/verify/chaos/machines/host.ts'
 import { httpGet } from '../../../src/verify/chaos/machines/http-get.ts'
 import { Site, siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
 import { NAMESPACE, SHOP } from '../../../src/verify/chaos/machines/workloads.ts'
-import { until } from '../processes.ts'
 import { failures, Shop } from './shop.ts'
 import { volumeScenarios } from './volumes/scenarios.ts'
+import { eventually } from './volumes/store.ts'
 
-const PATIENCE_MS = 120_000
 const CALL_MS = 6000
 
 const skip = (await siteObstacle(true, true)) ?? false
@@ -21,8 +20,6 @@ void t.test('three machines', { skip, timeout: 800_000 }, async (t) => {
   t.teardown(() => site.close())
   const shop = await Shop.start(site, (line) => t.comment(line), CALL_MS)
   const { client } = shop
-  const eventually = (what: string, holds: () => Promise<boolean>) =>
-    until(what, () => holds().catch(() => false), PATIENCE_MS)
   const hasEvent = (pattern: RegExp) =>
     eventually(`an Event matches ${pattern}`, async () =>
       (await client.list(Event)).items.some(({ involvedObject, reason, message }) =>

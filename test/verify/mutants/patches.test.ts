@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { PLANTED_BUGS } from '../../stories/planted-bugs.ts'
 import { MUTANTS } from './mutants.ts'
 import { applyPatch } from './patch.ts'
 
 t.test('every mutant changes something', (t) => {
   t.ok(MUTANTS.length >= 25, `${MUTANTS.length} mutants`)
-  for (const { name, patch } of MUTANTS) {
+  for (const { name, patch } of [...MUTANTS, ...PLANTED_BUGS]) {
     const source = readFileSync(`dist/src/${patch.file}.js`, 'utf8')
-    t.doesNotThrow(() => applyPatch(source, patch), `a member that ${name}`)
+    t.doesNotThrow(() => applyPatch(source, patch), name)
   }
   const [first] = MUTANTS
   if (first === undefined) throw new Error('there are mutants')

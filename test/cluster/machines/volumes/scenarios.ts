@@ -151,8 +151,7 @@ export async function volumeScenarios(t: Test, site: Site, client: KubeClient): 
     const from = await copied.host()
     const to = await copied.standby()
     await copied.inVolume('echo copied >state')
-    const newest = `cat ${DRIVER_DIR}/pool/points/*/files/$(ls ${DRIVER_DIR}/pool/points/*/complete | sort -n | tail -1)/state`
-    await eventually('the copy has it', async () => (await to.shell(newest)) === 'copied')
+    await copied.copyHas(to, 'state', 'copied')
     await whilePaused([from], 'agent', async () => {
       await copied.inVolume('echo lost >state')
       t.equal((await copied.host(from)).name, to.name)

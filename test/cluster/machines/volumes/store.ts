@@ -20,8 +20,25 @@ export const ORDINAL = {
   volumeMounts: ['data', 'shared'].map((name) => ({ name, mountPath: `/${name}` })),
 }
 
-export function eventually(what: string, holds: () => Promise<unknown>): Promise<void> {
-  return until(what, () => holds().then(Boolean, () => false), 180_000)
+/** Resolves with the first answer that is truthy. At the deadline, it names the last error. */
+export async function eventually<T>(what: string, ask: () => Promise<T>): Promise<NonNullable<T>> {
+  let answer: T | undefined
+  let lastError = ''
+  const hasAnswer = async (): Promise<boolean> => {
+    lastError = ''
+    answer = await ask().catch((error: unknown) => void (lastError = `; last: ${error}`))
+    return Boolean(answer)
+  }
+  await until(what, hasAnswer, 180_000).catch((error: Error) => {
+    throw new Error(error.message + lastError)
+  })
+  return answer as NonNullable<T>
+}
+
+/** Shell text that prints a file from the newest snapshot of a machine's only copy. */
+export function readFromCopy(file: string): string {
+  const points = `${DRIVER_DIR}/pool/points/*`
+  return `cat ${points}/files/$(ls ${points}/complete | sort -n | tail -1)/${file}`
 }
 
 export class Store {
@@ -119,7 +136,12 @@ export class Store {
     return this.site.hosts.find((one) => one.name === name) as Host
   }
 
-  hasEvent(pattern: RegExp): Promise<void> {
+  /** Waits until the copy on that machine has a file with this text. */
+  async copyHas(host: Host, file: string, text: string): Promise<void> {
+    await eventually('the copy has it', async () => (await host.shell(readFromCopy(file))) === text)
+  }
+
+  hasEvent(pattern: RegExp): Promise<unknown> {
     return eventually(`an Event matches ${pattern}`, async () => {
       const { items } = await this.client.list(Event, { namespace: this.name })
       return items.some(({ message = '' }) => pattern.test(message))
