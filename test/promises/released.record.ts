@@ -12,27 +12,26 @@ const HIDDEN: Readonly<Record<Release, Readonly<Record<string, readonly string[]
   '0.1.0': { up: ['--objects'] },
   '0.2.0': { up: ['--objects'], agent: ['--loopback-load-balancers'] },
   '0.3.0': { up: ['--objects'], agent: ['--loopback-load-balancers'] },
+  '0.4.0': { up: ['--objects', '--console'], agent: ['--service-proxy', '--dns', '--cgroups'] },
 }
 const OLD_FLAGS: Readonly<Record<Release, string>> = {
   '0.1.0': 'dist/src/cli/old-flags.js',
   '0.2.0': 'dist/src/cli/flags/old-flags.js',
   '0.3.0': 'dist/src/run/settings/old-flags.js',
+  '0.4.0': 'dist/src/run/settings/old-flags.js',
+}
+const MODULES = {
+  keelson: 'src/client/index',
+  'keelson/kube': 'src/kube/sdk/index',
+  'keelson/testing': 'src/testing/index',
+  'keelson/proto': 'src/proto/index',
 }
 /** The import paths whose every name is public, and their modules. */
 const PUBLIC: Readonly<Record<Release, Readonly<Record<string, string>>>> = {
-  '0.1.0': { keelson: 'src/client/index' },
-  '0.2.0': {
-    keelson: 'src/client/index',
-    'keelson/kube': 'src/kube/operator/index',
-    'keelson/testing': 'src/testing/index',
-    'keelson/proto': 'src/proto/index',
-  },
-  '0.3.0': {
-    keelson: 'src/client/index',
-    'keelson/kube': 'src/kube/sdk/index',
-    'keelson/testing': 'src/testing/index',
-    'keelson/proto': 'src/proto/index',
-  },
+  '0.1.0': { keelson: MODULES.keelson },
+  '0.2.0': { ...MODULES, 'keelson/kube': 'src/kube/operator/index' },
+  '0.3.0': MODULES,
+  '0.4.0': MODULES,
 }
 
 const union = (...lists: readonly (readonly string[] | undefined)[]): readonly string[] =>

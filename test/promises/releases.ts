@@ -4,7 +4,12 @@ import type { Test } from 'tap'
 import { startProgram, temporaryDir } from '../cluster/processes.ts'
 
 /** The commit of each release, the oldest first. `.ci/tools` has the same list. */
-const COMMITS = { '0.1.0': '030991b', '0.2.0': '0b232e7e', '0.3.0': '6e506e56' }
+const COMMITS = {
+  '0.1.0': '030991b',
+  '0.2.0': '0b232e7e',
+  '0.3.0': '6e506e56',
+  '0.4.0': '242210b0',
+}
 
 export type Release = keyof typeof COMMITS
 
