@@ -33,11 +33,12 @@ const PARTS = [
     'chaos of volumes',
     'dist/src/verify/chaos/main.js --machines 3 --volumes --minutes 30 --no-open',
   ],
+  ['bugs that the core must catch', 'test/run.mjs stories/planted'],
   ['checks of the chaos on machines', 'test/run.mjs machines/planted'],
   ['checks of long chaos and of the mutants', 'test/run.mjs chaos/rounds mutants/mutants'],
   ['an hour of churn on machines', 'dist/test/bench/measure/main.js leaks'],
   ['overload', 'dist/test/bench/measure/main.js overload'],
-  ['a short overload with fixed bounds', 'test/run.mjs chaos/overload'],
+  ['a short overload with fixed bounds', 'test/run.mjs bench/tests/overload'],
   [
     'objects over etcd',
     'test/run.mjs kubectl helm -client client-node object',
@@ -53,7 +54,10 @@ const PARTS = [
   ['20 test clusters at once', 'test/run.mjs testing/many-clusters'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['scenarios with one kind of fault', 'test/run.mjs scenarios/lives'],
-  ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
+  [
+    'checks of the scenarios and the benchmark',
+    'test/run.mjs scenarios/planted bench/tests/compare',
+  ],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [
     'generated requests',
@@ -61,8 +65,8 @@ const PARTS = [
     { FUZZ_INPUTS: '1000000' },
   ],
   ['same answers as etcd 3.7', 'test/run.mjs beside-etcd', { ETCD: 'etcd-3.7' }, 'etcd-3.7'],
-  ['benchmarks under a control plane', 'test/run.mjs bench/kubernetes'],
-  ["etcd's benchmark tool", 'test/run.mjs bench/go', {}, 'etcd-3.7'],
+  ['benchmarks under a control plane', 'test/run.mjs bench/tests/kubernetes'],
+  ["etcd's benchmark tool", 'test/run.mjs bench/tests/go', {}, 'etcd-3.7'],
   ['package from a tarball', 'test/run.mjs package/install', { PACKAGE_STARTS: '20' }],
   [
     'package from a git URL',

@@ -1,9 +1,9 @@
 import { KeelsonError } from '../../src/base/index.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 import type { Figures, MetricName } from './figures.ts'
 import { KEYS } from './load/loads.ts'
 import type { Mark } from './marks.ts'
-import type { RunningCluster } from './running-cluster.ts'
+import type { RunningCluster } from '../harness/store/running-cluster.ts'
 
 /** The system under test: one contender's cluster, filled with `keys` keys. */
 export interface Subject {

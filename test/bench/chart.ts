@@ -1,5 +1,5 @@
 import { element, escapeMarkup } from '../../src/base/index.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 import { METRICS } from './figures.ts'
 import type { Judged } from './judge.ts'
 

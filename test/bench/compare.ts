@@ -8,7 +8,7 @@ import {
   type Subject,
   type Titled,
 } from './case.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 import { middle, type Figures } from './figures.ts'
 import { startWarm } from './filled-cluster.ts'
 

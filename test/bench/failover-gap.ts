@@ -2,10 +2,10 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { longestGap } from './figures.ts'
 import { method } from '../../src/proto/index.ts'
 import type { Case } from './case.ts'
-import { connect } from './connect.ts'
+import { connect } from '../harness/store/connect.ts'
 import { putAt } from './load/loads.ts'
-import { untilServes } from './running-cluster.ts'
-import type { ServerProcess } from './server-process.ts'
+import { untilServes } from '../harness/store/running-cluster.ts'
+import type { ServerProcess } from '../harness/store/server-process.ts'
 
 const PUT_EVERY_MS = 10
 const PUT_MS = 5000

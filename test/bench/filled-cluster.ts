@@ -1,9 +1,9 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { StartCluster } from './case.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 import { generateAt } from './load/load-figures.ts'
 import { fill } from './load/loads.ts'
-import { RunningCluster } from './running-cluster.ts'
+import { RunningCluster } from '../harness/store/running-cluster.ts'
 
 /** A fresh server's warm-up, as a multiple of a case's warm-up. */
 const STAGE_WARMTH = 4

@@ -3,10 +3,11 @@
  *
  * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
  * `go/` holds the cases of etcd's own `benchmark` tool.
- * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
+ * `cluster/` compares control planes of Keelson's and Kubernetes' parts.
  * `api/` compares the cost of their requests.
  * `pods/` does the same with real nodes. `scale/` measures a large cluster of simulated nodes.
- * `measure/` measures Keelson alone: `npm run measure`.
+ * `measure/` measures Keelson alone: `npm run measure`. `tests/` tests the benchmark itself.
+ * The servers are started by the tests' harness, `test/harness/`.
  *
  * Servers are real processes with synced disks and production defaults, started with the same
  * flags. They are measured alternately, so that ratios hold even on a noisy machine. The
@@ -15,12 +16,6 @@
  */
 export { title, type Case, type Measure } from './case.ts'
 export { CASES } from './cases.ts'
-export { upstreamVersion } from './cluster/commands.ts'
-export { connectTo, type Connection } from './cluster/connection.ts'
-export { Stack, type Parts } from './cluster/stack.ts'
 export { compare, type BenchResult } from './compare.ts'
-export { etcd, keelson } from './contender.ts'
 export { probeSyncs } from './disk-syncs.ts'
 export { closedLoop, openLoop } from './load/pace.ts'
-export { startPodCluster, type PodCluster, type PodClusterSpec } from './pods/pod-cluster.ts'
-export { cpuMs, withDescendants } from './usage.ts'

@@ -1,6 +1,6 @@
 import { title, type Titled } from './case.ts'
 import type { Comparison } from './compare.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 import { METRIC_NAMES, METRICS, type MetricName } from './figures.ts'
 import { markAgainst, reached, type Mark, type Reached } from './marks.ts'
 

@@ -1,5 +1,5 @@
 import { method } from '../../src/proto/index.ts'
-import { connect } from './connect.ts'
+import { connect } from '../harness/store/connect.ts'
 
 const range = method('etcdserverpb.KV', 'Range')
 

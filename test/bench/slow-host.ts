@@ -11,7 +11,7 @@ import {
   parseHierarchies,
   removalScript,
 } from '../../src/run/up/lan/cgroups.ts'
-import type { Contender } from './contender.ts'
+import type { Contender } from '../harness/store/contender.ts'
 
 /** With -D the server keeps the process id. strace itself stays outside of the limit. */
 const DELAY = ['-Df', '--seccomp-bpf', '-o/dev/null', '--trace=fsync,fdatasync']

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Case } from './case.ts'
-import { untilServes } from './running-cluster.ts'
-import { diskMb, residentMb } from './usage.ts'
+import { untilServes } from '../harness/store/running-cluster.ts'
+import { diskMb, residentMb } from '../harness/usage.ts'
 
 /** A pause before measuring memory, so that start-up garbage is released. */
 const REST_MS = 5000

@@ -4,7 +4,7 @@ import { compare, connect, op, type Client } from '../../src/client/index.ts'
 import { findProgram } from '../../src/os/index.ts'
 import { SkippedError, type Case } from './case.ts'
 import { median, type Figures } from './figures.ts'
-import { wakeUpsOf } from './usage.ts'
+import { wakeUpsOf } from '../harness/usage.ts'
 
 const KEY = 'steps'
 const VALUE = Buffer.alloc(2048, 'v')

@@ -96,6 +96,15 @@ t.test('no import cycle exists, by types either', (t) => {
   t.end()
 })
 
+t.test('the benchmark imports the harness of the tests, and no test imports the benchmark', (t) => {
+  const isBenchmark = (file: string) => file.startsWith('test/bench/')
+  t.strictSame(
+    tests.filter((file) => !isBenchmark(file) && imports(file).some(isBenchmark)),
+    [],
+  )
+  t.end()
+})
+
 t.test('no folder holds more than 32 files', (t) => {
   const counts = new Map<string, number>()
   for (const file of [...sources, ...tests]) {

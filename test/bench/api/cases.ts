@@ -4,7 +4,7 @@ import type { Titled } from '../case.ts'
 import type { Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
-import { cpuMs, idleUsage, untilQuiet } from '../usage.ts'
+import { cpuMs, idleUsage, untilQuiet } from '../../harness/usage.ts'
 import { PAGE, type Form, type PodCalls } from './pod-calls.ts'
 
 const PODS = 3000

@@ -9,8 +9,8 @@ import { realClock } from '../../../src/os/index.ts'
 import type { BenchTimes } from '../case.ts'
 import type { Progress } from '../compare.ts'
 import { closedLoop } from '../load/pace.ts'
-import { cpuMs } from '../usage.ts'
-import { Stack } from './stack.ts'
+import { cpuMs } from '../../harness/usage.ts'
+import { Stack } from '../../harness/control-plane/stack.ts'
 
 const BINDINGS = 1000
 const IN_FLIGHT = 16

@@ -1,7 +1,7 @@
 import { errorText } from '../../../src/base/index.ts'
 import type { Titled } from '../case.ts'
 import type { BenchResult, Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
+import type { Contender } from '../../harness/store/contender.ts'
 import { middle, type Figures } from '../figures.ts'
 
 /** A benchmark of whole clusters. */

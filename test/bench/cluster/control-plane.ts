@@ -1,12 +1,12 @@
 import type { Titled } from '../case.ts'
 import type { Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
+import type { Contender } from '../../harness/store/contender.ts'
 import { middle, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
 import type { ClusterBench } from './compare.ts'
 import { addNodes, measureBinding, measureRollout } from './rollout.ts'
-import { Stack } from './stack.ts'
+import { Stack } from '../../harness/control-plane/stack.ts'
 
 const NODES = 100
 const PODS = 1000

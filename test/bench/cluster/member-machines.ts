@@ -15,8 +15,8 @@ import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
 import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { splice } from '../../../src/run/up/lan/relay.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
-import { keelsonCommand } from '../contender.ts'
-import { connectTo } from './connection.ts'
+import { keelsonCommand } from '../../harness/store/contender.ts'
+import { connectTo } from '../../harness/control-plane/connection.ts'
 
 /** The service of a machine that runs `keelson init` or `join`. */
 export const SERVICE = 'keelson'

@@ -8,13 +8,13 @@ import { Node, Service } from '../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import type { Progress } from '../compare.ts'
-import { keelsonCommand } from '../contender.ts'
+import { keelsonCommand } from '../../harness/store/contender.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { atMost } from '../marks.ts'
 import type { ClusterBench } from './compare.ts'
-import { Stack } from './stack.ts'
-import { until } from './until.ts'
+import { Stack } from '../../harness/control-plane/stack.ts'
+import { until } from '../../harness/control-plane/until.ts'
 
 const ZONES = 10
 const NODES_PER_ZONE = 10

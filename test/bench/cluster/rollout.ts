@@ -7,9 +7,9 @@ import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { median, type Figures } from '../figures.ts'
-import { cpuMs, residentMb } from '../usage.ts'
-import type { Stack } from './stack.ts'
-import { until } from './until.ts'
+import { cpuMs, residentMb } from '../../harness/usage.ts'
+import type { Stack } from '../../harness/control-plane/stack.ts'
+import { until } from '../../harness/control-plane/until.ts'
 
 const namespace = 'default'
 const WEB = { namespace, name: 'web' }

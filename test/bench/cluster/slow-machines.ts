@@ -4,14 +4,14 @@ import { Lease } from '../../../src/kube/api/generated/coordination.ts'
 import type { KubeDeps } from '../../../src/kube/client/cache/informers.ts'
 import { MANAGER_LEASE } from '../../../src/kube/controllers/index.ts'
 import type { Progress } from '../compare.ts'
-import { keelson } from '../contender.ts'
+import { keelson } from '../../harness/store/contender.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { atMost } from '../marks.ts'
 import { onSlowHost } from '../slow-host.ts'
 import type { ClusterBench } from './compare.ts'
 import { addNodes, deletePods, lostNodesOf, startPods } from './rollout.ts'
-import { Stack, type Parts } from './stack.ts'
+import { Stack, type Parts } from '../../harness/control-plane/stack.ts'
 
 const members = 3
 const PODS = 100

@@ -13,7 +13,7 @@ import { KEYS } from '../load/loads.ts'
 import { atMost } from '../marks.ts'
 import type { ClusterBench } from './compare.ts'
 import { SERVICE, startMembers, untilServing } from './member-machines.ts'
-import { until } from './until.ts'
+import { until } from '../../harness/control-plane/until.ts'
 
 /** A control plane that has just started is no standby yet: it still loads its caches. */
 const SETTLE_MS = 5000

@@ -2,13 +2,13 @@
 import { groupBy } from '../../../src/base/index.ts'
 import type { Titled } from '../case.ts'
 import type { Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
+import type { Contender } from '../../harness/store/contender.ts'
 import type { Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
-import { cpuMs, residentMb } from '../usage.ts'
+import { cpuMs, residentMb } from '../../harness/usage.ts'
 import { addNodes, measureRollout } from './rollout.ts'
-import { Stack } from './stack.ts'
+import { Stack } from '../../harness/control-plane/stack.ts'
 
 const NODES = 20
 const PODS = 600

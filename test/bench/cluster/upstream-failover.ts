@@ -8,9 +8,9 @@ import { CALL_MS, httpGet } from '../../../src/verify/chaos/machines/http-get.ts
 import { IMAGES, LOAD_IMAGE } from '../../../src/verify/chaos/machines/images.ts'
 import { NAMESPACE, SHOP, shop } from '../../../src/verify/chaos/machines/workloads.ts'
 import type { Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
-import { startPodCluster } from '../pods/pod-cluster.ts'
-import { until } from './until.ts'
+import type { Contender } from '../../harness/store/contender.ts'
+import { startPodCluster } from '../../harness/pods/pod-cluster.ts'
+import { until } from '../../harness/control-plane/until.ts'
 
 const EVERY_MS = 100
 const QUIET_MS = 6000

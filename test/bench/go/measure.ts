@@ -2,8 +2,14 @@ import { method } from '../../../src/proto/index.ts'
 import type { Case, StartCluster, Subject } from '../case.ts'
 import type { Figures } from '../figures.ts'
 import { keyAt, KEYS, putAt } from '../load/loads.ts'
-import { RunningCluster } from '../running-cluster.ts'
-import { costOfCall, endedChildrenCpuMs, residentMb, untilQuiet, usageOf } from '../usage.ts'
+import { RunningCluster } from '../../harness/store/running-cluster.ts'
+import {
+  costOfCall,
+  endedChildrenCpuMs,
+  residentMb,
+  untilQuiet,
+  usageOf,
+} from '../../harness/usage.ts'
 import { findTool, runTool, type GoLoad } from './tool.ts'
 
 const put = method('etcdserverpb.KV', 'Put')

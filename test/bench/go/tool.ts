@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
 import { SkippedError } from '../case.ts'
 import type { Figures } from '../figures.ts'
-import type { RunningCluster } from '../running-cluster.ts'
+import type { RunningCluster } from '../../harness/store/running-cluster.ts'
 
 const PROGRAM = 'etcd-benchmark'
 const BUILT = fileURLToPath(new URL(`../../../../.cache/bin/${PROGRAM}`, import.meta.url))

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { LoadSpec } from './load-spec.ts'
 import type { LoadFigures } from './tally.ts'
-import { costOfCall, usageOf, type Usage } from '../usage.ts'
+import { costOfCall, usageOf, type Usage } from '../../harness/usage.ts'
 
 const GENERATOR = fileURLToPath(new URL('./generator.js', import.meta.url))
 

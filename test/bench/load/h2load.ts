@@ -6,7 +6,7 @@ import { method, type EncodableMessage, type Method } from '../../../src/proto/i
 import { SkippedError, type Case, type Measure } from '../case.ts'
 import { keyAt, putAt } from './loads.ts'
 import { revisionOf } from '../revision.ts'
-import { costOfCall, endedChildrenCpuMs, residentMb, usageOf } from '../usage.ts'
+import { costOfCall, endedChildrenCpuMs, residentMb, usageOf } from '../../harness/usage.ts'
 
 const CONNECTIONS = 10
 /** A gRPC message begins with a flag and its length. */

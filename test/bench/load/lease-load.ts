@@ -1,6 +1,6 @@
 import { method, type LeaseKeepAliveResponse } from '../../../src/proto/index.ts'
 import type { Channel, ClientStream } from '../../../src/rpc/index.ts'
-import { connect } from '../connect.ts'
+import { connect } from '../../harness/store/connect.ts'
 import type { Call } from './pace.ts'
 
 const CONNECTIONS = 4

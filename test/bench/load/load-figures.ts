@@ -2,7 +2,7 @@ import type { BenchTimes, Case, Measure, Subject } from '../case.ts'
 import type { Figures } from '../figures.ts'
 import { generate, type Generated } from './generate.ts'
 import type { LoadKind, Pace } from './load-spec.ts'
-import { residentMb } from '../usage.ts'
+import { residentMb } from '../../harness/usage.ts'
 
 /** A case that measures a load through the leader, after a warm-up. */
 export function loadAt(kind: LoadKind, pace: Pace): Case['prepare'] {

@@ -1,4 +1,4 @@
-import { connect } from '../connect.ts'
+import { connect } from '../../harness/store/connect.ts'
 import type { UnaryLoad } from './loads.ts'
 import type { Call } from './pace.ts'
 

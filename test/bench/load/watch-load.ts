@@ -1,7 +1,7 @@
 import { deferred } from '../../../src/base/index.ts'
 import { method, type WatchResponse } from '../../../src/proto/index.ts'
 import type { Channel, ClientStream } from '../../../src/rpc/index.ts'
-import { connect } from '../connect.ts'
+import { connect } from '../../harness/store/connect.ts'
 import type { Call } from './pace.ts'
 
 /** Like a few busy API servers: many watches per stream, and several streams per connection. */

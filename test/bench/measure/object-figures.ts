@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { repeat, timed } from '../timing.ts'
-import { cpuMs } from '../index.ts'
+import { cpuMs } from '../../harness/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import { type Measurement } from './measurement.ts'
@@ -8,7 +8,7 @@ import { median } from '../figures.ts'
 import { ObjectProcess } from './object-process.ts'
 import { measureWatchGaps } from './object-gap.ts'
 import { measureIdleObjects } from './object-idle.ts'
-import { residentMb } from '../usage.ts'
+import { residentMb } from '../../harness/usage.ts'
 
 const FEW = 10_000
 const POD_BYTES = 1500

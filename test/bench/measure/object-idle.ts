@@ -1,6 +1,6 @@
 import { request } from 'node:https'
 import { setTimeout as wait } from 'node:timers/promises'
-import { idleUsage, withDescendants } from '../usage.ts'
+import { idleUsage, withDescendants } from '../../harness/usage.ts'
 import { freePort } from '../../../src/os/index.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 

@@ -1,5 +1,5 @@
 import type { MemberProcess } from '../../../src/run/local-cluster/index.ts'
-import { residentMb } from '../usage.ts'
+import { residentMb } from '../../harness/usage.ts'
 
 /** Resident memory of each member's process in megabytes; 0 for none. */
 export function residentMegabytes(members: readonly MemberProcess[]): readonly number[] {

@@ -3,13 +3,13 @@ import { timed } from '../timing.ts'
 import { ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import type { Titled } from '../case.ts'
 import type { ClusterBench } from '../cluster/compare.ts'
-import { until } from '../cluster/until.ts'
+import { until } from '../../harness/control-plane/until.ts'
 import type { Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
+import type { Contender } from '../../harness/store/contender.ts'
 import { median, type Figures, type MetricName } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
-import { idleUsage } from '../usage.ts'
-import { startPodCluster, type PodCluster } from './pod-cluster.ts'
+import { idleUsage } from '../../harness/usage.ts'
+import { startPodCluster, type PodCluster } from '../../harness/pods/pod-cluster.ts'
 import {
   deletePod,
   exposePod,

@@ -6,13 +6,13 @@ import { EXTENSION_S } from '../../../src/kube/client/heartbeat.ts'
 import type { ClusterBench } from '../cluster/compare.ts'
 import { startMembers } from '../cluster/member-machines.ts'
 import type { Progress } from '../compare.ts'
-import type { Contender } from '../contender.ts'
+import type { Contender } from '../../harness/store/contender.ts'
 import type { Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
-import { idleUsage, usageOf } from '../usage.ts'
-import type { Launched } from './launched.ts'
-import { startPodCluster } from './pod-cluster.ts'
+import { idleUsage, usageOf } from '../../harness/usage.ts'
+import type { Launched } from '../../harness/pods/launched.ts'
+import { startPodCluster } from '../../harness/pods/pod-cluster.ts'
 
 /** Both sides still collect garbage and finish their start during this time. */
 const SETTLE_MS = 60_000

@@ -13,10 +13,10 @@ import { isTrue } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { egressDialer } from '../../../src/kube/apiserver/connect/dialer.ts'
-import { until } from '../cluster/until.ts'
+import { until } from '../../harness/control-plane/until.ts'
 import { median, type Figures } from '../figures.ts'
 import { timed } from '../timing.ts'
-import type { PodCluster } from './pod-cluster.ts'
+import type { PodCluster } from '../../harness/pods/pod-cluster.ts'
 
 /** The image of all measured pods. */
 export const IMAGE = 'keelson.test/busybox:1'

@@ -10,7 +10,7 @@ import { isOutcomeUnknown, hasStatus, KubeClient } from '../../../src/kube/clien
 import { runNodeAgent } from '../../../src/kube/node/agent.ts'
 import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
 import { realClock, realRandom } from '../../../src/os/index.ts'
-import type { Place } from '../cluster/commands.ts'
+import type { Place } from '../../harness/control-plane/commands.ts'
 import { Tally } from '../load/tally.ts'
 
 const ZONES = 3

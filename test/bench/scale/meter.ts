@@ -1,6 +1,6 @@
 import { connect, prefix, type Client } from '../../../src/client/index.ts'
-import type { Stack } from '../cluster/stack.ts'
-import { cpuMs, residentMb } from '../usage.ts'
+import type { Stack } from '../../harness/control-plane/stack.ts'
+import { cpuMs, residentMb } from '../../harness/usage.ts'
 import type { ByProcess } from './figures.ts'
 
 const MEGABYTE = 1024 * 1024

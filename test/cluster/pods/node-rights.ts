@@ -6,7 +6,7 @@ import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { FILES, readPair } from '../../../src/run/machine/machine-dir.ts'
-import type { PodCluster } from '../../bench/index.ts'
+import type { PodCluster } from '../../harness/index.ts'
 import { openBox } from './run-scenarios.ts'
 
 export const NODE_RIGHTS = "a node's certificate reads only the Secrets of that node's pods"

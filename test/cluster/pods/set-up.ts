@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
-import { etcd, startPodCluster, type PodCluster, type PodClusterSpec } from '../../bench/index.ts'
+import { etcd, startPodCluster, type PodCluster, type PodClusterSpec } from '../../harness/index.ts'
 import { MAIN } from '../processes.ts'
 import { expectNoRefusals } from '../workloads/refusals.ts'
 import { checkConsolePod, CONSOLE_POD } from './console-pod.ts'

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
 import type { Test } from 'tap'
 import { COMPONENT_REFUSALS } from '../../../src/kube/apiserver/authz/component-refusals.ts'
-import { connectTo } from '../../bench/index.ts'
+import { connectTo } from '../../harness/index.ts'
 
 /** Fails if the API server has refused a component of the cluster for lack of a right. */
 export async function expectNoRefusals(t: Test, kubeconfig: string): Promise<void> {

@@ -3,7 +3,7 @@ import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { ApiAuthority } from '../../../src/kube/pki/authority.ts'
 import type { Transport } from '../../../src/kube/client/transport.ts'
 import { exitOnSignals } from '../../../src/os/index.ts'
-import { etcd, Stack, upstreamVersion } from '../../bench/index.ts'
+import { etcd, Stack, upstreamVersion } from '../../harness/index.ts'
 import { ADMIN, Caller } from './caller.ts'
 
 const READY_MS = 60_000

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { closedLoop, cpuMs, openLoop } from '../../index.ts'
+import { cpuMs } from '../../../harness/index.ts'
+import { closedLoop, openLoop } from '../../index.ts'
 import { errorText } from '../../../../src/base/index.ts'
 import { method } from '../../../../src/proto/index.ts'
 import { http2Engine } from '../../../../src/rpc/http2/index.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import { settingKey } from '../../../../src/kube/api/objects/local-volumes.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import type { PodCluster } from '../../../bench/index.ts'
+import type { PodCluster } from '../../../harness/index.ts'
 import { IDLE, shell, type PodBox } from '../../pods/pod-box.ts'
 import { control } from '../../pods/set-up.ts'
 import { runningCommandOf } from '../../processes.ts'

@@ -8,7 +8,7 @@ import { DeviceClass, ResourceClaimTemplate } from '../../../../src/kube/api/gen
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import { findProgram } from '../../../../src/os/index.ts'
-import type { PodCluster } from '../../../bench/index.ts'
+import type { PodCluster } from '../../../harness/index.ts'
 import { buildGo } from '../../kube/go-program.ts'
 import { TOOLS_IMAGE } from '../images.ts'
 import { IDLE, PodBox, shell } from '../pod-box.ts'

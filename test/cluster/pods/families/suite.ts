@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import { familyOf, type Family } from '../../../../src/kube/api/addresses.ts'
-import type { PodCluster } from '../../../bench/index.ts'
+import type { PodCluster } from '../../../harness/index.ts'
 import { SCENARIO_IMAGES } from '../images.ts'
 import { ask } from '../pod-box.ts'
 import { casesFor, intoA, space } from '../policies/cases.ts'

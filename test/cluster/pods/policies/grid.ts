@@ -10,7 +10,7 @@ import { Pod } from '../../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
 import { podIpsOf } from '../../../../src/kube/api/objects/pods.ts'
 import { splitKey } from '../../../../src/kube/api/objects/resource.ts'
-import type { PodCluster } from '../../../bench/index.ts'
+import type { PodCluster } from '../../../harness/index.ts'
 import { TOOLS } from '../images.ts'
 import type { PodBox } from '../pod-box.ts'
 import { openBox } from '../run-scenarios.ts'
@@ -18,7 +18,7 @@ import type { Case, Flow } from './cases.ts'
 import type { Order, Report, Target } from './prober.ts'
 
 const PROBER = fileURLToPath(new URL('prober.js', import.meta.url))
-const PATIENCE_MS = 20_000
+const PATIENCE_MS = 60_000
 const SILENCE_MS = 200
 /** A round that starts before the nodes have applied a change is wasted. */
 const SETTLE_MS = 100

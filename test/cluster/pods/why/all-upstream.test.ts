@@ -1,6 +1,6 @@
 // `why` reads the messages of kubelets and controllers, so they must also be upstream's own.
 import t from 'tap'
-import { etcd } from '../../../bench/index.ts'
+import { etcd } from '../../../harness/index.ts'
 import { TOOLS_IMAGE } from '../images.ts'
 import { clusterFor, needsNodes } from '../set-up.ts'
 import { CONTAINERS } from './containers.ts'

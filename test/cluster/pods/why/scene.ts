@@ -11,7 +11,7 @@ import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
 import type { Container, PodSpec } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
-import type { PodCluster } from '../../../bench/index.ts'
+import type { PodCluster } from '../../../harness/index.ts'
 import { startProgram } from '../../processes.ts'
 import { IDLE, shell, type PodBox } from '../pod-box.ts'
 

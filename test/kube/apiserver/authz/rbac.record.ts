@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { etcd, Stack } from '../../../bench/index.ts'
+import { etcd, Stack } from '../../../harness/index.ts'
 import { startOracle } from '../../differential/oracle.ts'
 import { writeRecording } from '../../differential/recording.ts'
 import { DEFAULTS, policyObjects } from './default-objects.ts'

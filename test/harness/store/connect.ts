@@ -1,5 +1,5 @@
-import type { Channel, ClientTls, ConnectOptions } from '../../src/rpc/index.ts'
-import { http2Engine } from '../../src/rpc/http2/index.ts'
+import type { Channel, ClientTls, ConnectOptions } from '../../../src/rpc/index.ts'
+import { http2Engine } from '../../../src/rpc/http2/index.ts'
 
 /** Keep-alive must not drop a stalled server, because stalls are what is measured. */
 const PATIENT: ConnectOptions = { keepaliveIntervalMs: 600_000, keepaliveTimeoutMs: 600_000 }

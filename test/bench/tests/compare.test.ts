@@ -1,26 +1,20 @@
 import t, { type Test } from 'tap'
-import {
-  compare,
-  etcd,
-  keelson,
-  type BenchResult,
-  type Case,
-  type Measure,
-} from '../../bench/index.ts'
+import { etcd, keelson } from '../../harness/index.ts'
+import { compare, type BenchResult, type Case, type Measure } from '../index.ts'
 // Not behind the door: only the command needs them.
-import { chart } from '../../bench/chart.ts'
-import { failoverGap } from '../../bench/failover-gap.ts'
-import type { Figures } from '../../bench/figures.ts'
-import { generate } from '../../bench/load/generate.ts'
-import { growth } from '../../bench/growth.ts'
-import { h2load } from '../../bench/load/h2load.ts'
-import { judge } from '../../bench/judge.ts'
-import { latencyAtLoad } from '../../bench/latency-at-load.ts'
-import { loadAt } from '../../bench/load/load-figures.ts'
-import { atMost, ratio } from '../../bench/marks.ts'
-import { resultJson, showResult } from '../../bench/report.ts'
-import { stallWhile } from '../../bench/stall.ts'
-import { startUp } from '../../bench/start-up.ts'
+import { chart } from '../chart.ts'
+import { failoverGap } from '../failover-gap.ts'
+import type { Figures } from '../figures.ts'
+import { generate } from '../load/generate.ts'
+import { growth } from '../growth.ts'
+import { h2load } from '../load/h2load.ts'
+import { judge } from '../judge.ts'
+import { latencyAtLoad } from '../latency-at-load.ts'
+import { loadAt } from '../load/load-figures.ts'
+import { atMost, ratio } from '../marks.ts'
+import { resultJson, showResult } from '../report.ts'
+import { stallWhile } from '../stall.ts'
+import { startUp } from '../start-up.ts'
 
 const times = { rounds: 1, warmMs: 100, measureMs: 300 }
 const one = { members: 1, keys: 1000, quick: true, marks: {} }

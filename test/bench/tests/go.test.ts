@@ -1,7 +1,8 @@
 import t from 'tap'
-import { GO_CASES } from '../../bench/go/cases.ts'
-import { parseReport } from '../../bench/go/tool.ts'
-import { compare, keelson } from '../../bench/index.ts'
+import { GO_CASES } from '../go/cases.ts'
+import { parseReport } from '../go/tool.ts'
+import { keelson } from '../../harness/index.ts'
+import { compare } from '../index.ts'
 
 const REPORT = `
 Summary:

@@ -1,8 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
-import type { Channel, ClientTls } from '../../src/rpc/index.ts'
-import { SERVER_ENV } from '../../src/run/program-path.ts'
+import type { Channel, ClientTls } from '../../../src/rpc/index.ts'
+import { SERVER_ENV } from '../../../src/run/program-path.ts'
 import { connect } from './connect.ts'
 
 /** The time allowed after SIGTERM. A server may need a while to flush a large state. */

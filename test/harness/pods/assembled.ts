@@ -13,8 +13,8 @@ import { nodeKubeconfig } from '../../../src/kube/control-plane/node-kubeconfig.
 import { GATEWAY_IP, machineIp } from '../../../src/run/up/lan/addresses.ts'
 import { CNI_CONF_DIR } from '../../../src/run/up/lan/containerd-config.ts'
 import { Lan } from '../../../src/run/up/lan/lan.ts'
-import { Stack } from '../cluster/stack.ts'
-import { keelsonCommand, type Contender } from '../contender.ts'
+import { Stack } from '../control-plane/stack.ts'
+import { keelsonCommand, type Contender } from '../store/contender.ts'
 import type { Launched } from './launched.ts'
 import { podCidrOf, upstreamNode, type NodePlace } from './upstream-node.ts'
 

@@ -1,10 +1,10 @@
 // The long benchmarks of a store under a control plane, at a small size.
 import t from 'tap'
 import { connect } from '../../../src/client/index.ts'
-import { measureUnder, UNDER_CASES } from '../../bench/cluster/under-kubernetes.ts'
-import { cpuMs, keelson, upstreamVersion } from '../../bench/index.ts'
-import { RunningCluster } from '../../bench/running-cluster.ts'
-import { onSlowHost } from '../../bench/slow-host.ts'
+import { measureUnder, UNDER_CASES } from '../cluster/under-kubernetes.ts'
+import { cpuMs, keelson, upstreamVersion } from '../../harness/index.ts'
+import { RunningCluster } from '../../harness/store/running-cluster.ts'
+import { onSlowHost } from '../slow-host.ts'
 
 const noKubernetes = upstreamVersion() === undefined && 'Kubernetes is not on PATH: run .ci/tools'
 const noRoot = process.getuid?.() !== 0 && 'it needs root'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { etcdVersion } from '../../src/verify/chaos/usage.ts'
-import { MAIN } from '../../src/run/program-path.ts'
+import { etcdVersion } from '../../../src/verify/chaos/usage.ts'
+import { MAIN } from '../../../src/run/program-path.ts'
 
 /** One of the compared servers. All run with the same flags and their own defaults. */
 export interface Contender {
@@ -15,7 +15,7 @@ export interface Contender {
   readonly isProfiled?: boolean
 }
 
-const PACKAGE = new URL('../../../package.json', import.meta.url)
+const PACKAGE = new URL('../../../../package.json', import.meta.url)
 
 /** Keelson from this checkout. */
 export function keelson(...flags: readonly string[]): Contender {

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { measureLeaks } from '../../../bench/measure/leaks/leaks.ts'
-import { findingsOf, PLANTED, trendsOf } from '../../../bench/measure/leaks/trends.ts'
-import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
-import { temporaryDir } from '../../../cluster/processes.ts'
+import { measureLeaks } from '../measure/leaks/leaks.ts'
+import { findingsOf, PLANTED, trendsOf } from '../measure/leaks/trends.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
 
 const skip = (await siteObstacle()) ?? false
 

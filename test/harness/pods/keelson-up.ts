@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { EGRESS_SOCKET } from '../../../src/run/up/lan/addresses.ts'
 import { processesBelow } from '../../../src/run/up/lan/processes.ts'
-import { keelsonCommand } from '../contender.ts'
-import { ServerProcess } from '../server-process.ts'
+import { keelsonCommand } from '../store/contender.ts'
+import { ServerProcess } from '../store/server-process.ts'
 import type { Launched } from './launched.ts'
 
 const POLL_MS = 10

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { CASES, title } from '../../bench/index.ts'
+import { CASES, title } from '../index.ts'
 // Not behind the door: only the command needs them.
-import { markAgainst, putCpu, ratio, reached } from '../../bench/marks.ts'
+import { markAgainst, putCpu, ratio, reached } from '../marks.ts'
 
-const MAIN = fileURLToPath(new URL('../../bench/main.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
 
 /** With nothing on PATH there is no etcd to compare with, whatever the machine has. */
 const bench = (...args: readonly string[]) => benchIn({}, ...args)

@@ -1,8 +1,8 @@
 import t from 'tap'
-import type { Stage } from '../../bench/scale/figures.ts'
-import { sizeProblem } from '../../bench/scale/measure.ts'
-import { scaleReport, showScale } from '../../bench/scale/report.ts'
-import { appsOf } from '../../bench/scale/workload.ts'
+import type { Stage } from '../scale/figures.ts'
+import { sizeProblem } from '../scale/measure.ts'
+import { scaleReport, showScale } from '../scale/report.ts'
+import { appsOf } from '../scale/workload.ts'
 
 const each = (value: number) => ({ controlPlane: value, member: value, agents: value })
 

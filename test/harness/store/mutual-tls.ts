@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ApiAuthority } from '../../src/kube/pki/authority.ts'
-import type { ClientTls } from '../../src/rpc/index.ts'
+import { ApiAuthority } from '../../../src/kube/pki/authority.ts'
+import type { ClientTls } from '../../../src/rpc/index.ts'
 
 /** The paths of a CA, and of one P-256 certificate that serves members and clients alike. */
 export interface TlsFiles {

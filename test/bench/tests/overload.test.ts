@@ -1,5 +1,5 @@
 import t from 'tap'
-import { measureOverload } from '../../bench/measure/overload/overload.ts'
+import { measureOverload } from '../measure/overload/overload.ts'
 
 // A share of `npm run measure -- overload`, small enough for a machine that is busy otherwise.
 

@@ -1,10 +1,15 @@
-// Which test files run when. An entry is a file's path below test/ without `.test.ts`, or a folder
-// with a trailing slash. A file that no list names belongs to `npm run test:full`.
+// Which tests run when. An entry is a file's path below test/ without `.test.ts`, the name of a
+// check in checks.ts, or a folder of either with a trailing slash.
 
-/**
- * `npm test`: about 3 minutes on two cores. The longest come first, since files start in order. A
- * file that fails when something takes too long by the real clock does not belong here.
- */
+/** Whether a list names this test, or a folder above it. */
+export function isIn(list: readonly string[], name: string): boolean {
+  return list.some((entry) => (entry.endsWith('/') ? name.startsWith(entry) : name === entry))
+}
+
+/** What every run of the gate has after `npm test`. */
+export const CORE = ['stories/', 'promises/', 'simulation/', 'verify/sim/']
+
+/** `npm test`, which needs no root and takes at most 4 minutes on two cores. */
 export const QUICK = [
   'cluster/durability',
   'cluster/kube/up-objects',
@@ -78,10 +83,11 @@ export const QUICK = [
   'cli/server-flags',
   'cli/agent-host',
   'docs/',
+  'runner/',
   'tidy/tidy',
 ]
 
-/** `npm test -- --smoke`, which CI runs on the older versions of Node. */
+/** `npm test -- --smoke`, which CI runs on the other versions of Node. */
 export const SMOKE = [
   'kube/client/client',
   'kube/apiserver/transport/transports',
@@ -93,6 +99,10 @@ export const SMOKE = [
 
 /** `npm run soak` only: each repeats what CI checks at a greater length, or checks only a test. */
 export const SOAK = [
+  'bench/tests/compare',
+  'bench/tests/go',
+  'bench/tests/kubernetes',
+  'bench/tests/overload',
   'cluster/kube/slow-control-plane',
   'cluster/pods/all-upstream',
   'cluster/pods/leftovers',
@@ -100,36 +110,47 @@ export const SOAK = [
   'conformance/beside-etcd',
   'scenarios/lives',
   'scenarios/planted',
+  'stories/planted',
   'testing/many-clusters',
-  'verify/bench/compare',
-  'verify/bench/go',
-  'verify/bench/kubernetes',
   'verify/chaos/machines/planted',
   'verify/chaos/machines/planted-volumes',
-  'verify/chaos/overload',
   'verify/chaos/rounds',
   'verify/mutants/mutants',
 ]
 
-/** These mostly wait for containers and timers. They run first, with one more job, in this order. */
-export const WAITING = [
-  'cluster/addons/scaling',
-  'cluster/workloads/upstream-controllers',
-  'cluster/pods/upstream-kubelet',
-  'insight/plan/on-upstream',
-  'insight/plan/on-keelson',
-  'cluster/addons/',
-  'cluster/workloads/',
-  'cluster/pods/',
-  'hosts/programs',
-  'promises/data-of-install',
-  'promises/data-of-init',
-  'promises/data-of-up',
-  'monitoring/prometheus',
-]
-
-/** Of the other files these start first, so that no job is left alone with a long one at the end. */
-export const LONG = ['package/', 'verify/', 'scenarios/', 'cluster/', 'promises/', 'console/']
+/**
+ * The end-to-end tests of each folder of src/. They start `keelson` as a program, so their imports
+ * do not show what they test.
+ */
+export const AREAS: Readonly<Record<string, readonly string[]>> = {
+  'cluster-scripts/': ['package/', 'cluster/up', 'monitoring/'],
+  'examples/': ['cluster/pods/examples', 'testing/'],
+  'package.json': ['package/', 'node/'],
+  'src/backup/': ['cluster/adopt', 'cluster/backup', 'cluster/backups/'],
+  'src/cli/': ['cluster/up', 'cluster/drop-in'],
+  'src/console/': ['cluster/pods/console'],
+  'src/insight/rewind/': ['cluster/pods/rewind'],
+  'src/insight/why/': ['cluster/pods/why'],
+  'src/kube/addons/': ['cluster/addons/'],
+  'src/kube/addons/local-volumes/': ['cluster/machines/failover'],
+  'src/kube/apiserver/': ['cluster/kube/', 'kube/differential/'],
+  'src/kube/control-plane/': ['cluster/kube/'],
+  'src/kube/controllers/': ['cluster/workloads/'],
+  'src/kube/network/': ['cluster/pods/network-policies', 'cluster/machines/networks'],
+  'src/kube/network/failover/': ['cluster/machines/failover'],
+  'src/kube/node/': ['cluster/pods/'],
+  'src/kube/scheduler/': ['cluster/workloads/'],
+  'src/member/': ['scenarios/', 'cluster/membership', 'verify/chaos/crash-points'],
+  'src/raft/': ['scenarios/', 'cluster/membership', 'verify/chaos/chaos'],
+  'src/rpc/': ['cluster/foreign-clients', 'cluster/tls', 'fuzz/'],
+  'src/run/backups/': ['cluster/backups/', 'cluster/machines/volume-backups'],
+  'src/run/containerd/': ['verify/chaos/machines/power-cut', 'cluster/machines/registries'],
+  'src/run/machine/': ['cluster/machines/'],
+  'src/run/up/': ['cluster/up', 'cluster/machines/up-nodes'],
+  'src/run/volumes/': ['cluster/machines/failover'],
+  'src/server/': ['conformance/', 'cluster/auth', 'cluster/foreign-clients'],
+  'src/state/': ['conformance/', 'scenarios/'],
+}
 
 /** These need a registry or an address, so they get no network namespace and keep extra CAs. */
 export const ON_HOST_NETWORK = [
@@ -147,18 +168,24 @@ export const ON_HOST_NETWORK = [
   'tidy/audit',
 ]
 
-/** These load every core or measure the machine, so no other file runs beside them. */
+/** These load every core or measure the machine, so nothing runs beside them. */
 export const ALONE = [
+  'bench/tests/api',
+  'bench/tests/command',
+  'bench/tests/compare',
+  'bench/tests/go',
+  'bench/tests/kubernetes',
+  'bench/tests/overload',
   'cluster/addons/federation',
   'cluster/full-device',
   'cluster/server-process',
-  'verify/bench/',
   'verify/chaos/chaos',
   'verify/chaos/machines/faults',
-  'verify/chaos/overload',
 ]
 
-/** With `TEST_NO_SKIPS=1`, as in CI, a skipped test fails, unless its file and TAP line are here. */
+/**
+ * With `TEST_NO_SKIPS=1`, as in CI, a skipped test fails, unless its file and TAP line are here.
+ */
 export const ALLOWED_SKIPS = [
   {
     file: 'console/server/store',

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
-import { damageBlocks } from '../../bench/measure/block-damage.ts'
-import { showTable } from '../../bench/measure/measurement.ts'
+import { damageBlocks } from '../measure/block-damage.ts'
+import { showTable } from '../measure/measurement.ts'
 import { seedsOf } from '../../base/seeds.ts'
 
 // The whole, every block of every file, is `npm run measure -- damage`.
