@@ -14,7 +14,7 @@ import { appendResult, latest, readResults } from './results.ts'
 import { runJobs } from './run-jobs.ts'
 import { distanceOf, select } from './select.ts'
 import { CORE, isIn, QUICK, SMOKE, SOAK } from './suites.ts'
-import { changedFiles, fileOf, importsOf, sourceId, testNames } from './tree.ts'
+import { changedFiles, fileOf, importsOf, sourceId, sourceSeed, testNames } from './tree.ts'
 
 const USAGE = `usage: npm test [-- [SUITE | WORD...] [OPTION...]]
 
@@ -47,7 +47,8 @@ function readArguments() {
   const others = { list: FLAG, since: TEXT, results: TEXT, summary: FLAG, 'record-costs': FLAG }
   const options = { ...suites, ...others, help: FLAG }
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
-  return { ...values, words: positionals, seed: numberIn('FRESH_SEED') ?? randomInt(1, 1e9) }
+  const seed = numberIn('FRESH_SEED') ?? (values.gate ? sourceSeed() : randomInt(1, 1e9))
+  return { ...values, words: positionals, seed }
 }
 
 type Arguments = ReturnType<typeof readArguments>

@@ -41,6 +41,11 @@ export function changedFiles(since: string | undefined): readonly string[] {
   return [...new Set(lists.join('\n').split('\n'))].filter(Boolean)
 }
 
+/** The seed that `.ci/run` derives from the committed source. */
+export function sourceSeed(): number {
+  return 1 + Number.parseInt(git('rev-parse', 'HEAD:src').slice(0, 7), 16)
+}
+
 /** HEAD's commit, and a hash of the uncommitted changes if there are any. */
 export function sourceId(): string {
   const commit = git('rev-parse', '--short', 'HEAD')
