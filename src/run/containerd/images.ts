@@ -48,7 +48,7 @@ export class RuntimeImages {
     throw new Error(`containerd does not answer at ${socket}; start keelson init or join first`)
   }
 
-  /** Removes the images that a power cut has left incomplete, unless the agent has done so. */
+  /** Removes the images that a power cut has left incomplete. Only the agent may call it. */
   async recover(): Promise<void> {
     const cri = new CriClient(this.#socket)
     await this.#journal.undoEarlierBoots(callsOf(cri)).finally(() => cri.close())
@@ -104,7 +104,7 @@ export class RuntimeImages {
     // An agent that has its sandbox image needs no tar library.
     const { announcingImages } = await import('./image-ids.ts')
     // containerd would otherwise reuse the damaged layers.
-    await this.recover()
+    await this.#journal.awaitRecovery()
     const cri = new CriClient(this.#socket)
     const settlers: (() => Promise<void>)[] = []
     const record = async (id: string): Promise<void> => {

@@ -89,13 +89,15 @@ export async function assemble(
     if (error instanceof RuntimeDownError) throw error
     log.warn('cannot undo the pulls that a power cut has interrupted', { error: errorText(error) })
   })
+  const features = await readFeatures(call)
+  void journal.keepSettling(flush, signal)
   return {
     ...options,
     clock,
     log,
     signal,
     call,
-    features: await readFeatures(call),
+    features,
     cache: new PodCache({
       call,
       terminationMessage: (one) => config.terminationMessage(one),

@@ -1,7 +1,15 @@
 import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { encodeJson, errorText, parseRecord, type Clock, type Log } from '../../../base/index.ts'
+import {
+  encodeJson,
+  errorText,
+  parseRecord,
+  sleep,
+  type Clock,
+  type Log,
+} from '../../../base/index.ts'
 import { ifExists, makeFolder, replaceFile, syncFolder, textOrEmpty } from '../../../os/index.ts'
 import { RuntimeDownError } from '../runtime/start-error.ts'
 import { ignoreNotFound, sandboxImageName, type Call } from './calls.ts'
@@ -10,6 +18,8 @@ import { OWNED } from './labels.ts'
 import { releaseInterruptedPulls } from './orphaned-snapshots.ts'
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+const SETTLE_EVERY_MS = 60_000
+const RECOVERY = { lookMs: 200, waitMs: 120_000 }
 
 /** The journal's folder in the agent's root directory. */
 export const PULLS_DIR = 'keelson-pulls'
@@ -24,6 +34,8 @@ export interface UnsyncedPull {
 
 interface Entry extends UnsyncedPull {
   readonly boot: string
+  /** The process that pulls or loads. Missing before 0.5.0. */
+  readonly pid?: number
   /** Unix milliseconds. */
   readonly since: number
 }
@@ -48,7 +60,7 @@ export class PullJournal {
    */
   async add(pull: UnsyncedPull, name: string = randomUUID()): Promise<() => Promise<void>> {
     const { clock, log } = this.#deps
-    const entry: Entry = { ...pull, boot: this.#boot, since: clock.wallTime() }
+    const entry: Entry = { ...pull, boot: this.#boot, pid: process.pid, since: clock.wallTime() }
     const warn = (error: unknown): void => {
       log.warn('cannot write the journal of pulls', { error: errorText(error) })
     }
@@ -66,14 +78,52 @@ export class PullJournal {
     await this.#removeAll(names)
   }
 
+  /**
+   * Settles the entries of loads whose command was killed, until the signal aborts. The next boot
+   * would otherwise remove their images, however long pods have run on them.
+   */
+  async keepSettling(flush: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#deps
+    while (!signal.aborted) {
+      try {
+        await sleep(clock, SETTLE_EVERY_MS, signal)
+        await this.settleAbandoned(flush)
+      } catch (error) {
+        if (!signal.aborted) log.warn('cannot settle a killed load', { error: errorText(error) })
+      }
+    }
+  }
+
+  /** One round of {@link keepSettling}. */
+  async settleAbandoned(flush: () => Promise<void>): Promise<void> {
+    const abandoned = await this.#entries(
+      ({ boot, pid }) => boot === this.#boot && !existsSync(`/proc/${pid}`),
+    )
+    if (abandoned.size === 0) return
+    await flush()
+    // A new load of the same image may have replaced its entry meanwhile.
+    const pids = [...abandoned.values()].map(({ pid }) => pid)
+    await this.#removeAll([...(await this.#entries(({ pid }) => pids.includes(pid))).keys()])
+  }
+
+  /** For a command. Only the agent recovers, since a recovery ends the leases of all pulls. */
+  async awaitRecovery(): Promise<void> {
+    const { clock } = this.#deps
+    const end = clock.now() + RECOVERY.waitMs
+    while ((await this.#entries(({ boot }) => boot !== this.#boot)).size > 0) {
+      if (clock.now() > end) {
+        throw new Error(
+          'a power cut has left an incomplete image, which only a running node removes; ' +
+            'start keelson init or join first',
+        )
+      }
+      await sleep(clock, RECOVERY.lookMs)
+    }
+  }
+
   /** Removes what the pulls of an earlier boot have left. Those of this boot may still run. */
   async undoEarlierBoots(call: Call): Promise<void> {
-    const cut = new Map<string, Entry>()
-    for (const name of await this.#names()) {
-      // A pull begins only when its entry is complete.
-      const entry = parseRecord(textOrEmpty(join(this.#dir, name))) as Entry | undefined
-      if (entry !== undefined && entry.boot !== this.#boot) cut.set(name, entry)
-    }
+    const cut = await this.#entries(({ boot }) => boot !== this.#boot)
     const names = [...cut.keys()]
     try {
       for (const entry of cut.values()) await this.#discard(call, entry)
@@ -85,6 +135,16 @@ export class PullJournal {
       throw error
     }
     await this.#removeAll(names)
+  }
+
+  async #entries(isWanted: (entry: Entry) => boolean): Promise<ReadonlyMap<string, Entry>> {
+    const entries = new Map<string, Entry>()
+    for (const name of await this.#names()) {
+      // A pull begins only when its entry is complete.
+      const entry = parseRecord(textOrEmpty(join(this.#dir, name))) as Entry | undefined
+      if (entry !== undefined && isWanted(entry)) entries.set(name, entry)
+    }
+    return entries
   }
 
   async #names(): Promise<readonly string[]> {

@@ -66,8 +66,9 @@ export async function install(order: InstallOrder): Promise<Installed> {
   order.tell(`starting ${UNIT}`)
   const began = realClock.wallTime()
   await systemctl('enable', UNIT)
-  await syncInstallation(prepared.machine)
   await systemctl('start', UNIT)
+  // After the start, so that a slow or failing sync does not keep a member down.
+  await syncInstallation(prepared.machine)
   const { machine, url } = prepared
   const voteOnly = machine.member?.isVoteOnly ?? false
   order.tell(`waiting for the ${voteOnly ? 'member' : 'node'} ${machine.name}`)

@@ -319,6 +319,19 @@ void t.test('a power cut undoes the pulls that were not on disk, and no others',
   t.same(readdirSync(dir), [], 'a recovery that has failed is not repeated once pods run')
 })
 
+void t.test('the agent syncs and settles a load whose command was killed', async (t) => {
+  const dir = t.testdir()
+  const journal = new PullJournal(dir, { clock: realClock, log: SILENT_LOG })
+  for (const image of ['killed', 'running']) await journal.add({ image, had: [] }, image)
+  const file = join(dir, 'killed')
+  // Linux gives no process a pid above 2^22.
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/"pid":\d+/, '"pid":9999999'))
+  const atFlush: string[][] = []
+  await journal.settleAbandoned(async () => void atFlush.push(readdirSync(dir)))
+  t.strictSame(atFlush, [['killed', 'running']])
+  t.strictSame(readdirSync(dir), ['running'])
+})
+
 void t.test('a pull syncs the disk, unless the node had that image already', async (t) => {
   const cri = new FakeContainerd()
   let flushes = 0
