@@ -81,7 +81,7 @@ async function writeWithFirstRelease(t: Test) {
 void t.test('0.1.0: three members, a snapshot', needsRelease('0.1.0'), async (t) => {
   // Its `up` ends if its first put fails, as after an election on a busy host.
   const { dir, backup, old, kubectl, written } = await writeWithFirstRelease(t).catch((error) => {
-    t.comment(`0.1.0 has failed, and starts again in a new directory: ${error}`)
+    t.comment(`RETRY: 0.1.0 has failed, and starts again in a new directory: ${error}`)
     return writeWithFirstRelease(t)
   })
 

@@ -14,7 +14,7 @@ export interface Output {
 }
 
 export interface Judgement extends Counts {
-  /** The lines to show: skipped tests, and the causes of failures. */
+  /** The lines to show: skips, comments that start with RETRY, and the causes of failures. */
   readonly details: readonly string[]
 }
 
@@ -37,7 +37,8 @@ export function judge(
   const failed = Math.max(count('fail') + count('todo'), isBroken ? 1 : 0)
   const skips = lines.filter((line) => /^\s*(ok \d+|1\.\.0).*# SKIP/.test(line))
   const refused = refusesSkips ? skips.filter((line) => !isAllowedSkip(name, line)) : []
-  const details = skips.map((line) => `    ${line.trim()}`)
+  const retries = lines.filter((line) => /^\s*# RETRY/.test(line))
+  const details = [...skips, ...retries].map((line) => `    ${line.trim()}`)
   if (refused.length > 0) details.push(`${refused.length} of these skips are not in ALLOWED_SKIPS.`)
   if (failed > 0) {
     const failures = failuresIn(lines)

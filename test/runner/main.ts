@@ -60,7 +60,10 @@ function numberIn(variable: string): number | undefined {
   return Number(text)
 }
 
-function chooseJobs({ words, seed, ...args }: Arguments): readonly Job[] {
+function chooseJobs(
+  { words, seed, ...args }: Arguments,
+  earlier: readonly Result[],
+): readonly Job[] {
   const names = testNames()
   const files = (isChosen: (name: string) => boolean) =>
     fileJobs(names.filter(isChosen), seed, words.length > 0)
@@ -73,13 +76,15 @@ function chooseJobs({ words, seed, ...args }: Arguments): readonly Job[] {
 
   const full = files((name) => !isIn([...QUICK, ...SOAK], name))
   if (args.full) return full
-  const all = [...full, ...checkJobs(seed)]
+  const all = withCosts([...full, ...checkJobs(seed)])
   if (args.all) return all
   if (args.core) return all.filter(({ name }) => isIn(CORE, name))
   const changed = changedFiles(args.since)
-  const chosen = select(withCosts(all), seed, (name) => distanceOf(name, importsOf(name), changed))
+  const chosen = select(all, seed, (name) => distanceOf(name, importsOf(name), changed))
   console.log(selectionText(chosen))
-  return [...chosen.core, ...chosen.slice, ...chosen.touched]
+  // The fix of a failure may have changed the slice, and that test must still run again.
+  const failed = all.filter(({ name }) => earlier.some((one) => one.name === name && one.failed))
+  return [...new Set([...chosen.core, ...chosen.slice, ...chosen.touched, ...failed])]
 }
 
 /** Resolves with the exit status. */
@@ -92,9 +97,9 @@ async function main(args: Arguments): Promise<number> {
   const source = file === undefined ? '' : sourceId()
   const checks = [...lintJobs(), ...checkJobs(args.seed)]
   const allNames = [...testNames(), ...checks.map(({ name }) => name)]
-  const jobs = args.summary ? [] : chooseJobs(args)
-  const names = args.summary ? allNames : jobs.map(({ name }) => name)
   const earlier = file === undefined ? [] : readResults(file)
+  const jobs = args.summary ? [] : chooseJobs(args, earlier)
+  const names = args.summary ? allNames : jobs.map(({ name }) => name)
   const results: Result[] = earlier.filter(({ name }) => names.includes(name))
   // The linter judges the whole tree, so any change outdates its result.
   const passed = latest(results).filter(

@@ -20,7 +20,7 @@ export function selectionText(selection: Selection<Scheduled>): string {
     ...listing('Tests of the latest changes', touched),
     ...listing('LEFT OUT for lack of time, although the changes touch them', touchedLeftOut),
     ...listing('LEFT OUT', leftOut),
-    'To run all tests: .ci/run --all',
+    '.ci/run --all runs those too. The longest tests run only in npm run soak.',
   ].join('\n')
 }
 
