@@ -145,6 +145,34 @@ export async function persistently<T>(call: () => Promise<T>, timeoutMs = 60_000
   }
 }
 
+/** One put after the other before, during and after `event`, each tried until it succeeds. */
+export async function putsAround(
+  cluster: TestCluster,
+  at: number,
+  event: () => Promise<void>,
+): Promise<ReadonlyMap<string, Stored>> {
+  const acknowledged = new Map<string, Stored>()
+  const state = { over: false }
+  const loop = (async () => {
+    for (let count = 0; !state.over; count++) {
+      const key = `loop/${count}`
+      let tries = 0
+      const put = persistently(() => cluster.put(at, tries++ === 0 ? key : `${key}/${tries}`, 'v'))
+      const modRevision = (await put).header?.revision ?? 0
+      // Another try is another key: the first may have been done after all.
+      const stored = { value: 'v', modRevision, version: 1 }
+      acknowledged.set(tries === 1 ? key : `${key}/${tries}`, stored)
+    }
+  })()
+  await until('puts are acknowledged', () => acknowledged.size > 5)
+  await event()
+  const before = acknowledged.size
+  await until('puts go on', () => acknowledged.size > before + 100)
+  state.over = true
+  await loop
+  return acknowledged
+}
+
 export function bytes(value: string): Uint8Array {
   return new TextEncoder().encode(value)
 }

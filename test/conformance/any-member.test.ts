@@ -361,9 +361,8 @@ void t.test('one member alone serves what needs no leader, and says so', async (
   t.equal(await ending(last.call('etcdserverpb.KV', 'Range', { key }, short)), late)
   t.equal(await ending(last.call('etcdserverpb.KV', 'Put', { key }, short)), late)
   t.equal(await ending(last.call('etcdserverpb.Lease', 'LeaseTimeToLive', { ID: 9n }, short)), late)
-  const began = performance.now()
+  // server/watch shows on virtual time that this takes three election timeouts.
   t.equal(await ending(watched.next()), noLeader, 'a running stream is given up in the end')
   t.equal(await ending(kept.next()), noLeader)
-  t.ok(performance.now() - began < 3 * ELECTION_MS + 2000)
   t.same(await last.logged('error'), [])
 })

@@ -38,6 +38,23 @@ async function succeeded({ cluster, world }: MemberRig, name: string): Promise<s
   return cluster.leader() ?? ''
 }
 
+t.test(
+  'puts go on within ten election timeouts of a crash, and within one of a stop',
+  async (t) => {
+    for (const seed of seedsOf(t, 5)) {
+      for (const how of ['crash', 'stop']) {
+        const { leader, name, rig } = await leased(seed, 60)
+        const began = rig.world.clock.now()
+        if (how === 'crash') rig.crash(name)
+        else await rig.world.settle(leader.stop())
+        await rig.putAll(await succeeded(rig, name), 1, 1)
+        const took = rig.world.clock.now() - began
+        t.ok(took < (how === 'crash' ? 10 : 1) * ELECTION_MS, `seed ${seed}, ${how}: ${took} ms`)
+      }
+    }
+  },
+)
+
 t.test('S16: a leader that was blocked by its disk neither ends nor renews a lease', async (t) => {
   for (const seed of seedsOf(t, 3)) {
     const { leader, name, rig } = await leased(seed, 2)

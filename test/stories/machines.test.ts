@@ -1,6 +1,6 @@
 // Three machines from `init` to `reset`, through a backup and real power cuts.
 // planted.test.ts shows that each step fails when the product lacks what it tests.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { Node } from '../../src/kube/api/generated/core.ts'
@@ -35,6 +35,7 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
     throw new Error('the story ends at its first failure')
   }
   const members = await site.stores()
+  const journal = join(site.sharedDir, JOURNAL)
   const plain = new Store(site, client, 'plain')
   const copied = new Store(site, client, 'copied')
   await Promise.all([
@@ -110,7 +111,7 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
     const store = members[site.hosts.indexOf(standby)] as (typeof members)[number]
     const acknowledged: string[] = []
     const writing = (async () => {
-      for (let count = 0; standby.isOn; count++) {
+      for (let count = 0; standby.isOn && t.passing(); count++) {
         const key = `story/${count}`
         await store.put(key, 'v').then(
           () => acknowledged.push(key),
@@ -121,6 +122,7 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
     await eventually('puts are acknowledged', async () => acknowledged.length >= 100)
     await Promise.all(survivors.map((host) => host.cutPower()))
     await writing
+    appendFileSync(journal, 'boot\n')
     await Promise.all(site.hosts.map(({ machine }) => machine.start()))
     const { kvs } = await eventually('the store answers', () => store.getPrefix('story/'))
     const found = new Set(kvs.map(({ keyText }) => keyText))
@@ -132,12 +134,17 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
 
   await step('all pods run again, on their data', async (t) => {
     await shop.steady()
-    // The API shows a pod as ready until its node has reported the boot.
-    const rowsOf = (store: Store) =>
-      eventually(`${store.name} has its volume`, () => store.inVolume('cat rows'))
+    // The API shows a pod as ready until its node has reported the boot, so the journal decides.
+    const rowsOf = async (store: Store): Promise<string> => {
+      const hasStarted = new RegExp(`^boot$[^]* ${store.name}-0 `, 'm')
+      await eventually(`${store.name} starts`, async () =>
+        hasStarted.test(readFileSync(journal, 'utf8')),
+      )
+      return eventually(`${store.name} has its volume`, () => store.inVolume('cat rows'))
+    }
     t.equal(await rowsOf(plain), 'plain')
     t.equal(await rowsOf(copied), 'copied\nlater')
-    t.notMatch(readFileSync(join(site.sharedDir, JOURNAL), 'utf8'), 'twin', 'never two writers')
+    t.notMatch(readFileSync(journal, 'utf8'), 'twin', 'never two writers')
   })
 
   await step('reset leaves nothing of Keelson', async (t) => {
@@ -149,8 +156,10 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
 async function leftoversOf(host: Host): Promise<readonly string[]> {
   const state = await host.shell(`nft list tables; ip -brief address
     cut -d' ' -f5 /proc/self/mountinfo | grep -E '^/(var|run)/'
-    ps -eo comm=; find /etc/systemd/system ${DISK} -type f 2>/dev/null || :`)
+    ps -eo comm=; find /etc/keelson /etc/systemd/system /var/lib/cni ${DISK} -type f 2>/dev/null || :`)
   return state
     .split('\n')
-    .filter((line) => /keelson(?!\/covered)|httpd|haproxy|\.2[01]\d\//.test(line))
+    .filter((line) =>
+      /keelson(?!\/covered)|containerd-shim|sleep|httpd|haproxy|\.2[01]\d\//.test(line),
+    )
 }

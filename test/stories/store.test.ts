@@ -11,10 +11,11 @@ import {
   missed,
   persistently,
   prefixEnd,
+  putsAround,
   startCluster,
   text,
 } from '../cluster/test-cluster.ts'
-import type { Stored, TestCluster } from '../cluster/test-cluster.ts'
+import type { TestCluster } from '../cluster/test-cluster.ts'
 
 const LONG_TTL = 600
 const SHORT_TTL = 5
@@ -32,14 +33,18 @@ void t.test('the store under a killed leader', async (t) => {
     await cluster.put(other, key, 'v', ID)
     return ID
   }
-  const ends = (at: number, key: string) =>
-    until(`the lease of ${key} ends`, async () => (await keyCount(cluster, at, key)) === 0)
+  /** A slow host only makes this later, so it proves that a lease has not ended early. */
+  const secondsUntilGone = async (at: number, key: string, since: number): Promise<number> => {
+    await until(`the lease of ${key} ends`, async () => (await keyCount(cluster, at, key)) === 0)
+    return (performance.now() - since) / 1000
+  }
 
   const watched = await watchKeys(t, cluster.member(other).spec.client)
   const grantedAt = performance.now()
   const ageSeconds = () => (performance.now() - grantedAt) / 1000
   const long = await putWithLease('lease/long', LONG_TTL)
   await putWithLease('lease/short', SHORT_TTL)
+  const shortLife = secondsUntilGone(other, 'lease/short', grantedAt)
   const checkLongLease = async (t: Test, at: number): Promise<void> => {
     const reply = await cluster.channel(at).unary(leaseTimeToLive, { ID: long, keys: true })
     t.equal(reply.grantedTTL, LONG_TTL)
@@ -53,8 +58,7 @@ void t.test('the store under a killed leader', async (t) => {
 
   await t.test('leases go on, and end', async (t) => {
     await checkLongLease(t, other)
-    await ends(other, 'lease/short')
-    t.ok(ageSeconds() > SHORT_TTL, 'the short lease did not end early')
+    t.ok((await shortLife) > SHORT_TTL, 'the short lease did not end early')
   })
 
   await t.test('no put is lost, and a watch sees each once and in order', async (t) => {
@@ -71,15 +75,12 @@ void t.test('the store under a killed leader', async (t) => {
   await t.test('after a kill of all, the former leader has everything', async (t) => {
     await putWithLease('lease/second', SHORT_TTL)
     await Promise.all(cluster.processes.members.map((member) => member.kill()))
+    const restartedAt = performance.now()
     await cluster.processes.start(60_000)
-    t.equal(
-      await keyCount(cluster, leader, 'lease/second'),
-      1,
-      'no client could renew it meanwhile',
-    )
+    const lived = await secondsUntilGone(leader, 'lease/second', restartedAt)
+    t.ok(lived > SHORT_TTL - 1, 'a lease does not age while no client can renew it')
     await checkLongLease(t, leader)
     t.strictSame(missed(acknowledged, await cluster.all(leader, 'loop/')), [])
-    await ends(leader, 'lease/second')
     await cluster.channel(leader).unary(leaseRevoke, { ID: long })
     t.equal(await keyCount(cluster, other, 'lease/long'), 0, 'a key goes with its lease')
   })
@@ -97,34 +98,6 @@ async function watchKeys(t: Test, url: string): Promise<readonly string[]> {
   stream.write({ createRequest: { key: bytes('loop/'), rangeEnd: prefixEnd('loop/') } })
   await once(stream, 'data')
   return keys
-}
-
-/** One put after the other before, during and after `event`, each tried until it succeeds. */
-async function putsAround(
-  cluster: TestCluster,
-  at: number,
-  event: () => Promise<void>,
-): Promise<ReadonlyMap<string, Stored>> {
-  const acknowledged = new Map<string, Stored>()
-  const state = { over: false }
-  const loop = (async () => {
-    for (let count = 0; !state.over; count++) {
-      const key = `loop/${count}`
-      let tries = 0
-      const put = persistently(() => cluster.put(at, tries++ === 0 ? key : `${key}/${tries}`, 'v'))
-      const modRevision = (await put).header?.revision ?? 0
-      // Another try is another key: the first may have been done after all.
-      const stored = { value: 'v', modRevision, version: 1 }
-      acknowledged.set(tries === 1 ? key : `${key}/${tries}`, stored)
-    }
-  })()
-  await until('puts are acknowledged', () => acknowledged.size > 5)
-  await event()
-  const before = acknowledged.size
-  await until('puts go on', () => acknowledged.size > before + 100)
-  state.over = true
-  await loop
-  return acknowledged
 }
 
 async function keyCount(cluster: TestCluster, at: number, key: string): Promise<number> {

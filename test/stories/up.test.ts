@@ -25,7 +25,7 @@ t.test('two nodes run pods, bear faults, and leave the host as it was', { skip }
   // Each node hides the host's /var/lib, and has its agent's root at this very path.
   shell(`mount --bind ${temporaryDir(t)} /var/lib`)
   t.teardown(() => void shell('umount --lazy /var/lib'))
-  // A folder of PATH stays visible in the nodes, which clear their CNI state beside this one.
+  // A folder of PATH stays visible in the nodes, whose agents clear addresses beside this one.
   shell('mkdir -p /var/lib/cni/bin; touch /var/lib/cni/bin/plugin')
   process.env['PATH'] += ':/var/lib/cni/bin'
   const dir = `/var/lib/keelson/${'a long name '.repeat(9)}`

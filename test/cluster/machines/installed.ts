@@ -69,6 +69,7 @@ export async function startHosts(
       name,
       index: ++count,
       diskBytes: DISK_BYTES,
+      staysDown: true,
       sandboxImage,
       system: root === undefined ? undefined : { root, mountPrograms: programsOf(root) },
     })

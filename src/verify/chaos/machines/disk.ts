@@ -36,7 +36,11 @@ export async function makeDisk(disk: string, bytes: number): Promise<void> {
  * which the mount would otherwise share.
  */
 export function mountDiskScript(disk: string, dir: string): string {
-  return `while [ -n "$(losetup --associated ${quote(disk)})" ]; do sleep 0.05; done
+  return `tries=2400
+while [ -n "$(losetup --associated ${quote(disk)})" ]; do
+  [ $((tries -= 1)) -gt 0 ] || { echo ${quote(disk)} is still mounted >&2; exit 1; }
+  sleep 0.05
+done
 mount -o loop ${quote(disk, dir)}`
 }
 

@@ -11,7 +11,7 @@ import type { LanMachine } from '../../../run/up/lan/machine.ts'
 import { withProgramDirs } from '../../../run/up/lan/script.ts'
 import { CLOCK_FILE } from '../faults/clock-file.ts'
 import { dropUnsyncedCommand, makeDisk, mountDiskScript } from './disk.ts'
-import { DEFAULT_ENVIRONMENT, ownEtcScript, SYSTEMCTL } from './service-manager.ts'
+import { DEFAULT_ENVIRONMENT, NO_RESTARTS, ownEtcScript, SYSTEMCTL } from './service-manager.ts'
 
 /** Where a host's disk is mounted. */
 export const DISK_MOUNT = '/var/lib'
@@ -57,6 +57,8 @@ export interface HostSpec {
   /** Counts from 1, and decides the address. */
   readonly index: number
   readonly diskBytes: number
+  /** Whether a service that crashes stays down, so that a test cannot overlook the crash. */
+  readonly staysDown?: boolean
   /** The URLs of modules that each Node process of its service imports first. */
   readonly preloads?: readonly string[]
   /** For the host's own containerd, which runs beside Keelson's. */
@@ -107,6 +109,7 @@ export class Host {
 ${system?.mountPrograms ?? ''}
 ${ownEtcScript(system?.root ?? '')}
 printf '%s\\n' ${quote(...variables)} >${DEFAULT_ENVIRONMENT}
+${spec.staysDown ? `touch ${NO_RESTARTS}` : ''}
 ${setPath} ${quote(systemctl)} boot`
     const mountDisk = mountDiskScript(diskIn(dir), join(dir, 'lib'))
     const machine = await lan.addMachine({

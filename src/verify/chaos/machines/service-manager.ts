@@ -9,6 +9,9 @@ export const SERVICE_LOG = '/var/log/keelson.log'
 /** Variables that the service gets beside the operator's, like systemd's `DefaultEnvironment`. */
 export const DEFAULT_ENVIRONMENT = '/run/unit.environment'
 
+/** While this file exists, a service that has ended stays down. */
+export const NO_RESTARTS = '/run/unit.no-restarts'
+
 /** A `systemctl` for the one unit. Like the unit, it restarts the service after two seconds. */
 export const SYSTEMCTL = `#!/bin/sh
 echo "$*" >>/var/log/systemctl.log
@@ -32,6 +35,7 @@ case $1 in
     while [ -e /run/unit.wanted ]; do
       sh -c "echo \\$\\$ >/run/unit.pid; exec $line"
       rm /run/unit.pid
+      [ ! -e ${NO_RESTARTS} ] || break
       [ ! -e /run/unit.wanted ] || { sleep 2; echo >>/run/unit.restarts; }
     done ;;
   stop | disable)
