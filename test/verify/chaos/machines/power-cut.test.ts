@@ -90,6 +90,15 @@ void t.test('power cuts', { skip }, async (t) => {
     t.equal(await host.shell('cat /var/lib/*synced /etc/*synced'), 'kept\nkept')
   })
 
+  const needsBtrfs = { skip: (await siteObstacle(false, true)) ?? false }
+  await t.test('the same holds in a btrfs pool on that disk', needsBtrfs, async (t) => {
+    const enter = 'mkdir /run/pool; mount -o loop /var/lib/pool /run/pool; cd /run/pool'
+    await host.shell(`truncate -s 128M /var/lib/pool; mkfs.btrfs -q /var/lib/pool; ${enter}
+      echo kept >synced; sync synced; echo lost >unsynced`)
+    await cutAndBoot()
+    t.equal(await host.shell(`${enter}; cat *synced`), 'kept')
+  })
+
   await t.test('an image that was just pulled survives', async (t) => {
     await run('web')
     for (const cuts of [1, 2]) {
