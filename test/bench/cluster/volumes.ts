@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { Service } from '../../../src/kube/api/generated/core.ts'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
-import { DISK, type Host } from '../../../src/verify/chaos/machines/host.ts'
+import { DISK_MOUNT, type Host } from '../../../src/verify/chaos/machines/host.ts'
 import { Site } from '../../../src/verify/chaos/machines/site.ts'
 import { POSTGRES, postgresImage } from '../../cluster/addons/volumes/postgres-image.ts'
 import { loggedAt } from '../../cluster/machines/shop.ts'
@@ -193,7 +193,7 @@ class Database extends Store {
   async #costs(): Promise<{ readonly micros: number; readonly bytes: number }> {
     const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/, 8).map(Number)
     const busy = [1, 2, 3, 6, 7].reduce((sum, at) => sum + (ticks[at] ?? 0), 0)
-    const script = `awk '{ print $7 }' /sys/dev/block/$(mountpoint -d ${DISK})/stat`
+    const script = `awk '{ print $7 }' /sys/dev/block/$(mountpoint -d ${DISK_MOUNT})/stat`
     const sectors = await Promise.all(this.site.hosts.map((host) => host.shell(script)))
     return { micros: busy * 1e4, bytes: sectors.reduce((sum, one) => sum + 512 * Number(one), 0) }
   }
