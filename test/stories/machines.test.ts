@@ -9,6 +9,7 @@ import { runProgram } from '../../src/os/index.ts'
 import { DISK, type Host } from '../../src/verify/chaos/machines/host.ts'
 import { httpGet } from '../../src/verify/chaos/machines/http-get.ts'
 import { JOURNAL } from '../../src/verify/chaos/machines/images.ts'
+import { patiently } from '../../src/verify/chaos/machines/patiently.ts'
 import { Site, siteObstacle } from '../../src/verify/chaos/machines/site.ts'
 import { NAMESPACE, SHOP } from '../../src/verify/chaos/machines/workloads.ts'
 import { Shop } from '../cluster/machines/shop.ts'
@@ -149,7 +150,10 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
 
   await step('reset leaves nothing of Keelson', async (t) => {
     await Promise.all(site.hosts.map((host) => host.keelson(['reset', '--yes'])))
-    for (const host of site.hosts) t.strictSame(await leftoversOf(host), [], host.name)
+    // A volume's guard ends by itself, at its next look for its file.
+    for (const host of site.hosts) {
+      t.strictSame(await patiently(60_000, () => leftoversOf(host)), [], host.name)
+    }
   })
 })
 

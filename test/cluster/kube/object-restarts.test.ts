@@ -73,6 +73,19 @@ void t.test('a quota also limits a resource that has a store of its own', async 
   t.match(await api.call('POST', `${HOME}/secrets`, { metadata: { name: 'a' } }), {
     kind: 'Secret',
   })
+  // The charge and the Secret are two writes, and a recount between them takes the charge back
+  // until the next one. A change of the quota makes any such recount that is under way fail.
+  const labels = { after: 'a' }
+  await api.call(
+    'PATCH',
+    `${HOME}/resourcequotas/q`,
+    { metadata: { labels } },
+    'application/merge-patch+json',
+  )
+  await until('the Secret is counted', async () => {
+    const status = partOf(await api.call('GET', `${HOME}/resourcequotas/q`), 'status')
+    return partOf(status, 'used')['secrets'] === '1'
+  })
   t.match(await api.call('POST', `${HOME}/secrets`, { metadata: { name: 'b' } }), { code: 403 })
 })
 
