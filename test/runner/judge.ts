@@ -2,7 +2,8 @@
 import type { Counts, Job } from './job.ts'
 import { ALLOWED_SKIPS } from './suites.ts'
 
-const FAILURE_LINES = 25
+const COMMENT_LINES = 25
+const DIAGNOSTIC_LINES = 80
 const FAILURES_SHOWN = 10
 const TAIL_LINES = 60
 
@@ -53,14 +54,23 @@ function isAllowedSkip(name: string, text: string): boolean {
 
 /** A wait that times out first describes the cluster in comments, so these are shown too. */
 function failuresIn(lines: readonly string[]): readonly string[] {
-  const shown = new Set<number>()
   const failures = [...lines.keys()].filter((at) => /^\s*not ok/.test(lines[at] ?? ''))
-  for (const at of failures.slice(0, FAILURES_SHOWN)) {
+  return failures.slice(0, FAILURES_SHOWN).flatMap((at) => {
     let from = at
-    while (at - from < FAILURE_LINES && /^\s*#/.test(lines[from - 1] ?? '')) from--
-    for (let each = from; each < at + FAILURE_LINES; each++) shown.add(each)
-  }
-  return lines.filter((_, at) => shown.has(at))
+    while (at - from < COMMENT_LINES && /^\s*#/.test(lines[from - 1] ?? '')) from--
+    return [...lines.slice(from, at + 1), ...diagnosticsOf(lines, at)]
+  })
+}
+
+/** The indented block below a failure. That of a whole subtest only says where it begins. */
+function diagnosticsOf(lines: readonly string[], at: number): readonly string[] {
+  const failure = lines[at] ?? ''
+  if (failure.includes(' # time=')) return []
+  const indent = ' '.repeat(failure.indexOf('not ok') + 2)
+  const end = lines.findIndex((line, each) => each > at && !line.startsWith(indent))
+  const block = lines.slice(at + 1, end < 0 ? undefined : end)
+  if (block.length <= DIAGNOSTIC_LINES) return block
+  return [...block.slice(0, DIAGNOSTIC_LINES), `${indent}(the output's file has the rest)`]
 }
 
 function tail(text: string): readonly string[] {

@@ -20,16 +20,16 @@ const USAGE = `usage: npm test [-- [SUITE | WORD...] [OPTION...]]
 
 Runs the quick suite, or the test files whose path contains one of the words.
 
-Suites, of which all but the first leave the quick suite out:
-  --smoke          a few files, for another version of Node
+Suites. Unlike .ci/run, they do not run the quick suite first:
+  --smoke          a few short files, for another version of Node
   --lint           the linter and the formatter
   --core           the stories, the promises and the simulators
   --gate           the core, a slice of the rest, and the tests of the latest changes
-  --full           all test files, except those of the soak
+  --full           the test files that neither the quick suite nor the soak has
   --all            the same, with the simulators, other versions of Node and a sample of the soak
 
 Options:
-  --list           print what would run, and run nothing
+  --list           run nothing, and print what would run; with --gate, also what would not
   --since COMMIT   with --gate: count all changes after this commit as the latest
   --results FILE   add the results to this file, and leave out the tests that have passed there
   --summary        run nothing, and print the summary of that file
@@ -47,6 +47,12 @@ function readArguments() {
   const others = { list: FLAG, since: TEXT, results: TEXT, summary: FLAG, 'record-costs': FLAG }
   const options = { ...suites, ...others, help: FLAG }
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
+  const chosen = Object.keys(suites).filter((name) => name in values)
+  if (chosen.length + Math.min(positionals.length, 1) > 1) {
+    throw new Error('choose either one suite, or files by words')
+  }
+  if (values.since !== undefined && !values.gate) throw new Error('--since needs --gate')
+  if (values.summary && values.results === undefined) throw new Error('--summary needs --results')
   const seed = numberIn('FRESH_SEED') ?? (values.gate ? sourceSeed() : randomInt(1, 1e9))
   return { ...values, words: positionals, seed }
 }

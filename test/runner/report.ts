@@ -17,9 +17,9 @@ export function selectionText(selection: Selection<Scheduled>): string {
   return [
     ...listing('The core', core),
     ...listing(`Slice ${sliceNumber} of ${sliceCount}`, slice),
-    ...listing('Tests of the latest changes', touched),
+    ...listing('Tests of the latest changes, besides those that npm test has', touched),
     ...listing('LEFT OUT for lack of time, although the changes touch them', touchedLeftOut),
-    ...listing('LEFT OUT', leftOut),
+    ...listing('LEFT OUT, since other slices have them', leftOut),
     '.ci/run --all runs those too. The longest tests run only in npm run soak.',
   ].join('\n')
 }
@@ -45,7 +45,7 @@ export function summaryText(all: readonly Result[], source: string): string {
       lines.push(`FLAKY: ${result.name} failed, and then passed without a change. Find the cause.`)
     }
   }
-  lines.push(`${results.length} files and checks, ${total('skipped')} tests skipped`)
+  lines.push(`Files and checks: ${results.length}. Skipped tests: ${total('skipped')}.`)
   return [...lines, `${total('passed')} passed, ${total('failed')} failed`].join('\n')
 }
 
@@ -57,9 +57,9 @@ function costText({ seconds, cpuSeconds }: Cost): string {
 function listing(title: string, jobs: readonly Scheduled[]): readonly string[] {
   if (jobs.length === 0) return []
   const folders = groupBy(jobs.map(({ name }) => name).toSorted(), dirname)
-  const minutes = Math.ceil(secondsOf(jobs) / 60)
+  const minutes = (secondsOf(jobs) / 60).toFixed(1)
   return [
-    `${title} (${jobs.length} files and checks, about ${minutes} min on two cores):`,
+    `${title} (${jobs.length} in all, about ${minutes} min on two cores):`,
     ...[...folders].map(([dir, names]) => `  ${dir}/: ${names.map((n) => basename(n)).join(' ')}`),
   ]
 }

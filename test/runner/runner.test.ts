@@ -150,6 +150,8 @@ void t.test('a file fails if it crashes, ends early or skips without a reason', 
   t.equal(judged(`ok 2 # SKIP no root\n${PASSING}`, 0, false).failed, 0)
   t.equal(judged(`ok 2 # SKIP NOT AUDITED\n${PASSING}`).failed, 0)
   const failing = 'ok 1\n# the pod is Pending\nnot ok 2\n# { total: 2, pass: 1, fail: 1 }'
+  const long = `not ok 1\n${'  at: there\n'.repeat(40)}  diff: the values\nok 2\n`
+  t.match(judged(long, 1).details.join('\n'), /the values\nwhy/)
   t.match(judged(failing, 1), { failed: 1, details: ['# the pod is Pending', 'not ok 2'] })
 })
 
@@ -202,5 +204,6 @@ void t.test('a run goes on with the files that failed or have not run', { skip }
 
 void t.test('a mistyped word or flag runs nothing', async (t) => {
   t.match(runner('base/crc', 'no-such-test'), { status: 2, stderr: /has no-such-test in its path/ })
+  t.match(runner('--core', '--smoke'), { status: 2, stderr: /one suite/ })
   t.match(runner('--al'), { status: 2, stderr: /--al/ })
 })
