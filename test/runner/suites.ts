@@ -189,11 +189,6 @@ export const ALONE = [
  */
 export const ALLOWED_SKIPS = [
   {
-    file: 'console/server/store',
-    line: /etcd-3\.7 is not on PATH/,
-    reason: "Only the soak builds that etcd; the distribution's is tested in its place.",
-  },
-  {
     file: 'tidy/audit',
     line: /NOT AUDITED/,
     reason: 'A mirror of the npm registry may refuse audits.',

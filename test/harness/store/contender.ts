@@ -11,6 +11,8 @@ export interface Contender {
   readonly command: readonly [program: string, ...args: string[]]
   /** More flags for the first member alone. */
   readonly firstFlags?: readonly string[]
+  /** Changes the whole command line of a member. Members are numbered from 0. */
+  readonly adapt?: (command: readonly string[], at: number) => readonly string[]
   /** Whether it is stopped gracefully instead of killed, so that it can write a profile. */
   readonly isProfiled?: boolean
 }

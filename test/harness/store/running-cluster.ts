@@ -141,7 +141,7 @@ async function asked<T>(
 
 async function placeMembers(
   dir: string,
-  { command, firstFlags = [] }: Contender,
+  { command, firstFlags = [], adapt = (line) => line }: Contender,
   members: number,
   files: TlsFiles | undefined,
 ): Promise<readonly ServerProcess[]> {
@@ -168,6 +168,7 @@ async function placeMembers(
       ...(files === undefined ? [] : tlsFlags(files)),
     ]
     const logFile = join(dir, `${name}.log`)
-    return new ServerProcess([...command, ...flags], { endpoint: client, dataDir, logFile, tls })
+    const line = adapt([...command, ...flags], at)
+    return new ServerProcess(line, { endpoint: client, dataDir, logFile, tls })
   })
 }

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"sync/atomic"
+
+	etcd "go.etcd.io/etcd/client/v3"
+)
+
+// leases keeps leases alive. One is lost if the store ends it, or if the client gives it up because
+// no renewal was answered for a whole TTL.
+func leases(r *run) {
+	ids := make([]etcd.LeaseID, r.Count)
+	givenUp := make([]atomic.Bool, r.Count)
+	each(r.Count, 100, func(n int) {
+		ids[n] = r.grant(n)
+		renewals := must(r.client(n).KeepAlive(background, ids[n]))
+		go func() {
+			for range renewals {
+				r.add(&r.Served, 1)
+			}
+			givenUp[n].Store(true)
+		}()
+	})
+	r.ready()
+	<-r.stop
+	alive := r.liveLeases()
+	for n, id := range ids {
+		if givenUp[n].Load() || !alive[id] {
+			r.LeasesLost++
+		}
+	}
+}
+
+func (r *run) grant(n int) etcd.LeaseID {
+	return retry(func(ctx context.Context) (*etcd.LeaseGrantResponse, error) {
+		return r.client(n).Grant(ctx, r.TTL)
+	}).ID
+}
+
+func (r *run) liveLeases() map[etcd.LeaseID]bool {
+	alive := map[etcd.LeaseID]bool{}
+	for _, lease := range retry(r.client(0).Leases).Leases {
+		alive[lease.ID] = true
+	}
+	return alive
+}
