@@ -17,6 +17,8 @@ export interface PeerLink {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<Uint8Array>
+  /** The peer has shown that it runs, so a link that is down tries again now. */
+  retryNow?(): void
   close(): void
 }
 

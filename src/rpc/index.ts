@@ -5,12 +5,14 @@
  * - threads/: the same server with its connections in worker threads.
  * - grpc-js/: the reference engine, on @grpc/grpc-js.
  * - listener/: binding addresses and detecting each connection's protocol.
+ * - dns/: lookups that bear a slow or dead name server.
  * - tls/: handshakes, certificate trust and reloading.
  *
  * Every call ends exactly once, with one status. Data queued for a slow peer is bounded in bytes,
  * or the sender gets backpressure. rpc must not interpret messages.
  */
 export { canceled, deadlineExceeded, encodeReply, unknownMethod, wholeReply } from './answers.ts'
+export { hostAddressesOf } from './dns/system-lookups.ts'
 export { drained } from './drained.ts'
 export * from './encoded-pieces.ts'
 export * from './endpoint-url.ts'

@@ -54,6 +54,7 @@ export function switchable(network: Network): SwitchableNetwork {
         refuse()
         return link.upload(method, chunks, signal)
       },
+      retryNow: () => link.retryNow?.(),
       close: () => link.close(),
     }
   }

@@ -44,6 +44,8 @@ export function grpcNetwork(
     open: (url) =>
       engine.connect(url, {
         ...keepalive,
+        // An old address does no harm, since a member refuses what is meant for another.
+        staleAddressMs: Infinity,
         ...(tls === undefined ? {} : { tls: tls() }),
         ...(localAddress === undefined ? {} : { localAddress }),
       }),

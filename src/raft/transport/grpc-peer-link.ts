@@ -10,7 +10,13 @@ import {
 } from '../../base/index.ts'
 import { method, type CallResponse, type Frame, type UploadChunk } from '../../proto/index.ts'
 import { RpcError, type Channel, type ClientStream } from '../../rpc/index.ts'
-import { connectMs, linkQueueBytesMax, reconnectFirstMs, reconnectLongestMs } from './limits.ts'
+import {
+  connectMs,
+  hurriedConnectMs,
+  linkQueueBytesMax,
+  reconnectFirstMs,
+  reconnectLongestMs,
+} from './limits.ts'
 import { networkError } from './network-errors.ts'
 
 const streamMethod = method('keelson.peer.Peer', 'Stream')
@@ -29,7 +35,8 @@ interface Attempt {
   readonly url: string
   readonly channel: Channel
   readonly stream: ClientStream<Frame, Frame>
-  readonly timeout: Timer
+  readonly startedAt: number
+  timeout: Timer
   /** True once the peer has sent its greeting, false if the attempt ends without one. */
   readonly greeted: Deferred<boolean>
 }
@@ -116,6 +123,21 @@ export class GrpcPeerLink implements PeerLink {
     })
   }
 
+  retryNow(): void {
+    if (this.#up || this.#calls.cancelled) return
+    this.#waitMs = reconnectFirstMs
+    const attempt = this.#attempt
+    if (attempt === undefined) {
+      this.#wait?.cancel()
+      this.#connect()
+      return
+    }
+    // The attempt may be waiting at the peer's former address.
+    attempt.timeout.cancel()
+    const leftMs = attempt.startedAt + hurriedConnectMs - this.#clock.now()
+    attempt.timeout = this.#clock.after(Math.max(leftMs, 0), () => attempt.stream.cancel())
+  }
+
   close(): void {
     this.#calls.cancelAll()
     this.#wait?.cancel()
@@ -133,7 +155,14 @@ export class GrpcPeerLink implements PeerLink {
       const channel = this.#opener.open(url)
       const stream = channel.stream(streamMethod)
       const timeout = this.#clock.after(connectMs, () => stream.cancel())
-      const attempt = { url, channel, stream, timeout, greeted: deferred<boolean>() }
+      const attempt = {
+        url,
+        channel,
+        stream,
+        startedAt: this.#clock.now(),
+        timeout,
+        greeted: deferred<boolean>(),
+      }
       this.#attempt = attempt
       void this.#follow(attempt)
     } catch (error) {

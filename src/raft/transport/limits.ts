@@ -10,8 +10,14 @@ export const peerMessageBytesMax = 256 * 1024 * 1024
 /** Streams and calls that one peer may have open at once. */
 export const peerStreamsMax = 1000
 
-/** A connection attempt fails when the peer has not sent its greeting within this time. */
+/**
+ * A connection attempt fails when the peer has not sent its greeting within this time. A DNS lookup
+ * that takes longer goes on, and its answer serves the next attempt.
+ */
 export const connectMs = 3000
+
+/** The same for the one attempt that is under way when the peer connects to this member. */
+export const hurriedConnectMs = 1000
 
 /** The first pause between attempts; it then doubles. Short, to find a restarted peer soon. */
 export const reconnectFirstMs = 50
@@ -30,6 +36,9 @@ export const probeIntervalMs = 5000
 
 /** The interval of probes to a peer that does not know this member yet. */
 export const strangerProbeMs = 500
+
+/** The pause before a link that has reached the wrong member is dialed again. */
+export const redialMs = 200
 
 /** The most peers that are known only by their introduction, and not from this member's state. */
 export const introducedMax = 64

@@ -178,7 +178,9 @@ class MemberTransport implements PeerTransport, PeerHandler {
   #decodeFrame(frame: Uint8Array, answer: PostFrame | undefined): readonly Message[] {
     try {
       return this.#checked(() => {
-        return unpackMessages(this.#open(frame, answer).payload).map(decodeMessage)
+        const { header, payload } = this.#open(frame, answer)
+        if (payload.length === 0) this.#peers.get(header.from)?.noteConnected()
+        return unpackMessages(payload).map(decodeMessage)
       })
     } catch (error) {
       // A frame has no reply: a rejected one is only counted and logged.
@@ -206,14 +208,14 @@ class MemberTransport implements PeerTransport, PeerHandler {
     if (this.#options.handlers.isRemoved(from)) {
       throw new TransportError('removedMember', `member ${hex(from)} was removed from the cluster`)
     }
-    if (!this.#options.handlers.hears(from)) {
-      throw new TransportError('stranger', `${hex(from)} is not a known member of the cluster`)
-    }
     if (to !== this.#options.self) {
       throw new TransportError(
         'wrongMember',
         `member ${hex(from)} looks for member ${hex(to)} here`,
       )
+    }
+    if (!this.#options.handlers.hears(from)) {
+      throw new TransportError('stranger', `${hex(from)} is not a known member of the cluster`)
     }
     this.#peers.get(from)?.noteActivity(bytes.length, answer)
     return opened
@@ -262,6 +264,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
       clock,
       onUnreachable: () => handlers.onUnreachable(id),
       onGone: () => handlers.onGone(id),
+      onAccepted: () => this.#onAccepted(id),
       onRefused: (code) => this.#onRefused(id, code),
       onFrame: (frame) => this.onFrame(frame),
       probe: () => encodeEnvelope(this.#header(id), [encodeIntroduction(handlers.introduction())]),
@@ -276,8 +279,17 @@ class MemberTransport implements PeerTransport, PeerHandler {
     void peer.dismiss(encodeEnvelope(this.#header(id), [])).then(() => this.#leaving.delete(peer))
   }
 
+  #onAccepted(by: MemberId): void {
+    // If the peer's own link is down, an empty frame makes it retry, and shows it a way back.
+    this.#peers.get(by)?.post(encodeEnvelope(this.#header(by), []))
+    // Start scripts, such as Bitnami's, wait for etcd's words here and in `#onRefused`.
+    const fields = { 'remote-peer-id': hex(by) }
+    this.#options.log.info('established TCP streaming connection with remote peer', fields)
+  }
+
   #onRefused(by: MemberId, code: string): void {
-    this.#log.warn('a peer refuses this member', { peer: hex(by), why: code })
+    const error = code === 'clusterMismatch' ? { error: 'cluster ID mismatch' } : {}
+    this.#log.warn('a peer refuses this member', { peer: hex(by), why: code, ...error }, code)
     if (code === 'removedMember') this.#options.handlers.onRemoved(by)
   }
 

@@ -8,7 +8,7 @@ import {
   type Timer,
 } from '../../base/index.ts'
 import { urlsText } from './introduction.ts'
-import { farewellMs, probeIntervalMs, strangerProbeMs } from './limits.ts'
+import { farewellMs, probeIntervalMs, redialMs, strangerProbeMs } from './limits.ts'
 import type { PeerAddress, PeerStatus } from './types.ts'
 
 /** The call that probes a peer; its body has the caller's URLs. */
@@ -23,6 +23,8 @@ export interface PeerHost {
   readonly clock: Clock
   onUnreachable(): void
   onGone(): void
+  /** The peer has begun to answer probes, so it takes this member for one of its cluster. */
+  onAccepted(): void
   /** The peer rejected a probe with this error code. */
   onRefused(code: string): void
   /** The peer sent a frame back over this member's link to it. */
@@ -35,7 +37,13 @@ export interface PeerHost {
 export class Peer {
   readonly #address: PeerAddress
   readonly #host: PeerHost
-  readonly #link: PeerLink
+  #link: PeerLink
+  #dials = 0
+  /**
+   * True from a probe that reached another member until one that reaches the peer. Meanwhile the
+   * link counts as down, and carries no frames.
+   */
+  #isMisdirected = false
   #probing: { readonly timer: Timer; readonly abort: AbortController } | undefined
   #dropping = false
   #upSince: number | undefined
@@ -51,11 +59,7 @@ export class Peer {
   constructor(address: PeerAddress, host: PeerHost) {
     this.#address = address
     this.#host = host
-    this.#link = host.network.connect(
-      address.urls,
-      (state) => this.#onState(state),
-      (frame) => host.onFrame(frame),
-    )
+    this.#link = this.#dial()
   }
 
   /** False when the frame was dropped before it left. */
@@ -63,7 +67,7 @@ export class Peer {
     // While the link to a peer is down, frames go back over the peer's own connection. Its address
     // may be wrong or behind a firewall, or it may reject our certificate.
     const isAnswered = this.#upSince === undefined && this.#answer?.(frame) === true
-    if (isAnswered || this.#link.post(frame)) {
+    if (isAnswered || (!this.#isMisdirected && this.#link.post(frame))) {
       this.#bytesSent += frame.length
       this.#dropping = false
       return true
@@ -102,6 +106,11 @@ export class Peer {
     this.#answer = answer ?? this.#answer
     this.#lastActivity = this.#host.clock.now()
     this.#bytesReceived += bytes
+  }
+
+  /** The peer has connected to this member, so it may just have restarted or moved. */
+  noteConnected(): void {
+    this.#link.retryNow?.()
   }
 
   status(): PeerStatus {
@@ -153,10 +162,21 @@ export class Peer {
     }
   }
 
+  /** Each new link looks the names up again, and begins with the next URL. */
+  #dial(): PeerLink {
+    const { urls } = this.#address
+    const first = this.#dials++ % urls.length
+    return this.#host.network.connect(
+      [...urls.slice(first), ...urls.slice(0, first)],
+      (state) => this.#onState(state),
+      (frame) => this.#host.onFrame(frame),
+    )
+  }
+
   #onState(state: LinkState): void {
     this.#stopProbing()
     this.#answers = false
-    this.#upSince = state === 'up' ? this.#host.clock.now() : undefined
+    this.#upSince = state === 'up' && !this.#isMisdirected ? this.#host.clock.now() : undefined
     if (state === 'up') this.#probe()
     else if (state === 'gone') this.#host.onGone()
   }
@@ -175,18 +195,40 @@ export class Peer {
     this.#link.call(probeMethod, this.#host.probe(), abort.signal).then(
       () => {
         this.#roundTripMs = clock.now() - started
-        this.#answers = true
         this.noteActivity()
+        if (abort.signal.aborted) return
+        this.#setMisdirected(false)
+        if (!this.#answers) this.#host.onAccepted()
+        this.#answers = true
       },
       (error: unknown) => {
         if (!(error instanceof NetworkError)) throw error
         this.#answers = false
-        if (error.peerCode !== undefined) this.#host.onRefused(error.peerCode)
-        if (error.peerCode !== 'stranger' || this.#probing?.abort !== abort) return
-        this.#probing.timer.cancel()
-        this.#probing = { timer: this.#probeAfter(strangerProbeMs, abort), abort }
+        if (error.peerCode === undefined) return
+        this.#host.onRefused(error.peerCode)
+        if (!abort.signal.aborted) this.#onRefused(error.peerCode, abort)
       },
     )
+  }
+
+  #onRefused(code: string, abort: AbortController): void {
+    this.#setMisdirected(code === 'wrongMember' || code === 'clusterMismatch')
+    if (!this.#isMisdirected && code !== 'stranger') return
+    this.#probing?.timer.cancel()
+    const timer = this.#isMisdirected
+      ? this.#host.clock.after(redialMs, () => this.#redial())
+      : this.#probeAfter(strangerProbeMs, abort)
+    this.#probing = { timer, abort }
+  }
+
+  #setMisdirected(isMisdirected: boolean): void {
+    this.#isMisdirected = isMisdirected
+    this.#upSince = isMisdirected ? undefined : (this.#upSince ?? this.#host.clock.now())
+  }
+
+  #redial(): void {
+    this.close()
+    this.#link = this.#dial()
   }
 
   #probeAfter(milliseconds: number, last: AbortController): Timer {

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
-import { lookup, reverse } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { hostAddressesOf, hostNamesOf } from '../dns/system-lookups.ts'
 import { commonNameIn } from './common-name.ts'
 import type { ClientRules, NameRules } from './options.ts'
 
@@ -118,21 +118,19 @@ function namesOf({ subjectAltName = '' }: X509Certificate, kind: string): readon
   return Array.from(named, ([, name = '']) => name)
 }
 
-async function isOneOf(address: string, hosts: readonly string[]): Promise<boolean> {
-  const isNamed = await reverse(address).then(
-    (names) => names.some((name) => hosts.some((host) => matches(name, host))),
-    () => false,
-  )
-  if (isNamed) return true
-  const known = await Promise.all(
-    hosts.map((host) =>
-      lookup(host, { all: true }).then(
-        (found) => found.map((each) => each.address),
-        () => [],
-      ),
-    ),
-  )
-  return known.flat().includes(address)
+/** The first lookup that confirms the address decides, so one without a reply delays nothing. */
+function isOneOf(address: string, hosts: readonly string[]): Promise<boolean> {
+  const isListed = (name: string): boolean => hosts.some((host) => matches(name, host))
+  const backward = hostNamesOf(address).then((names) => names.some(isListed))
+  const forward = hosts
+    .filter((host) => !host.startsWith('*.'))
+    .map(async (host) => (await hostAddressesOf(host)).includes(address))
+  return new Promise((resolve) => {
+    const checks = [backward, ...forward].map(async (confirms) => {
+      if (await confirms) resolve(true)
+    })
+    void Promise.allSettled(checks).then(() => resolve(false))
+  })
 }
 
 function matches(name: string, host: string): boolean {

@@ -117,7 +117,8 @@ export class TlsAcceptor {
       this.#tell({ type: 'refused', peer, silent: false, ...refusal })
       socket.destroy()
     } else if (this.#closed) socket.destroy()
-    else this.#enter(socket)
+    // The client may have left during a slow DNS lookup, and its certificate is gone with it.
+    else if (!socket.destroyed) this.#enter(socket)
   }
 }
 

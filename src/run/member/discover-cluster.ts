@@ -1,11 +1,11 @@
-import { lookup, resolveSrv } from 'node:dns/promises'
+import { resolveSrv } from 'node:dns/promises'
 import type { Log } from '../../base/index.ts'
 import { connect, type Client, type Login } from '../../client/index.ts'
 import { type MemberOptions } from '../../member/index.ts'
 import { realClock, realRandom, sha1 } from '../../os/index.ts'
 import { memberIdOf } from '../../state/membership/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
-import { readClientFiles, type ClientTls } from '../../rpc/index.ts'
+import { hostAddressesOf, readClientFiles, type ClientTls } from '../../rpc/index.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { srvCluster, type NameLookup } from './srv-cluster.ts'
 import { tokenCluster } from './token-cluster.ts'
@@ -15,10 +15,7 @@ export type FoundCluster = Partial<
   Pick<MemberOptions, 'initialCluster' | 'initialClusterToken' | 'initialAdvertisePeerUrls'>
 >
 
-const systemDns: NameLookup = {
-  resolveSrv,
-  addresses: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
-}
+const systemDns: NameLookup = { resolveSrv, addresses: hostAddressesOf }
 
 /** Discovers the founding members through DNS SRV records or a discovery registry. */
 export function discoverCluster(flags: ServerSettings, log: Log): Promise<FoundCluster> {

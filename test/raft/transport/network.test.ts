@@ -133,17 +133,15 @@ void t.test('another cluster is refused, and told so; the log is not flooded', a
   const stranger = testMember(1n, 78n)
   t.teardown(() => stranger.transport.close())
   stranger.transport.setPeers([{ id: 2n, urls: [url] }])
-  await until(() => isUp(stranger))
-  for (let round = 0; round < 50; round++) {
-    stranger.transport.send([beat(1n, 2n, round)])
-    await wait(0)
-  }
-  t.ok(await until(() => two.transport.refused().clusterMismatch >= 50))
+  const link = network.connect([url], () => {})
+  t.teardown(() => link.close())
+  const frame = encodeEnvelope({ cluster: 78n, from: 1n, to: 2n }, [])
+  t.ok(await until(() => link.post(frame) && two.transport.refused().clusterMismatch >= 50))
   t.same(two.frames, [])
   t.same(two.warnings, ['rejected a peer: clusterMismatch'])
   t.ok(await until(() => stranger.warnings.length > 0))
   t.same(stranger.warnings, ['a peer refuses this member'])
-  const refused = await failure(stranger.transport.call(2n, 'ask', new Uint8Array(1), never))
+  const refused = await failure(link.call('ask', frame, never))
   t.type(refused, NetworkError)
   t.match(refused, { code: 'refused', peerCode: 'clusterMismatch', message: /to cluster 4e/ })
   t.same(stranger.removed, [])
@@ -170,7 +168,7 @@ void t.test(
     const lost = testMember(3n)
     t.teardown(() => lost.transport.close())
     lost.transport.setPeers([{ id: 9n, urls: [url] }])
-    await until(() => isUp(lost))
+    await until(() => lost.warnings.length > 0)
     t.match(await failure(lost.transport.call(9n, 'ask', new Uint8Array(1), never)), {
       peerCode: 'wrongMember',
     })
@@ -515,4 +513,43 @@ void t.test('a used port is refused by name, and what was bound is let go', asyn
   t.match(await failure(third.transport.serve([free, url])), { code: 'addressInUse' })
   await third.transport.serve([free])
   await third.transport.close()
+})
+
+for (const [who, id, cluster] of [
+  ['another member', 3n, 77n],
+  ['a member of another cluster', 2n, 78n],
+] as const) {
+  void t.test(`a link that has reached ${who} is dialed again`, async (t) => {
+    const wrong = testMember(id, cluster, { hears: () => false })
+    const two = testMember(2n)
+    const one = testMember(1n)
+    t.teardown(() => Promise.all([wrong, two, one].map(({ transport }) => transport.close())))
+    const wrongUrl = await freeUrl()
+    await wrong.transport.serve([wrongUrl])
+    const rightUrl = await freeUrl()
+    one.transport.setPeers([{ id: 2n, urls: [wrongUrl, rightUrl] }])
+    t.ok(await until(() => one.warnings.includes('a peer refuses this member')))
+    t.notOk(isUp(one), 'it does not count as up')
+    one.transport.send([beat(1n, 2n, 1)])
+    t.ok(await until(() => one.undelivered.length === 1), 'and swallows no message')
+    await two.transport.serve([rightUrl])
+    t.ok(await until(() => isUp(one)))
+    one.transport.send([beat(1n, 2n, 2)])
+    t.ok(await until(() => rounds(two).includes(2)))
+  })
+}
+
+void t.test('a peer that has moved is answered before it has sent a message', async (t) => {
+  const one = testMember(1n)
+  const two = testMember(2n)
+  t.teardown(() => Promise.all([one.transport.close(), two.transport.close()]))
+  const url = await freeUrl()
+  await two.transport.serve([url])
+  two.transport.setPeers([{ id: 1n, urls: [await freeUrl()] }])
+  one.transport.setPeers([{ id: 2n, urls: [url] }])
+  const arrives = (): boolean => {
+    two.transport.send([beat(2n, 1n, 1)])
+    return rounds(one).length > 0
+  }
+  t.ok(await until(arrives))
 })

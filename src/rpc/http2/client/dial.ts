@@ -1,5 +1,6 @@
-import { connect, type Socket } from 'node:net'
+import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
+import { socketLookup } from '../../dns/system-lookups.ts'
 import type { Endpoint } from '../../endpoint-url.ts'
 import type { ConnectOptions } from '../../engine.ts'
 import { TlsError } from '../../tls/tls-error.ts'
@@ -8,8 +9,7 @@ import { openSocketPath } from '../../listener/socket-path.ts'
 import type { ClientTls } from '../../tls/options.ts'
 
 type Place =
-  | { readonly host: string; readonly port: number; readonly localAddress?: string }
-  | { readonly path: string }
+  Pick<TcpNetConnectOpts, 'host' | 'port' | 'localAddress' | 'lookup'> | { readonly path: string }
 
 /** Opens a socket and calls `ready` asynchronously once it can carry HTTP/2. */
 export type Dial = (ready: () => void) => Socket
@@ -17,12 +17,13 @@ export type Dial = (ready: () => void) => Socket
 /** Opens a socket to `endpoint`. It calls `ready` once it can carry HTTP/2, or emits an error. */
 export function dial(
   endpoint: Endpoint,
-  { tls, localAddress }: Pick<ConnectOptions, 'tls' | 'localAddress'>,
+  { tls, localAddress, staleAddressMs }: Partial<ConnectOptions>,
   ready: () => void,
 ): Socket {
   if (endpoint.type === 'tcp') {
     const from = localAddress === undefined ? {} : { localAddress }
-    const place = { host: endpoint.host, port: endpoint.port, ...from }
+    const lookup = socketLookup(staleAddressMs)
+    const place = { host: endpoint.host, port: endpoint.port, lookup, ...from }
     return open(place, endpoint.secure, tls, ready)
   }
   const place = openSocketPath(endpoint.path)

@@ -127,6 +127,7 @@ export function pointedNetwork(
         },
         call: (method, body, signal) => link.call(method, body, signal),
         upload: (method, chunks, signal) => link.upload(method, chunks, signal),
+        retryNow: () => link.retryNow?.(),
         close: () => link.close(),
       }
     },

@@ -1,0 +1,60 @@
+import dns from 'node:dns/promises'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
+import t from 'tap'
+import { deferred } from '../../src/base/index.ts'
+import { ApiAuthority } from '../../src/kube/pki/authority.ts'
+import { Acceptor, factsOf } from '../../src/rpc/index.ts'
+import { temporaryDir, until } from '../cluster/processes.ts'
+
+t.test('a peer that leaves while DNS confirms its address is not served', async (t) => {
+  const asked = deferred<void>()
+  const answer = deferred<object[]>()
+  const lookup = (): Promise<object[]> => {
+    asked.resolve()
+    return answer.promise
+  }
+  // The reverse lookup never ends, which must not matter.
+  Object.assign(dns, { reverse: () => deferred().promise })
+
+  const dir = temporaryDir(t)
+  const authority = await ApiAuthority.open(dir)
+  const pair = await authority.issue({ name: 'peer', hosts: ['peer.test'], isAlsoClient: true })
+  const files = {
+    certFile: join(dir, 'crt'),
+    keyFile: join(dir, 'key'),
+    clientCaFile: join(dir, 'ca.crt'),
+  }
+  writeFileSync(files.certFile, pair.cert)
+  writeFileSync(files.keyFile, pair.key)
+  const served: unknown[] = []
+  const tls = { ...files, clientCertRequired: true, clientRules: { atItsAddress: true } }
+  const acceptor = new Acceptor({ tls }, (socket) => {
+    served.push(factsOf(socket).commonName)
+    socket.destroy()
+  })
+  t.teardown(() => acceptor.close())
+  const { port } = new URL(await acceptor.listen('https://127.0.0.1:0'))
+  Object.assign(dns, { lookup })
+  syncBuiltinESMExports()
+  const dial = async () => {
+    const socket = connect(Number(port), '127.0.0.1')
+    const secure = connectTls({ socket, ...pair, rejectUnauthorized: false, ALPNProtocols: ['h2'] })
+    await once(secure.on('error', () => {}).resume(), 'secureConnect')
+    return socket
+  }
+
+  const leaving = await dial()
+  await asked.promise
+  leaving.resetAndDestroy()
+  await dial()
+  await wait(50)
+  answer.resolve([{ address: '127.0.0.1', family: 4 }])
+  await until('the other peer is served', () => served.length > 0, 30_000)
+  t.strictSame(served, ['peer'])
+})
