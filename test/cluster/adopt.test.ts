@@ -3,7 +3,14 @@ import { createHash } from 'node:crypto'
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { method } from '../../src/proto/index.ts'
+import { prefix } from '../../src/client/index.ts'
+import {
+  AlarmAction,
+  AlarmType,
+  CompareResult,
+  CompareTarget,
+  method,
+} from '../../src/proto/index.ts'
 import { keelson } from '../cli/run-keelson.ts'
 import { putOf } from '../state/mvcc/requests.ts'
 import { Etcdctl, etcdMissing } from './etcdctl.ts'
@@ -18,6 +25,7 @@ if (missing !== undefined) console.error(`NO DIRECTORY OF A REAL ETCD IS ADOPTED
 const withEtcd = { skip: missing ?? false }
 
 const put = method('etcdserverpb.KV', 'Put')
+const txn = method('etcdserverpb.KV', 'Txn')
 const memberList = method('etcdserverpb.Cluster', 'MemberList')
 const FAST_ELECTION = ['--heartbeat-interval=50', '--election-timeout=500']
 
@@ -89,6 +97,52 @@ t.test("a killed etcd's only member is adopted with its WAL", withEtcd, async (t
   rmSync(join(dir, 'member', 'snap'), { recursive: true })
   await serve(t, 'keelson', dir, place, flags)
   t.equal(await ctl.out(['get', 'by']), 'by\nkeelson\n', "without etcd's files it starts again")
+})
+
+/** etcd then keeps its latest writes only in the WAL. */
+const LATE_COMMITS = [...FAST_ELECTION, '--backend-batch-interval=10m']
+
+const putOp = (key: string) => ({ requestPut: { key: Buffer.from(key) } })
+
+t.test("transactions beyond Keelson's limits are replayed", withEtcd, async (t) => {
+  const dir = temporaryDir(t)
+  const place = await freePlace()
+  const etcd = await serve(t, 'etcd', dir, place, [...LATE_COMMITS, '--max-txn-ops=1000'])
+  for (let batch = 0; batch < 101; batch++) {
+    const success = Array.from({ length: 1000 }, (_, at) => putOp(`k/${batch}/${at}`))
+    await etcd.channel.unary(txn, { success })
+  }
+  const all = prefix('k/')
+  const isOld = { ...all, target: CompareTarget.MOD, result: CompareResult.LESS, modRevision: 1000 }
+  await etcd.channel.unary(txn, { compare: [isOld], success: [putOp('acked/compare')] })
+  await etcd.channel.unary(txn, { success: [{ requestRange: all }, putOp('acked/range')] })
+  await etcd.program.end('SIGKILL')
+  const { channel, program } = await serve(t, 'keelson', dir, place)
+  t.notMatch(program.stderr, /"replayed-entries":[01],/, 'both were only in the WAL')
+  const acked = await channel.unary(method('etcdserverpb.KV', 'Range'), prefix('acked/'))
+  t.match(acked, { count: 2, header: { revision: 104 } })
+})
+
+t.test("an entry whose outcome depends on etcd's release is left to etcd", withEtcd, async (t) => {
+  const dir = temporaryDir(t)
+  const place = await freePlace()
+  const ctl = new Etcdctl(t, [place.url])
+  const etcd = await serve(t, 'etcd', dir, place, LATE_COMMITS)
+  const full = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n }
+  await etcd.channel.unary(method('etcdserverpb.Maintenance', 'Alarm'), full)
+  const nested = { success: [{ requestTxn: { success: [putOp('nested')] } }] }
+  await etcd.channel.unary(txn, nested).catch(() => undefined)
+  const inEtcd = await ctl.out(['get', 'nested'])
+  t.comment(`this etcd has ${inEtcd === '' ? 'refused' : 'applied'} the put`)
+  await etcd.program.end('SIGKILL')
+  t.match(await refusal(t, dir, place), /refuses entry \d+ of its WAL .* Start etcd/)
+
+  const again = await serve(t, 'etcd', dir, place, FAST_ELECTION)
+  await ctl.out(['alarm', 'disarm'])
+  await ctl.out(['put', 'any', 'key'])
+  await again.program.stop()
+  await serve(t, 'keelson', dir, place)
+  t.equal(await ctl.out(['get', 'nested']), inEtcd)
 })
 
 t.test('restored members form a cluster only with the same snapshot', withEtcd, async (t) => {
@@ -174,6 +228,7 @@ async function refusal(
 ): Promise<string> {
   const program = launch(t, 'keelson', dir, place, flags)
   t.equal((await program.exited).code, 1)
+  t.notMatch(program.stderr, '"level":"fatal"', 'after which a start script would erase the data')
   return program.stderr
 }
 

@@ -16,7 +16,8 @@ import { BoltError } from '../bolt/index.ts'
 import { BackupError } from '../errors.ts'
 import { EtcdBackup } from '../etcd-backup.ts'
 import { FLUSH_BYTES, restoreState } from '../restore-state.ts'
-import { AdoptionError, unreadable } from './errors.ts'
+import { isDoubtfulRefusal } from './doubtful-refusal.ts'
+import { AdoptionError, doubtful, unreadable } from './errors.ts'
 import { findEtcdFiles, fingerprint, isEtcdRunning, type EtcdFiles } from './etcd-files.ts'
 import { isFreshRestore } from './etcd-members.ts'
 import { entriesAfter, scanWal, type EtcdWal } from './etcd-wal.ts'
@@ -125,8 +126,17 @@ async function adopt(
 async function replay(wal: EtcdWal, state: SeededState, progress: Progress): Promise<void> {
   const { backend, machine } = state
   for (const entry of entriesAfter(wal, machine.appliedIndex)) {
-    // A request that fails here failed in etcd too.
-    machine.applyNormal(entry.Index, machine.appliedTerm, await requestOf(entry))
+    const request = await requestOf(entry)
+    const outcome = machine.applyNormal(entry.Index, machine.appliedTerm, request)
+    // Any other request that fails here failed in etcd too.
+    if (
+      request &&
+      outcome &&
+      'refusal' in outcome &&
+      isDoubtfulRefusal(request, outcome.refusal.code)
+    ) {
+      throw doubtful(entry.Index, outcome.refusal.message)
+    }
     progress('replaying the WAL', { index: entry.Index, 'last-index': wal.lastIndex })
     if (backend.pendingBytes >= FLUSH_BYTES) await backend.flush(false)
   }

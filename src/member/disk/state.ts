@@ -1,6 +1,6 @@
 import { createStateMachine, type StateMachine } from '../../state/apply/index.ts'
 import { assert, DiskError, type Disk } from '../../base/index.ts'
-import { RECORD_PREFIX } from '../../state/mvcc/index.ts'
+import { RECORD_PREFIX, type StoreOptions } from '../../state/mvcc/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
 import { readMirrored, readChecksummed, writeMirrored } from './checksummed-file.ts'
@@ -57,9 +57,10 @@ export async function loadState(
   path: string,
   receivedAt: number,
   prefixes: readonly string[] = [],
+  limits: Partial<Pick<StoreOptions, 'txnKeysMax'>> = {},
 ): Promise<State> {
   const backend = new StateBackend()
-  const machine = createStateMachine({ backend, store: { prefixes } })
+  const machine = createStateMachine({ backend, store: { prefixes, ...limits } })
   const store = await openStateStore(disk, path, (key, value) => {
     // The state machine keeps only the locations of history pages, but may retain other values.
     machine.restore(key, key[0] === RECORD_PREFIX ? value : value.slice())

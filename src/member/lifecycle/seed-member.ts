@@ -79,7 +79,8 @@ async function fillState<Result>(
 }
 
 async function updateState(disk: Disk, source: SeedSource<unknown>): Promise<SnapshotMeta> {
-  const state = await loadState(disk, FIRST_STATE, 0)
+  // The entries were committed and answered elsewhere, so no limit of Keelson's may refuse them.
+  const state = await loadState(disk, FIRST_STATE, 0, [], { txnKeysMax: Infinity })
   try {
     await source.update?.(state)
     await state.backend.flush(true)

@@ -4,15 +4,13 @@ import { MvccError } from './errors.ts'
 import type { KeyIndex } from './key-index/key-index.ts'
 import { keySpan, readPut, type View } from './view.ts'
 
-/**
- * The most keys that one transaction's compares may read, nested ones included. A transaction
- * blocks the apply loop of every member.
- */
-const KEYS_COMPARED_MAX = 100_000
-
 /** Counts the keys that one transaction's compares have read. */
 export class Looks {
-  #left = KEYS_COMPARED_MAX
+  #left: number
+
+  constructor(keysMax: number) {
+    this.#left = keysMax
+  }
 
   /** Counts one key. Throws `tooManyOps` over the limit. */
   take(): void {

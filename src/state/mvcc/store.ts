@@ -23,7 +23,7 @@ import { RECORD_PREFIX, type VisitWrite } from './history/page.ts'
 import { Pages, PAGES_DEFAULTS, type PagesOptions, type PagesStats } from './history/pages.ts'
 import type { PrefixUsage } from './key-index/prefix-usage.ts'
 import { refusePut, runPut } from './put.ts'
-import { runTxn, type TxnAnswer } from './txn.ts'
+import { runTxn, TXN_KEYS_MAX, type TxnAnswer } from './txn.ts'
 import type { View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
@@ -33,9 +33,16 @@ export interface StoreOptions extends PagesOptions {
   readonly deletesAtOnce: number
   /** The key prefixes whose quota cost is tracked. */
   readonly prefixes: readonly string[]
+  /** See {@link TXN_KEYS_MAX}. It decides outcomes, so all members must have the same. */
+  readonly txnKeysMax: number
 }
 
-const DEFAULTS: StoreOptions = { ...PAGES_DEFAULTS, deletesAtOnce: 1000, prefixes: [] }
+const DEFAULTS: StoreOptions = {
+  ...PAGES_DEFAULTS,
+  deletesAtOnce: 1000,
+  prefixes: [],
+  txnKeysMax: TXN_KEYS_MAX,
+}
 
 /** A store on `backend`, empty until the records found there are fed to `restore`. */
 export function createStore(backend: Backend, options?: Partial<StoreOptions>): Store {
@@ -54,6 +61,7 @@ export class Store implements View {
   readonly counts = new OperationCounts()
   readonly #compaction: Compaction
   readonly #compactionHashes = new CompactionHashes()
+  readonly #txnKeysMax: number
   #revision = 1
   #lastSub = -1
   #restored = false
@@ -63,6 +71,7 @@ export class Store implements View {
 
   constructor(backend: Backend, options: StoreOptions) {
     this.keys = new KeyTree(options.deletesAtOnce, options.prefixes)
+    this.#txnKeysMax = options.txnKeysMax
     this.pages = new Pages(backend, options)
     this.#compaction = new Compaction(backend, this.keys, this.pages, this.counts)
   }
@@ -194,7 +203,7 @@ export class Store implements View {
    */
   txn(request: TxnRequest, leases: LeaseView): TxnAnswer {
     const write = new RevisionWrite(this, leases)
-    const reply = runTxn(write, request)
+    const reply = runTxn(write, request, this.#txnKeysMax)
     this.#commit(write)
     return reply
   }

@@ -24,10 +24,10 @@ import { keySpan, type View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
 /**
- * The most keys that the ranges of one transaction may return, because it blocks every member's
- * apply loop. A separate range request has no such limit.
+ * The most keys that the compares of one transaction may read, and that its ranges may return,
+ * because it blocks every member's apply loop. A separate range request has no such limit.
  */
-const KEYS_READ_MAX = 100_000
+export const TXN_KEYS_MAX = 100_000
 
 /** The answer to a transaction; the member adds the rest of the header. */
 export interface TxnAnswer extends Encodable<TxnResponse> {
@@ -62,7 +62,7 @@ export function isSerializableTxn(request: TxnRequest): boolean {
 export function readTxn(view: View, request: TxnRequest): TxnAnswer {
   assert(isReadOnlyTxn(request), 'a transaction that writes goes through the log')
   const write = new RevisionWrite(view, NO_LEASES)
-  const reply = runTxn(write, request)
+  const reply = runTxn(write, request, TXN_KEYS_MAX)
   write.countPiece()
   return reply
 }
@@ -71,9 +71,9 @@ export function readTxn(view: View, request: TxnRequest): TxnAnswer {
  * Runs a transaction whose form was checked. Every compare, nested ones too, is decided and every
  * refusal made before the first write, so it runs whole or not at all.
  */
-export function runTxn(write: RevisionWrite, request: TxnRequest): TxnAnswer {
-  const path = takenPath(write, request, new Looks())
-  refuseTxn(write, request, new Walk(path), new KeySpans())
+export function runTxn(write: RevisionWrite, request: TxnRequest, keysMax: number): TxnAnswer {
+  const path = takenPath(write, request, new Looks(keysMax))
+  refuseTxn(write, request, new Walk(path, keysMax), new KeySpans())
   // etcd counts the compares and the writes separately, so one compare and one put is no txn.
   if (!isReadOnlyTxn(request)) write.countPiece()
   const reply = runBranch(write, request, new Walk(path))
@@ -98,11 +98,12 @@ function takenPath(
 class Walk {
   readonly #path: readonly boolean[]
   #at = 0
-  /** The number of keys that the ranges will return. */
-  keysRead = 0
+  /** The number of keys that the ranges may still return. */
+  keysLeft: number
 
-  constructor(path: readonly boolean[]) {
+  constructor(path: readonly boolean[], keysMax = Infinity) {
     this.#path = path
+    this.keysLeft = keysMax
   }
 
   next(): boolean {
@@ -148,8 +149,8 @@ function refuseRange(view: View, request: RangeRequest, walk: Walk): void {
   }
   if (request.countOnly || request.rangeEnd.length === 0) return
   const keys = countKeys(view, keySpan(request.key, request.rangeEnd), view.revision)
-  walk.keysRead += Math.min(keys, limitOf(request))
-  if (walk.keysRead > KEYS_READ_MAX) throw new MvccError('tooManyOps')
+  walk.keysLeft -= Math.min(keys, limitOf(request))
+  if (walk.keysLeft < 0) throw new MvccError('tooManyOps')
 }
 
 function runBranch(
