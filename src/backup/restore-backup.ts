@@ -11,7 +11,8 @@ import {
   restoreMember,
   type RestoredCluster,
 } from '../member/index.ts'
-import { makeFolder, sha1, syncFolder } from '../os/index.ts'
+import { makeFolder, realClock, sha1, syncFolder } from '../os/index.ts'
+import { hostAddressesOf } from '../rpc/index.ts'
 import { BackupFile, type OnProgress } from './backup-file.ts'
 import { BackupError } from './errors.ts'
 import { EtcdBackup } from './etcd-backup.ts'
@@ -62,7 +63,8 @@ export async function restoreBackup(
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
       const content = contentId(sum, bumpRevision)
-      const restored = await restoreMember(disk, sha1, options, content, (state) =>
+      const deps = { disk, sha1, clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
+      const restored = await restoreMember(deps, options, content, (state) =>
         restoreState(backup, state, bumpRevision),
       )
       await syncFolder(folder)

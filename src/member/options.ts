@@ -8,6 +8,8 @@ export interface MemberDeps {
   /** The log's parent directory, if it is on a separate device that can fill up independently. */
   readonly logDevice?: Disk | undefined
   readonly network: Network
+  /** The IP addresses of a host. Without it, peer URLs are compared by their spelling alone. */
+  readonly lookup?: ((host: string) => Promise<readonly string[]>) | undefined
   readonly random: Random
   readonly log: Log
   /** Called whenever the member finds damage on its disk, whether or not it can repair it. */

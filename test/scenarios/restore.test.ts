@@ -1,6 +1,7 @@
 import t from 'tap'
 import { restoreState } from '../../src/backup/restore-state.ts'
-import { sleep } from '../../src/base/index.ts'
+import { SILENT_LOG, sleep } from '../../src/base/index.ts'
+import { ManualClock } from '../base/manual-clock.ts'
 import { ALL_KEYS } from '../../src/verify/workloads/random-operation.ts'
 import { ignoreFaults } from '../../src/verify/workloads/lease-load.ts'
 import { judgeRun } from '../../src/verify/judge/judge-run.ts'
@@ -126,7 +127,6 @@ function restore({ cluster }: MemberRig, name: string, file: Uint8Array, bump: n
     initialClusterToken: 'restored',
     initialAdvertisePeerUrls: [cluster.peerUrl(name)],
   }
-  return restoreMember(disk, sha1, options, 1n, (state) =>
-    restoreState(openBackup(file), state, bump),
-  )
+  const deps = { disk, sha1, clock: new ManualClock(), log: SILENT_LOG }
+  return restoreMember(deps, options, 1n, (state) => restoreState(openBackup(file), state, bump))
 }

@@ -1,5 +1,4 @@
 import {
-  checkOwnMember,
   findMember,
   isSameCluster,
   memberIdOf,
@@ -14,6 +13,7 @@ import type { Founders } from './bootstrap-gate.ts'
 import type { DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster, joinCluster } from './join-cluster.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
+import { resolveOwnMember } from './resolve-urls.ts'
 
 /**
  * How long a bootstrapping member checks whether the cluster already runs. A refused connection is
@@ -37,7 +37,7 @@ export async function bootstrapCluster(
   raftLog: RaftLog,
 ): Promise<Newcomer> {
   const initial = parseInitialCluster(options.initialCluster)
-  const own = checkOwnMember(initial, options.name, options.initialAdvertisePeerUrls)
+  const own = await resolveOwnMember(deps, initial, options)
   const others = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const { initialClusterToken: token } = options
   const cluster = newCluster(initial, token, deps.sha1)

@@ -1,7 +1,6 @@
 import type { StateMachine } from '../../state/apply/index.ts'
 import { NetworkError, sleep } from '../../base/index.ts'
 import {
-  checkOwnMember,
   findAddedMember,
   InitialClusterError,
   parseInitialCluster,
@@ -12,6 +11,7 @@ import type { RaftLog } from '../../raft/log/index.ts'
 import { askCluster } from '../../raft/transport/index.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
+import { listedUrls, resolveOwnMember } from './resolve-urls.ts'
 
 /** How long an added member tries to reach its cluster. */
 const JOIN_MS = 30_000
@@ -32,7 +32,7 @@ export async function joinCluster(
   raftLog: RaftLog,
 ): Promise<{ readonly identity: DataDirIdentity }> {
   const initial = parseInitialCluster(options.initialCluster)
-  const own = checkOwnMember(initial, options.name, options.initialAdvertisePeerUrls)
+  const own = await resolveOwnMember(deps, initial, options)
   const peerUrls = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const found = await findCluster(deps, peerUrls, true, JOIN_MS)
   if (found === undefined) {
@@ -41,7 +41,8 @@ export async function joinCluster(
     throw new InitialClusterError('unreachable', `${text} --initial-cluster`)
   }
   const { header, members } = found
-  const memberId = findAddedMember(members, own).ID
+  const peerURLs = await listedUrls(deps, members, own.peerURLs)
+  const memberId = findAddedMember(members, { ...own, peerURLs }).ID
   const identity = { memberId, clusterId: header?.clusterId ?? 0n }
   // An initialised log needs a term. This term already has a leader, so no vote is recorded.
   const hardState = { term: header?.raftTerm ?? 1, vote: NOBODY, commit: 0 }

@@ -1,12 +1,7 @@
-import { assert, type Disk } from '../../base/index.ts'
-import {
-  checkOwnMember,
-  clusterIdOf,
-  newCluster,
-  parseInitialCluster,
-  type Sha1,
-} from '../../state/membership/index.ts'
-import type { MemberOptions } from '../options.ts'
+import { assert } from '../../base/index.ts'
+import { clusterIdOf, newCluster, parseInitialCluster } from '../../state/membership/index.ts'
+import type { MemberDeps, MemberOptions } from '../options.ts'
+import { resolveOwnMember, type ResolveDeps } from './resolve-urls.ts'
 import { seedMember, type EmptyState } from './seed-member.ts'
 
 /** The term of a cluster that has had no election yet. */
@@ -27,15 +22,15 @@ export type RestoredCluster = Pick<
  * different backups refuse each other instead of growing apart.
  */
 export async function restoreMember<Result>(
-  disk: Disk,
-  sha1: Sha1,
+  deps: ResolveDeps & Pick<MemberDeps, 'disk' | 'sha1'>,
   options: RestoredCluster,
   content: bigint,
   populate: (state: EmptyState) => Promise<Result>,
 ): Promise<Result> {
+  const { disk, sha1 } = deps
   const { initialClusterToken: token, name } = options
   const initial = parseInitialCluster(options.initialCluster)
-  checkOwnMember(initial, name, options.initialAdvertisePeerUrls)
+  await resolveOwnMember(deps, initial, options)
   const { members } = newCluster(initial, token, sha1)
   const self = members.find((member) => member.name === name)
   assert(self !== undefined, 'a member is in its own cluster')

@@ -13,7 +13,7 @@ import {
   type Member,
 } from '../../member/index.ts'
 import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
-import { Acceptor } from '../../rpc/index.ts'
+import { Acceptor, hostAddressesOf } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, WorkTimes } from '../../server/index.ts'
 import type { MemberBackups } from '../backups/member-backups.ts'
@@ -85,6 +85,7 @@ export async function startComponents(
     disk: crashPoints.disk(createLevelDisk(folder, log, { neverSync: flags.unsafeNoFsync })),
     logDevice: await logDeviceOf(folder, log),
     network: crashPoints.network(network),
+    lookup: hostAddressesOf,
     random: realRandom(),
     log,
     onDamage: () => void (damagedAt = realClock.wallTime() / 1000),

@@ -24,11 +24,13 @@ export {
   findAddedMember,
   hasRun,
   isSameCluster,
+  isSamePlace,
   newCluster,
   parseInitialCluster,
   findMember,
   refuseReturn,
   startedBefore,
+  type InitialMember,
 } from './initial-cluster.ts'
 export { parsePeerUrl } from './peer-url.ts'
 export { checkReconfiguration, type ReconfigurationRules } from './reconfiguration.ts'

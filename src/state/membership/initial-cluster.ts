@@ -124,7 +124,7 @@ export function hasRun({ clientURLs }: Member): boolean {
 }
 
 /** `localhost` equals 127.0.0.1, and all spellings of an IPv6 address are equal. No DNS is used. */
-function isSamePlace(one: readonly string[], other: readonly string[]): boolean {
+export function isSamePlace(one: readonly string[], other: readonly string[]): boolean {
   const comparable = (urls: readonly string[]): string =>
     urls
       .map((url) => url.replace(/(?<=\[)[\da-f:]+(?=\])/i, expandIpv6))
