@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { connect, pages, prefix, type Client, type ClientOptions } from '../../src/client/index.ts'
-import { compareKeys, Migration } from '../../src/client/migrate/index.ts'
+import { compareKeys, Migration, openSource } from '../../src/client/migrate/index.ts'
 import { freePort, realClock, realRandom } from '../../src/os/index.ts'
 import { method, type RangeRequest } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
@@ -124,13 +124,16 @@ t.test('a value at the request limit is migrated and mirrored', async (t) => {
   await until('it is mirrored', async () => (await mirror.get('b')) !== undefined)
 
   const quiet = { onCopied: () => {}, onFollow: () => {}, onTrouble: () => {} }
-  const migration = await Migration.open(source, target, quiet)
+  const migration = await Migration.open(await openSource(source), target, quiet)
   const running = migration.run(new AbortController().signal, async () => {})
   const reaches = (revision: number) =>
     Promise.race([running, until('it is migrated', () => migration.reached >= revision)])
   await reaches(2)
   await reaches((await source.put('c', value)).revision)
-  t.strictSame(await compareKeys(source, target), { alike: 2, differs: undefined })
+  t.strictSame(await compareKeys(await openSource(source), target), {
+    alike: 2,
+    differs: undefined,
+  })
 
   const refused = t.rejects(running, { code: 'tooLarge', message: /"d".*--max-request-bytes/ })
   await source.put('d', Buffer.alloc(limit + 1))

@@ -1,39 +1,79 @@
-import { ClientError, type Client } from '../index.ts'
-import { op } from '../index.ts'
+import { groupBy } from '../../base/index.ts'
+import { op, pages, prefix, type KeyValue } from '../index.ts'
+import type { Change } from './batches.ts'
+import { lookAt } from './inspect.ts'
 import type { Position } from './position.ts'
+import type { Source } from './source.ts'
+import type { TargetLeases } from './target-leases.ts'
 import type { Target } from './target.ts'
 
+/** Kubernetes has a leased key for each Event, and never reads their order of creation. */
+const KUBERNETES_PREFIX = '/registry/'
+
+type LeasedKey = Pick<KeyValue, 'key' | 'value' | 'lease' | 'createRevision'>
+
 /**
- * Grants the source's leases on the target and attaches their keys. They keep their ids and get
- * their full TTL, so that their holders have time to switch clusters. This runs only at the
- * cut-over, because no client renews leases on the target before. Resolves with the lease count.
+ * Grants the source's leases on the target, with their ids, and attaches their keys. This runs only
+ * at the cut-over, because no client renews leases on the target before.
  */
-export async function attachLeases(source: Client, target: Target): Promise<number> {
+export async function attachLeases(
+  source: Source,
+  target: Target,
+  leases: TargetLeases,
+): Promise<void> {
   const { position } = target
-  if (position === undefined) return 0
+  if (position === undefined) return
   // From now on keys can expire on the target, so a restarted migration must compare all keys.
   const again: Position = { ...position, copied: '', stale: true }
   await target.write([], again)
-  const ids = await source.lease.list()
-  for (const id of ids) {
-    const { ttl, grantedTtl, keys } = await source.lease.timeToLive(id, { keys: true })
-    if (ttl <= 0) continue
-    await grant(target.client, id, grantedTtl)
-    const changes = keys.map((key) => ({
-      op: op.put(key, '', { lease: id, ignoreValue: true }),
-      bytes: key.length,
-    }))
-    await target.write(changes, again)
+  if (source.prefix === '') {
+    for (const id of await source.client.lease.list()) await copyLease(source, leases, id)
+    if (leases.size === 0) return
   }
-  return ids.length
+  const ordered: LeasedKey[] = []
+  const { revision } = await lookAt(source.client)
+  for await (const page of pages(source.client, prefix(source.prefix), revision)) {
+    const unordered: Change[] = []
+    for (const kv of page) {
+      if (kv.lease === 0n || !(await copyLease(source, leases, kv.lease))) continue
+      if (kv.keyText.startsWith(KUBERNETES_PREFIX)) unordered.push(leasedPut(kv))
+      else ordered.push(detached(kv))
+    }
+    if (unordered.length > 0) await target.write(unordered, again)
+  }
+  await createInOrder(target, ordered, again)
 }
 
-async function grant(target: Client, id: bigint, ttl: number): Promise<void> {
-  try {
-    await target.lease.grant(ttl, { id })
-  } catch (error) {
-    // An interrupted earlier cut-over has granted it.
-    if (!(error instanceof ClientError) || !error.message.includes('already exists')) throw error
-    await target.lease.renew(id)
+/** False if the lease has expired on the source. */
+async function copyLease(source: Source, leases: TargetLeases, id: bigint): Promise<boolean> {
+  if (leases.has(id)) return true
+  const ttl = source.isKine ? Number(id) : (await source.client.lease.timeToLive(id)).grantedTtl
+  if (ttl > 0) await leases.grant(id, ttl)
+  return ttl > 0
+}
+
+/**
+ * A lock or an election belongs to the key that was created first. The copy has created keys by
+ * name and many at a time, so these are created again, with one revision for each of the source's.
+ */
+async function createInOrder(
+  target: Target,
+  keys: readonly LeasedKey[],
+  position: Position,
+): Promise<void> {
+  const deletes = keys.map(({ key }) => ({ op: op.delete(key), bytes: key.length }))
+  await target.write(deletes, position)
+  const sorted = keys.toSorted((one, other) => one.createRevision - other.createRevision)
+  for (const group of groupBy(sorted, ({ createRevision }) => createRevision).values()) {
+    await target.write(group.map(leasedPut), position)
   }
+}
+
+/** A copy that does not keep the buffer of its whole page alive. */
+function detached({ key, value, lease, createRevision }: KeyValue): LeasedKey {
+  return { key: new Uint8Array(key), value: new Uint8Array(value), lease, createRevision }
+}
+
+function leasedPut({ key, value, lease }: LeasedKey): Change {
+  return { op: op.put(key, value, { lease }), bytes: key.length + value.length }
 }

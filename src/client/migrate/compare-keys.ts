@@ -1,6 +1,7 @@
-import { fromKey, pages, type Client, type KeyValue } from '../index.ts'
+import { pages, prefix, type Client, type KeyValue } from '../index.ts'
 import { lookAt } from './inspect.ts'
 import { POSITION_KEY } from './position.ts'
+import type { Source } from './source.ts'
 
 /** The first key at which two clusters differ, and the number of equal keys before it. */
 export interface Comparison {
@@ -11,12 +12,12 @@ export interface Comparison {
 
 /** Compares all keys, values and leases of two clusters, each at its current revision. */
 export async function compareKeys(
-  source: Client,
+  source: Source,
   target: Client,
   onCompared: (keys: number) => void = () => {},
 ): Promise<Comparison> {
-  const ours = keysOf(source)
-  const theirs = keysOf(target)
+  const ours = keysOf(source.client, source.prefix)
+  const theirs = keysOf(target, source.prefix)
   let alike = 0
   for (;;) {
     const one = await ours.next()
@@ -32,9 +33,9 @@ export async function compareKeys(
   }
 }
 
-async function* keysOf(client: Client): AsyncGenerator<KeyValue, undefined, void> {
+async function* keysOf(client: Client, start: string): AsyncGenerator<KeyValue, undefined, void> {
   const { revision } = await lookAt(client)
-  for await (const page of pages(client, fromKey(''), revision)) {
+  for await (const page of pages(client, prefix(start), revision)) {
     for (const kv of page) if (kv.keyText !== POSITION_KEY) yield kv
   }
   return undefined

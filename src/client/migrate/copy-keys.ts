@@ -1,7 +1,9 @@
-import { fromKey, op, pages, type Client, type KeySpan, type KeyValue } from '../index.ts'
+import { op, pages, prefix, type KeySpan, type KeyValue } from '../index.ts'
 import type { Change } from './batches.ts'
+import { verifyCount } from './count-keys.ts'
 import { lookAt } from './inspect.ts'
 import { POSITION_KEY, type Position } from './position.ts'
+import type { Source } from './source.ts'
 import type { Target } from './target.ts'
 
 /** A key in hexadecimal, for use in sets and positions. */
@@ -11,10 +13,10 @@ const POSITION = nameOf({ key: Buffer.from(POSITION_KEY) })
 
 /**
  * Copies the keys after `position.copied` as of `position.revision`. Calls `onCopied` with the
- * number of keys of each page.
+ * number of keys of each page. Throws MigrateError if the clusters then count different numbers.
  */
 export async function copyKeys(
-  source: Client,
+  source: Source,
   target: Target,
   position: Position,
   signal: AbortSignal,
@@ -22,21 +24,27 @@ export async function copyKeys(
 ): Promise<void> {
   const { revision, stale, source: cluster } = position
   let after = position.copied ?? ''
-  for await (const page of pages(source, spanAfter(after), revision, { signal })) {
+  for await (const page of pages(source.client, spanAfter(source, after), revision, { signal })) {
     const copied = page.map(nameOf).at(-1) ?? after
     const kvs = page.filter((kv) => nameOf(kv) !== POSITION)
-    const gone = stale === true ? await findGone(target, after, copied, kvs, signal) : []
+    const span = { key: spanAfter(source, after).key, rangeEnd: spanAfter(source, copied).key }
+    const gone = stale === true ? await findGone(target, span, kvs, signal) : []
     await target.write([...gone, ...kvs.map(putOf)], { ...position, copied })
     after = copied
     onCopied(kvs.length)
   }
-  const rest = stale === true ? await findGone(target, after, undefined, [], signal) : []
-  await target.write(rest, { source: cluster, revision })
+  if (stale === true) {
+    const rest = await findGone(target, spanAfter(source, after), [], signal)
+    await target.write(rest, { ...position, copied: after })
+  }
+  await verifyCount(source, target.client, revision)
+  await target.write([], { source: cluster, revision })
 }
 
-/** All keys after the given one. */
-function spanAfter(name: string): KeySpan {
-  return fromKey(name === '' ? '' : Buffer.from(`${name}00`, 'hex'))
+/** The keys to copy that follow the one with this name, which is empty before the first. */
+export function spanAfter(source: Source, name: string): KeySpan {
+  const all = prefix(source.prefix)
+  return name === '' ? all : { ...all, key: Buffer.from(`${name}00`, 'hex') }
 }
 
 /** The put that copies a key-value. Its lease is attached at the cut-over. */
@@ -44,16 +52,13 @@ export function putOf({ key, value }: KeyValue): Change {
   return { op: op.put(key, value), bytes: key.length + value.length }
 }
 
-/** Returns deletes for the keys in `(after, last]` that only the target has. */
+/** Returns deletes for the keys in `span` that only the target has. */
 async function findGone(
   { client }: Target,
-  after: string,
-  last: string | undefined,
+  span: KeySpan,
   kvs: readonly KeyValue[],
   signal: AbortSignal,
 ): Promise<Change[]> {
-  const rangeEnd = last === undefined ? Buffer.of(0) : spanAfter(last).key
-  const span = { key: spanAfter(after).key, rangeEnd }
   const there = new Set([...kvs.map(nameOf), POSITION])
   const gone: Change[] = []
   const { revision } = await lookAt(client)

@@ -1,9 +1,10 @@
-import { ClientError, fromKey, isCompacted, op, type Client } from '../index.ts'
+import { ClientError, isCompacted, op, prefix, type Client } from '../index.ts'
 import { EventType, type WatchResponse } from '../../proto/index.ts'
 import type { Change } from './batches.ts'
-import { copyKeys } from './copy-keys.ts'
+import { copyKeys, spanAfter } from './copy-keys.ts'
 import { lookAt } from './inspect.ts'
-import { POSITION_KEY } from './position.ts'
+import { POSITION_KEY, type Position } from './position.ts'
+import type { Source } from './source.ts'
 import { Target } from './target.ts'
 
 /** Receives a migration's progress. */
@@ -21,19 +22,18 @@ export class Migration {
   /** The source revision that the target equals. 0 while keys are being copied. */
   reached = 0
   readonly target: Target
-  readonly #source: Client
+  readonly #source: Source
   readonly #watcher: MigrationWatcher
 
-  private constructor(source: Client, target: Target, watcher: MigrationWatcher) {
+  private constructor(source: Source, target: Target, watcher: MigrationWatcher) {
     this.#source = source
     this.target = target
     this.#watcher = watcher
   }
 
   /** Throws MigrateError if the target must not be filled from this source. */
-  static async open(source: Client, target: Client, watcher: MigrationWatcher): Promise<Migration> {
-    const { source: cluster } = await lookAt(source)
-    return new Migration(source, await Target.open(target, cluster), watcher)
+  static async open(source: Source, target: Client, watcher: MigrationWatcher): Promise<Migration> {
+    return new Migration(source, await Target.open(target, source), watcher)
   }
 
   /** Copies and then follows the source until `signal` aborts, retrying after faults. */
@@ -57,18 +57,22 @@ export class Migration {
   /** The source has compacted changes that were still needed: copy again, deleting stale keys. */
   async #startAnew(): Promise<void> {
     this.reached = 0
-    const now = await lookAt(this.#source)
-    await this.target.write([], { ...now, copied: '', stale: true })
+    await this.target.write([], { ...(await this.#firstPosition()), stale: true })
+  }
+
+  async #firstPosition(): Promise<Position> {
+    const { revision } = await lookAt(this.#source.client)
+    return { source: this.#source.name, revision, copied: '' }
   }
 
   async #copy(signal: AbortSignal): Promise<void> {
     // Record the revision before the first key, so that a resumed run copies the same one.
     if (this.target.position === undefined) {
-      await this.target.write([], { ...(await lookAt(this.#source)), copied: '' })
+      await this.target.write([], await this.#firstPosition())
     }
     const { position } = this.target
     if (position?.copied === undefined) return
-    const { count } = await this.#source.range(fromKey(Buffer.from(position.copied, 'hex')), {
+    const { count } = await this.#source.client.range(spanAfter(this.#source, position.copied), {
       countOnly: true,
       signal,
     })
@@ -85,7 +89,8 @@ export class Migration {
     this.reached = position.revision
     this.#watcher.onFollow(position.revision)
     const options = { startRevision: position.revision + 1, signal }
-    for await (const response of this.#source.watchResponses(fromKey(''), options)) {
+    const keys = prefix(this.#source.prefix)
+    for await (const response of this.#source.client.watchResponses(keys, options)) {
       // Progress notices are ignored. Every revision has an event, and etcd before 3.4.25 and 3.5.8
       // may send a notice ahead of events that it has yet to deliver.
       const revision = response.events.at(-1)?.kv?.modRevision

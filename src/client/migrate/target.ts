@@ -1,10 +1,12 @@
 import { assert } from '../../base/index.ts'
-import { ClientError, compare, fromKey, op, type Client, type Op } from '../index.ts'
+import { ClientError, compare, op, type Client, type Op } from '../index.ts'
 import { batchesOf, type Change } from './batches.ts'
+import { countKeys } from './count-keys.ts'
 import { OPS_PER_WRITE } from './limits.ts'
 import { MigrateError } from './migrate-error.ts'
 import { oversizedPut, putAlone } from './oversized.ts'
 import { POSITION_KEY, type Position } from './position.ts'
+import type { Source } from './source.ts'
 
 /**
  * The cluster being filled. Each transaction writes the new position and is conditional on the
@@ -24,17 +26,19 @@ export class Target {
   }
 
   /** Throws MigrateError if the target must not be filled from `source`. */
-  static async open(client: Client, source: string): Promise<Target> {
+  static async open(client: Client, { name, prefix }: Source): Promise<Target> {
     const known = await client.get(POSITION_KEY)
     if (known !== undefined) {
       const position = JSON.parse(known.valueText) as Position
-      if (position.source === source) return new Target(client, position, known.modRevision)
+      if (position.source === name) return new Target(client, position, known.modRevision)
       const text = `the target is being filled from another cluster (${position.source})`
       throw new MigrateError('otherSource', `${text}: finish that, or empty the target`)
     }
-    const { count } = await client.range(fromKey(''), { countOnly: true })
+    const count = await countKeys(client, prefix)
     if (count === 0) return new Target(client, undefined, 0)
-    throw new MigrateError('notEmpty', `the target holds ${count} keys: it must be empty`)
+    const where = prefix === '' ? '' : ` under ${JSON.stringify(prefix)}`
+    const advice = 'it must be empty, or hold no key under the --prefix that you copy'
+    throw new MigrateError('notEmpty', `the target holds ${count} keys${where}: ${advice}`)
   }
 
   /** Writes changes in as few transactions as fit. The last one advances the position. */

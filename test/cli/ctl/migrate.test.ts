@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { connect, op, prefix, type Client, type Login } from '../../../src/client/index.ts'
 import { realClock, realRandom } from '../../../src/os/index.ts'
-import { compareKeys, copyUsers, Migration } from '../../../src/client/migrate/index.ts'
+import { compareKeys, copyUsers, Migration, openSource } from '../../../src/client/migrate/index.ts'
 import { method } from '../../../src/proto/index.ts'
 import { RpcError, type Channel } from '../../../src/rpc/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
@@ -229,13 +229,13 @@ t.test('ended within its very first keys, it goes on from there', async (t) => {
     const ending = new AbortController()
     const onFollow = (): void => ending.abort()
     const watcher = { onCopied: () => {}, onFollow, onTrouble: () => {} }
-    const migration = await Migration.open(from, to, watcher)
+    const migration = await Migration.open(await openSource(from), to, watcher)
     await migration.run(ending.signal, () => Promise.resolve())
   }
   await t.rejects(copy(clientOf(target, { openChannel })), { message: /killed/ })
   const to = clientOf(target)
   await copy(to)
-  t.same(await compareKeys(from, to), { alike: 4, differs: undefined })
+  t.same(await compareKeys(await openSource(from), to), { alike: 4, differs: undefined })
 
   // What root may do is told as a permission that no role can be given.
   await from.call(addRole, { name: 'root' })

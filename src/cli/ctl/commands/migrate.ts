@@ -1,12 +1,14 @@
 import { sleep, type Clock } from '../../../base/index.ts'
 import { ClientError, type Client } from '../../../client/index.ts'
 import {
-  attachLeases,
   compareKeys,
-  copyUsers,
+  cutOver,
   lookAt,
   MigrateError,
   Migration,
+  openSource,
+  verifyCount,
+  type Source,
 } from '../../../client/migrate/index.ts'
 import { command } from '../command.ts'
 import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
@@ -24,12 +26,29 @@ const TROUBLE_MS = 1000
 const SILENCE_MS = 2000
 /** The source must receive no write for this long before the cut-over. */
 const STILL_MS = 1000
+/** The same for a prefix, where only the watch shows writes. kine's can lag by a second. */
+const PREFIX_STILL_MS = 2500
+
+const NEW_REVISIONS = `Revisions are not preserved, so restart every client when you switch it to the target:
+- A watch that resumes at a revision of the source fails, or silently misses events.
+- Locks and elections keep their holders and their order. But a client that still
+  compares revisions of the source may wait forever, or take a lock that is held.`
+const USE_MOVE =
+  'From etcd to an empty Keelson cluster, "keelson move" keeps revisions and needs no restarts.'
+const OF_KINE =
+  'the source is kine: copying the keys under "/", where Kubernetes and k3s keep theirs'
 
 const DETAILS = `
 Copies all keys, then follows changes until Ctrl-C. Run the same command again
 to resume, even after a restart of either cluster. When the copy has caught up,
 stop the writers and add --cut-over: it copies leases, roles and users, compares
-both clusters, and releases the target for use. Revisions are not preserved.
+and counts the keys of both clusters, compacts the target, and releases it for use.
+
+The target must hold no keys, or none under --prefix. The source may be kine.
+
+${NEW_REVISIONS}
+
+${USE_MOVE}
 `
 
 /** `migrate` (not in etcdctl): moves data from another etcd into this cluster, or the reverse. */
@@ -40,6 +59,7 @@ export const migrateCommand = command('migrate', {
   flags: {
     cutOver: bool('finish the migration once the target has caught up and writes have stopped'),
     from: text('an endpoint of the cluster to move from'),
+    prefix: text('copy only the keys with this prefix and their leases, and no roles or users'),
     to: text('an endpoint of the cluster to move to'),
     ...OTHER_FLAGS,
   },
@@ -49,13 +69,18 @@ export const migrateCommand = command('migrate', {
     }
     const own = await ctl.client()
     const other = await openOther(ctl, flags.from || flags.to, flags)
-    const [source, target] = flags.from === '' ? [own, other] : [other, own]
+    const [from, target] = flags.from === '' ? [own, other] : [other, own]
     try {
-      await migrate(ctl, source, target, flags.cutOver)
+      const source = await openSource(from, flags.prefix)
+      ctl.io.warn(`${NEW_REVISIONS}\n`)
+      if (source.prefix === '' && flags.from !== '') ctl.io.warn(`${USE_MOVE}\n`)
+      if (source.isKine && flags.prefix === '') ctl.io.warn(`${OF_KINE}\n`)
+      await migrate(ctl, source, target, flags.cutOver).catch(async (error: unknown) => {
+        if (!flags.cutOver || !(await isDone(error, source, target))) throw error
+        await verifyCount(source, target)
+        await ctl.say('nothing to do: both clusters hold the same keys')
+      })
     } catch (error) {
-      if (flags.cutOver && (await isDone(error, source, target))) {
-        return await ctl.say('nothing to do: both clusters hold the same keys')
-      }
       // etcdctl's "context deadline exceeded" would not say which cluster is unavailable.
       if (!(error instanceof ClientError) || error.code !== 'unavailable') throw error
       throw new CtlError('failed', error.message, { cause: error })
@@ -66,16 +91,16 @@ export const migrateCommand = command('migrate', {
 })
 
 /** Whether the target was refused only because an earlier run completed the cut-over. */
-async function isDone(error: unknown, source: Client, target: Client): Promise<boolean> {
+async function isDone(error: unknown, source: Source, target: Client): Promise<boolean> {
   if (!(error instanceof MigrateError) || error.code !== 'notEmpty') return false
   return (await compareKeys(source, target)).differs === undefined
 }
 
 async function migrate(
   ctl: Session,
-  source: Client,
+  source: Source,
   target: Client,
-  cutOver: boolean,
+  isCutOver: boolean,
 ): Promise<void> {
   const { clock } = ctl.deps
   const interruption = ctl.io.interruption()
@@ -94,11 +119,13 @@ async function migrate(
     },
     onTrouble: (error) => warn(`${error.message}; retrying\n`),
   })
-  void reportOutages(ctl.deps.clock, source, warn, ending.signal)
+  void reportOutages(ctl.deps.clock, source.client, warn, ending.signal)
   const running = migration.run(ending.signal, () => sleep(clock, TROUBLE_MS))
   try {
     // `running` settles only on failure or interruption.
-    await (cutOver ? Promise.race([running, untilCaughtUp(ctl, migration, source)]) : running)
+    await (isCutOver
+      ? Promise.race([running, untilCaughtUp(clock, migration, source, ending.signal)])
+      : running)
   } finally {
     ending.abort()
     progress.end()
@@ -128,31 +155,40 @@ async function reportOutages(
 }
 
 /** Resolves once the source has been idle for a while and the target has caught up. */
-async function untilCaughtUp(ctl: Session, migration: Migration, source: Client): Promise<void> {
-  const { clock } = ctl.deps
+async function untilCaughtUp(
+  clock: Clock,
+  migration: Migration,
+  source: Source,
+  signal: AbortSignal,
+): Promise<void> {
+  const stillMs = source.prefix === '' ? STILL_MS : PREFIX_STILL_MS
   let last = { revision: 0, since: 0 }
-  for (;;) {
+  while (!signal.aborted) {
     await sleep(clock, LOOK_MS)
     // The copy loop reports an unavailable source.
-    const { revision } = await lookAt(source).catch(() => ({ revision: Infinity }))
+    const revision = await lastWrite(migration, source).catch(() => Infinity)
     if (revision !== last.revision) last = { revision, since: clock.now() }
-    else if (migration.reached >= revision && clock.now() - last.since >= STILL_MS) return
+    else if (migration.reached >= revision && clock.now() - last.since >= stillMs) return
   }
 }
 
-async function finish(ctl: Session, migration: Migration, source: Client): Promise<void> {
-  const { target } = migration
-  const leases = await attachLeases(source, target)
-  const { roles, users, enabled } = await copyUsers(source, target.client)
-  const { alike, differs } = await compareKeys(source, target.client)
+/** The revision that the target must reach. Writes outside the prefix do not count. */
+async function lastWrite({ reached }: Migration, source: Source): Promise<number> {
+  const { revision } = await lookAt(source.client)
+  return source.prefix === '' || reached === 0 ? revision : reached
+}
+
+async function finish(ctl: Session, { target }: Migration, source: Source): Promise<void> {
+  const report = await cutOver(source, target, ctl.deps.clock)
+  const { alike, differs, leases, roles, users, enabled } = report
   if (differs !== undefined) {
     const where = `${alike} keys match, then ${quote(differs)} differs`
     throw new CtlError('failed', `${where}: was the source written to? Run the same command again`)
   }
-  await target.finish()
   await ctl.say(
     `moved ${alike} keys, ${leases} leases, ${roles.length} roles, ${users.length} users`,
   )
+  if (source.prefix !== '' && !source.isKine) await ctl.say('--prefix leaves out roles and users')
   if (users.length > 0)
     await ctl.say(`passwords are not copied; set them with "user passwd": ${users.join(' ')}`)
   if (enabled)
