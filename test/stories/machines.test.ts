@@ -32,7 +32,8 @@ void t.test('three machines from init to reset', { skip, timeout: 880_000 }, asy
   const step = async (title: string, body: (t: Test) => Promise<void>): Promise<void> => {
     await t.test(title, body)
     if (t.passing()) return
-    for (const line of shop.logged(/"level":"error"|a peer is|an address|volume\b/)) t.comment(line)
+    for (const line of shop.logged(/"level":"(error|fatal)"|a peer is|an address|volume\b/))
+      t.comment(line)
     throw new Error('the story ends at its first failure')
   }
   const members = await site.stores()

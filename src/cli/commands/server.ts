@@ -21,9 +21,15 @@ export async function runServer(args: readonly string[]): Promise<number> {
       console.error(`keelson server: ${ask.message} (see keelson server --help)`)
       return EXIT_USAGE
     case 'run':
+      setProcessName(process.env['KEELSON_PROCESS_NAME'])
       return runMember(ask).catch((error: unknown) => {
         console.error(`keelson server: ${errorText(error)}`)
         return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILED
       })
   }
+}
+
+/** For scripts that find their server with `pgrep etcd`. The name replaces the command line. */
+function setProcessName(name: string | undefined): void {
+  if (name) process.title = name
 }

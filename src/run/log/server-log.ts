@@ -1,5 +1,5 @@
 import { pino, type DestinationStream, type Level, type Logger, type StreamEntry } from 'pino'
-import { errorText, plainFields, type Log } from '../../base/index.ts'
+import { errorText, plainFields, type Log, type LogFields } from '../../base/index.ts'
 import { parseRotation, RotatingFile, type Rotation } from './rotating-file.ts'
 import type { ServerSettings } from '../settings/server.ts'
 
@@ -10,6 +10,13 @@ const STREAMS: Readonly<Record<string, number>> = {
   stdout: 1,
   // systemd forwards stderr to the journal.
   'systemd/journal': 2,
+}
+
+/** The log of a member's process. */
+export interface ServerLog extends Log {
+  /** Logs why the process exits. Start scripts look for this level of etcd's. */
+  readonly fatal: Log['error']
+  with(fields: LogFields): ServerLog
 }
 
 /** The first error in the logging flags, or undefined if there is none. */
@@ -29,7 +36,7 @@ export function refuseLogFlags(flags: ServerSettings): string | undefined {
  * Creates the server's log, which writes to each of `--log-outputs`: JSON lines with etcd's field
  * names (`level`, `ts`, `caller`, `msg`), or the console format. Throws if a file cannot be opened.
  */
-export function createServerLog(flags: ServerSettings): Log {
+export function createServerLog(flags: ServerSettings): ServerLog {
   const level = pinoLevel(flags.logLevel)
   const rotation = flags.enableLogRotation ? parseRotation(flags.logRotationConfigJson) : undefined
   const isConsole = flags.logFormat === 'console'
@@ -52,7 +59,7 @@ export function createFileLog(file: string): Log {
   return logTo([{ level: 'info', stream: pino.destination({ dest: file, sync: true }) }], 'info')
 }
 
-function logTo(streams: StreamEntry[], level: Level): Log {
+function logTo(streams: StreamEntry[], level: Level): ServerLog {
   const logger = pino(
     {
       level,
@@ -66,7 +73,7 @@ function logTo(streams: StreamEntry[], level: Level): Log {
   return wrap(logger)
 }
 
-/** Keelson logs nothing above error, so etcd's `panic` and `fatal` thresholds map to it. */
+/** Errors are always logged, so etcd's `panic` and `fatal` thresholds map to that level. */
 function pinoLevel(level: string): 'debug' | 'info' | 'warn' | 'error' {
   return level === 'debug' || level === 'info' || level === 'warn' ? level : 'error'
 }
@@ -88,12 +95,13 @@ function consoleFormat(stream: DestinationStream): DestinationStream {
   }
 }
 
-function wrap(logger: Logger): Log {
+function wrap(logger: Logger): ServerLog {
   return {
     debug: (message, fields) => logger.debug(plainFields(fields), message),
     info: (message, fields) => logger.info(plainFields(fields), message),
     warn: (message, fields) => logger.warn(plainFields(fields), message),
     error: (message, fields) => logger.error(plainFields(fields), message),
+    fatal: (message, fields) => logger.fatal(plainFields(fields), message),
     with: (fields) => wrap(logger.child(plainFields(fields))),
   }
 }

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { AdoptionError } from '../../backup/index.ts'
 import { errorText, sleep, type Backoff, type Log } from '../../base/index.ts'
 import { createLevelDisk, isInitialised, isMendable } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
 import { damageText } from '../../raft/log/index.ts'
 import { MembershipError } from '../../state/membership/index.ts'
-import { createServerLog } from '../log/server-log.ts'
+import { createServerLog, type ServerLog } from '../log/server-log.ts'
 import type { ServerSetup } from '../settings/server-sources.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { dieBy, untilSignalled, type Ending } from '../supervisor/ending.ts'
@@ -81,7 +82,7 @@ export function exitAs(ending: Ending): Promise<never> {
   return process.exit(isRemoval(ending.error) ? 0 : EXIT_FAILED)
 }
 
-function openLog(flags: ServerSettings): Log {
+function openLog(flags: ServerSettings): ServerLog {
   try {
     return createServerLog(flags).with({ caller: 'keelson/server' })
   } catch (cause) {
@@ -117,7 +118,7 @@ async function stop(
   supervisor: Supervisor,
   ending: Ending,
   flags: ServerSettings,
-  log: Log,
+  log: ServerLog,
 ): Promise<void> {
   if ('signal' in ending) {
     log.info('stopping', { signal: ending.signal })
@@ -130,7 +131,9 @@ async function stop(
     log.warn('data-dir used by this member must be removed', { 'data-dir': dataDirOf(flags) })
     return supervisor.stop()
   }
-  log.error('the member cannot go on', { error: errorText(error) })
+  // Bitnami's scripts erase the data directory after a fatal line, and etcd can still use this one.
+  const level = error instanceof AdoptionError ? 'error' : 'fatal'
+  log[level]('the member cannot go on', { error: errorText(error) })
   // A close may hang on a broken disk.
   await Promise.race([supervisor.stop(), sleep(realClock, CLOSE_LIMIT_MS)])
 }

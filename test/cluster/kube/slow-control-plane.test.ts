@@ -73,7 +73,7 @@ void t.test('on a tenth of a core the control plane keeps its watches and settle
   t.ok(isWatching, 'the watch is still open')
   t.equal(starts().length, 1, 'the control plane was not restarted')
   const troubles = [...log(), ...log('nodes')].filter(({ level, msg }) => {
-    return level === 'error' || /lost the Lease|a watch failed/.test(msg)
+    return level === 'error' || level === 'fatal' || /lost the Lease|a watch failed/.test(msg)
   })
   t.same(troubles, [])
 })
