@@ -77,7 +77,9 @@ export interface ConnectOptions {
   readonly tls?: ClientTls
   /** The source address of the connection. grpc-js ignores this. */
   readonly localAddress?: string
-  /** While DNS is slow or down, a host's last addresses serve up to this age. grpc-js ignores this. */
+  /**
+   * While DNS is slow or down, a host's last addresses serve up to this age. grpc-js ignores this.
+   */
   readonly staleAddressMs?: number
 }
 

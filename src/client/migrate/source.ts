@@ -13,7 +13,9 @@ export interface Source {
   readonly isKine: boolean
 }
 
-/** kine answers a range over all keys with none, or with an error. All releases list this prefix. */
+/**
+ * kine answers a range over all keys with none, or with an error. All releases list this prefix.
+ */
 const KINE_PREFIX = '/'
 const BESIDE_KINE_PREFIX = [between('\u0001', '/'), between('0', '\u{10ffff}')]
 /** It holds a revision of kine's, which means nothing on the target. kine may list it twice. */

@@ -14,7 +14,9 @@ const RETRY_MS = 1000
 /** What a comparison of URLs by their addresses needs. */
 export type ResolveDeps = Pick<MemberDeps, 'clock' | 'log' | 'lookup'>
 
-/** {@link checkOwnMember}, which also accepts advertised URLs that resolve as the listed ones do. */
+/**
+ * {@link checkOwnMember}, which also accepts advertised URLs that resolve as the listed ones do.
+ */
 export async function resolveOwnMember(
   deps: ResolveDeps,
   initial: readonly InitialMember[],

@@ -5,6 +5,7 @@ import {
   type ChannelCredentials,
   type ClientOptions,
 } from '@grpc/grpc-js'
+import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { hostAndPort } from '../../base/index.ts'
 import type { Encodable, Method } from '../../proto/index.ts'
@@ -16,7 +17,6 @@ import {
   keepaliveTimeoutMs,
   reconnectFirstMs,
   reconnectLongestMs,
-  resolveAgainMs,
   streamWindowBytes,
 } from '../limits.ts'
 import { tlsClientOptions } from '../tls/trust.ts'
@@ -26,6 +26,7 @@ import { asBuffer, sameBytes } from './bytes.ts'
 import { GrpcJsClientStream } from './client-stream.ts'
 import { rpcErrorOf } from './incoming-status.ts'
 import { libraryMetadata } from './metadata.ts'
+import { SHARED_DNS } from './resolver.ts'
 
 const defaults: ConnectOptions = { keepaliveIntervalMs, keepaliveTimeoutMs }
 
@@ -109,7 +110,8 @@ function libraryCallOptions(options: CallOptions): [Metadata, { deadline?: numbe
 
 function target(endpoint: Endpoint): string {
   if (endpoint.type === 'unix') return `unix:${endpoint.path}`
-  return `dns:${hostAndPort(endpoint.host, endpoint.port)}`
+  const scheme = isIP(endpoint.host) === 0 ? SHARED_DNS : 'dns'
+  return `${scheme}:${hostAndPort(endpoint.host, endpoint.port)}`
 }
 
 function tlsCredentials(tls: ClientTls = {}): ChannelCredentials {
@@ -126,7 +128,6 @@ function clientOptions(options: ConnectOptions): ClientOptions {
     'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs,
     'grpc.initial_reconnect_backoff_ms': reconnectFirstMs,
     'grpc.max_reconnect_backoff_ms': reconnectLongestMs,
-    'grpc.dns_min_time_between_resolutions_ms': resolveAgainMs,
     'grpc-node.flow_control_window': streamWindowBytes,
     // The server bounds its requests; a reply may be as large as what the caller asked for.
     'grpc.max_receive_message_length': -1,

@@ -19,7 +19,9 @@ const OPTIONS = {
 /** kine has a key's TTL in place of a lease id. */
 const TTL = 3660n
 
-/** An idle server with kine's gaps: no list of all keys, no leases and no users. Returns its URL. */
+/**
+ * An idle server with kine's gaps: no list of all keys, no leases and no users. Returns its URL.
+ */
 export function serveKine(t: Test, content: Content): Promise<string> {
   const server = http2Engine.createServer(
     {

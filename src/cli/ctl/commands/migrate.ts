@@ -29,7 +29,7 @@ const STILL_MS = 1000
 /** The same for a prefix, where only the watch shows writes. kine's can lag by a second. */
 const PREFIX_STILL_MS = 2500
 
-const NEW_REVISIONS = `Revisions are not preserved, so restart every client when you switch it to the target:
+const NEW_REVISIONS = `Revisions are not preserved, so restart every client at the switch:
 - A watch that resumes at a revision of the source fails, or silently misses events.
 - Locks and elections keep their holders and their order. But a client that still
   compares revisions of the source may wait forever, or take a lock that is held.`
