@@ -14,6 +14,7 @@ import { needsNodes } from '../cluster/pods/set-up.ts'
 import { startProgram, temporaryDir } from '../cluster/processes.ts'
 import { recordOf } from '../cluster/start-up.ts'
 import { runImageOnNode } from './release-node.ts'
+import { runStoreInPods } from './store-in-pods.ts'
 
 // Builds a release, and uses it on a PATH without Node.
 const lacking = ['micromamba', 'dpkg', 'cc'].find((name) => findProgram(name) === undefined)
@@ -24,6 +25,7 @@ const { version, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'
   version: string
   dependencies: object
 }
+const image = `keelson.internal/keelson:${version}`
 const BUNDLED = ['nodejs', 'openssl', 'icu', 'libstdcxx', 'libc6-dev', 'preact', '@xterm/xterm']
 const CONTENTS = [...BUNDLED, ...Object.keys(dependencies)]
 const SBOM = `${process.arch}.cdx.json`
@@ -120,9 +122,12 @@ for (const [ending, names] of [
 }
 
 t.test('on a host without cc, its node runs its image as a member and as up', forPods, (t) => {
-  const image = `keelson.internal/keelson:${version}`
   return runImageOnNode(t, { tree, archive: fileOf('.oci.tar'), image })
 })
+
+t.test('three members in pods survive a rolling restart and the loss of all pods', forPods, (t) =>
+  runStoreInPods(t, { archive: fileOf('.oci.tar'), image }),
+)
 
 const BASE = ['libc6', 'containernetworking-plugins', 'iproute2', 'iptables', 'nftables']
 /** Stand-ins for installed packages. Docker's has the relations that its real one declares. */

@@ -125,6 +125,7 @@ export const SOAK = [
 export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'cluster-scripts/': ['package/', 'cluster/up', 'monitoring/'],
   'examples/': ['cluster/pods/examples', 'testing/'],
+  'examples/store.yaml': ['package/release'],
   'package.json': ['package/', 'node/'],
   'src/backup/': ['cluster/adopt', 'cluster/backup', 'cluster/backups/'],
   'src/cli/': ['cluster/up', 'cluster/drop-in'],

@@ -29,7 +29,8 @@ void t.test(
       return box
     }
     const files = readdirSync(EXAMPLES).filter((name) => name.endsWith('.yaml'))
-    t.same(files, ['cron-job.yaml', 'init-secret.yaml', 'web.yaml'])
+    // store.yaml needs the image of a release, so package/release runs it.
+    t.same(files, ['cron-job.yaml', 'init-secret.yaml', 'store.yaml', 'web.yaml'])
     const cron = await apply('cron-job')
     const init = await apply('init-secret')
     const web = await apply('web')
