@@ -22,3 +22,7 @@ export function decodeBase64(text: string, options: Base64Options = {}): Buffer 
   const hasValidDigits = STANDARD.test(digits) || (isLenient && URL_SAFE.test(digits))
   return hasValidLength && hasValidDigits ? Buffer.from(digits, 'base64') : undefined
 }
+
+export function encodeBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
+}

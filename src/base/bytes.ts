@@ -98,3 +98,8 @@ export function writeUint64(bytes: Uint8Array, at: number, value: number): void 
   writeUint32(bytes, at, Math.floor(value / 0x1_0000_0000))
   writeUint32(bytes, at + 4, value)
 }
+
+/** Decodes UTF-8. */
+export function bytesToText(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString()
+}

@@ -27,3 +27,19 @@ function inHex(character: string): string {
 export function showId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0')
 }
+
+const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
+
+/** Formats a byte count: `20 kB`, `2.1 GB`. */
+export function bytesText(bytes: number): string {
+  if (bytes < 10) return `${bytes} B`
+  const power = Math.min(Math.floor(Math.log(bytes) / Math.log(1000)), UNITS.length - 1)
+  const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10
+  return `${value < 10 ? value.toFixed(1) : halfToEven(value)} ${UNITS[power]}`
+}
+
+/** Go rounds a half to the even neighbour, JavaScript up. */
+function halfToEven(value: number): number {
+  const down = Math.floor(value)
+  return value - down === 0.5 ? down + (down % 2) : Math.round(value)
+}

@@ -6,13 +6,14 @@ import {
   parseDuration,
   quantile,
 } from '../../../src/base/index.ts'
+import { bytesText } from '../../../src/base/index.ts'
 import { ClientError, type ClientErrorCode, type MemberStatus } from '../../../src/client/index.ts'
 import type { CtlCommand } from '../../../src/cli/ctl/command.ts'
 import { complete } from '../../../src/cli/ctl/args/complete.ts'
 import { failureText, faultText } from '../../../src/cli/ctl/failure.ts'
 import { goJson, goObject } from '../../../src/cli/ctl/output/go-json.ts'
 import { globalsText, withEnvironment } from '../../../src/cli/ctl/args/globals.ts'
-import { bytesOf, bytesText, quote, textOf, unquote } from '../../../src/cli/ctl/output/go-text.ts'
+import { bytesOf, quote, textOf, unquote } from '../../../src/cli/ctl/output/go-text.ts'
 import { loadProgram } from '../../../src/cli/ctl/load-program.ts'
 import { parse } from '../../../src/cli/ctl/args/parse.ts'
 import { PROGRAM } from '../../../src/cli/ctl/program.ts'

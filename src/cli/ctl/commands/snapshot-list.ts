@@ -1,7 +1,7 @@
+import { bytesText } from '../../../base/index.ts'
 import { bool } from '../args/flags.ts'
 import { command } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
-import { bytesText } from '../output/go-text.ts'
 import { S3_FLAGS } from '../snapshot-file.ts'
 
 /** One backup in the JSON output. */

@@ -1,8 +1,8 @@
+import { bytesText } from '../../../base/index.ts'
 import { command } from '../command.ts'
 import { BUMP_REVISIONS } from '../../../run/backups/jobs.ts'
 import { badArguments, onlyArgument } from '../ctl-error.ts'
 import { bool, text, uint } from '../args/flags.ts'
-import { bytesText } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
 import { S3_FLAGS, withSnapshotFile } from '../snapshot-file.ts'
 

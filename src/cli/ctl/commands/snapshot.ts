@@ -1,18 +1,23 @@
+import { bytesText } from '../../../base/index.ts'
 import type { BackupStatus } from '../../../backup/index.ts'
 import { ClientError } from '../../../client/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { CtlError, onlyArgument } from '../ctl-error.ts'
 import { callFailure, faultText, statusText } from '../failure.ts'
-import { bytesText } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
 import { S3_FLAGS, withSnapshotFile } from '../snapshot-file.ts'
+import { bool } from '../args/flags.ts'
+import { FENCED, saveFenced } from '../fenced-snapshot.ts'
 import { listCommand } from './snapshot-list.ts'
 import { restoreCommand } from './snapshot-restore.ts'
 
 const saveCommand = command('save', {
   usage: '<filename>',
   about: 'Stores an etcd node backend snapshot to a given file',
-  run: async ({ args, given, ctl }) => {
+  flags: {
+    fence: bool('first make the cluster refuse writes, so that the file has every one of them'),
+  },
+  run: async ({ args, flags, given, ctl }) => {
     const path = onlyArgument(args, 'snapshot save expects one argument <filename>')
     const endpoints = await ctl.endpoints()
     if (endpoints.length !== 1) {
@@ -26,10 +31,12 @@ const saveCommand = command('save', {
     const { saveBackup } = await import('../../../backup/index.ts')
     const progress = await showProgress(ctl.io, bytesText)
     try {
-      const saving = saveBackup(client.snapshot({ signal }), path, progress.set)
+      const save = () => saveBackup(client.snapshot({ signal }), path, progress.set)
+      const saving = flags.fence ? saveFenced(client, save, () => readStatus(path)) : save()
       const { version } = await saving.finally(progress.end)
       await ctl.say(`Snapshot saved at ${path}`)
       if (version !== '') await ctl.say(`Server version ${version}`)
+      if (flags.fence) await ctl.say(FENCED)
     } catch (error) {
       if (error instanceof ClientError && error.code === 'refused') {
         throw callFailure(error, 'interrupted', () => statusText(error))

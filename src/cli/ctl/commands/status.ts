@@ -1,11 +1,10 @@
 import { createColors } from 'picocolors'
-import { errorText } from '../../../base/index.ts'
+import { bytesText, errorText } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
 import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import type { GoObject } from '../output/go-json.ts'
-import { bytesText } from '../output/go-text.ts'
 import { lineOf, raw, type Line } from '../output/line.ts'
 import type { Session } from '../session.ts'
 

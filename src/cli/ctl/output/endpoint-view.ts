@@ -4,8 +4,9 @@ import type {
   MessageTypes,
   StatusResponse,
 } from '../../../proto/index.ts'
+import { bytesText } from '../../../base/index.ts'
 import { goObject, type GoValue } from './go-json.ts'
-import { bytesText, quote } from './go-text.ts'
+import { quote } from './go-text.ts'
 import { headerFields, type View } from './view.ts'
 
 /** What the member at one endpoint answered. */

@@ -1,7 +1,6 @@
 import { createColors } from 'picocolors'
-import { metricBuckets, metricValue, printable, quantile } from '../../../base/index.ts'
+import { bytesText, metricBuckets, metricValue, printable, quantile } from '../../../base/index.ts'
 import type { MemberStatus } from '../../../client/index.ts'
-import { bytesText } from './go-text.ts'
 import { roleText } from '../commands/status.ts'
 
 /** One member's status and metrics at one moment. */
