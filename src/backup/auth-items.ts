@@ -1,7 +1,7 @@
-import { AuthError, type Auth, type AuthRole, type AuthUser } from '../state/auth/index.ts'
+import { AuthError, importAuth, type Auth } from '../state/auth/index.ts'
 import { textToBytes } from '../base/index.ts'
 import type { BoltWriter } from './bolt/index.ts'
-import { codec, type Role, type User } from '../proto/index.ts'
+import { codec } from '../proto/index.ts'
 import { Bucket, MetaKey, numberBytes } from './buckets.ts'
 import { damagedBackup } from './errors.ts'
 import type { BackupAuth } from './etcd-backup.ts'
@@ -29,27 +29,10 @@ export function addAuth(file: BoltWriter, auth: Auth): void {
 }
 
 /** Imports users and roles into a state that has none. */
-export function restoreAuth(auth: Auth, { enabled, revision, roles, users }: BackupAuth): void {
+export function restoreAuth(auth: Auth, saved: BackupAuth): void {
   try {
-    auth.takeOver({ enabled, revision }, users.map(userOf), roles.map(roleOf))
+    importAuth(auth, saved)
   } catch (cause) {
     throw cause instanceof AuthError ? damagedBackup('the user root', cause) : cause
   }
-}
-
-function userOf({ name, options, password, roles }: User): AuthUser {
-  return {
-    name: textOf(name),
-    passwordHash: Buffer.from(password).toString('base64'),
-    noPassword: options?.noPassword === true,
-    roles,
-  }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString()
-}
-
-function roleOf({ keyPermission, name }: Role): AuthRole {
-  return { name: textOf(name), permissions: keyPermission }
 }

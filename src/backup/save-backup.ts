@@ -38,6 +38,15 @@ export async function saveBackup(
 ): Promise<SavedBackup> {
   growHeapFreely()
   lowerPriority()
+  return receiveBackup(pieces, path, onProgress)
+}
+
+/** Like {@link saveBackup}, for a server: it leaves the process's priority and heap alone. */
+export async function receiveBackup(
+  pieces: SentBackup,
+  path: string,
+  onProgress: OnProgress,
+): Promise<SavedBackup> {
   const part = `${path}.part`
   // A concurrent save keeps its own unlinked file, so the two never mix.
   await rm(part, { force: true })

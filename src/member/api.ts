@@ -1,4 +1,4 @@
-import type { ApplyReply } from '../state/apply/index.ts'
+import type { ApplyReply, Move } from '../state/apply/index.ts'
 import type { Auth, Author } from '../state/auth/index.ts'
 import { KeelsonError, type DiskSnapshot, type Later } from '../base/index.ts'
 import type {
@@ -88,6 +88,8 @@ export interface Member {
   readonly watchHub: WatchHub
   readonly lessor: Lessor
   readonly auth: Auth
+  /** The move from another etcd with which the cluster began, if it did. */
+  readonly move: Pick<Move, 'record' | 'isUnderWay'>
   /** Raft's current term. */
   term(): number
   /** The leader's id, 0n when none is known. */

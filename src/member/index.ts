@@ -28,6 +28,8 @@ export * from './api.ts'
 export {
   DataDirError,
   isInitialised,
+  isMarkedMoved,
+  markMoved,
   removeUnfinished,
   type DataDirErrorCode,
 } from './disk/data-dir.ts'

@@ -2,7 +2,7 @@ import type { DiskSnapshot, Later } from '../base/index.ts'
 import type { Encodable, LeaseTimeToLiveResponse, Member as MemberRecord } from '../proto/index.ts'
 import type { LogReader, Raft, SnapshotMeta } from '../raft/core/index.ts'
 import type { PeerHandlers, PeerStatus } from '../raft/transport/index.ts'
-import type { ApplyReply } from '../state/apply/index.ts'
+import type { ApplyReply, Move } from '../state/apply/index.ts'
 import type { Lessor } from '../state/lease/index.ts'
 import type { Store, WatchHub } from '../state/mvcc/index.ts'
 import type {
@@ -19,6 +19,7 @@ import type { MemberStorage } from './disk/storage.ts'
 import { OwnMembership } from './lifecycle/own-membership.ts'
 import { RunState } from './lifecycle/run-state.ts'
 import { LeaderCalls } from './loop/leader-calls.ts'
+import { PeerCalls } from './loop/peer-calls.ts'
 import { peerEvents } from './loop/peer-events.ts'
 import { Proposer } from './loop/proposer.ts'
 import { Replication, type ReplicationEvents } from './loop/replication.ts'
@@ -39,6 +40,7 @@ export class RunningMember implements Member {
   readonly options: MemberContext['options']
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
+  readonly peerCalls: PeerCalls
   /** The handlers that the peer transport calls. */
   readonly peerEvents: PeerHandlers
   readonly #context: MemberContext
@@ -77,11 +79,13 @@ export class RunningMember implements Member {
       leaderCalls,
       keeper: this.#keeper,
     })
-    const { membership, upkeep } = this
+    this.peerCalls = new PeerCalls(context.transport)
+    const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
       replication,
       leaderCalls,
+      peerCalls,
       membership,
       upkeep,
       source: this,
@@ -110,6 +114,10 @@ export class RunningMember implements Member {
 
   get auth(): Member['auth'] {
     return this.#storage.machine.auth
+  }
+
+  get move(): Move {
+    return this.#storage.machine.move
   }
 
   /** The index, term and configuration of the current state. */

@@ -27,6 +27,7 @@ export const idFields: Readonly<Record<string, readonly string[]>> = {
 
   // Leases, and what is attached to one.
   'leasepb.Lease': ['ID'],
+  'keelson.move.CopiedLease': ['ID'],
   'etcdserverpb.LeaseGrantRequest': ['ID'],
   'etcdserverpb.LeaseGrantResponse': ['ID'],
   'etcdserverpb.LeaseRevokeRequest': ['ID'],

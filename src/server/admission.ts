@@ -13,11 +13,13 @@ import { toRpcError } from './status.ts'
  */
 export function admitted(
   services: ServiceTable,
-  member: Pick<Member, 'leader' | 'learner'>,
+  member: Pick<Member, 'leader' | 'learner' | 'move'>,
   log: Log,
 ): ServiceTable {
   return intercept(services, (method) => ({
     begin: (context, request) => {
+      // Only a member that was started without --move-from has open ports during a move.
+      if (member.move.isUnderWay) throw new MemberError('stopped', 'a move is under way')
       if (member.learner() && !servedByLearner(method, request)) {
         throw new MemberError('learner', `a learner does not serve ${method.name}`)
       }

@@ -19,6 +19,8 @@ import { countCalls, newCallCounts } from '../../src/server/http/observe.ts'
 import { logSlowCalls } from '../../src/server/slow-calls.ts'
 import { toRpcError } from '../../src/server/status.ts'
 
+const NO_MOVE = { record: undefined, isUnderWay: false }
+
 const statuses = JSON.parse(readFileSync('test/golden/statuses.json', 'utf8')) as {
   readonly statuses: readonly (readonly [string, string])[]
 }
@@ -183,7 +185,7 @@ async function endings(calls: Reachable): Promise<Record<string, string>> {
 
 t.test('a learner serves a status and serializable ranges alone', async (t) => {
   const log: string[] = []
-  const member = { leader: () => 1n, learner: () => true }
+  const member = { leader: () => 1n, move: NO_MOVE, learner: () => true }
   const services = admitted(reached(log), member, SILENT_LOG)
   const refused = 'etcdserver: rpc not supported for learner'
   t.same(await endings(allOf(services, call())), {
@@ -200,7 +202,7 @@ t.test('a learner serves a status and serializable ranges alone', async (t) => {
 
 t.test('who asks for a leader is refused while there is none', async (t) => {
   let leader = 0n
-  const member = { leader: () => leader, learner: () => false }
+  const member = { leader: () => leader, move: NO_MOVE, learner: () => false }
   const services = admitted(reached([]), member, SILENT_LOG)
   const none = 'etcdserver: no leader'
   const ends = await endings(allOf(services, call({ hasleader: 'true' })))
@@ -234,7 +236,7 @@ t.test('an error that nobody foresaw is answered and logged, a refusal is not', 
   }
   let error: Error = new Error('odd')
   const table: ServiceTable = { 'etcdserverpb.KV': { Put: () => Promise.reject(error) } }
-  const services = admitted(table, { leader: () => 1n, learner: () => false }, log)
+  const services = admitted(table, { leader: () => 1n, move: NO_MOVE, learner: () => false }, log)
   const put = codec('etcdserverpb.PutRequest').decode(new Uint8Array(0))
   const run = async () => services['etcdserverpb.KV']?.Put?.(put, call())
   await t.rejects(run(), { message: 'odd' })
@@ -250,7 +252,7 @@ t.test('what fails while a reply is made in pieces is told like any other refusa
     throw new MvccError('compacted')
   }
   const Range = async (): Promise<EncodedPieces<never>> => new EncodedPieces(2, pieces())
-  const member = { leader: () => 1n, learner: () => false }
+  const member = { leader: () => 1n, move: NO_MOVE, learner: () => false }
   const services = admitted({ 'etcdserverpb.KV': { Range } }, member, SILENT_LOG)
   const reply = await services['etcdserverpb.KV']?.Range?.(rangeRequest(true), call())
   t.ok(reply instanceof EncodedPieces)

@@ -13,6 +13,7 @@ export class FakeMember {
   readonly world = new HubWorld()
   readonly identity = { id: 0xabn, clusterId: 11n, name: 'm' }
   readonly store = this.world.store
+  readonly move = { record: undefined, isUnderWay: false }
   readonly watchHub = this.world.hub
   readonly auth = { revision: 1, enabled: false }
   version: string | undefined = '3.7.0'

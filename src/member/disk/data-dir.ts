@@ -10,6 +10,11 @@ import { VOTE_FILE } from './vote-file.ts'
  * 3 kept some state records after the history, and format 4 kept all values in LevelDB.
  */
 const FORMAT = 5
+/**
+ * The format of a cluster that began with a move from etcd: format 5 with the move's record and
+ * entries. Other directories keep format 5, so that an older Keelson still opens them.
+ */
+const FORMAT_MOVED = 6
 /** From this format on, the identity's checksum is the present one. */
 const FORMAT_SUMMED = 4
 /** The oldest format that `readMember` upgrades. */
@@ -48,10 +53,10 @@ export async function readIdentity(disk: Disk): Promise<FoundIdentity | undefine
   const line = await readLine(disk)
   if (line === undefined) return undefined
   const record = parseRecord(line)
-  if (record.format > FORMAT) {
+  if (record.format > FORMAT_MOVED) {
     throw new DataDirError(
       'newerFormat',
-      `the data directory has format ${record.format}, this Keelson reads up to ${FORMAT}: ` +
+      `the data directory has format ${record.format}, this Keelson reads up to ${FORMAT_MOVED}: ` +
         'start it with the newer Keelson that wrote it',
     )
   }
@@ -73,13 +78,28 @@ export async function isInitialised(disk: Disk): Promise<boolean> {
 }
 
 /** Marks the directory as initialised. */
-export async function writeIdentity(disk: Disk, identity: DataDirIdentity): Promise<void> {
+export async function writeIdentity(
+  disk: Disk,
+  identity: DataDirIdentity,
+  format: number = FORMAT,
+): Promise<void> {
   const record = {
-    format: FORMAT,
+    format,
     memberId: String(identity.memberId),
     clusterId: String(identity.clusterId),
   }
   await writeMirrored(disk, IDENTITY, JSON.stringify(record))
+}
+
+/** Whether the member was ever part of a move from etcd. */
+export async function isMarkedMoved(disk: Disk): Promise<boolean> {
+  return parseRecord((await readLine(disk)) ?? '').format === FORMAT_MOVED
+}
+
+/** Keeps an older Keelson out, which would take the record of a move for damage. */
+export async function markMoved(disk: Disk): Promise<void> {
+  const record = parseRecord((await readLine(disk)) ?? '')
+  if (record.format === FORMAT) await writeIdentity(disk, record, FORMAT_MOVED)
 }
 
 /**
@@ -113,7 +133,7 @@ async function readLine(disk: Disk): Promise<string | undefined> {
     // Another format may use another checksum, so read only its format number.
     const [line = ''] = bytesToLatin1((await disk.readFile(IDENTITY)) ?? EMPTY_BYTES).split('\n')
     const { format } = parseRecord(line)
-    if (format < FORMAT_SUMMED || format > FORMAT) return line
+    if (format < FORMAT_SUMMED || format > FORMAT_MOVED) return line
     throw damaged(cause)
   }
 }
@@ -124,7 +144,7 @@ function parseRecord(text: string): { format: number; memberId: bigint; clusterI
     const format = Number(record['format'])
     if (!Number.isSafeInteger(format)) throw new Error('no format')
     // A newer format may store the ids differently. It is refused by its number alone.
-    if (format > FORMAT) return { format, memberId: 0n, clusterId: 0n }
+    if (format > FORMAT_MOVED) return { format, memberId: 0n, clusterId: 0n }
     return {
       format,
       memberId: BigInt(String(record['memberId'])),

@@ -2,6 +2,7 @@ import type { Raft } from '../../raft/core/index.ts'
 import type { PeerHandlers } from '../../raft/transport/index.ts'
 import type { LeaderCalls } from './leader-calls.ts'
 import type { OwnMembership } from '../lifecycle/own-membership.ts'
+import type { PeerCalls } from './peer-calls.ts'
 import type { Replication } from './replication.ts'
 import { answerRebuild, type RebuildSource } from '../repair/rebuild-member.ts'
 import type { Upkeep } from '../upkeep/upkeep.ts'
@@ -11,6 +12,7 @@ export interface PeerEventParts {
   readonly raft: Pick<Raft, 'hears'>
   readonly replication: Replication
   readonly leaderCalls: LeaderCalls
+  readonly peerCalls: PeerCalls
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
   readonly source: RebuildSource
@@ -18,7 +20,7 @@ export interface PeerEventParts {
 
 /** Routes messages, calls and connection events from peers to the member's parts. */
 export function peerEvents(parts: PeerEventParts): PeerHandlers {
-  const { raft, replication, leaderCalls, membership, upkeep, source } = parts
+  const { raft, replication, leaderCalls, peerCalls, membership, upkeep, source } = parts
   const { handover, loop, snapshots } = replication
   return {
     onMessages: (messages) => loop.step(messages),
@@ -35,6 +37,7 @@ export function peerEvents(parts: PeerEventParts): PeerHandlers {
     onAsked: (question) => membership.describe(question),
     onCall: (from, method, body) =>
       upkeep.answer(method, body) ??
+      peerCalls.answer(method, body) ??
       answerRebuild(source, from, method) ??
       leaderCalls.answer(method, body),
     onSnapshot: (message, chunks) => snapshots.receive(message, chunks),

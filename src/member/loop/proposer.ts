@@ -47,7 +47,8 @@ export class Proposer {
     const refused = this.#quota.refuse(request)
     if (refused !== undefined) return refused
     const data = this.#encoder.encode(request, proposals.newId(), author)
-    if (data.length > options.maxRequestBytes) {
+    // A move copies revisions that another etcd has committed, whatever their size.
+    if (data.length > options.maxRequestBytes && request.move === undefined) {
       const text = `a request of ${data.length} bytes is too large`
       return Later.failed(new MemberError('requestTooLarge', text))
     }

@@ -14,6 +14,8 @@ const CALM_SCAN_MS = 1_000
 
 export interface LeaseExpiryHost {
   lessor(): Lessor
+  /** Whether clients renew their leases elsewhere for now, so that none may expire here. */
+  isHeld?(): boolean
   /** Proposes a revocation. An abort withdraws it if Raft does not have it yet. */
   revoke(id: bigint, signal: AbortSignal): Promise<void>
   /**
@@ -37,6 +39,8 @@ export class LeaseExpiry {
   /** Revocations in flight, each with the controller that withdraws it. */
   readonly #revoking = new Map<bigint, AbortController>()
   #leading = false
+  #isHeld = false
+  #extendMs = 0
   /** The next scan. There is none while there are no leases. */
   #timer: Timer | undefined
   /** Aborted when this member loses leadership. */
@@ -63,6 +67,8 @@ export class LeaseExpiry {
   lead(extendMs: number): void {
     if (this.#leading) return
     this.#leading = true
+    this.#extendMs = extendMs
+    this.#isHeld = this.#host.isHeld?.() === true
     this.#host.lessor().promote(this.#clock.now(), extendMs)
     this.#schedule()
   }
@@ -85,13 +91,20 @@ export class LeaseExpiry {
 
   /** Starts the timers of leases that the applied entries granted or checkpointed. */
   applied(): void {
+    const wasHeld = this.#isHeld
+    this.#isHeld = this.#host.isHeld?.() === true
+    if (wasHeld && !this.#isHeld && this.#leading) {
+      // Every lease starts anew, as after a change of leader.
+      this.follow()
+      this.lead(this.#extendMs)
+    }
     this.#host.lessor().arm(this.#clock.now())
     this.#schedule()
   }
 
   #schedule(): void {
     const lessor = this.#host.lessor()
-    if (!this.#leading || this.#timer !== undefined || lessor.size === 0) return
+    if (!this.#leading || this.#isHeld || this.#timer !== undefined || lessor.size === 0) return
     const now = this.#clock.now()
     const dueMs = Math.max(lessor.nextExpiryMs(now), this.#refusedUntilMs)
     const isCalm = dueMs - now > CALM_MS && lessor.size <= LIMITS.leaseCheckpointsAScan

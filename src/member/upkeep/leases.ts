@@ -58,6 +58,7 @@ export class Leases {
     this.#turns = new Turns(deps.clock)
     this.expiry = new LeaseExpiry(deps.clock, deps.log, {
       lessor: () => storage.machine.lessor,
+      isHeld: () => storage.machine.move.isUnderWay,
       revoke: async (ID, signal) => {
         await member.propose({ leaseRevoke: { ID } }, new RootCall(signal, storage.machine.auth))
       },

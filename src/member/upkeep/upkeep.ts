@@ -96,7 +96,8 @@ export class Upkeep implements MemberMaintenance {
     if (options.autoCompaction.retention > 0) {
       this.#compactor = new AutoCompactor(clock, log, options.autoCompaction, {
         revision: () => this.#machine.store.revision,
-        leading: () => member.leading,
+        // During a move, the source's compactions apply.
+        leading: () => member.leading && !this.#machine.move.isUnderWay,
         propose,
       })
     }

@@ -6,6 +6,8 @@ import type * as types from './messages.ts'
 import { added, entered, type Draft, type WireReader } from '../wire-reader.ts'
 
 const newPermission = zeros['authpb.Permission']
+const newRole = zeros['authpb.Role']
+const newUser = zeros['authpb.User']
 const newUserAddOptions = zeros['authpb.UserAddOptions']
 const newRequestHeader = zeros['etcdserverpb.RequestHeader']
 const newInternalAuthenticateRequest = zeros['etcdserverpb.InternalAuthenticateRequest']
@@ -54,6 +56,12 @@ const newAuthUserRevokeRoleRequest = zeros['etcdserverpb.AuthUserRevokeRoleReque
 const newLeaseCheckpoint = zeros['etcdserverpb.LeaseCheckpoint']
 const newLeaseCheckpointRequest = zeros['etcdserverpb.LeaseCheckpointRequest']
 const newHealthCheckResponse = zeros['grpc.health.v1.HealthCheckResponse']
+const newMoveRequest = zeros['keelson.move.MoveRequest']
+const newCopiedHistory = zeros['keelson.move.CopiedHistory']
+const newCopiedWrite = zeros['keelson.move.CopiedWrite']
+const newCopiedLeases = zeros['keelson.move.CopiedLeases']
+const newCopiedLease = zeros['keelson.move.CopiedLease']
+const newCopiedAuth = zeros['keelson.move.CopiedAuth']
 const newAttributes = zeros['membershippb.Attributes']
 const newClusterMemberAttrSetRequest = zeros['membershippb.ClusterMemberAttrSetRequest']
 const newClusterVersionSetRequest = zeros['membershippb.ClusterVersionSetRequest']
@@ -386,6 +394,9 @@ function readInternalRaftRequest(
           message.downgradeVersionTest ?? newDowngradeVersionTestRequest(),
           reader.lengthEnd(),
         )
+        break
+      case 160002:
+        message.move = readMoveRequest(reader, message.move ?? newMoveRequest(), reader.lengthEnd())
         break
       default:
         reader.skip(tag)
@@ -3219,6 +3230,173 @@ function readChangeContext(
   return message
 }
 
+function readMoveRequest(
+  reader: WireReader,
+  message: Draft<types.MoveRequest>,
+  end: number,
+): types.MoveRequest {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.term = reader.uint64()
+        break
+      case 18:
+        message.record = reader.bytes()
+        break
+      case 26:
+        message.history = readCopiedHistory(
+          reader,
+          message.history ?? newCopiedHistory(),
+          reader.lengthEnd(),
+        )
+        break
+      case 34:
+        message.leases = readCopiedLeases(
+          reader,
+          message.leases ?? newCopiedLeases(),
+          reader.lengthEnd(),
+        )
+        break
+      case 42:
+        message.auth = readCopiedAuth(reader, message.auth ?? newCopiedAuth(), reader.lengthEnd())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readCopiedHistory(
+  reader: WireReader,
+  message: Draft<types.CopiedHistory>,
+  end: number,
+): types.CopiedHistory {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.after = reader.int64()
+        break
+      case 16:
+        message.compactRevision = reader.int64()
+        break
+      case 26:
+        message.writes = added(
+          message.writes,
+          readCopiedWrite(reader, newCopiedWrite(), reader.lengthEnd()),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readCopiedWrite(
+  reader: WireReader,
+  message: Draft<types.CopiedWrite>,
+  end: number,
+): types.CopiedWrite {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.sub = reader.int64()
+        break
+      case 18:
+        message.kv = readKeyValue(reader, message.kv ?? newKeyValue(), reader.lengthEnd())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readCopiedLeases(
+  reader: WireReader,
+  message: Draft<types.CopiedLeases>,
+  end: number,
+): types.CopiedLeases {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.leases = added(
+          message.leases,
+          readCopiedLease(reader, newCopiedLease(), reader.lengthEnd()),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readCopiedLease(
+  reader: WireReader,
+  message: Draft<types.CopiedLease>,
+  end: number,
+): types.CopiedLease {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.ID = reader.int64Id()
+        break
+      case 16:
+        message.TTL = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readCopiedAuth(
+  reader: WireReader,
+  message: Draft<types.CopiedAuth>,
+  end: number,
+): types.CopiedAuth {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.enabled = reader.bool()
+        break
+      case 16:
+        message.revision = reader.uint64()
+        break
+      case 26:
+        message.users = added(message.users, readUser(reader, newUser(), reader.lengthEnd()))
+        break
+      case 34:
+        message.roles = added(message.roles, readRole(reader, newRole(), reader.lengthEnd()))
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 function readFrame(reader: WireReader, message: Draft<types.Frame>, end: number): types.Frame {
   const outerEnd = reader.enter(end)
   while (reader.at < end) {
@@ -4401,6 +4579,12 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'grpc.health.v1.HealthListRequest': readHealthListRequest,
   'grpc.health.v1.HealthListResponse': readHealthListResponse,
   'keelson.membership.ChangeContext': readChangeContext,
+  'keelson.move.MoveRequest': readMoveRequest,
+  'keelson.move.CopiedHistory': readCopiedHistory,
+  'keelson.move.CopiedWrite': readCopiedWrite,
+  'keelson.move.CopiedLeases': readCopiedLeases,
+  'keelson.move.CopiedLease': readCopiedLease,
+  'keelson.move.CopiedAuth': readCopiedAuth,
   'keelson.peer.Frame': readFrame,
   'keelson.peer.CallRequest': readCallRequest,
   'keelson.peer.CallResponse': readCallResponse,

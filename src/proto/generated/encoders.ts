@@ -285,6 +285,9 @@ function sizeInternalRaftRequest(
         sizeDowngradeVersionTestRequest(message.downgradeVersionTest, writer),
       )
   }
+  if (message.move !== undefined) {
+    size += 3 + writer.leave(writer.enter(), sizeMoveRequest(message.move, writer))
+  }
   return size
 }
 
@@ -422,6 +425,10 @@ function writeInternalRaftRequest(
   if (message.downgradeVersionTest !== undefined) {
     writer.tag(79202).length()
     writeDowngradeVersionTestRequest(message.downgradeVersionTest, writer)
+  }
+  if (message.move !== undefined) {
+    writer.tag(160002).length()
+    writeMoveRequest(message.move, writer)
   }
 }
 
@@ -3792,6 +3799,219 @@ function writeChangeContext(
   }
 }
 
+function sizeMoveRequest(message: EncodableMessage<types.MoveRequest>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.term !== undefined && message.term !== 0) {
+    size += 1 + uint64Size(message.term, 'keelson.move.MoveRequest.term')
+  }
+  if (message.record !== undefined && message.record.length > 0) {
+    size += 1 + lengthSize(message.record.length)
+  }
+  if (message.history !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeCopiedHistory(message.history, writer))
+  }
+  if (message.leases !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeCopiedLeases(message.leases, writer))
+  }
+  if (message.auth !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeCopiedAuth(message.auth, writer))
+  }
+  return size
+}
+
+function writeMoveRequest(message: EncodableMessage<types.MoveRequest>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.term !== undefined && message.term !== 0) {
+    writer.tag(8).count(message.term)
+  }
+  if (message.record !== undefined && message.record.length > 0) {
+    writer.tag(18).bytes(message.record)
+  }
+  if (message.history !== undefined) {
+    writer.tag(26).length()
+    writeCopiedHistory(message.history, writer)
+  }
+  if (message.leases !== undefined) {
+    writer.tag(34).length()
+    writeCopiedLeases(message.leases, writer)
+  }
+  if (message.auth !== undefined) {
+    writer.tag(42).length()
+    writeCopiedAuth(message.auth, writer)
+  }
+}
+
+function sizeCopiedHistory(
+  message: EncodableMessage<types.CopiedHistory>,
+  writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.after !== undefined && message.after !== 0) {
+    size += 1 + int64Size(message.after, 'keelson.move.CopiedHistory.after')
+  }
+  if (message.compactRevision !== undefined && message.compactRevision !== 0) {
+    size += 1 + int64Size(message.compactRevision, 'keelson.move.CopiedHistory.compactRevision')
+  }
+  if (message.writes !== undefined) {
+    for (const item of message.writes)
+      size += 1 + writer.leave(writer.enter(), sizeCopiedWrite(item, writer))
+  }
+  return size
+}
+
+function writeCopiedHistory(
+  message: EncodableMessage<types.CopiedHistory>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.after !== undefined && message.after !== 0) {
+    writer.tag(8).count(message.after)
+  }
+  if (message.compactRevision !== undefined && message.compactRevision !== 0) {
+    writer.tag(16).count(message.compactRevision)
+  }
+  if (message.writes !== undefined) {
+    for (const item of message.writes) {
+      writer.tag(26).length()
+      writeCopiedWrite(item, writer)
+    }
+  }
+}
+
+function sizeCopiedWrite(message: EncodableMessage<types.CopiedWrite>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.sub !== undefined && message.sub !== 0) {
+    size += 1 + int64Size(message.sub, 'keelson.move.CopiedWrite.sub')
+  }
+  if (message.kv !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeKeyValue(message.kv, writer))
+  }
+  return size
+}
+
+function writeCopiedWrite(message: EncodableMessage<types.CopiedWrite>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.sub !== undefined && message.sub !== 0) {
+    writer.tag(8).count(message.sub)
+  }
+  if (message.kv !== undefined) {
+    writer.tag(18).length()
+    writeKeyValue(message.kv, writer)
+  }
+}
+
+function sizeCopiedLeases(
+  message: EncodableMessage<types.CopiedLeases>,
+  writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.leases !== undefined) {
+    for (const item of message.leases)
+      size += 1 + writer.leave(writer.enter(), sizeCopiedLease(item, writer))
+  }
+  return size
+}
+
+function writeCopiedLeases(
+  message: EncodableMessage<types.CopiedLeases>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.leases !== undefined) {
+    for (const item of message.leases) {
+      writer.tag(10).length()
+      writeCopiedLease(item, writer)
+    }
+  }
+}
+
+function sizeCopiedLease(
+  message: EncodableMessage<types.CopiedLease>,
+  _writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.ID) {
+    size += 1 + idSize(message.ID)
+  }
+  if (message.TTL !== undefined && message.TTL !== 0) {
+    size += 1 + int64Size(message.TTL, 'keelson.move.CopiedLease.TTL')
+  }
+  return size
+}
+
+function writeCopiedLease(message: EncodableMessage<types.CopiedLease>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.ID) {
+    writer.tag(8).id(message.ID)
+  }
+  if (message.TTL !== undefined && message.TTL !== 0) {
+    writer.tag(16).count(message.TTL)
+  }
+}
+
+function sizeCopiedAuth(message: EncodableMessage<types.CopiedAuth>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.enabled) size += 2
+  if (message.revision !== undefined && message.revision !== 0) {
+    size += 1 + uint64Size(message.revision, 'keelson.move.CopiedAuth.revision')
+  }
+  if (message.users !== undefined) {
+    for (const item of message.users)
+      size += 1 + writer.leave(writer.enter(), sizeUser(item, writer))
+  }
+  if (message.roles !== undefined) {
+    for (const item of message.roles)
+      size += 1 + writer.leave(writer.enter(), sizeRole(item, writer))
+  }
+  return size
+}
+
+function writeCopiedAuth(message: EncodableMessage<types.CopiedAuth>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.enabled) {
+    writer.tag(8).bool(message.enabled)
+  }
+  if (message.revision !== undefined && message.revision !== 0) {
+    writer.tag(16).count(message.revision)
+  }
+  if (message.users !== undefined) {
+    for (const item of message.users) {
+      writer.tag(26).length()
+      writeUser(item, writer)
+    }
+  }
+  if (message.roles !== undefined) {
+    for (const item of message.roles) {
+      writer.tag(34).length()
+      writeRole(item, writer)
+    }
+  }
+}
+
 function sizeFrame(message: EncodableMessage<types.Frame>, _writer: WireWriter): number {
   if (message instanceof EncodedMessage) return message.end - message.start
   let size = 0
@@ -5437,6 +5657,12 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
     write: writeHealthListResponse,
   },
   'keelson.membership.ChangeContext': { size: sizeChangeContext, write: writeChangeContext },
+  'keelson.move.MoveRequest': { size: sizeMoveRequest, write: writeMoveRequest },
+  'keelson.move.CopiedHistory': { size: sizeCopiedHistory, write: writeCopiedHistory },
+  'keelson.move.CopiedWrite': { size: sizeCopiedWrite, write: writeCopiedWrite },
+  'keelson.move.CopiedLeases': { size: sizeCopiedLeases, write: writeCopiedLeases },
+  'keelson.move.CopiedLease': { size: sizeCopiedLease, write: writeCopiedLease },
+  'keelson.move.CopiedAuth': { size: sizeCopiedAuth, write: writeCopiedAuth },
   'keelson.peer.Frame': { size: sizeFrame, write: writeFrame },
   'keelson.peer.CallRequest': { size: sizeCallRequest, write: writeCallRequest },
   'keelson.peer.CallResponse': { size: sizeCallResponse, write: writeCallResponse },

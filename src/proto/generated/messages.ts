@@ -246,6 +246,8 @@ export interface InternalRaftRequest {
   readonly clusterMemberAttrSet: ClusterMemberAttrSetRequest | undefined
   readonly downgradeInfoSet: DowngradeInfoSetRequest | undefined
   readonly downgradeVersionTest: DowngradeVersionTestRequest | undefined
+  /** Keelson's own, with a number far from etcd's. */
+  readonly move: MoveRequest | undefined
 }
 
 /** The proposer of the change, and the auth revision that authorized it. */
@@ -911,6 +913,51 @@ export interface ChangeContext {
   readonly requestId: bigint
 }
 
+/** One step of a move; exactly one of the parts after `term` is set. */
+export interface MoveRequest {
+  /** The term of the leader that made it. It is refused in an entry of another term. */
+  readonly term: number
+  /** The next record of the move, as JSON. */
+  readonly record: Uint8Array
+  readonly history: CopiedHistory | undefined
+  readonly leases: CopiedLeases | undefined
+  readonly auth: CopiedAuth | undefined
+}
+
+/** Whole revisions of the source, in order. */
+export interface CopiedHistory {
+  /** The revision that the store must have before them. */
+  readonly after: number
+  /** The source's compacted revision, or 0. Writes up to it may be missing. */
+  readonly compactRevision: number
+  readonly writes: readonly CopiedWrite[]
+}
+
+/** A put, or a delete if the version is 0. Without a key it stands for a revision with no write. */
+export interface CopiedWrite {
+  readonly sub: number
+  readonly kv: KeyValue | undefined
+}
+
+/** Message keelson.move.CopiedLeases. */
+export interface CopiedLeases {
+  readonly leases: readonly CopiedLease[]
+}
+
+/** A TTL of 0 means that the source no longer has the lease. */
+export interface CopiedLease {
+  readonly ID: bigint
+  readonly TTL: number
+}
+
+/** All users and roles of the source. */
+export interface CopiedAuth {
+  readonly enabled: boolean
+  readonly revision: number
+  readonly users: readonly User[]
+  readonly roles: readonly Role[]
+}
+
 /** One unit on the peer stream. */
 export interface Frame {
   readonly body: Uint8Array
@@ -1291,6 +1338,12 @@ export interface MessageTypes {
   readonly 'grpc.health.v1.HealthListRequest': HealthListRequest
   readonly 'grpc.health.v1.HealthListResponse': HealthListResponse
   readonly 'keelson.membership.ChangeContext': ChangeContext
+  readonly 'keelson.move.MoveRequest': MoveRequest
+  readonly 'keelson.move.CopiedHistory': CopiedHistory
+  readonly 'keelson.move.CopiedWrite': CopiedWrite
+  readonly 'keelson.move.CopiedLeases': CopiedLeases
+  readonly 'keelson.move.CopiedLease': CopiedLease
+  readonly 'keelson.move.CopiedAuth': CopiedAuth
   readonly 'keelson.peer.Frame': Frame
   readonly 'keelson.peer.CallRequest': CallRequest
   readonly 'keelson.peer.CallResponse': CallResponse
@@ -1389,6 +1442,7 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     clusterMemberAttrSet: undefined,
     downgradeInfoSet: undefined,
     downgradeVersionTest: undefined,
+    move: undefined,
   }),
   'etcdserverpb.RequestHeader': () => ({
     ID: 0n,
@@ -1824,6 +1878,35 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     raftAttributes: undefined,
     memberAttributes: undefined,
     requestId: 0n,
+  }),
+  'keelson.move.MoveRequest': () => ({
+    term: 0,
+    record: noBytes,
+    history: undefined,
+    leases: undefined,
+    auth: undefined,
+  }),
+  'keelson.move.CopiedHistory': () => ({
+    after: 0,
+    compactRevision: 0,
+    writes: noItems,
+  }),
+  'keelson.move.CopiedWrite': () => ({
+    sub: 0,
+    kv: undefined,
+  }),
+  'keelson.move.CopiedLeases': () => ({
+    leases: noItems,
+  }),
+  'keelson.move.CopiedLease': () => ({
+    ID: 0n,
+    TTL: 0,
+  }),
+  'keelson.move.CopiedAuth': () => ({
+    enabled: false,
+    revision: 0,
+    users: noItems,
+    roles: noItems,
   }),
   'keelson.peer.Frame': () => ({
     body: noBytes,

@@ -133,6 +133,7 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     fieldSchema(9900, 'downgrade_version_test', 'presence', 'message', {
       message: 'etcdserverpb.DowngradeVersionTestRequest',
     }),
+    fieldSchema(20000, 'move', 'presence', 'message', { message: 'keelson.move.MoveRequest' }),
   ],
   'etcdserverpb.RequestHeader': () => [
     fieldSchema(1, 'ID', 'single', 'uint64', { isId: true }),
@@ -589,6 +590,35 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
       message: 'membershippb.Attributes',
     }),
     fieldSchema(4, 'request_id', 'single', 'uint64', { isId: true }),
+  ],
+  'keelson.move.MoveRequest': () => [
+    fieldSchema(1, 'term', 'single', 'uint64'),
+    fieldSchema(2, 'record', 'single', 'bytes'),
+    fieldSchema(3, 'history', 'presence', 'message', { message: 'keelson.move.CopiedHistory' }),
+    fieldSchema(4, 'leases', 'presence', 'message', { message: 'keelson.move.CopiedLeases' }),
+    fieldSchema(5, 'auth', 'presence', 'message', { message: 'keelson.move.CopiedAuth' }),
+  ],
+  'keelson.move.CopiedHistory': () => [
+    fieldSchema(1, 'after', 'single', 'int64'),
+    fieldSchema(2, 'compact_revision', 'single', 'int64'),
+    fieldSchema(3, 'writes', 'repeated', 'message', { message: 'keelson.move.CopiedWrite' }),
+  ],
+  'keelson.move.CopiedWrite': () => [
+    fieldSchema(1, 'sub', 'single', 'int64'),
+    fieldSchema(2, 'kv', 'presence', 'message', { message: 'mvccpb.KeyValue' }),
+  ],
+  'keelson.move.CopiedLeases': () => [
+    fieldSchema(1, 'leases', 'repeated', 'message', { message: 'keelson.move.CopiedLease' }),
+  ],
+  'keelson.move.CopiedLease': () => [
+    fieldSchema(1, 'ID', 'single', 'int64', { isId: true }),
+    fieldSchema(2, 'TTL', 'single', 'int64'),
+  ],
+  'keelson.move.CopiedAuth': () => [
+    fieldSchema(1, 'enabled', 'single', 'bool'),
+    fieldSchema(2, 'revision', 'single', 'uint64'),
+    fieldSchema(3, 'users', 'repeated', 'message', { message: 'authpb.User' }),
+    fieldSchema(4, 'roles', 'repeated', 'message', { message: 'authpb.Role' }),
   ],
   'keelson.peer.Frame': () => [fieldSchema(1, 'body', 'single', 'bytes')],
   'keelson.peer.CallRequest': () => [

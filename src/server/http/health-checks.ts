@@ -7,7 +7,7 @@ import { toRpcError } from '../status.ts'
 /** What the health checks need from the member. */
 export type HealthMember = Pick<
   Member,
-  'clusterVersion' | 'figures' | 'leader' | 'learner' | 'linearizable' | 'status' | 'store'
+  'clusterVersion' | 'figures' | 'leader' | 'learner' | 'linearizable' | 'move' | 'status' | 'store'
 >
 
 /** One check of a member's health; rejects with the reason when it fails. */
@@ -38,6 +38,7 @@ const linearizableRead: HealthCheck = {
 
 /** Also waits for the log write: a hung disk blocks reads in etcd, and must fail this check too. */
 async function readAndWrite(member: HealthMember): Promise<void> {
+  if (member.move.isUnderWay) throw new Error('the member follows etcd until the cut-over')
   await member.linearizable()
   await member.figures().logWrite
 }

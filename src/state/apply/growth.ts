@@ -41,7 +41,8 @@ export function refuseInAlarm(alarms: Alarms, request: InternalRaftRequest): voi
   }
 }
 
-function isOfKeys(request: InternalRaftRequest): boolean {
+/** Whether a request is about keys or leases. */
+export function isOfKeys(request: InternalRaftRequest): boolean {
   const { put, range, deleteRange, txn, compaction, leaseGrant, leaseRevoke } = request
   return [put, range, deleteRange, txn, compaction, leaseGrant, leaseRevoke].some(
     (content) => content !== undefined,

@@ -1,6 +1,6 @@
 /**
  * apply: applies committed entries to the state. It is the only writer of mvcc, lease, membership
- * and auth, and it holds the alarms.
+ * and auth, and it holds the alarms and the record of a move from another etcd.
  *
  * Invariants: the same entries give the same bytes, replies and errors on every member and every
  * run; an entry's writes and its applied index reach the backend in one synchronous step, so a
@@ -12,6 +12,9 @@ export { CORRUPT_ASIDE } from './alarms.ts'
 export { APPLY_PREFIX, type Position } from './position.ts'
 export { ApplyError } from './errors.ts'
 export { growthOf } from './growth.ts'
+export { isEmpty, UNKNOWN_TTL, type Move } from './move.ts'
+export { maySucceed } from './move-record.ts'
+export type { MovePhase, MoveProof, MoveRecord, SourceMember } from './move-record.ts'
 export type { ApplyOutcome, ApplyReply } from './reply.ts'
 export { contentOf } from './run-request.ts'
 export { readStateMeta } from './state-meta.ts'

@@ -15,6 +15,9 @@ export const POSITION_KEY = apply('position')
  */
 export const CONF_KEY = apply('conf')
 
+/** Where the record of a move from another etcd is stored. */
+export const MOVE_KEY = apply('move')
+
 /** The last entry that the state holds; all zero for a state without entries. */
 export interface Position {
   readonly index: number

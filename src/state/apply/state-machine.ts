@@ -27,8 +27,11 @@ import type {
   MembershipMember,
 } from '../../proto/generated/messages.ts'
 import { Alarms } from './alarms.ts'
+import { authChangeOf } from './auth-change.ts'
 import { CountedBackend } from './counted-backend.ts'
 import { ApplyError } from './errors.ts'
+import { isOfKeys } from './growth.ts'
+import { Move } from './move.ts'
 import {
   APPLY_PREFIX,
   CONF_KEY,
@@ -39,6 +42,7 @@ import {
   EMPTY_CONF,
   encodeConf,
   encodePosition,
+  MOVE_KEY,
   POSITION_KEY,
   type Position,
 } from './position.ts'
@@ -85,6 +89,7 @@ export class StateMachine {
   readonly cluster: Cluster
   readonly auth: Auth
   readonly alarms: Alarms
+  readonly move: Move
   readonly #backend: CountedBackend
   #position: Position = { index: 0, term: 0 }
   /** The position that the backend has. */
@@ -105,6 +110,7 @@ export class StateMachine {
     this.cluster = new Cluster(this.#backend)
     this.auth = new Auth(this.#backend)
     this.alarms = new Alarms(this.#backend)
+    this.move = new Move(this.#backend)
   }
 
   /** The index of the last applied entry. */
@@ -181,7 +187,7 @@ export class StateMachine {
   ): ApplyOutcome | undefined {
     if (!this.#begin(index, term)) return undefined
     const outcome = this.#attempt(() =>
-      request === undefined ? {} : runRequest(this, request, index),
+      request === undefined ? {} : this.#run(request, index, term),
     )
     this.#reach({ index, term })
     return outcome
@@ -225,7 +231,19 @@ export class StateMachine {
     else if (equalBytes(key, CONF_KEY)) {
       this.#conf = decodeConf(value)
       this.#trail = decodeTrail(value)
-    } else this.alarms.restore(key)
+    } else if (equalBytes(key, MOVE_KEY)) this.move.restore(value)
+    else this.alarms.restore(key)
+  }
+
+  #run(request: InternalRaftRequest, index: number, term: number): ApplyReply {
+    if (request.move !== undefined) {
+      this.move.run(this, request.move, term)
+      return {}
+    }
+    if (this.move.isUnderWay && (isOfKeys(request) || authChangeOf(request) !== undefined)) {
+      throw new ApplyError('moving', 'this cluster follows another etcd until the cut-over')
+    }
+    return runRequest(this, request, index)
   }
 
   /** Begins an entry. Returns false if it is already applied. */

@@ -114,24 +114,23 @@ export class Auth {
     }
   }
 
-  /** Imports a backup's users and roles into an empty state. Throws like `enable`. */
-  takeOver(
-    { enabled, revision }: AuthState,
-    users: Iterable<AuthUser>,
-    roles: Iterable<AuthRole>,
-  ): void {
+  /** Replaces all users and roles by those of another store. Throws like `enable`. */
+  takeOver(state: AuthState, users: readonly AuthUser[], roles: readonly AuthRole[]): void {
+    if (state.enabled) checkRoot(users.find(({ name }) => name === ROOT))
+    for (const name of this.#users.keys()) this.#backend.del(recordKey(RecordKind.user, name))
+    for (const name of this.#roles.keys()) this.#backend.del(recordKey(RecordKind.role, name))
+    this.#users.clear()
+    this.#roles.clear()
+    this.#spans.clear()
     for (const role of roles) this.#putRole(role)
     for (const user of users) this.#putUser(user)
-    this.#setState({ enabled: false, revision })
-    if (enabled) this.enable()
+    this.#setState(state)
   }
 
   /** Enabling twice is allowed. It does not raise the auth revision. */
   enable(): void {
     if (this.enabled) return
-    const root = this.#users.get(ROOT)
-    if (root === undefined) throw new AuthError('rootUserMissing')
-    if (!root.roles.includes(ROOT)) throw new AuthError('rootRoleMissing')
+    checkRoot(this.#users.get(ROOT))
     this.#setState({ enabled: true, revision: this.revision })
   }
 
@@ -265,6 +264,11 @@ export class Auth {
     this.#state = state
     this.#backend.put(recordKey(RecordKind.state), encodeJson(state))
   }
+}
+
+function checkRoot(root: AuthUser | undefined): void {
+  if (root === undefined) throw new AuthError('rootUserMissing')
+  if (!root.roles.includes(ROOT)) throw new AuthError('rootRoleMissing')
 }
 
 /** The log holds only password hashes, never clear text. An empty hash means no password. */

@@ -10,6 +10,7 @@
  */
 export { Auth, ROOT } from './auth.ts'
 export { AuthError, type AuthErrorCode } from './errors.ts'
+export { importAuth } from './import-auth.ts'
 export {
   NOBODY,
   permitDelete,

@@ -80,6 +80,14 @@ export class Lessor {
     return this.#leases.has(id)
   }
 
+  ids(): readonly bigint[] {
+    return [...this.#leases.keys()]
+  }
+
+  hasKeys(id: bigint): boolean {
+    return (this.#leases.get(id)?.keys.count ?? 0) > 0
+  }
+
   /** The time to live as granted, in seconds; undefined for an unknown lease. */
   grantedTtl(id: bigint): number | undefined {
     return this.#leases.get(id)?.ttl

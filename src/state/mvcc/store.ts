@@ -1,5 +1,6 @@
 import { assert, bytesToLatin1, type Backend, type KeyRun } from '../../base/index.ts'
 import type {
+  CopiedHistory,
   DeleteRangeRequest,
   DeleteRangeResponse,
   Init,
@@ -10,6 +11,7 @@ import type {
 import { Compaction, MARK_PREFIX, type RevisionPin } from './history/compaction.ts'
 import { CompactionHashes } from './history/compaction-hashes.ts'
 import { HistoryHasher, type HistoryHash } from './history/history-hash.ts'
+import { continues, copyWrite } from './copied-history.ts'
 import { runDeleteRange } from './delete-range.ts'
 import { MvccError } from './errors.ts'
 import type { RevisionListener } from './event.ts'
@@ -218,6 +220,25 @@ export class Store implements View {
     this.counts.deletes += keys.length
     this.#commit(write)
     return write.count
+  }
+
+  /**
+   * Adds another store's next revisions as they are, and takes over its compaction. Returns false,
+   * and changes nothing, unless they continue this store's history.
+   */
+  copy(history: CopiedHistory, leases: Pick<LeaseView, 'attach' | 'detach'>): boolean {
+    const after = this.#revision
+    if (!continues(after, history)) return false
+    this.#restored = true
+    for (const { sub, kv } of history.writes) {
+      if (kv !== undefined && kv.key.length > 0) copyWrite(this, leases, sub, kv)
+    }
+    this.#revision = history.writes.at(-1)?.kv?.modRevision ?? after
+    this.#compaction.copy(history.compactRevision, after, this.#revision)
+    for (let next = Math.max(after + 1, this.compactRevision); next <= this.#revision; next++) {
+      this.#listener?.(next, undefined)
+    }
+    return true
   }
 
   /**

@@ -128,6 +128,24 @@ export class Compaction {
   }
 
   /**
+   * Takes over the compaction of a store whose writes were just copied, from after revision `after`
+   * up to `current`. Until the copy has reached `revision`, there is nothing to remove yet.
+   */
+  copy(revision: number, after: number, current: number): void {
+    const reached = Math.min(revision, current)
+    if (reached <= Math.max(this.#scheduled, 0)) return
+    this.schedule(reached, current)
+    const mark = latin1ToBytes(String(reached))
+    if (after < revision) {
+      this.#restored = reached
+      this.#backend.put(RESTORED, mark)
+    }
+    if (reached === revision) return
+    this.#finished = reached
+    this.#backend.put(FINISHED, mark)
+  }
+
+  /**
    * Processes about `workMax` keys and records, or nothing while a pin blocks it. Returns true when
    * the compaction is finished.
    */

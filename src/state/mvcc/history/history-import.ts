@@ -14,8 +14,7 @@ export class HistoryImport {
   readonly #pages: Pages
   readonly #holesUntil: number
   /** The position of the last write. An empty store is at revision 1. */
-  #main = 1
-  #sub = -1
+  #last: RecordPlace = { main: 1, sub: -1 }
 
   /**
    * No write may be missing above revision `holesUntil`, because those revisions must be readable.
@@ -28,14 +27,12 @@ export class HistoryImport {
 
   /** The revision of the last write so far; 1 without one. */
   get revision(): number {
-    return this.#main
+    return this.#last.main
   }
 
   /** Appends a put. Throws `damaged` if it is invalid or out of order. */
   put(place: RecordPlace, kv: KeyValue): void {
-    const { createRevision, key, modRevision, version } = kv
-    const right = key.length > 0 && createRevision > 0 && createRevision <= modRevision
-    if (!right || version < 1 || modRevision !== place.main) {
+    if (!isValidPut(kv) || kv.modRevision !== place.main) {
       throw new MvccError('damaged', `the put of revision ${place.main}`)
     }
     this.#advance(place)
@@ -54,16 +51,28 @@ export class HistoryImport {
     markRestored(this.#backend, ends)
   }
 
-  #advance({ main, sub }: RecordPlace): void {
-    const same = main === this.#main
-    const next = Math.max(this.#main, this.#holesUntil) + 1
-    const whole = same ? sub === this.#sub + 1 : main === next && sub === 0
-    const rises = same ? sub > this.#sub : main > this.#main
-    const follows = main > this.#holesUntil ? whole : rises
-    if (!follows || !Number.isSafeInteger(main) || sub >= 0x8000_0000) {
-      throw new MvccError('damaged', `the writes before ${main}/${sub} are missing`)
+  #advance(place: RecordPlace): void {
+    if (!followsInHistory(this.#last, place, this.#holesUntil)) {
+      throw new MvccError('damaged', `the writes before ${place.main}/${place.sub} are missing`)
     }
-    this.#main = main
-    this.#sub = sub
+    this.#last = place
   }
+}
+
+/** Whether a store could have written this put. */
+export function isValidPut({ createRevision, key, modRevision, version }: KeyValue): boolean {
+  return key.length > 0 && createRevision > 0 && createRevision <= modRevision && version >= 1
+}
+
+/** Whether a write may come next after `last`, if writes may be missing up to `holesUntil`. */
+export function followsInHistory(
+  last: RecordPlace,
+  { main, sub }: RecordPlace,
+  holesUntil: number,
+): boolean {
+  const same = main === last.main
+  const next = Math.max(last.main, holesUntil) + 1
+  const whole = same ? sub === last.sub + 1 : main === next && sub === 0
+  const rises = same ? sub > last.sub : main > last.main
+  return (main > holesUntil ? whole : rises) && Number.isSafeInteger(main) && sub < 0x8000_0000
 }

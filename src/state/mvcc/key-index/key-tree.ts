@@ -95,6 +95,11 @@ export class KeyTree {
     index.tombstone(main, sub)
   }
 
+  /** Records the delete of a key whose puts another store had compacted already. */
+  loneTombstone(key: string, main: number, sub: number): void {
+    this.#tree.insert(key, this.#records.addWrite(main, sub))
+  }
+
   /**
    * Loads a stored put; writes come in history order. Keys enter the tree in batches, so some are
    * missing until `finishRestore`.

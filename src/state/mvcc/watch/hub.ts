@@ -171,7 +171,8 @@ export class WatchHub {
   }
 
   #applied(revision: number, longSpan: KeySpan | undefined): void {
-    assert(revision === this.#revision + 1, 'revisions come without a gap')
+    const next = Math.max(this.#revision + 1, this.#store.compactRevision)
+    assert(revision === next, 'revisions come without a gap')
     this.#revision = revision
     if (this.#synced.size === 0) return
     if (longSpan !== undefined) return this.#leaveBehind(revision, longSpan)

@@ -1,0 +1,27 @@
+import type { PeerTransport } from '../../raft/transport/index.ts'
+
+type Answer = (body: Uint8Array) => Promise<Uint8Array>
+
+/** Calls between the programs around the members, over the members' own connections. */
+export class PeerCalls {
+  readonly #transport: PeerTransport
+  readonly #answers = new Map<string, Answer>()
+
+  constructor(transport: PeerTransport) {
+    this.#transport = transport
+  }
+
+  serve(name: string, answer: Answer): void {
+    this.#answers.set(name, answer)
+  }
+
+  /** Undefined if nothing serves that name. */
+  answer(name: string, body: Uint8Array): Promise<Uint8Array> | undefined {
+    return this.#answers.get(name)?.(body)
+  }
+
+  /** Rejects with a NetworkError, which has a `peerCode` if the peer has refused. */
+  ask(peer: bigint, name: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#transport.call(peer, name, body, signal)
+  }
+}
