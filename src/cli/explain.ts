@@ -1,5 +1,6 @@
 import { errorText } from '../base/index.ts'
 import { ClientError, type ClientErrorCode } from '../client/index.ts'
+import { MoveError } from '../run/move/protocol.ts'
 
 /** Hints for errors whose text does not suggest a next step. */
 const ADVICE: { readonly [Code in ClientErrorCode]?: string } = {
@@ -10,6 +11,8 @@ const ADVICE: { readonly [Code in ClientErrorCode]?: string } = {
 
 /** Formats an error as one line, with a hint where one applies. */
 export function explain(error: unknown): string {
+  // Its further lines say in which state both stores are, and what to do.
+  if (error instanceof MoveError) return error.message
   const text = errorText(error).replaceAll(/\s*\n\s*/g, ' ')
   const advice = error instanceof ClientError ? ADVICE[error.code] : undefined
   return advice === undefined ? text : `${text}; ${advice}`

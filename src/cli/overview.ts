@@ -20,6 +20,6 @@ Keep your data:
   backup       save the store, its keys and the volumes now
   restore      bring a cluster or its volumes back from a backup
   rewind       undo a change or a deletion
-
+  move         take over from a running etcd, while its clients go on
 keelson help COMMAND shows its flags, and keelson help all lists every command.
 `

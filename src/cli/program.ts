@@ -18,6 +18,7 @@ import { gatewayCommand } from './commands/gateway.ts'
 import { imageCommand } from './commands/image.ts'
 import { kubeconfigCommand } from './commands/kubeconfig.ts'
 import { initCommand, joinCommand, upgradeCommand } from './commands/join.ts'
+import { moveCommand } from './move/command.ts'
 import { objectCommand } from './commands/object.ts'
 import { planCommand } from './commands/plan.ts'
 import { historyCommand, rewindCommand } from './commands/rewind.ts'
@@ -87,6 +88,7 @@ function commandsByTask(): Readonly<Record<string, readonly Command[]>> {
       rewindCommand(),
       volumeCommand(),
       recoverCommand(),
+      moveCommand(),
     ],
     'Run single parts:': [
       withOwnParser('server', "run one member, with etcd's flags"),

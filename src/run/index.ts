@@ -6,6 +6,7 @@
  * - up/: a cluster on this machine, on local-cluster/. machine/: `init` and `join`.
  * - doctor/: the checks of the host, for these and for `keelson doctor`.
  * - own-cluster/: finds either on this host, for `keelson status`, `backup` and `kubectl`.
+ * - move/: a member that takes over from a running etcd.
  * - federation/: joins clusters to a hub. log/: the servers' logs.
  *
  * It is imported file by file, so that a process loads only what it runs. It parses no command line

@@ -2,14 +2,23 @@ import { text } from 'node:stream/consumers'
 import { sendHttp1, tlsClientOptions, type ClientTls } from '../rpc/index.ts'
 
 /** Fetches a member's metrics from its client URL, in the Prometheus text format. */
-export async function readMetrics(
+export function readMetrics(
   url: string,
   tls: ClientTls | undefined,
   timeoutMs = 5000,
 ): Promise<string> {
+  return readPage(`${url}/metrics`, tls, timeoutMs)
+}
+
+/** Fetches a page that a member serves over HTTP/1. */
+export async function readPage(
+  url: string,
+  tls: ClientTls | undefined,
+  timeoutMs: number,
+): Promise<string> {
   const options = { ...tlsClientOptions(tls ?? {}), timeout: timeoutMs, agent: false }
-  const response = await sendHttp1(`${url}/metrics`, options)
-  const metrics = await text(response)
-  if (response.statusCode === 200) return metrics
-  throw new Error(`${url}/metrics returned HTTP status ${response.statusCode}`)
+  const response = await sendHttp1(url, options)
+  const page = await text(response)
+  if (response.statusCode === 200) return page
+  throw new Error(`${url} returned HTTP status ${response.statusCode}`)
 }

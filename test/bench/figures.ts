@@ -16,6 +16,7 @@ export const METRICS = {
   gap: { title: 'gap ms', digits: 0, moreIsBetter: false },
   stall: { title: 'longest put, ms', digits: 1, moreIsBetter: false },
   sync: { title: "the disk's longest sync, ms", digits: 1, moreIsBetter: false },
+  copied: { title: 'seconds to copy', digits: 0, moreIsBetter: false },
   planned: { title: 'seconds to the report', digits: 2, moreIsBetter: false },
   available: { title: 'seconds to available', digits: 2, moreIsBetter: false },
   worst: { title: 'seconds at worst', digits: 2, moreIsBetter: false },

@@ -28,6 +28,9 @@ const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[]
     help: 'measure PostgreSQL through moves and failovers instead; needs root',
     refuses: ['peerBin'],
   },
+  move: {
+    help: 'measure the pause of a live move from etcd instead, under the Kubernetes on PATH',
+  },
   plan: { help: 'measure keelson plan on 3,000 pods instead', refuses: ['peerBin'] },
   authorization: {
     help: 'measure what RBAC adds to the CPU of a get instead',
@@ -54,6 +57,7 @@ export interface Flags {
   readonly calm?: true
   readonly slow?: true
   readonly volumes?: true
+  readonly move?: true
   readonly plan?: true
   readonly authorization?: true
   readonly scale?: true

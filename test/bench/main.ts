@@ -13,6 +13,7 @@ import { upstreamVersion } from '../harness/control-plane/commands.ts'
 import { compareClusters, compareInTurn, type ClusterBench } from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
 import { FIRST_WRITE } from './cluster/first-write.ts'
+import { moveFrom } from './cluster/move.ts'
 import { PLAN } from './cluster/plan.ts'
 import { SLOW } from './cluster/slow-machines.ts'
 import { TAKEOVER } from './cluster/takeover.ts'
@@ -43,6 +44,7 @@ const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
 const FAULT_ROUNDS = 10
 const POWER_CUTS = 5
+const MOVES = 5
 const CALM_MINUTES = 60
 const SLOW_MINUTES = 30
 
@@ -73,6 +75,10 @@ async function main(): Promise<void> {
   if (flags.volumes === true) return benchAlone(VOLUMES, POWER_CUTS)
   if (flags.calm === true) return benchAlone(CALM, CALM_MINUTES)
   if (flags.slow === true) return benchCluster(SLOW, other, roundsOr(SLOW_MINUTES))
+  if (flags.move === true) {
+    if (other === undefined || upstreamVersion() === undefined) return refuse(NO_KUBERNETES)
+    return benchAlone(moveFrom(other), MOVES)
+  }
   if (flags.plan === true) return benchAlone(PLAN, WHOLE.rounds)
   if (flags.idle === true) return benchCluster(IDLE_MACHINE, other)
   if (flags.services === true) return benchCluster(MANY_SERVICES, other)

@@ -2,6 +2,7 @@ import { errorText, UsageError } from '../../base/index.ts'
 import type { PlannedBackups } from '../backups/member-backups.ts'
 import { checkChoices, checkRanges } from '../control-plane/check-settings.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
+import { refuseMoveFlags } from '../settings/move.ts'
 import { changed } from '../settings/setting.ts'
 import { refuseAuthFlags } from './auth-options.ts'
 import { refuseEngine } from './client-engine.ts'
@@ -59,6 +60,7 @@ export function refuseFlags(flags: ServerSettings): string | undefined {
     refuseConsoleUrls(flags) ??
     refuseLogFlags(flags) ??
     refuseAuthFlags(flags) ??
+    refuseMoveFlags(flags) ??
     refuseUpkeepFlags(flags)
   )
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { adoptEtcdData, refuseHalfRestored } from '../../backup/index.ts'
 import { aborted, sleep, type Disk, type Log, type LogFields } from '../../base/index.ts'
@@ -6,6 +7,7 @@ import {
   DEBUG_SOCKET,
   isInitialised,
   logDeviceOf,
+  markMoved,
   placeLog,
   serveDebugSocket,
   startMember,
@@ -32,6 +34,7 @@ import { crashPointWrappers } from './crash-points.ts'
 import { warnOfOpenFolders } from './folder-permissions.ts'
 import { acceptorOptions } from './listener-options.ts'
 import { callLimits, dataDirOf, keysDirOf, memberOptions, serverOptions } from './member-options.ts'
+import { startMove } from './start-move.ts'
 import { peerNetwork } from './peer-network.ts'
 
 /** The time that open calls get to finish at shutdown. Long replies get more. */
@@ -56,11 +59,15 @@ export interface MemberPlan {
   readonly log: Log
 }
 
-/** Starts the components of a member. Resolves when clients are served. */
+/**
+ * Starts the components of a member. Resolves when clients are served. A member that follows
+ * another etcd calls `onFollowing`, and may then wait for days.
+ */
 export async function startComponents(
   supervisor: Supervisor,
   { settings, companion, log }: MemberPlan,
   onFatal: (error: Error) => void,
+  onFollowing: () => void = () => {},
 ): Promise<void> {
   const { flags } = settings.value
   const dataDir = dataDirOf(flags)
@@ -106,6 +113,7 @@ export async function startComponents(
     start: () => serveDebugSocket(join(folder, DEBUG_SOCKET), debug, log),
     stop: close,
   })
+  const move = await startMove(supervisor, { member, flags, folder, log })
 
   const workTimes = flags.metrics === 'extensive' ? new WorkTimes(deps.clock) : undefined
   const services = createServices(member, {
@@ -126,7 +134,6 @@ export async function startComponents(
       await aborted(signal).catch(() => backups?.close())
     })
   }
-  await supervisor.start(task('the backups', takeBackups, onFatal))
   const metrics = createMetrics(member, {
     backups: () => backups?.figures(),
     workTimes,
@@ -151,16 +158,6 @@ export async function startComponents(
       forClients.createServer(clients.services, { ...limits, ...(hasWebUrls ? acceptor : web) }),
     stop: (server) => server.close(CLOSE_GRACE_MS),
   })
-  if (hasWebUrls) {
-    const http = await supervisor.start({
-      name: 'the HTTP ports',
-      start: () => new Acceptor(web),
-      stop: close,
-    })
-    for (const url of flags.listenClientHttpUrls) {
-      log.info('serving HTTP to clients', { address: await http.listen(url) })
-    }
-  }
   for (const url of flags.listenMetricsUrls) {
     const start = () => startHttpServer(url, shown, { ...acceptor, isOwnerOnly: false })
     const http = await supervisor.start({ name: 'the metrics port', start, stop: close })
@@ -170,17 +167,37 @@ export async function startComponents(
   // Once the member's attributes are applied, so is every write acknowledged earlier, and as in
   // etcd no read misses one. The wait is limited, so that serializable reads work without a quorum.
   const published: Promise<boolean> = member.upkeep.publish()
+  if (move !== undefined && member.move.record?.phase !== 'open') {
+    log.info('following etcd: no client is served before `keelson move cut-over`')
+    onFollowing()
+    await move.untilOpen()
+  }
+  // A member that joins later learns from its peers that the cluster began with a move.
+  published.then(() => member.move.record && markMoved(deps.disk)).catch(onFatal)
+  const listen = (bind: () => Promise<string>): Promise<string> => move?.listen(bind) ?? bind()
+  await supervisor.start(task('the backups', takeBackups, onFatal))
+  if (hasWebUrls) {
+    const http = await supervisor.start({
+      name: 'the HTTP ports',
+      start: () => new Acceptor(web),
+      stop: close,
+    })
+    for (const url of flags.listenClientHttpUrls) {
+      log.info('serving HTTP to clients', { address: await listen(() => http.listen(url)) })
+    }
+  }
   await Promise.race([published, sleep(realClock, WAIT_ELECTION_TIMEOUTS * flags.electionTimeout)])
   await supervisor.start({
     name: 'the client ports',
     start: async () => {
       for (const url of flags.listenClientUrls) {
-        log.info('serving client traffic', { address: await rpc.listen(url) })
+        log.info('serving client traffic', { address: await listen(() => rpc.listen(url)) })
       }
     },
     // The gRPC server stops later, so clients can still call while leadership moves.
     stop: () => member.resign(),
   })
+  if (move !== undefined) move.isServing = true
   // The code of the API and of the console is imported only if a flag asks for them.
   if (flags.listenObjectUrls.length > 0) {
     const { ownControlPlane } = await import('./own-control-plane.ts')
@@ -204,6 +221,9 @@ async function prepareFolder(flags: ServerSettings, log: Log): Promise<string> {
   const { walDir, forceNewCluster } = flags
   const dataDir = dataDirOf(flags)
   const folder = join(dataDir, 'member')
+  if (flags.moveFrom.length > 0 && existsSync(join(folder, 'snap'))) {
+    throw new Error(`${dataDir} holds etcd's data, and --move-from needs a new --data-dir`)
+  }
   await makeFolder(folder)
   await warnOfOpenFolders(dataDir, folder, log)
   await adoptEtcdData({ dataDir, walDir, forceNewCluster }, log)

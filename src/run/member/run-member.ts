@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AdoptionError } from '../../backup/index.ts'
-import { errorText, sleep, type Backoff, type Log } from '../../base/index.ts'
+import { deferred, errorText, sleep, type Backoff, type Log } from '../../base/index.ts'
 import { createLevelDisk, isInitialised, isMendable } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
@@ -94,17 +94,27 @@ function openLog(flags: ServerSettings): ServerLog {
 function runOnce(supervisor: Supervisor, plan: MemberPlan): Promise<RunEnding> {
   return new Promise((resolve) => {
     let isServing = false
+    const begun = deferred<void>()
     const onFatal = (error: Error): void => {
       // A leader may report a lost log while the ports still open; the next start acts on it.
-      if (error instanceof LostLogError) void begun.then(() => resolve({ error, isMendable: true }))
+      if (error instanceof LostLogError)
+        void begun.promise.then(() => resolve({ error, isMendable: true }))
       // Damage that one start does not repair, another will not repair either.
       else
         resolve({ error, isMendable: isMendable(error) && (isServing || error.code === 'noSpace') })
     }
-    const begun = startComponents(supervisor, plan, onFatal).then(() => {
+    // A service manager must not wait for the cut-over of a move.
+    const onFollowing = (): void => {
       isServing = true
-      void announce(supervisor, plan.log)
-    }, onFatal)
+      begun.resolve()
+      void notifyReady(process.env['NOTIFY_SOCKET'], plan.log)
+    }
+    void startComponents(supervisor, plan, onFatal, onFollowing)
+      .then(() => {
+        isServing = true
+        void announce(supervisor, plan.log)
+      }, onFatal)
+      .then(begun.resolve)
   })
 }
 

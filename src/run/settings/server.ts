@@ -1,10 +1,16 @@
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
+import { MOVE_SETTINGS } from './move.ts'
 import type { Settings } from './setting.ts'
 import { STORE_SETTINGS } from './store.ts'
 
 /** The flags of `keelson server`. */
-export const SERVER_SETTINGS = { ...STORE_SETTINGS, ...CONTROL_PLANE_SETTINGS, ...BACKUP_SETTINGS }
+export const SERVER_SETTINGS = {
+  ...STORE_SETTINGS,
+  ...CONTROL_PLANE_SETTINGS,
+  ...BACKUP_SETTINGS,
+  ...MOVE_SETTINGS,
+}
 
 export type ServerSettings = Settings<typeof SERVER_SETTINGS>
 export type FlagName = keyof typeof SERVER_SETTINGS

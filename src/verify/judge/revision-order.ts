@@ -16,15 +16,20 @@ import { judgeWriters } from './writers.ts'
 /**
  * Checks linearizability by revisions, in O(n log n). Revisions fix the order: a write is placed at
  * its own revision, any other operation just after the revision in its header. `events`, the
- * store's complete history, places the writes of unknown outcome.
+ * store's complete history, places the writes of unknown outcome. `isUnrecorded` tells the writes
+ * of other clients, which need no record.
  */
 export function judgeByRevision(
   records: readonly OperationRecord[],
   events: readonly HistoryEvent[],
+  isUnrecorded?: (event: HistoryEvent) => boolean,
 ): Violation[] {
   const history = new EventHistory(events)
   const before = witnesses(records)
-  const violations = [...history.violations, ...judgeWriters(records, history, before)]
+  const violations = [
+    ...history.violations,
+    ...judgeWriters(records, history, before, isUnrecorded),
+  ]
   for (const record of records.filter(isOk)) {
     // `judgeWriters` has already reported this lost write.
     if (hasEffect(record) && record.outcome.revision > history.lastRevision) continue

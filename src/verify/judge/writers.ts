@@ -1,4 +1,4 @@
-import { showEvent, type EventHistory } from './event-history.ts'
+import { showEvent, type EventHistory, type HistoryEvent } from './event-history.ts'
 import {
   hasEffect,
   isOk,
@@ -16,14 +16,15 @@ import { violation, type Violation } from './violation.ts'
 /**
  * Attributes every revision of the final history to an operation. Acknowledged writes name their
  * revision. Writes of unknown outcome are matched by content, each at most once. A revision that is
- * left over is a violation, unless the rollout load wrote it.
+ * left over is a violation, unless a load without records wrote it, by default the rollout load.
  */
 export function judgeWriters(
   records: readonly OperationRecord[],
   history: EventHistory,
   witnesses: ReadonlyMap<number, OkRecord>,
+  isUnrecorded: (event: HistoryEvent) => boolean = isRolloutKey,
 ): Violation[] {
-  const search = new WriterSearch(records, history, witnesses)
+  const search = new WriterSearch(records, history, witnesses, isUnrecorded)
   search.claimAcknowledged()
   search.claimByValue()
   search.claimDeletions()
@@ -35,6 +36,7 @@ class WriterSearch {
   readonly #records: readonly OperationRecord[]
   readonly #history: EventHistory
   readonly #witnesses: ReadonlyMap<number, OkRecord>
+  readonly #isUnrecorded: (event: HistoryEvent) => boolean
   readonly #writerOf = new Map<number, OperationRecord>()
   /** Maps an operation's ID to the revision that it created. */
   readonly #revisionOf = new Map<number, number>()
@@ -43,7 +45,9 @@ class WriterSearch {
     records: readonly OperationRecord[],
     history: EventHistory,
     witnesses: ReadonlyMap<number, OkRecord>,
+    isUnrecorded: (event: HistoryEvent) => boolean,
   ) {
+    this.#isUnrecorded = isUnrecorded
     this.#records = records
     this.#history = history
     this.#witnesses = witnesses
@@ -154,7 +158,8 @@ class WriterSearch {
   #unclaimed(): number[] {
     return [...this.#history.revisions()].filter(
       (revision) =>
-        !this.#writerOf.has(revision) && !this.#history.eventsAt(revision).every(isRolloutKey),
+        !this.#writerOf.has(revision) &&
+        !this.#history.eventsAt(revision).every(this.#isUnrecorded),
     )
   }
 

@@ -72,6 +72,10 @@ export class Stack {
     return withDescendants([...this.storePids, ...own])
   }
 
+  get store(): RunningCluster | undefined {
+    return this.#store
+  }
+
   get storePids(): readonly number[] {
     return this.#store?.pids ?? []
   }

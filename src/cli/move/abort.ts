@@ -1,0 +1,44 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isCuttingOver, MoveError, type MoveStatus } from '../../run/move/protocol.ts'
+import { write } from '../printer.ts'
+import type { MemberFlags } from './flags.ts'
+import { LocalMember, POLL_MS } from './member.ts'
+import { printStatus } from './status.ts'
+
+const UNFENCE_MS = 15_000
+export const UNFENCED = 'etcd is not fenced, and Keelson serves no client.'
+export const STILL_FENCED =
+  'etcd may still be fenced: start its members, and Keelson lifts the fence once they answer.'
+
+/** The number of the cut-over that is under way, or else of the next. */
+export function currentAttempt({ record }: MoveStatus): number {
+  return (record?.attempt ?? 0) + (isCuttingOver(record) ? 0 : 1)
+}
+
+/** `keelson move abort`. */
+export async function runAbort(flags: MemberFlags): Promise<void> {
+  const member = new LocalMember(flags.dataDir)
+  const attempt = currentAttempt(await member.order({ type: 'status' }))
+  const { record } = await member.order({ type: 'abort', attempt, reason: 'it was aborted' })
+  if (record?.phase === 'open') {
+    const remedy = 'to go back, restore etcd from the file of keelson snapshot save --fence'
+    throw new MoveError('target', `Keelson is open, and may have writes that etcd lacks; ${remedy}`)
+  }
+  const wasNeverFenced = record === undefined || record.phase === 'copying'
+  if (!wasNeverFenced && !(await untilUnfenced(member, attempt))) {
+    throw new MoveError('source', `the cut-over has ended, but ${STILL_FENCED}`)
+  }
+  if (flags.output === 'simple') return write(`${UNFENCED}\n`)
+  await printStatus(await member.status(), await member.members(), flags)
+}
+
+/** Whether the leader soon sees etcd without the fence of a cut-over that has ended. */
+export async function untilUnfenced(member: LocalMember, attempt: number): Promise<boolean> {
+  const end = performance.now() + UNFENCE_MS
+  while (performance.now() < end) {
+    const { unfencedAttempt = -1 } = await member.order({ type: 'status' })
+    if (unfencedAttempt >= attempt) return true
+    await sleep(POLL_MS)
+  }
+  return false
+}

@@ -1,0 +1,25 @@
+import { UsageError } from '../../base/index.ts'
+import { checkSettings } from '../../run/member/check-settings.ts'
+import { dataDirOf } from '../../run/member/member-options.ts'
+import { checkMove } from '../../run/move/check.ts'
+import { showFindings } from '../findings.ts'
+import { parseServerFlags } from '../flags/parse-server-flags.ts'
+import type { Output } from '../printer.ts'
+import { LocalMember } from './member.ts'
+
+/** `keelson move check`. */
+export async function runCheck(args: readonly string[], output: Output): Promise<void> {
+  const setup = await parseServerFlags(args, process.env)
+  if (setup.type === 'refused') throw new UsageError(`${setup.message} (see keelson server --help)`)
+  if (setup.type !== 'run' || setup.flags.moveFrom.length === 0) {
+    throw new UsageError("give the flags of keelson server, with etcd's client URLs in --move-from")
+  }
+  await checkSettings(setup.flags)
+  // A member that runs already holds its own ports, and the room of its copy.
+  const following = await new LocalMember(dataDirOf(setup.flags)).status().then(
+    () => ({ copiedBytes: Infinity }),
+    () => undefined,
+  )
+  const findings = await checkMove(setup, following, new AbortController().signal)
+  await showFindings({ findings }, output)
+}

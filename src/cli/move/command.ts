@@ -1,0 +1,65 @@
+import { Command } from 'commander'
+import { directory, duration } from '../flags/read-argument.ts'
+
+const STEPS = `
+Clients take the move for a change of leader: revisions, history, leases, users
+and passwords stay. It needs etcd 3.4 or later, and an empty Keelson cluster.
+
+  1. keelson move check FLAGS   on each host, with the flags of step 2
+  2. keelson server FLAGS       etcd's flags, a new --data-dir, new peer ports,
+                                and --move-from with etcd's client URLs
+  3. keelson move status        until it follows etcd; that may go on for days
+  4. keelson move cut-over      fences etcd, has it stopped, and opens Keelson
+
+For kine, or a target that has data, see keelson migrate.`
+
+const CUT_OVER = `
+Kill etcd with SIGKILL, which loses nothing, and keep it from starting again.
+After SIGTERM it serves open streams for several seconds, while writes wait.
+If this command is killed, run it again, or run keelson move abort.`
+
+/**
+ * `keelson move`: takes over from a running etcd. Every command loads this file, so it imports
+ * late.
+ */
+export function moveCommand(): Command {
+  const check: Command = new Command('check')
+    .description('say whether a member with these flags could take over; it changes nothing')
+    .argument('[flags...]', 'the flags of keelson server, --move-from among them')
+    .allowUnknownOption()
+    .action(async (args: string[]) => {
+      await (await import('./check.ts')).runCheck(args, check.optsWithGlobals())
+    })
+  const status = memberCommand('status', 'show the phase, the lag and the members')
+  status.action(async () => (await import('./status.ts')).showStatus(status.optsWithGlobals()))
+  const cutOver = memberCommand('cut-over', 'fence etcd, prove both sides equal, and open Keelson')
+    .option('--stop-etcd <command>', 'shell command that stops all members of etcd')
+    .option('--by-hand', 'wait while you stop them; writes are refused meanwhile')
+    .option('--silent-is-stopped', 'count a member of etcd that gives no answer as stopped')
+    .option('--fence-was-kept', "confirm that etcd's alarm stayed on while Keelson was down")
+    .option('--timeout <duration>', 'time for etcd to stop (default: 30s, by hand 5m)', duration)
+    .addHelpText('after', CUT_OVER)
+  cutOver.action(async () => (await import('./cut-over.ts')).cutOver(cutOver.optsWithGlobals()))
+  const abort = memberCommand(
+    'abort',
+    'end a cut-over before Keelson opens; etcd takes writes again',
+  )
+  abort.action(async () => (await import('./abort.ts')).runAbort(abort.optsWithGlobals()))
+  return new Command('move')
+    .description('take over from a running etcd, with its revisions')
+    .addHelpText('after', STEPS)
+    .addCommand(check)
+    .addCommand(status)
+    .addCommand(cutOver)
+    .addCommand(abort)
+}
+
+function memberCommand(name: string, description: string): Command {
+  return new Command(name)
+    .description(description)
+    .requiredOption(
+      '--data-dir <dir>',
+      'data directory of a Keelson member on this host',
+      directory,
+    )
+}

@@ -1,0 +1,190 @@
+import { spawn } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { printable, UsageError } from '../../base/index.ts'
+import { MoveError, type MoveStatus, type SourceMemberState } from '../../run/move/protocol.ts'
+import { currentAttempt, STILL_FENCED, UNFENCED, untilUnfenced } from './abort.ts'
+import type { CutOverFlags } from './flags.ts'
+import { LocalMember, POLL_MS } from './member.ts'
+import { memberText, printStatus, progressText } from './status.ts'
+
+const TIMEOUT_MS = { command: 30_000, byHand: 300_000 }
+/** A stop command that has failed may have stopped etcd all the same, as on a second run. */
+const FAILED_STOP_MS = 1500
+const SERVE_MS = 15_000
+const PROGRESS_MS = 5000
+
+/**
+ * `keelson move cut-over`. The leader does the work, so this process holds no state of the move.
+ */
+export async function cutOver(flags: CutOverFlags): Promise<void> {
+  if ((flags.stopEtcd === undefined) === (flags.byHand === undefined)) {
+    throw new UsageError('give either --stop-etcd with a command that stops etcd, or --by-hand')
+  }
+  const member = new LocalMember(flags.dataDir)
+  const first = await member.order({ type: 'status' })
+  const run = new CutOverRun(member, flags, currentAttempt(first))
+  await run.readBack(first.record?.phase === 'open' ? first : await run.untilOpen())
+}
+
+class CutOverRun {
+  readonly #member: LocalMember
+  readonly #flags: CutOverFlags
+  readonly #attempt: number
+  readonly #said = new Set<string>()
+  #progressAt = performance.now()
+  #fencedAt: number | undefined
+  /** Until when etcd may take to stop, and what to say after that. Set once it is proven equal. */
+  #deadline: { readonly at: number; readonly reason: string } | undefined
+  #isStopRunning = false
+  #abortReason: string | undefined
+
+  constructor(member: LocalMember, flags: CutOverFlags, attempt: number) {
+    this.#member = member
+    this.#flags = flags
+    this.#attempt = attempt
+  }
+
+  async untilOpen(): Promise<MoveStatus> {
+    const interrupt = (): void => {
+      this.#deadline = { at: 0, reason: 'it was interrupted' }
+    }
+    process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
+    this.#say('Checking the members and comparing all keys, while etcd serves.')
+    for (; ; await sleep(POLL_MS)) {
+      const status = await this.#order()
+      const { record, problems } = status
+      if (record?.phase === 'open') return status
+      if (record === undefined || record.phase === 'copying') {
+        const problem = problems[0] ?? this.#deadline?.reason
+        if (problem !== undefined) throw new MoveError('source', `${problem}\n${UNFENCED}`)
+      } else if (currentAttempt(status) > this.#attempt) throw await this.#failure(status)
+      this.#report(status)
+      if (record?.phase === 'proven' && this.#trusts(status) && !this.#deadline)
+        this.#stopEtcd(status)
+      this.#checkDeadline(status.sourceMembers)
+    }
+  }
+
+  /** Waits until every member that runs has opened its ports. */
+  async readBack(status: MoveStatus): Promise<void> {
+    const end = performance.now() + SERVE_MS
+    let members = await this.#member.members()
+    while (members.some(({ state }) => state === 'waiting')) {
+      if (performance.now() > end) {
+        const waiting = members.filter(({ state }) => state === 'waiting').map(memberText)
+        throw new MoveError('target', `Keelson is open, but ${waiting.join('; ')}`)
+      }
+      await sleep(POLL_MS)
+      members = await this.#member.members()
+    }
+    const seconds = this.#fencedAt && ((performance.now() - this.#fencedAt) / 1000).toFixed(1)
+    const when = seconds === undefined ? '' : `, ${seconds} s after the fence`
+    this.#say(
+      `etcd has stopped. Keelson opened at revision ${status.record?.proof?.revision}${when}.`,
+    )
+    for (const member of members) this.#say(`  ${memberText(member)}`)
+    this.#say('Keep etcd from starting again: it would refuse writes, but answer with old data.')
+    if (this.#flags.output !== 'simple') await printStatus(status, members, this.#flags)
+  }
+
+  #order(): Promise<MoveStatus> {
+    const attempt = this.#attempt
+    const reason = this.#abortReason
+    if (reason !== undefined) return this.#member.order({ type: 'abort', attempt, reason })
+    // The user vouches for the silence that follows a successful stop, not for one during it.
+    const silentIsStopped = this.#flags.silentIsStopped === true && !this.#isStopRunning
+    const fenceWasKept = this.#flags.fenceWasKept === true
+    return this.#member.order({ type: 'cutOver', attempt, silentIsStopped, fenceWasKept })
+  }
+
+  #report({ record, progress, sourceMembers }: MoveStatus): void {
+    // The fence comes after the last sight of this phase, so the reported pause is not too short.
+    if (record?.phase === 'following') this.#fencedAt = performance.now()
+    if (progress !== undefined && performance.now() - this.#progressAt > PROGRESS_MS) {
+      this.#progressAt = performance.now()
+      this.#say(`  ${progressText(progress)}`)
+    }
+    if (record?.members !== undefined) this.#say('Fencing etcd: it refuses writes from now on.')
+    if (record?.proof === undefined) return
+    const { revision, keys, leases, users, roles } = record.proof
+    const counts = `keys: ${keys}, leases: ${leases}, users: ${users}, roles: ${roles}`
+    this.#say(`Both sides are equal at revision ${revision} (${counts}).`)
+    for (const { name, state } of sourceMembers) {
+      if (state === 'closing')
+        this.#say(`  ${name} still serves its open streams; SIGKILL ends them.`)
+      if (state === 'silent') this.#say(`  ${name} gives no answer, and refuses no connection.`)
+    }
+  }
+
+  /** Whether the proof still counts. Throws if etcd can no longer confirm it. */
+  #trusts({ isWitnessed, sourceMembers: members }: MoveStatus): boolean {
+    if (isWitnessed || this.#flags.fenceWasKept === true) return true
+    if (mayHaveQuorum(members)) return false
+    throw new MoveError(
+      'target',
+      'Keelson was down while etcd stopped, so it cannot know whether etcd took more writes.\n' +
+        "If nobody has disarmed etcd's alarm, run this command again with --fence-was-kept.\n" +
+        'Otherwise start etcd, and Keelson catches up with it.',
+    )
+  }
+
+  #stopEtcd({ record }: MoveStatus): void {
+    const { stopEtcd: command, byHand, timeout } = this.#flags
+    const ms = timeout ?? TIMEOUT_MS[byHand ? 'byHand' : 'command']
+    this.#deadline = { at: performance.now() + ms, reason: `etcd did not stop in ${ms / 1000} s` }
+    const names = record?.members?.map(({ name }) => name).join(', ')
+    if (command === undefined) return this.#say(`Stop etcd now (${names}). Ctrl-C aborts.`)
+    this.#say(`Stopping etcd (${names}).`)
+    const failed = (how: string): void => {
+      const reason = `the command of --stop-etcd failed with ${how}`
+      this.#say(`  ${reason}`)
+      this.#deadline = { at: performance.now() + FAILED_STOP_MS, reason }
+    }
+    this.#isStopRunning = true
+    spawn(command, { shell: true, stdio: ['inherit', 2, 2] })
+      .once('error', ({ message }) => failed(message))
+      .once('exit', (code, signal) => {
+        if (code === 0) this.#isStopRunning = false
+        else failed(signal ?? `status ${code}`)
+      })
+  }
+
+  /** An etcd that has lost its quorum cannot return to service, so the cut-over stays open. */
+  #checkDeadline(members: readonly SourceMemberState[]): void {
+    if (this.#deadline === undefined || performance.now() < this.#deadline.at) return
+    const { reason, at } = this.#deadline
+    const left = members.filter(({ state }) => state !== 'stopped')
+    if (mayHaveQuorum(members)) this.#abortReason = reason
+    else if (left.length > 0 || at === 0) {
+      throw new MoveError(
+        'source',
+        `${reason}: ${members.map(({ name, state }) => `${name} is ${state}`).join(', ')}.\n` +
+          'Neither side accepts writes. To finish, stop etcd and run this command again, with ' +
+          '--silent-is-stopped if its hosts are gone.\n' +
+          'To go back, run keelson move abort, and start etcd.',
+      )
+    }
+  }
+
+  async #failure({ record }: MoveStatus): Promise<MoveError> {
+    const outcome = (await untilUnfenced(this.#member, this.#attempt)) ? UNFENCED : STILL_FENCED
+    return new MoveError(
+      'source',
+      `${record?.failure ?? 'another cut-over has begun'}.\n${outcome}`,
+    )
+  }
+
+  /** Prints a line once. With JSON on stdout, it goes to stderr. */
+  #say(line: string): void {
+    if (this.#said.has(line)) return
+    this.#said.add(line)
+    const stream = this.#flags.output === 'simple' ? process.stdout : process.stderr
+    stream.write(`${printable(line)}\n`)
+  }
+}
+
+/** Before the fence, no member is listed. */
+function mayHaveQuorum(members: readonly SourceMemberState[]): boolean {
+  const serving = members.filter(({ state }) => state === 'serving')
+  return members.length === 0 || serving.length > members.length / 2
+}

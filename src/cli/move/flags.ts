@@ -1,0 +1,14 @@
+import type { Output } from '../printer.ts'
+
+/** The flags of a command that talks to a member on this host. */
+export interface MemberFlags extends Output {
+  readonly dataDir: string
+}
+
+export interface CutOverFlags extends MemberFlags {
+  readonly stopEtcd?: string
+  readonly byHand?: true
+  readonly silentIsStopped?: true
+  readonly fenceWasKept?: true
+  readonly timeout?: number
+}

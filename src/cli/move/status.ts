@@ -1,0 +1,70 @@
+import { printable } from '../../base/index.ts'
+import type { MemberReport, MoveStatus, Progress } from '../../run/move/protocol.ts'
+import { show, write, type Output } from '../printer.ts'
+import type { MemberFlags } from './flags.ts'
+import { LocalMember } from './member.ts'
+
+const PHASES = {
+  connecting: 'connecting to etcd',
+  copying: "copying etcd's snapshot",
+  following: 'following etcd, which serves the clients',
+  fencing: 'fencing etcd for the cut-over',
+  proven: 'etcd is fenced and equal; the cut-over waits for it to stop',
+  open: 'open: Keelson serves the clients, and the move is complete',
+}
+const NAME_WIDTH = 10
+
+/** `keelson move status`. It exits with 1 if the move is held up. */
+export async function showStatus(flags: MemberFlags): Promise<void> {
+  const member = new LocalMember(flags.dataDir)
+  const [status, members] = await Promise.all([member.status(), member.members()])
+  if (status.problems.length > 0) process.exitCode = 1
+  await printStatus(status, members, flags)
+}
+
+/** Prints the state of a move. All commands of `keelson move` give this as their JSON. */
+export function printStatus(
+  status: MoveStatus,
+  members: readonly MemberReport[],
+  { output }: Output,
+): Promise<void> {
+  const { record, revision, sourceRevision, progress, problems } = status
+  const { phase = 'connecting', proof, failure: lastFailure } = record ?? {}
+  const lag = sourceRevision === undefined ? undefined : Math.max(sourceRevision - revision, 0)
+  const etcdMembers = phase === 'open' ? [] : status.sourceMembers
+  const rows = [
+    ['phase', PHASES[phase]],
+    ...(progress === undefined ? [] : [['progress', progressText(progress)]]),
+    ['revision', lag === undefined ? `${revision}` : `${revision}, ${lag} behind etcd`],
+    ...etcdMembers.map(({ name, state, url }) => ['etcd', `${name} is ${state} at ${url}`]),
+    ...members.map((member) => ['member', memberText(member)]),
+    ...(lastFailure === undefined ? [] : [['cut-over', `the last one ended: ${lastFailure}`]]),
+    ...problems.map((problem) => ['problem', problem]),
+  ].map((row) => row.map(printable))
+  if (output === 'simple') {
+    return write(rows.map(([name = '', text]) => `${name.padEnd(NAME_WIDTH)}${text}\n`).join(''))
+  }
+  const json = {
+    phase,
+    revision,
+    lag,
+    progress,
+    proof,
+    lastFailure,
+    problems,
+    etcdMembers,
+    members,
+  }
+  return show({ json, head: ['what', 'state'], rows }, output)
+}
+
+export function progressText({ what, done, total }: Progress): string {
+  return `${what}: ${Math.min(Math.floor((100 * done) / Math.max(total, 1)), 100)} %`
+}
+
+export function memberText({ name, state, revision, clientUrls, problem }: MemberReport): string {
+  const urls = clientUrls.join(', ')
+  if (state === 'down') return `${name} ${problem ?? 'does not answer'}`
+  if (state === 'serving') return `${name} serves ${urls}`
+  return `${name} is at revision ${revision}, and ${problem ?? `will serve ${urls}`}`
+}

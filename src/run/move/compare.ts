@@ -1,0 +1,133 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { bytesToLatin1, equalBytes, latin1ToBytes } from '../../base/index.ts'
+import type { KeyValue } from '../../proto/index.ts'
+import { keyPage, readHistory, readKey, type Store } from '../../state/mvcc/index.ts'
+import { MoveError } from './protocol.ts'
+import { RANGE, TXN, ZERO, type Source } from './source.ts'
+import type { Target } from './target.ts'
+
+// The keys are read back from etcd and compared field by field. Its HashKV would be shorter, but
+// it blocks etcd's writes while it reads the whole database, and names no key.
+
+/** Keys that one transaction reads; half of etcd's default limit. */
+const TXN_KEYS = 64
+const HISTORY_SLICE = { revisionsMax: 1000, bytesMax: 1024 * 1024 }
+
+/** The size of a key and its value. */
+export interface KeySize {
+  readonly key: string
+  readonly bytes: number
+}
+
+/** Runs one comparison, and repeats it if the source has compacted its revision meanwhile. */
+export type Attempt = <Result>(compare: () => Promise<Result>) => Promise<Result>
+
+/** Compares every key, each page at the revision of its moment. Returns the largest key. */
+export async function compareAll(
+  source: Source,
+  target: Target,
+  attempt: Attempt,
+): Promise<KeySize> {
+  const { store } = target.member
+  let largest: KeySize = { key: '', bytes: 0 }
+  let done = 0
+  for (let next: string | undefined = '\0'; next !== undefined;) {
+    const from: string = next
+    next = await attempt(async () => {
+      const { keys, to } = keyPage(store, from)
+      const { revision } = store
+      const own = readKeys(store, keys)
+      const span = {
+        key: latin1ToBytes(from),
+        rangeEnd: to === undefined ? ZERO : latin1ToBytes(to),
+      }
+      const { kvs } = await source.read(RANGE, { ...span, revision, limit: own.length + 1 })
+      checkEqual(own, kvs, revision)
+      for (const { key, value } of own) {
+        const bytes = key.length + value.length
+        if (bytes > largest.bytes) largest = { key: Buffer.from(key).toString(), bytes }
+      }
+      done += own.length
+      return to
+    })
+    target.progress = { what: 'comparing all keys', done, total: store.keyCount }
+  }
+  return largest
+}
+
+/** Compares the keys that were written or deleted after `revision`. Returns how many there are. */
+export async function compareChanged(
+  source: Source,
+  store: Store,
+  revision: number,
+  attempt: Attempt,
+): Promise<number> {
+  const changed = await changedKeys(store, revision)
+  for (let at = 0; at < changed.length; at += TXN_KEYS) {
+    await attempt(() => compareKeys(source, store, changed.slice(at, at + TXN_KEYS)))
+  }
+  return changed.length
+}
+
+async function changedKeys(store: Store, after: number): Promise<readonly string[]> {
+  if (after < store.compactRevision) {
+    throw new MoveError('source', 'etcd has compacted past the copy during the comparison')
+  }
+  const keys = new Set<string>()
+  const until = store.revision
+  for (let from = after + 1; from <= until; await nextTurn()) {
+    const { revisions, next } = readHistory(store, from, HISTORY_SLICE)
+    for (const { events } of revisions) for (const { key } of events) keys.add(key)
+    from = next
+  }
+  return [...keys].toSorted()
+}
+
+async function compareKeys(source: Source, store: Store, keys: readonly string[]): Promise<void> {
+  const { revision } = store
+  const own = readKeys(store, keys)
+  const success = keys.map((key) => ({ requestRange: { key: latin1ToBytes(key), revision } }))
+  const { responses } = await source.read(TXN, { success })
+  checkEqual(
+    own,
+    responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []),
+    revision,
+  )
+}
+
+function readKeys(store: Store, keys: readonly string[]): readonly KeyValue[] {
+  return keys.flatMap((key) => readKey(store, key, store.revision) ?? [])
+}
+
+/** Throws `differs` with the first key in which two sorted lists differ. */
+export function checkEqual(
+  own: readonly KeyValue[],
+  theirs: readonly KeyValue[],
+  revision: number,
+): void {
+  for (let at = 0; at < Math.max(own.length, theirs.length); at++) {
+    const a = own[at]
+    const b = theirs[at]
+    if (a !== undefined && b !== undefined && isEqual(a, b)) continue
+    const [key = ''] = [a, b].flatMap((kv) => (kv ? bytesToLatin1(kv.key) : [])).toSorted()
+    throw differs(`the key ${JSON.stringify(Buffer.from(key, 'latin1').toString())}`, revision)
+  }
+}
+
+export function differs(what: string, revision: number): MoveError {
+  const remedy =
+    'check with `etcdctl endpoint hashkv --cluster` that its members agree, then empty ' +
+    "Keelson's data directories to copy it anew"
+  return new MoveError('differs', `${what} differs from etcd's at revision ${revision}; ${remedy}`)
+}
+
+function isEqual(a: KeyValue, b: KeyValue): boolean {
+  return (
+    a.createRevision === b.createRevision &&
+    a.modRevision === b.modRevision &&
+    a.version === b.version &&
+    a.lease === b.lease &&
+    equalBytes(a.key, b.key) &&
+    equalBytes(a.value, b.value)
+  )
+}

@@ -1,0 +1,146 @@
+import { isCompacted } from '../../client/index.ts'
+import type { MoveProof, MoveRecord, SourceMember } from '../../state/apply/index.ts'
+import { compareAll, compareChanged, differs, type Attempt, type KeySize } from './compare.ts'
+import { copyLeases } from './copy-leases.ts'
+import { findMembers } from './facts.ts'
+import { alarmText, attemptOf, fenceId } from './fence.ts'
+import { withSnapshot } from './import-snapshot.ts'
+import { MoveError, type CutOverOrder } from './protocol.ts'
+import type { Source } from './source.ts'
+import type { Target } from './target.ts'
+
+/** Catching up fails after this long without a new revision. */
+const STALL_MS = 10_000
+const CATCH_UP_POLL_MS = 2
+/** The changes are compared again until so few are left for the time of the fence. */
+const FEW_KEYS = 128
+const ROUNDS_MAX = 5
+
+/** What a preparation needs of the leader. */
+export interface Preparation {
+  readonly order: CutOverOrder
+  /** Throws once no command wants this cut-over any more. */
+  readonly checkWanted: () => void
+  /** Rejects if a member of Keelson could not take over. */
+  readonly checkMembers: (largest?: KeySize) => Promise<void>
+}
+
+/** The steps of one cut-over. Each may be repeated by the next leader. */
+export class CutOver {
+  readonly #source: Source
+  readonly #target: Target
+  readonly #record: MoveRecord
+
+  constructor(source: Source, target: Target, record: MoveRecord) {
+    this.#source = source
+    this.#target = target
+    this.#record = record
+  }
+
+  /** Does all long work while the source still serves. Returns the record of the next phase. */
+  async prepare({ order, checkWanted, checkMembers }: Preparation): Promise<MoveRecord> {
+    const source = this.#source
+    const target = this.#target
+    const { store, auth } = target.member
+    const attempt: Attempt = (compare) => {
+      checkWanted()
+      return this.#attempt(compare)
+    }
+    await this.#checkAlarms()
+    await this.#catchUp()
+    let comparedRevision = store.revision
+    await checkMembers(await compareAll(source, target, attempt))
+    target.progress = undefined
+    const members = await this.#membersToStop(order)
+    if (!(await source.hasAuth(auth))) {
+      // Only a snapshot has the hashes of the passwords.
+      await withSnapshot(source, target, (snapshot) => target.propose({ auth: snapshot.auth() }))
+    }
+    await copyLeases(source, target, 'all')
+    for (let round = 0, changed = Infinity; round < ROUNDS_MAX && changed > FEW_KEYS; round++) {
+      const revision = await this.#catchUp()
+      changed = await compareChanged(source, store, comparedRevision, attempt)
+      comparedRevision = revision
+    }
+    checkWanted()
+    const next = { phase: 'fencing', source: this.#record.source, attempt: order.attempt } as const
+    return { ...next, comparedRevision, members }
+  }
+
+  /** Fences the source, catches up, and proves both sides equal. */
+  async fence(): Promise<MoveProof> {
+    const source = this.#source
+    const { store, auth, identity } = this.#target.member
+    const { attempt, comparedRevision = 0 } = this.#record
+    await source.setFence(fenceId(identity.clusterId, attempt), true)
+    const revision = await this.#catchUp()
+    const [keys, leases] = await Promise.all([
+      source.keyCount(revision),
+      copyLeases(source, this.#target, 'new'),
+      compareChanged(source, store, comparedRevision, (compare) => compare()),
+    ])
+    await this.checkUnchanged(revision)
+    if (keys !== store.keyCount) throw differs('the number of keys', revision)
+    return { revision, keys, leases, users: auth.users().length, roles: auth.roles().length }
+  }
+
+  /** Throws a MoveError unless the fence stands, and nothing has changed behind it. */
+  async checkUnchanged(revision: number): Promise<void> {
+    const [attempts, now, hasAuth] = await Promise.all([
+      this.#checkAlarms(),
+      this.#source.revision(this.#record.source, revision),
+      this.#source.hasAuth(this.#target.member.auth),
+    ])
+    if (!attempts.includes(this.#record.attempt) || now !== revision) {
+      throw new MoveError('source', 'the alarm that fenced etcd was disarmed')
+    }
+    if (!hasAuth) throw new MoveError('source', "etcd's users or roles changed during the cut-over")
+  }
+
+  /** Throws if the source has another's alarm. Returns the numbers of the fences that it has. */
+  async #checkAlarms(): Promise<readonly number[]> {
+    return (await this.#source.alarms()).map((alarm) => {
+      const attempt = attemptOf(this.#target.member.identity.clusterId, alarm)
+      if (attempt === undefined) throw new MoveError('source', alarmText(alarm))
+      return attempt
+    })
+  }
+
+  async #membersToStop({ silentIsStopped }: CutOverOrder): Promise<readonly SourceMember[]> {
+    const members = await findMembers(this.#source, this.#record.source)
+    const silent = members.find(({ reach }) => reach === 'silent')
+    if (silent !== undefined && !silentIsStopped) {
+      const remedy = 'if it is down for good, add --silent-is-stopped'
+      const text = `etcd's member ${silent.name} gives no answer at ${silent.url}`
+      throw new MoveError('source', `${text}, so its stop could not be seen; ${remedy}`)
+    }
+    return members.map(({ name, url }) => ({ name, url }))
+  }
+
+  /** Waits for the source's present revision, and returns it. */
+  async #catchUp(): Promise<number> {
+    const { store } = this.#target.member
+    const wanted = await this.#source.revision(this.#record.source, store.revision)
+    let last = { revision: store.revision, at: performance.now() }
+    while (store.revision < wanted) {
+      if (store.revision > last.revision) last = { revision: store.revision, at: performance.now() }
+      else if (performance.now() - last.at > STALL_MS) {
+        const text = `the copy stays at revision ${last.revision} of ${wanted}`
+        throw new MoveError('target', `${text}; see keelson move status`)
+      }
+      await this.#target.sleep(CATCH_UP_POLL_MS)
+    }
+    return wanted
+  }
+
+  async #attempt<Result>(compare: () => Promise<Result>): Promise<Result> {
+    for (;;) {
+      try {
+        return await compare()
+      } catch (error) {
+        if (!isCompacted(error)) throw error
+        await this.#catchUp()
+      }
+    }
+  }
+}

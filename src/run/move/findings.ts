@@ -1,0 +1,176 @@
+import { bytesText } from '../../base/index.ts'
+import { verdictsOf, type Finding } from '../doctor/finding.ts'
+import type { FlagName, ServerSettings } from '../settings/server.ts'
+import type { KeySize } from './compare.ts'
+import { isSecure, portOf, type BindFailure, type Room, type SourceFacts } from './facts.ts'
+import { alarmText } from './fence.ts'
+
+/** Flags of etcd that keep clients out. Without one of them, the move would let someone in. */
+const GUARDS: readonly FlagName[] = [
+  'client-cert-auth',
+  'client-cert-allowed-hostname',
+  'client-crl-file',
+  'host-whitelist',
+]
+/** Other flags of etcd whose absence clients notice. */
+const NOTICED: readonly FlagName[] = [
+  'auth-token',
+  'auth-token-ttl',
+  'auto-compaction-mode',
+  'auto-compaction-retention',
+  'cipher-suites',
+  'cors',
+  'grpc-keepalive-min-time',
+  'tls-min-version',
+  'watch-progress-notify-interval',
+]
+/** The Raft log keeps up to a quarter of the history's size. */
+const DISK_FACTOR = 1.25
+
+export function judgeSource({ members, alarms, revision }: SourceFacts): readonly Finding[] {
+  const { ok, warning, failure } = verdictsOf('etcd')
+  const versions = [...new Set(members.flatMap(({ status }) => status?.version ?? []))]
+  const names = members.map(({ name }) => name).join(', ')
+  const absent = members.flatMap(({ name, url, reach }) => {
+    if (reach === 'answers') return []
+    if (reach === 'down') return warning(`${name} is down at ${url}`, 'keep it down, or start it')
+    const remedy = 'add a URL of its own to --move-from'
+    return reach === 'silent'
+      ? warning(
+          `${name} gives no answer at ${url}`,
+          `${remedy}, or cut over with --silent-is-stopped`,
+        )
+      : failure(`${url} does not lead to ${name}, so its stop could not be seen`, remedy)
+  })
+  return [
+    versions.some((version) => /^(2\.|3\.[0-3]\.)/.test(version))
+      ? failure(`etcd ${versions.join(', ')} is too old`, 'upgrade it to 3.4 or later')
+      : ok(`version ${versions.join(', ')} at revision ${revision}; members: ${names}`),
+    ...absent,
+    ...alarms.map((alarm) => failure(alarmText(alarm), 'remove its cause first')),
+  ]
+}
+
+export function judgeFlags({ args }: SourceFacts, flags: ServerSettings): readonly Finding[] {
+  const { ok, warning, failure } = verdictsOf('flags')
+  const byHand = "compare etcd's settings with this member's by hand"
+  if (args === undefined) return [warning('etcd does not show its command line', byHand)]
+  const names = args
+    .filter((arg) => !/=(false)?$/.test(arg))
+    .flatMap((arg) => /^--?(?:experimental-)?([a-z][\w-]+)/.exec(arg)?.[1] ?? [])
+  const lacks = (name: string): boolean => names.includes(name) && !(name in flags.given)
+  const text = (name: string): string => `etcd runs with --${name}, and this member without it`
+  const findings = [
+    ...GUARDS.filter(lacks).map((name) => failure(text(name), 'give it here too')),
+    ...NOTICED.filter(lacks).map((name) => warning(text(name), 'give it here too')),
+  ]
+  if (names.includes('enable-v2')) {
+    findings.push(
+      warning('etcd serves the v2 API, whose keys do not move', 'move its clients to v3'),
+    )
+  }
+  if (!names.includes('data-dir') || names.includes('config-file')) {
+    findings.push(
+      warning('etcd may have settings in a file or variables, which it does not show', byHand),
+    )
+  }
+  return findings.length > 0
+    ? findings
+    : [ok("no flag of etcd's that clients depend on is missing")]
+}
+
+export function judgeLimits(
+  source: SourceFacts,
+  { maxRequestBytes, maxTxnOps }: ServerSettings,
+  room: Room,
+  largest: KeySize | undefined,
+): readonly Finding[] {
+  const { ok, warning, failure } = verdictsOf('limits')
+  const asEtcd = 'raise it to the value that etcd has'
+  const limit = `--max-request-bytes ${maxRequestBytes}`
+  const findings: Finding[] = []
+  if (largest !== undefined && largest.bytes > maxRequestBytes) {
+    const text = `the key ${JSON.stringify(largest.key)} has ${largest.bytes} bytes`
+    findings.push(failure(`${text}, which no client could write with ${limit}`, 'raise that flag'))
+  }
+  if (source.takesLargerRequests) findings.push(failure(`etcd accepts more than ${limit}`, asEtcd))
+  if (source.takesLongerTxns) {
+    findings.push(failure(`etcd accepts more than --max-txn-ops ${maxTxnOps}`, asEtcd))
+  }
+  if (source.quotaBytes !== undefined && source.quotaBytes > room.quotaBytes) {
+    findings.push(warning(`etcd has a higher --quota-backend-bytes, ${source.quotaBytes}`, asEtcd))
+  }
+  return findings.length > 0
+    ? findings
+    : [ok('requests and transactions may be as large as in etcd')]
+}
+
+/** Any member may become the leader, which keeps etcd's snapshot while it imports it. */
+export function judgeRoom(room: Room): Finding {
+  const { ok, failure } = verdictsOf('room')
+  const { fileBytes, usedBytes, copiedBytes, freeBytes, quotaBytes } = room
+  const holds = `etcd holds ${bytesText(usedBytes)}`
+  if (usedBytes > quotaBytes) {
+    const text = `${holds}, more than the quota of ${bytesText(quotaBytes)}`
+    return failure(text, 'raise --quota-backend-bytes')
+  }
+  const needed = fileBytes + Math.max(usedBytes - copiedBytes, 0) * DISK_FACTOR
+  const text = `${holds}; the move needs ${bytesText(needed)} of ${bytesText(freeBytes)} free`
+  return needed <= freeBytes ? ok(text) : failure(text, 'free the disk, or give another --data-dir')
+}
+
+/**
+ * `handshake` is why a client with the TLS files of `--move-from` cannot connect to this member.
+ */
+export function judgeCertificates(
+  { members, wantsClientCertificate }: SourceFacts,
+  flags: ServerSettings,
+  handshake: string | undefined,
+): Finding {
+  const { ok, warning, failure } = verdictsOf('certificates')
+  const etcdUrls = members.flatMap(({ clientUrls }) => clientUrls)
+  const plain = flags.listenClientUrls.filter((url) => !isSecure(url))
+  const hasTls = plain.length < flags.listenClientUrls.length
+  const asEtcd = 'give https URLs, and the --cert-file, --key-file and --trusted-ca-file of etcd'
+  const isOpenToAll = plain.some((url) => !/^unix:|\/\/(localhost|127\.|\[::1\])/.test(url))
+  if (etcdUrls.every(isSecure) && (!hasTls || isOpenToAll)) {
+    return failure(`etcd serves TLS, and this member would serve ${plain.join(', ')}`, asEtcd)
+  }
+  if (wantsClientCertificate && !flags.clientCertAuth && flags.trustedCaFile === '') {
+    return failure('etcd demands client certificates, and this member would not', asEtcd)
+  }
+  if (!hasTls) return ok('clients connect without TLS, as they do to etcd')
+  if (!etcdUrls.some(isSecure)) {
+    if (plain.length > 0) return ok('clients can connect without TLS, as they do to etcd')
+    return failure("etcd's clients use no TLS, which this member would demand", 'add an http URL')
+  }
+  if (flags.certFile === '') return warning('a certificate of --auto-tls was not tried', asEtcd)
+  if (handshake !== undefined) return failure(`a client of etcd would fail at ${handshake}`, asEtcd)
+  return ok('a client with the TLS files of --move-from can connect to this member')
+}
+
+/** A client address may be in use by etcd, which frees it at the cut-over. */
+export function judgeAddresses(
+  { members }: SourceFacts,
+  flags: ServerSettings,
+  failures: Readonly<Record<'client' | 'other', readonly BindFailure[]>>,
+): readonly Finding[] {
+  const { ok, warning, failure } = verdictsOf('addresses')
+  const etcdUrls = [...flags.moveFrom, ...members.flatMap(({ clientUrls }) => clientUrls)]
+  const ports = etcdUrls.map(portOf)
+  const blocked = failures.client.filter(({ url, isInUse }) => {
+    return !isInUse || !(ports.includes(portOf(url)) || flags.listenClientHttpUrls.includes(url))
+  })
+  const findings = [
+    ...blocked.map(({ message }) => failure(message, 'give other --listen-client-urls')),
+    ...failures.other.map(({ message }) => {
+      return failure(message, 'peers and metrics need ports that etcd does not use')
+    }),
+  ]
+  if (findings.length > 0) return findings
+  const own = flags.advertiseClientUrls
+  const taken = own.filter((url) => etcdUrls.includes(url))
+  if (taken.length > 0) return [ok(`this member takes over ${taken.join(', ')} from etcd`)]
+  const remedy = "add it to the clients' endpoints, or to their load balancer, before the cut-over"
+  return [warning(`${own.join(', ')} is no address of etcd`, remedy)]
+}

@@ -1,0 +1,219 @@
+import { backoffMs, nap, type Backoff } from '../../base/index.ts'
+import { realClock } from '../../os/index.ts'
+import { maySucceed, type MoveRecord } from '../../state/apply/index.ts'
+import { Copier } from './copier.ts'
+import { CutOver, type Preparation } from './cut-over.ts'
+import { alarmText, attemptOf } from './fence.ts'
+import { isCuttingOver, MoveError, type CutOverOrder, type MoveStatus } from './protocol.ts'
+import type { Order, ServingState } from './protocol.ts'
+import { isAccessRefused, problemText, withSource, type Source } from './source.ts'
+import { Target, type MoveHost } from './target.ts'
+
+const SURVEY_MS = 1000
+/** The fence does not stop changes of users, so the leader looks for them this often. */
+const GUARD_MS = 100
+/** An order counts for this long. A command repeats it many times a second. */
+const ORDER_MS = 3000
+/** A fence is lifted after this long without a command, so that a lost terminal is no outage. */
+const ORPHAN_MS = 30_000
+/** A failed copy may have cost etcd a whole snapshot, so it waits longer. */
+const RETRY: Readonly<Record<'copy' | 'control', Backoff>> = {
+  copy: { firstMs: 250, maxMs: 30_000 },
+  control: { firstMs: 100, maxMs: 1000 },
+}
+
+/** What the leader needs of its member's service. */
+export interface LeaderService extends Pick<Preparation, 'checkMembers'> {
+  readonly onFenceSeen: () => void
+}
+
+/** Drives a move for one term. */
+export class MoveLeader {
+  readonly #ending = new AbortController()
+  readonly #target: Target
+  readonly #copier: Copier
+  readonly #service: LeaderService
+  readonly #wake = { copy: () => {}, control: () => {} }
+  #order: CutOverOrder | undefined
+  #orderedAt = performance.now()
+  /** The latest cut-over that has failed here. It never opens, even before its end is committed. */
+  #failedAttempt = 0
+  #sourceRevision: number | undefined
+  #unfencedAttempt: number | undefined
+  #problem: string | undefined
+
+  constructor(host: MoveHost, service: LeaderService) {
+    this.#target = new Target(host, this.#ending.signal)
+    this.#copier = new Copier(this.#target)
+    this.#service = service
+    void this.#keep('copy', (source) => this.#copier.run(source))
+    void this.#keep('control', (source) => this.#control(source))
+  }
+
+  get term(): number {
+    return this.#target.term
+  }
+
+  get status(): Pick<MoveStatus, 'sourceRevision' | 'unfencedAttempt' | 'progress' | 'problems'> {
+    const problems = [this.#problem, this.#copier.problem].filter((text) => text !== undefined)
+    return {
+      sourceRevision: this.#sourceRevision,
+      unfencedAttempt: this.#unfencedAttempt,
+      progress: this.#target.progress,
+      // If the source does not answer, both say so.
+      problems: this.#sourceRevision === undefined ? problems.slice(0, 1) : [...new Set(problems)],
+    }
+  }
+
+  close(): void {
+    this.#ending.abort()
+  }
+
+  async take(order: Order): Promise<void> {
+    if (order.type === 'status') return
+    const isNew = order.type === 'abort' || this.#orderFor(order.attempt) === undefined
+    if (order.type === 'abort') await this.#end(order.attempt, order.reason)
+    else {
+      this.#order = order
+      this.#orderedAt = performance.now()
+    }
+    if (!isNew) return
+    this.#wake.control()
+    if (order.type === 'cutOver') this.#wake.copy()
+  }
+
+  /**
+   * Opens the cluster to clients if the source is proven equal, and all its members have stopped.
+   */
+  async openIfStopped(states: readonly ServingState[], isWitnessed: boolean): Promise<void> {
+    const { record } = this.#target
+    if (record?.phase !== 'proven' || record.attempt === this.#failedAttempt) return
+    const order = this.#orderFor(record.attempt)
+    const hasStopped = (state: ServingState): boolean =>
+      state === 'stopped' || (state === 'silent' && order?.silentIsStopped === true)
+    if (states.length !== record.members?.length || !states.every(hasStopped)) return
+    if (this.#copier.receivedRevision > (record.proof?.revision ?? 0)) {
+      return this.#end(record.attempt, 'etcd has accepted a write again')
+    }
+    if (!isWitnessed && order?.fenceWasKept !== true) return
+    await this.#target.advance({ ...record, phase: 'open' })
+  }
+
+  #orderFor(attempt: number): CutOverOrder | undefined {
+    const isFresh = performance.now() - this.#orderedAt < ORDER_MS
+    return isFresh && this.#order?.attempt === attempt ? this.#order : undefined
+  }
+
+  /** Repeats `work` after each failure, on a new connection. */
+  async #keep(name: 'copy' | 'control', work: (source: Source) => Promise<void>): Promise<void> {
+    const { flags, log, signal } = this.#target
+    for (let failures = 1; !signal.aborted; failures++) {
+      const since = performance.now()
+      try {
+        await withSource(flags, signal, work)
+      } catch (error) {
+        if (signal.aborted) return
+        const text = problemText(error)
+        const isNew = text !== this.#problem && text !== this.#copier.problem
+        if (isNew) log.warn('the move from etcd is held up', { error: text })
+        if (name === 'copy') this.#copier.problem = text
+        else {
+          this.#problem = text
+          this.#sourceRevision = undefined
+        }
+      }
+      if (performance.now() - since > 20 * RETRY[name].maxMs) failures = 1
+      await this.#nap(name, backoffMs(RETRY[name], failures))
+    }
+  }
+
+  #nap(name: 'copy' | 'control', ms: number): Promise<void> {
+    return nap(realClock, ms, this.#target.signal, (wake) => (this.#wake[name] = wake))
+  }
+
+  async #control(source: Source): Promise<void> {
+    while (!this.#target.signal.aborted) {
+      const { record } = this.#target
+      const order = record?.phase === 'following' ? this.#orderFor(record.attempt + 1) : undefined
+      if (record === undefined || record.phase === 'open') await this.#nap('control', GUARD_MS)
+      else if (order !== undefined || isCuttingOver(record)) await this.#step(source, record, order)
+      else {
+        await this.#survey(source, record)
+        if (this.#target.record === record) await this.#nap('control', SURVEY_MS)
+      }
+    }
+  }
+
+  /** Between cut-overs: measures the lag, lifts old fences and repeats the source's compactions. */
+  async #survey(source: Source, record: MoveRecord): Promise<void> {
+    const { store, identity } = this.#target.member
+    const wasAway = this.#sourceRevision === undefined
+    const revision = await source.revision(record.source, store.revision)
+    const alarms = await source.alarms()
+    const isOld = (attempt = Infinity): boolean => attempt <= record.attempt
+    const fence = alarms.find((alarm) => isOld(attemptOf(identity.clusterId, alarm)))
+    if (fence !== undefined) {
+      await source.setFence(fence.memberID, false)
+      return this.#survey(source, record)
+    }
+    this.#sourceRevision = revision
+    this.#unfencedAttempt = record.attempt
+    this.#problem = alarms.map(alarmText)[0]
+    if (wasAway) this.#wake.copy()
+    if (record.phase !== 'following') return
+    const compactRevision = await source.compactedAbove(Math.max(store.compactRevision, 1))
+    if (compactRevision === undefined || store.compactRevision >= store.revision) return
+    const history = { compactRevision: Math.min(compactRevision, store.revision) }
+    await this.#target.propose({ history })
+  }
+
+  /** Takes a cut-over to its next phase, or ends it. */
+  async #step(source: Source, record: MoveRecord, order: CutOverOrder | undefined): Promise<void> {
+    const target = this.#target
+    const cutOver = new CutOver(source, target, record)
+    try {
+      if (order !== undefined) await target.advance(await cutOver.prepare(this.#preparation(order)))
+      else if (record.proof === undefined) {
+        const proof = await cutOver.fence()
+        this.#service.onFenceSeen()
+        await target.advance({ ...record, phase: 'proven', proof })
+      } else await this.#guard(cutOver, record.proof.revision)
+    } catch (error) {
+      // Once both sides are equal, the source is meant to stop answering.
+      const isFault = error instanceof MoveError || isAccessRefused(error)
+      if (record.phase === 'proven' && !isFault) return await this.#nap('control', GUARD_MS)
+      await this.#end((order ?? record).attempt, problemText(error))
+    } finally {
+      target.progress = undefined
+    }
+  }
+
+  #preparation(order: CutOverOrder): Preparation {
+    const checkWanted = (): void => {
+      if (this.#orderFor(order.attempt) === undefined) throw commandGone()
+    }
+    return { order, checkWanted, checkMembers: this.#service.checkMembers }
+  }
+
+  async #guard(cutOver: CutOver, revision: number): Promise<void> {
+    await cutOver.checkUnchanged(revision)
+    this.#service.onFenceSeen()
+    this.#sourceRevision = revision
+    if (performance.now() - this.#orderedAt > ORPHAN_MS) throw commandGone()
+    await this.#nap('control', GUARD_MS)
+  }
+
+  /** Commits the end of a cut-over, unless it has ended or opened. The survey lifts its fence. */
+  async #end(attempt: number, failure: string): Promise<void> {
+    const { record } = this.#target
+    if (record === undefined) return
+    const next = { phase: 'following', source: record.source, attempt, failure } as const
+    if (record.phase === 'copying' || !maySucceed(record, next)) return
+    this.#failedAttempt = attempt
+    await this.#target.advance(next)
+  }
+}
+
+function commandGone(): MoveError {
+  return new MoveError('target', 'the command that asked for the cut-over has ended')
+}

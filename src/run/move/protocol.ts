@@ -1,0 +1,74 @@
+import { KeelsonError } from '../../base/index.ts'
+import type { MoveRecord, SourceMember } from '../../state/apply/index.ts'
+
+/** The socket of `keelson move`, in the member's directory. */
+export const MOVE_SOCKET = 'move.sock'
+
+/** `source`: the cause lies in etcd. `target`: it lies in Keelson. `differs`: their data differ. */
+export class MoveError extends KeelsonError<'source' | 'target' | 'differs'> {}
+
+/** A command repeats this for as long as it wants the cut-over of that number. */
+export interface CutOverOrder {
+  readonly type: 'cutOver'
+  readonly attempt: number
+  /** Whether the user vouches that a member of etcd that gives no answer has stopped. */
+  readonly silentIsStopped: boolean
+  /** Whether the user vouches that the fence stood while Keelson could not see it. */
+  readonly fenceWasKept: boolean
+}
+
+/** What a command asks of the leader. Each is answered with a {@link MoveStatus}. */
+export type Order =
+  | { readonly type: 'status' }
+  | CutOverOrder
+  | { readonly type: 'abort'; readonly attempt: number; readonly reason: string }
+
+/**
+ * - `serving`: it answers.
+ * - `closing`: it refuses connections, but still serves its open streams.
+ * - `stopped`: it refuses connections, and its streams have ended.
+ * - `silent`: it neither answers nor refuses, so it may still serve other hosts.
+ */
+export type ServingState = 'serving' | 'closing' | 'stopped' | 'silent'
+
+export interface SourceMemberState extends SourceMember {
+  readonly state: ServingState
+}
+
+/** How far a long piece of work is. */
+export interface Progress {
+  readonly what: string
+  readonly done: number
+  readonly total: number
+}
+
+/** The move as the leader sees it, or as the asked member does while no leader answers. */
+export interface MoveStatus {
+  /** Undefined until the source has answered for the first time. */
+  readonly record: MoveRecord | undefined
+  readonly isFromLeader: boolean
+  readonly revision: number
+  /** Undefined while the source does not answer. */
+  readonly sourceRevision?: number | undefined
+  /** The source was seen without a fence after the cut-over of this number had ended. */
+  readonly unfencedAttempt?: number | undefined
+  /** Whether a leader has watched the fence without a break since it was last seen. */
+  readonly isWitnessed: boolean
+  readonly sourceMembers: readonly SourceMemberState[]
+  readonly progress?: Progress | undefined
+  readonly problems: readonly string[]
+}
+
+/** What a member of Keelson says of itself. */
+export interface MemberReport {
+  readonly name: string
+  readonly state: 'waiting' | 'serving' | 'down'
+  readonly revision?: number
+  readonly clientUrls: readonly string[]
+  readonly problem?: string | undefined
+}
+
+/** Whether the source may have a fence that still counts. */
+export function isCuttingOver(record: MoveRecord | undefined): boolean {
+  return record?.phase === 'fencing' || record?.phase === 'proven'
+}

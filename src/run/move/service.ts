@@ -1,0 +1,249 @@
+import { join } from 'node:path'
+import { bytesToLatin1, encodeJson, errorText, NetworkError, sleep } from '../../base/index.ts'
+import { markMoved } from '../../member/index.ts'
+import { realClock } from '../../os/index.ts'
+import { isEmpty } from '../../state/apply/index.ts'
+import { findingText, type Finding } from '../doctor/finding.ts'
+import { serveJson } from '../json-socket.ts'
+import { checkMove } from './check.ts'
+import type { KeySize } from './compare.ts'
+import { removeDownloads } from './import-snapshot.ts'
+import { MoveLeader } from './leader.ts'
+import { isCuttingOver, MOVE_SOCKET, MoveError } from './protocol.ts'
+import type { MemberReport, MoveStatus, Order } from './protocol.ts'
+import { sourceTls } from './source.ts'
+import { StopProbe } from './stop-probe.ts'
+import type { MoveHost } from './target.ts'
+
+const PEER_CALL = 'move'
+const ANSWER_MS = 2000
+const CHECK_MS = 60_000
+/** How often a member looks at the phase and at its role. Clients wait during a cut-over. */
+const LOOK_MS = { following: 50, cuttingOver: 5 }
+/** Longer than an election, and too short for a user to give up on Keelson. */
+const LEADERLESS_MS = 10_000
+const ASK_MS = 100
+const BIND_RETRY_MS = 50
+const WITHOUT_FLAG = 'runs without --move-from'
+
+/** What one member asks of another. */
+type Question =
+  | Order
+  | { readonly type: 'report' }
+  | { readonly type: 'check'; readonly largest: KeySize | undefined }
+
+/** One member's part in a move: it answers commands and peers, and drives the move if it leads. */
+export class MoveService {
+  /** Set by the member's process once its client ports are open. */
+  isServing = false
+  readonly #host: MoveHost
+  readonly #signal: AbortSignal
+  #socket: { close(): Promise<void> } | undefined
+  #leader: MoveLeader | undefined
+  /** Every member probes, since the next leader could not open a stream to a closing etcd. */
+  #probes: { readonly attempt: number; readonly all: readonly StopProbe[] } | undefined
+  #problem: string | undefined
+  /**
+   * While Keelson is down, the user may disarm the fence and write to etcd. So a proof counts only
+   * if this process has had a leader ever since that saw the fence.
+   */
+  #isWitnessed = false
+  #hadLeaderAt = -Infinity
+  #askedAt = -Infinity
+
+  private constructor(host: MoveHost, signal: AbortSignal) {
+    this.#host = host
+    this.#signal = signal
+  }
+
+  /** Rejects if the member has data of its own. */
+  static async start(host: MoveHost, signal: AbortSignal): Promise<MoveService> {
+    const service = new MoveService(host, signal)
+    service.#checkEmpty()
+    await removeDownloads(host.folder)
+    host.member.peerCalls.serve(PEER_CALL, async (body) => {
+      return encodeJson(await service.#answer(JSON.parse(bytesToLatin1(body)) as Question))
+    })
+    service.#socket = await serveJson(join(host.folder, MOVE_SOCKET), (request) => {
+      const asked = request as Order | { readonly type: 'members' }
+      return asked.type === 'members' ? service.#reports() : service.#forward(asked)
+    })
+    return service
+  }
+
+  async close(): Promise<void> {
+    await this.#socket?.close()
+  }
+
+  /** Resolves when this member may serve clients. */
+  async untilOpen(): Promise<void> {
+    const { member, log } = this.#host
+    let isMarked = false
+    try {
+      while (member.move.record?.phase !== 'open') {
+        this.#checkEmpty()
+        // A new member's directory gets its identity only when the cluster forms.
+        if (!isMarked && member.leader() !== 0n) {
+          await markMoved(member.deps.disk)
+          isMarked = true
+        }
+        await this.#look().catch((error: unknown) => {
+          log.debug('a step of the move has failed', { error: errorText(error) })
+        })
+        const phase = isCuttingOver(member.move.record) ? 'cuttingOver' : 'following'
+        await sleep(realClock, LOOK_MS[phase], this.#signal)
+      }
+    } finally {
+      this.#resign()
+      this.#stopProbes()
+    }
+  }
+
+  /** Binds an address that a dying etcd may still hold. */
+  async listen(bind: () => Promise<string>): Promise<string> {
+    for (;;) {
+      try {
+        const address = await bind()
+        this.#problem = undefined
+        return address
+      } catch (error) {
+        if (!(error instanceof NetworkError) || error.code !== 'addressInUse') throw error
+        if (this.#problem === undefined) this.#host.log.warn(`${error.message}; trying again`)
+        this.#problem = error.message
+        await sleep(realClock, BIND_RETRY_MS, this.#signal)
+      }
+    }
+  }
+
+  #checkEmpty(): void {
+    const { member } = this.#host
+    if (member.move.record !== undefined || isEmpty(member)) return
+    const remedy = 'give an empty --data-dir, or leave the flag out to serve this data'
+    throw new MoveError('target', `--move-from needs a cluster without data: ${remedy}`)
+  }
+
+  async #look(): Promise<void> {
+    const { member, flags } = this.#host
+    this.#witness()
+    if (!member.leading || this.#leader?.term !== member.term()) this.#resign()
+    if (member.leading) {
+      this.#leader ??= new MoveLeader(this.#host, {
+        checkMembers: (largest) => this.#checkMembers(largest),
+        onFenceSeen: () => (this.#isWitnessed = true),
+      })
+    }
+    const { attempt = 0, members } = member.move.record ?? {}
+    if (members === undefined || this.#probes?.attempt !== attempt) this.#stopProbes()
+    if (members === undefined) return
+    if (this.#probes === undefined) {
+      const tls = await sourceTls(flags)
+      this.#probes = { attempt, all: members.map((each) => new StopProbe(each, tls)) }
+    }
+    await this.#leader?.openIfStopped(
+      this.#probes.all.map(({ state }) => state),
+      this.#isWitnessed,
+    )
+  }
+
+  #witness(): void {
+    const { member } = this.#host
+    const now = performance.now()
+    if (now - this.#hadLeaderAt > LEADERLESS_MS) this.#isWitnessed = false
+    if (member.leader() === 0n) return
+    this.#hadLeaderAt = now
+    if (this.#isWitnessed || member.leading || now - this.#askedAt < ASK_MS) return
+    this.#askedAt = now
+    // Before the proof there is nothing to miss.
+    void this.#forward({ type: 'status' }).then(({ isFromLeader, isWitnessed, record }) => {
+      if (isFromLeader && (isWitnessed || record?.proof === undefined)) this.#isWitnessed = true
+    })
+  }
+
+  #resign(): void {
+    this.#leader?.close()
+    this.#leader = undefined
+  }
+
+  #stopProbes(): void {
+    for (const probe of this.#probes?.all ?? []) probe.close()
+    this.#probes = undefined
+  }
+
+  async #answer(question: Question): Promise<object> {
+    const { member, flags } = this.#host
+    if (question.type === 'report') {
+      const state = this.isServing ? 'serving' : 'waiting'
+      return { state, revision: member.store.revision, problem: this.#problem }
+    }
+    if (question.type === 'check') {
+      const running = { copiedBytes: member.store.historyBytes, largest: question.largest }
+      return checkMove({ flags, warnings: [] }, running, this.#signal)
+    }
+    await this.#leader?.take(question)
+    // A deposed leader must not tell a command to stop etcd for a cut-over that has ended.
+    await member.linearizable()
+    return this.#status(this.#leader)
+  }
+
+  #status(leader?: MoveLeader, problem = 'Keelson has no leader that answers'): MoveStatus {
+    const { move, store } = this.#host.member
+    return {
+      record: move.record,
+      isFromLeader: leader !== undefined,
+      isWitnessed: this.#isWitnessed,
+      revision: store.revision,
+      sourceMembers: (this.#probes?.all ?? []).map(({ member, state }) => ({ ...member, state })),
+      ...(leader?.status ?? { problems: move.record?.phase === 'open' ? [] : [problem] }),
+    }
+  }
+
+  async #ask<Answer>(id: bigint, question: Question, timeoutMs = ANSWER_MS): Promise<Answer> {
+    const { identity, peerCalls } = this.#host.member
+    if (id === identity.id) return (await this.#answer(question)) as Answer
+    const signal = AbortSignal.timeout(timeoutMs)
+    const reply = await peerCalls.ask(id, PEER_CALL, encodeJson(question), signal)
+    return JSON.parse(bytesToLatin1(reply)) as Answer
+  }
+
+  async #forward(order: Order): Promise<MoveStatus> {
+    const { member } = this.#host
+    if (member.leader() === 0n || member.move.record?.phase === 'open') return this.#status()
+    return this.#ask<MoveStatus>(member.leader(), order).catch((error: unknown) => {
+      return this.#status(undefined, lacksFlag(error) ? `the leader ${WITHOUT_FLAG}` : undefined)
+    })
+  }
+
+  async #reports(): Promise<readonly MemberReport[]> {
+    const reports = this.#host.member.members().map(async ({ ID, name, clientURLs }) => {
+      const told = await this.#ask<MemberReport>(ID, { type: 'report' }).catch((error: unknown) => {
+        return { state: 'down', problem: lacksFlag(error) ? WITHOUT_FLAG : undefined } as const
+      })
+      return { ...told, name: name || ID.toString(16), clientUrls: clientURLs }
+    })
+    return (await Promise.all(reports)).toSorted((a, b) => a.name.localeCompare(b.name))
+  }
+
+  /** A member that is down does not hold the cut-over, as it does not hold a write. */
+  async #checkMembers(largest?: KeySize): Promise<void> {
+    const { member } = this.#host
+    if (member.status().alarms.length > 0) {
+      throw new MoveError('target', 'Keelson has an alarm, which its log names')
+    }
+    const checks = member.members().map(async ({ ID, name }) => {
+      const asked = this.#ask<readonly Finding[]>(ID, { type: 'check', largest }, CHECK_MS)
+      const findings = await asked.catch((error: unknown) => {
+        if (lacksFlag(error)) throw new MoveError('target', `the member ${name} ${WITHOUT_FLAG}`)
+        if (error instanceof NetworkError && error.code === 'unreachable') return []
+        throw error
+      })
+      const failure = findings.find(({ level }) => level === 'failure')
+      if (failure) throw new MoveError('target', `on ${name}, ${findingText(failure)}`)
+    })
+    await Promise.all(checks)
+  }
+}
+
+/** A member answers so to a call that it does not know. */
+function lacksFlag(error: unknown): boolean {
+  return error instanceof NetworkError && error.peerCode === 'notLeader'
+}

@@ -1,0 +1,4 @@
+import { OLD_ETCD } from './rig.ts'
+import { testMoves } from './test-moves.ts'
+
+testMoves([{ setting: 'kubernetes' }, { setting: 'secure' }, { setting: 'secure', etcd: OLD_ETCD }])
