@@ -73,6 +73,11 @@ export interface MemberOptions {
   readonly compactNearQuota: boolean
   /** Replicate the remaining TTLs of leases that are not renewed, for the next leader. */
   readonly leaseCheckpoint: boolean
+  /**
+   * A new leader gives each lease at least this time, or its full TTL if that is shorter. Such short
+   * leases need no checkpoints; nor do they get any in etcd, which makes one every five minutes.
+   */
+  readonly leaseGraceSeconds: number
   /** Automatic compaction keeps `retention` milliseconds or revisions; 0 disables it. */
   readonly autoCompaction: AutoCompaction
   /** The interval between hash comparisons of the members' data; 0 disables them. */
@@ -117,6 +122,7 @@ export const MEMBER_DEFAULTS = {
   alarmEndsItself: true,
   compactNearQuota: false,
   leaseCheckpoint: true,
+  leaseGraceSeconds: 300,
   autoCompaction: { mode: 'periodic', retention: 0 },
   corruptCheckMs: 0,
   compactHashCheckMs: 0,

@@ -101,6 +101,25 @@ t.test('S26: a lease ends in its time, though its leader changes three times', a
   }
 })
 
+t.test('a lease outlasts a lost quorum by its TTL, or by the grace if that is less', async (t) => {
+  for (const ttl of [10, 40]) {
+    const settings = { leaseCheckpoint: true, leaseGraceSeconds: 20 }
+    const { leader, name, rig } = await leased(1, ttl, { settings })
+    const { cluster, world } = rig
+    const { commit } = leader.status().raft
+    await world.runFor(7_000)
+    t.equal(leader.status().raft.commit > commit, ttl > 20, 'only a long lease gets checkpoints')
+    world.partition(cluster.names.map((each) => [each]))
+    await world.runFor(60_000)
+    world.heal()
+    await rig.led()
+    await world.runFor(Math.min(ttl, 20) * 1000)
+    t.ok(rig.member(name).lessor.has(LEASE))
+    await world.runFor(3 * ELECTION_MS)
+    t.notOk(rig.member(name).lessor.has(LEASE))
+  }
+})
+
 t.test('S27: 500 leases end a second, and one of 100,000 keys, as the leader dies', async (t) => {
   const small = 2_000
   const keys = 100_000

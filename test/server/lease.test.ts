@@ -1,5 +1,6 @@
+import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
-import { latin1ToBytes, seededRandom, type Clock } from '../../src/base/index.ts'
+import { deferred, latin1ToBytes, seededRandom, type Clock } from '../../src/base/index.ts'
 import { Lessor } from '../../src/state/lease/index.ts'
 import type { Member } from '../../src/member/index.ts'
 import {
@@ -9,6 +10,7 @@ import {
 } from '../../src/proto/index.ts'
 import type { CallContext, EncodedPieces } from '../../src/rpc/index.ts'
 import type { Callers } from '../../src/server/auth/callers.ts'
+import { answerInOrder } from '../../src/server/services/answer-in-order.ts'
 import { createLeaseService } from '../../src/server/services/lease.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 import { SlowClock } from './slow-clock.ts'
@@ -73,6 +75,29 @@ t.test(
     await t.rejects(asked(), { code: 'userNameEmpty' })
   },
 )
+
+t.test('renewals overlap within a window, and are answered in order up to a failure', async (t) => {
+  const [a, b, c] = [deferred<string>(), deferred<string>(), deferred<string>()]
+  async function* requests() {
+    yield* [a, b, c]
+    await deferred().promise
+  }
+  let begun = 0
+  const sent: string[] = []
+  const answer = ({ promise }: typeof a) => {
+    begun += 1
+    return promise
+  }
+  const served = answerInOrder(requests(), 2, answer, (text) => void sent.push(text))
+  b.resolve('b')
+  await turn()
+  t.strictSame({ begun, sent }, { begun: 2, sent: [] })
+  a.resolve('a')
+  await turn()
+  c.reject(new Error('no leader'))
+  await t.rejects(served, /no leader/, 'though the client sends nothing more')
+  t.strictSame(sent, ['a', 'b'])
+})
 
 t.test('the keys of a lease are told in slices', async (t) => {
   const keys = Array.from({ length: 3500 }, (_, at) => Buffer.from(`k${at}`))

@@ -16,6 +16,8 @@ export interface LeaseExpiryHost {
   lessor(): Lessor
   /** Whether clients renew their leases elsewhere for now, so that none may expire here. */
   isHeld?(): boolean
+  /** See `MemberOptions.leaseGraceSeconds`. */
+  readonly graceSeconds: number
   /** Proposes a revocation. An abort withdraws it if Raft does not have it yet. */
   revoke(id: bigint, signal: AbortSignal): Promise<void>
   /**
@@ -69,7 +71,7 @@ export class LeaseExpiry {
     this.#leading = true
     this.#extendMs = extendMs
     this.#isHeld = this.#host.isHeld?.() === true
-    this.#host.lessor().promote(this.#clock.now(), extendMs)
+    this.#host.lessor().promote(this.#clock.now(), extendMs, this.#host.graceSeconds)
     this.#schedule()
   }
 
@@ -119,11 +121,11 @@ export class LeaseExpiry {
   }
 
   #checkpoint(): void {
-    const { checkpoint } = this.#host
+    const { checkpoint, graceSeconds } = this.#host
     const now = this.#clock.now()
     if (checkpoint === undefined || now < this.#checkpointMs) return
     this.#checkpointMs = now + LIMITS.leaseScanMaxMs
-    const due = this.#host.lessor().dueCheckpoints(now, LIMITS.leaseCheckpointsAScan)
+    const due = this.#host.lessor().dueCheckpoints(now, LIMITS.leaseCheckpointsAScan, graceSeconds)
     if (due.length > 0) checkpoint(due, this.#leadership.signal)
   }
 

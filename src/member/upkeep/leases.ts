@@ -59,6 +59,7 @@ export class Leases {
     this.expiry = new LeaseExpiry(deps.clock, deps.log, {
       lessor: () => storage.machine.lessor,
       isHeld: () => storage.machine.move.isUnderWay,
+      graceSeconds: options.leaseGraceSeconds,
       revoke: async (ID, signal) => {
         await member.propose({ leaseRevoke: { ID } }, new RootCall(signal, storage.machine.auth))
       },

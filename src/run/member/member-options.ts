@@ -45,6 +45,7 @@ export function memberOptions(flags: ServerSettings): MemberOptions {
     authTokenTtlMs: 1000 * flags.authTokenTtl || MEMBER_DEFAULTS.authTokenTtlMs,
     clusterVersion: CLUSTER_VERSION,
     mendsDisk: true,
+    leaseGraceSeconds: MEMBER_DEFAULTS.leaseGraceSeconds,
   }
 }
 

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { AuthError, permitLease, permitLeaseName, permitReads } from '../../state/auth/index.ts'
 import { bytesToLatin1, Turns } from '../../base/index.ts'
 import { checkGrant, LeaseError, minTtlSeconds } from '../../state/lease/index.ts'
@@ -16,6 +17,7 @@ import {
 } from '../../rpc/index.ts'
 import { authorOf, type Callers } from '../auth/callers.ts'
 import { headerOf, withHeader } from '../header.ts'
+import { answerInOrder } from './answer-in-order.ts'
 import type { SharedTime } from './long-range.ts'
 import type { ServiceOptions } from '../options.ts'
 import { requireLeader } from '../require-leader.ts'
@@ -24,6 +26,8 @@ import { requireLeader } from '../require-leader.ts'
 const LISTED_AT_ONCE = 200
 /** The attached keys encoded per time slice. */
 const KEYS_AT_ONCE = 1000
+/** A stream's renewals overlap, because each may wait for the leader or for a commit. */
+const RENEWALS_AT_ONCE = 512
 
 const timeReply = codec('etcdserverpb.LeaseTimeToLiveResponse')
 const leasesReply = codec('etcdserverpb.LeaseLeasesResponse')
@@ -118,13 +122,17 @@ async function keepAlive(
   replies: ReplySink<LeaseKeepAliveResponse>,
   call: CallContext,
 ): Promise<void> {
-  for await (const { ID } of requests) {
+  // Each renewal that a follower forwards listens to the signal.
+  setMaxListeners(0, call.signal)
+  const answer = async ({ ID }: LeaseKeepAliveRequest) => {
     if (member.auth.enabled) await permitRenewal(member, callers, call, ID)
     // Taken before the renewal, as in etcd: a client may compare it with a later change.
     const header = headerOf(member, member.store.revision)
-    const TTL = await renew(member, ID, call.signal)
-    if (!replies.send({ ID, TTL, header })) await replies.drained()
+    return { ID, TTL: await renew(member, ID, call.signal), header }
   }
+  await answerInOrder(requests, RENEWALS_AT_ONCE, answer, (reply) =>
+    replies.send(reply) ? undefined : replies.drained(),
+  )
 }
 
 /** Checked for each renewal, since a stream may outlive the permission. */

@@ -174,17 +174,19 @@ export class Lessor {
   /**
    * Starts the deadlines on a new leader. A lease without a checkpoint gets its full TTL, since it
    * may just have been renewed. Otherwise it gets what is left of the checkpoint, which a renewal
-   * would have cleared. Each also gets `extendMs` (an election timeout) for clients to find the
-   * leader.
+   * would have cleared, but no less than its TTL or `graceSeconds`, whichever is shorter: its
+   * client could not renew it without a leader. Each also gets `extendMs` (an election timeout) for
+   * clients to find the leader.
    */
-  promote(nowMs: number, extendMs: number): void {
+  promote(nowMs: number, extendMs: number, graceSeconds = 0): void {
     this.#leading = true
     this.#fresh.clear()
     for (const lease of this.#leases.values()) {
       const { remaining, sinceMs, ttl } = lease
       lease.renewing = remaining === 0
       const endMs = remaining > 0 ? Math.min(sinceMs, nowMs) + remaining * 1000 : nowMs + ttl * 1000
-      this.#deadlines.set(lease, Math.max(endMs, nowMs) + extendMs)
+      const graceEndMs = nowMs + Math.min(ttl, graceSeconds) * 1000
+      this.#deadlines.set(lease, Math.max(endMs, graceEndMs) + extendMs)
     }
   }
 
@@ -252,9 +254,10 @@ export class Lessor {
   /**
    * Leader only. Examines the next `max` leases, round-robin, and returns checkpoints for those
    * whose replicated remaining time is too long. A lease that may be in renewal gets half its TTL
-   * first, because a checkpoint makes the next renewal go through the log.
+   * first, because a checkpoint makes the next renewal go through the log. A time within
+   * `graceSeconds` is never too long, since `promote` grants that much anyway.
    */
-  dueCheckpoints(nowMs: number, max: number): readonly Init<LeaseCheckpoint>[] {
+  dueCheckpoints(nowMs: number, max: number, graceSeconds = 0): readonly Init<LeaseCheckpoint>[] {
     this.#leadAt(nowMs)
     const due: Init<LeaseCheckpoint>[] = []
     for (let looked = 0; looked < Math.min(max, this.#leases.size); looked++) {
@@ -263,10 +266,11 @@ export class Lessor {
       if (next.done === true) break
       const { expiryMs, id: ID, remaining, renewing, ttl } = next.value
       const remainingTTL = Math.ceil((expiryMs - nowMs) / 1000)
-      const behind = (remaining > 0 ? remaining : ttl) - remainingTTL
+      const replicated = remaining > 0 ? remaining : ttl
+      const behind = replicated - remainingTTL
       const again = Math.max(CHECKPOINT_SECONDS.again, ttl / 10)
       const worth = remaining > 0 ? again : renewing ? ttl / 2 : CHECKPOINT_SECONDS.first
-      if (remainingTTL <= 0 || behind < worth) continue
+      if (remainingTTL <= 0 || replicated <= graceSeconds || behind < worth) continue
       next.value.checkpointing = true
       due.push({ ID, remainingTTL })
     }

@@ -482,7 +482,7 @@ const ACCESS: readonly Mutant[] = [
 const LEASES: readonly Mutant[] = [
   {
     name: 'ends leases as soon as it leads',
-    patch: patch('state/lease/lessor', 'Math.max(endMs, nowMs) + extendMs', 'nowMs'),
+    patch: patch('state/lease/lessor', 'Math.max(endMs, graceEndMs) + extendMs', 'nowMs'),
     world: members(['leases']),
     seedsMax: 5,
   },

@@ -172,6 +172,8 @@ export class MemberCluster {
     const options = {
       ...MEMBER_DEFAULTS,
       mendsDisk: false,
+      // Simulated leases last seconds, and most of them shall get checkpoints.
+      leaseGraceSeconds: 1,
       clusterVersion: CLUSTER_VERSION,
       ...settings,
       name,
