@@ -8,6 +8,7 @@ import { createAuthService, type AuthServiceOptions } from '../../src/server/ser
 import { authorized } from '../../src/server/auth/authorization.ts'
 import { bcryptHasher } from '../../src/server/auth/bcrypt-hasher.ts'
 import { Callers, type SignedTokens } from '../../src/server/auth/callers.ts'
+import { HashQueue } from '../../src/server/auth/hash-queue.ts'
 import { jwtTokens, type JwtOptions } from '../../src/server/auth/jwt.ts'
 import { PasswordChecks } from '../../src/server/auth/password-checks.ts'
 import { watchRefusal } from '../../src/server/services/watch/permission.ts'
@@ -46,7 +47,7 @@ async function codeOf(act: () => unknown): Promise<string> {
 
 const caller = { aborted: false, peer: '10.0.0.1:1' }
 
-t.test('passwords are looked at one at a time, and a right one once', async (t) => {
+t.test('passwords are looked at two at a time, and a right one once', async (t) => {
   let looked = 0
   let atOnce = 0
   const hasher = {
@@ -54,7 +55,7 @@ t.test('passwords are looked at one at a time, and a right one once', async (t) 
     matches: async (password: string, hash: string) => {
       looked += 1
       atOnce += 1
-      t.equal(atOnce, 1, 'one at a time')
+      t.ok(atOnce <= 2)
       await wait(1)
       atOnce -= 1
       return password === hash
@@ -104,7 +105,7 @@ t.test('guesses keep nobody out who knows his password', async (t) => {
   t.equal(await check('secret'), true)
   t.equal(looked, 0, 'a right one is still known')
 
-  const first = check('slow')
+  const first = Promise.all([check('slow'), check('slow too')])
   const leaving = { aborted: false, peer: '10.0.0.9:1' }
   const guesses = Array.from({ length: 32 }, (_, each) =>
     check(`guess ${each}`, each % 2 === 0 ? leaving : { aborted: false, peer: '10.0.0.9:2' }),
@@ -119,10 +120,21 @@ t.test('guesses keep nobody out who knows his password', async (t) => {
   t.equal(await shared, undefined, 'to be asked anew')
   looked = 0
   for (const go of open) go()
-  t.equal(await first, false)
+  t.same(await first, [false, false])
   t.same([await other, await late], [true, false])
   t.equal(looked, 18, 'nobody looks at what nobody waits for')
   t.same(new Set(await Promise.all(guesses)), new Set([undefined, false]))
+})
+
+t.test('many users log in from one address, and delay no other address', async (t) => {
+  const queue = new HashQueue()
+  const order: string[] = []
+  const logIn = (peer: string, user: string) =>
+    queue.run({ aborted: false, peer }, user, async () => order.push(user))
+  const many = Array.from({ length: 2000 }, (_, at) => logIn(`10.0.0.1:${at}`, `user${at}`))
+  await Promise.all([...many, logIn('10.0.0.2:1', 'other')])
+  t.equal(order.length, 2001)
+  t.equal(order.indexOf('other'), 3)
 })
 
 t.test('a login that is too long is refused before anything else', async (t) => {
