@@ -11,8 +11,6 @@ export const LIMITS = {
   committedBytes: 16 * 1024 * 1024,
   /** Requests queued on this member while it waits for a leader. */
   proposalQueueBytes: 256 * 1024 * 1024,
-  /** The target queueing time of a request. New requests are refused when it is far exceeded. */
-  proposalWaitMs: 1000,
   /** New requests are refused above this many committed, unapplied entries (etcd: 5,000). */
   applyBacklogEntries: 5_000,
   /**

@@ -273,6 +273,7 @@ export class RunningMember implements Member {
       },
       stateReceived: (next) => this.#replaceState(next),
       stateUnreadable: (fault) => this.fail(fault),
+      othersHaveRoom: () => this.upkeep.space.othersHaveRoom(),
     }
   }
 

@@ -39,7 +39,6 @@ function newProposals(world: World, queueBytesMax = 1000): Proposals {
   return new Proposals(world.clock, seededRandom(1), {
     timeoutMs: 7000,
     queueBytesMax,
-    waitMs: 1000,
   })
 }
 
@@ -419,6 +418,7 @@ t.test('the lease keeper takes back what raft does not have when it stops to lea
   const revoked: bigint[] = []
   let waiting: (() => void)[] = []
   const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
+    graceSeconds: 0,
     lessor: () => lessor,
     revoke: (id, signal) => {
       revoked.push(id)
@@ -456,6 +456,7 @@ t.test('where too much waits to revoke a lease, not all are tried in vain', asyn
   let revoked = 0
   let crowded = true
   const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
+    graceSeconds: 0,
     lessor: () => lessor,
     revoke: async (id) => {
       asked += 1
@@ -479,6 +480,7 @@ t.test('a leader that was deposed tells nobody what it thinks is left of leases'
   lessor.grant(1n, 20)
   const told: Caller[] = []
   const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
+    graceSeconds: 0,
     lessor: () => lessor,
     revoke: async () => {},
     checkpoint: (_, caller) => told.push(caller),

@@ -40,6 +40,7 @@ async function cluster(seed: number) {
     world,
     leader,
     behind,
+    devices,
     device: devices[names.indexOf(behind)] as Device,
     /** The follower is cut off until it needs a state. */
     lag: async (): Promise<void> => {
@@ -85,18 +86,39 @@ t.test('S31: who has no room for a state sends its clients away, and is left alo
 
 t.test('S31: an alarm that its member sees late ends by itself too', async (t) => {
   for (const seed of seedsOf(t, 3)) {
-    const { behind, device, leader, putAt, rig, world } = await cluster(seed)
+    const { behind, devices, leader, putAt, rig, world } = await cluster(seed)
     const alarms = () => rig.member(leader).status().alarms.length
     // Once the reserve is written, a look at the room does not wait for the disk.
     await world.runFor(12_000)
     rig.cluster.process(behind).disk.hang(15_000)
-    device.freeBytes = 10 * MIB
+    for (const each of devices) each.freeBytes = 10 * MIB
     await world.runUntil(() => alarms() > 0, 5_000)
-    device.freeBytes = SOUND.freeBytes
+    await world.runFor(1_000)
+    for (const each of devices) each.freeBytes = SOUND.freeBytes
     await world.runFor(10_000)
     t.equal(alarms(), 1, `seed ${seed}`)
     await world.runFor(7_000)
     t.equal(await putAt(leader), 'done')
+  }
+})
+
+t.test('S31: a low disk stops writes only while the members with room are no quorum', async (t) => {
+  for (const seed of seedsOf(t, 2)) {
+    const { behind, device, devices, leader, putAt, rig, world } = await cluster(seed)
+    const third = rig.cluster.names.find((name) => name !== leader && name !== behind) ?? ''
+    const leaders = devices[rig.cluster.names.indexOf(leader)] as Device
+    const expect = async (outcome: string, why: string): Promise<void> => {
+      await world.runFor(8_000)
+      t.strictSame([await putAt(leader), await putAt(behind)], [outcome, outcome], why)
+    }
+    device.freeBytes = 10 * MIB
+    await expect('done', `seed ${seed}: one disk is low`)
+    leaders.freeBytes = 10 * MIB
+    await expect('noSpace', 'two are')
+    leaders.freeBytes = SOUND.freeBytes
+    await expect('done', 'one has room again')
+    rig.crash(third)
+    await expect('noSpace', 'the quorum needs the low one')
   }
 })
 

@@ -11,8 +11,10 @@ const PIECES = [
 const RESERVE_BYTES = 16 * MIB
 /** A reserve file is created only if this many times its size is free. */
 const AMPLE = 4
+/** The space that is kept free beside the reserve. */
+export const FREE_BYTES_MIN: number = 64 * MIB
 /** The disk is low below `LOW_BYTES`, and stays low until `BACK_BYTES` are free. */
-const LOW_BYTES = 64 * MIB + RESERVE_BYTES
+const LOW_BYTES = FREE_BYTES_MIN + RESERVE_BYTES
 const BACK_BYTES = LOW_BYTES + 8 * MIB
 /** Short-lived members skip the reserve, unless the disk may fill up within that time. */
 const SETTLED_LOOKS = 20

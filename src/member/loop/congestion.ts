@@ -1,66 +1,52 @@
 /** Requests are never refused while fewer than this are pending. */
-const FEW = 100
-/**
- * Below `CROWD` pending requests, none is refused during a stall, or until the oldest has waited
- * `CROWD_PATIENCE` times the target. When each round is slow, larger batches raise throughput.
- */
 const CROWD = 1000
-const CROWD_PATIENCE = 2
+/** A queue is saturated while each request waits this long, and stalled after so long a pause. */
+const SLOW_MS = 1000
+/** The throughput of a saturated queue is measured over this time. */
+const WINDOW_MS = 2000
+/** The share of the request timeout that the queue may fill. The rest covers a wrong estimate. */
+const USABLE = 0.9
 
 /**
- * Detects that requests arrive faster than they are applied. Without a limit the queue would grow
- * until every request times out, so a request that would wait too long is refused at once. During a
- * stall, such as an election, and shortly after it, twice as many may wait: that backlog does not
- * indicate overload.
+ * Detects that a new request would time out behind those before it. Under lasting overload the
+ * queue would otherwise grow until all requests do, as in etcd. A burst or a stall, such as an
+ * election, says nothing about throughput, and causes no refusal.
  */
 export class Congestion {
-  readonly #waitMs: number
-  /** Requests settled since `#since`, and in the window before that. */
-  #settled = 0
-  #settledBefore = 0
+  readonly #timeoutMs: number
+  /** How many requests can be applied in time. Infinite unless the queue is saturated. */
+  #capacity = Infinity
+  /** The requests applied since `#since`. The queue was saturated for all of that time. */
+  #applied = 0
   #since = 0
-  /** The value of `#settled` at the last check, and when it last changed. */
-  #seen = 0
-  #movedAt = 0
-  #stalledAt = -Infinity
+  #movedAt = -Infinity
 
-  /** `waitMs` is the target for the longest wait. */
-  constructor(waitMs: number) {
-    this.#waitMs = waitMs
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
   }
 
-  /** A request was applied. */
-  settled(): void {
-    this.#settled += 1
+  /** Whether `applied` needs to be told. A short queue thus costs no reading of the clock. */
+  static concerns(pending: number): boolean {
+    return pending >= CROWD / 2
   }
 
-  /** Whether a new request would wait too long. `oldest` is when the oldest pending one arrived. */
-  refuses(now: number, pending: number, oldest: number): boolean {
-    this.#look(now)
-    const waited = now - oldest
-    if (pending < FEW || waited <= this.#waitMs) return false
-    const stalled = now - this.#stalledAt < this.#waitMs
-    if (pending < CROWD && (stalled || waited <= CROWD_PATIENCE * this.#waitMs)) return false
-    // One old request may simply be lost, so also compare the queue with recent throughput.
-    return pending > (stalled ? 2 : 1) * Math.max(this.#settled, this.#settledBefore)
-  }
-
-  #look(now: number): void {
-    const stood = now - this.#movedAt > this.#waitMs / 2
-    if (this.#settled === this.#seen) {
-      if (stood) this.#stalledAt = now
-      return
-    }
+  /** A request that arrived at `arrivedAt` was applied. */
+  applied(now: number, arrivedAt: number): void {
+    const isSaturated = now - arrivedAt >= SLOW_MS && !this.#isStalled(now)
     this.#movedAt = now
+    this.#applied += 1
     const passed = now - this.#since
-    if (!stood && passed < this.#waitMs) {
-      this.#seen = this.#settled
-      return
-    }
-    // A window that contains a stall says little about throughput.
-    if (!stood) this.#settledBefore = (this.#settled * this.#waitMs) / passed
+    if (isSaturated && passed < WINDOW_MS) return
+    this.#capacity = isSaturated ? (this.#applied / passed) * this.#timeoutMs * USABLE : Infinity
     this.#since = now
-    this.#settled = 0
-    this.#seen = 0
+    this.#applied = 0
+  }
+
+  refuses(now: number, pending: number): boolean {
+    return pending >= Math.max(CROWD, this.#capacity) && !this.#isStalled(now)
+  }
+
+  #isStalled(now: number): boolean {
+    return now - this.#movedAt > SLOW_MS
   }
 }

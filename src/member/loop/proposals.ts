@@ -20,8 +20,6 @@ export interface ProposalLimits {
   readonly timeoutMs: number
   /** The bytes of requests that may wait for a leader. More are refused with `tooManyRequests`. */
   readonly queueBytesMax: number
-  /** The target queueing time; see {@link Proposals.crowded}. */
-  readonly waitMs: number
 }
 
 /** One request: both the proposal for Raft and the result that its caller waits for. */
@@ -82,7 +80,7 @@ export class Proposals {
   constructor(clock: Clock, random: Random, limits: ProposalLimits) {
     this.#clock = clock
     this.#limits = limits
-    this.#congestion = new Congestion(limits.waitMs)
+    this.#congestion = new Congestion(limits.timeoutMs)
     this.#idBefore = random.next64() >> 1n
   }
 
@@ -100,12 +98,9 @@ export class Proposals {
     return this.#queued
   }
 
-  /** Whether a new request would wait far longer than the target, and should be refused. */
+  /** Whether a new request would time out behind the pending ones, and should be refused. */
   get crowded(): boolean {
-    const now = this.#clock.now()
-    const { timeoutMs } = this.#limits
-    const oldest = (this.#waiting.at(0)?.due ?? now + timeoutMs) - timeoutMs
-    return this.#congestion.refuses(now, this.#pending, oldest)
+    return this.#congestion.refuses(this.#clock.now(), this.#pending)
   }
 
   /** Queues an encoded request, which must carry the newest id. Settles with its apply result. */
@@ -179,13 +174,17 @@ export class Proposals {
 
   /** Answers a request whose entry was applied. Returns its arrival time, if it was pending. */
   settle(id: bigint, outcome: ApplyOutcome): number | undefined {
-    const request = this.#find(Number(id - this.#idBefore))
+    const sequence = Number(id - this.#idBefore)
+    if (sequence < 1 || sequence > this.#sequence) return undefined
+    const request = this.#find(sequence)
+    // A request that has timed out is forgotten, but counts for the throughput.
+    const arrivedAt = (request?.due ?? -Infinity) - this.#limits.timeoutMs
+    if (Congestion.concerns(this.#pending)) this.#congestion.applied(this.#clock.now(), arrivedAt)
     if (request === undefined || request.over) return undefined
-    this.#congestion.settled()
     this.#end(request)
     if ('reply' in outcome) request.settle(outcome.reply)
     else request.fail(outcome.refusal)
-    return request.due - this.#limits.timeoutMs
+    return arrivedAt
   }
 
   /** The first entry of `term` is applied: fails the requests proposed in earlier terms. */

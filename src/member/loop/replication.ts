@@ -14,12 +14,14 @@ import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts'
 import { ReadQueue } from './read-queue.ts'
 import { SnapshotTransfer } from './snapshot-transfer.ts'
 
-/** What replication reports to the rest of the member. All calls are synchronous. */
+/** What replication reports to the rest of the member. */
 export interface ReplicationEvents extends Omit<RaftLoopEvents, 'fatal'> {
   /** A received snapshot is durable, and must replace the current state now. */
   stateReceived(next: State): void
   /** Reading the state for a peer failed. */
   stateUnreadable(fault: DiskError): void
+  /** The disk is full. Resolves with whether a quorum can go on without this member. */
+  othersHaveRoom(): Promise<boolean>
 }
 
 /**
@@ -45,7 +47,6 @@ export class Replication {
     this.proposals = new Proposals(deps.clock, deps.random, {
       timeoutMs,
       queueBytesMax: LIMITS.proposalQueueBytes,
-      waitMs: LIMITS.proposalWaitMs,
     })
     this.reads = new ReadQueue(deps.clock, deps.random, timeoutMs, {
       readIndex: (readId) => raft.readIndex(readId),
@@ -68,6 +69,7 @@ export class Replication {
     this.fullDisk = new FullDisk(deps, {
       loop: this.loop,
       proposals,
+      othersHaveRoom: () => events.othersHaveRoom(),
       end: (error) => runState.abort(error),
     })
   }

@@ -12,6 +12,8 @@ const START_BYTES = 1024 * 1024
 export interface FullDiskHost {
   readonly loop: Pick<RaftLoop, 'status' | 'writer'>
   readonly proposals: Pick<Proposals, 'failAll'>
+  /** Whether a quorum can go on without this member. */
+  othersHaveRoom(): Promise<boolean>
   /** Stops the member. Its next start reopens the stores. */
   end(error: DiskError): void
 }
@@ -20,7 +22,7 @@ export interface FullDiskHost {
  * Keeps a member serving reads after its disk has filled up. A store that failed a write accepts no
  * more until it is reopened, and reopening needs space. The member stops for a restart in two
  * cases: space is free on two consecutive checks (another program may take it again at once), or
- * the cluster has moved on without it, so that other members serve its clients better.
+ * the cluster can go on without it, so that other members serve its clients better.
  */
 export class FullDisk {
   /** The error of the first failed write. */
@@ -55,6 +57,7 @@ export class FullDisk {
     let hadRoom = false
     let stuckAt = -1
     while (!this.#isHalted) {
+      if (await this.#host.othersHaveRoom()) return
       const hasRoom = await this.#hasRoom()
       const { applied, commit } = this.#host.loop.status
       if ((hasRoom && hadRoom) || applied === stuckAt) return

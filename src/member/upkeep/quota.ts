@@ -26,7 +26,7 @@ const WORTH_COMPACTING = 0.1
 export interface QuotaHost {
   machine(): StateMachine
   leading(): boolean
-  /** Whether the disk has only the space left that deletes and compactions need. */
+  /** Whether the quorum needs this member, whose disk has room only for deletes and compactions. */
   diskIsLow(): boolean
   /** How many bytes must be freed before the disk is no longer low. */
   diskLacks(): number

@@ -12,7 +12,7 @@ import { AlarmAction, AlarmType } from '../../proto/index.ts'
 import type { Caller, MemberMaintenance, ProposedRequest } from '../api.ts'
 import { AutoCompactor } from './auto-compaction.ts'
 import { CorruptionCheck } from '../repair/corruption-check.ts'
-import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
+import { ClusterSpace } from './cluster-space.ts'
 import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
 import type { Housekeeper } from './housekeeper.ts'
@@ -52,6 +52,7 @@ const WORTH_FREEING_BYTES = 4 * 1024 * 1024
  */
 export class Upkeep implements MemberMaintenance {
   readonly quota: Quota
+  readonly space: ClusterSpace
   readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #member: UpkeepMember
@@ -60,7 +61,6 @@ export class Upkeep implements MemberMaintenance {
   readonly #compactor: AutoCompactor | undefined
   readonly #check: CorruptionCheck
   readonly #divergence: DivergenceCheck
-  readonly #spaces: readonly DiskSpace[]
   readonly #tasks: PeriodicTask[] = []
   /** Checks of quota and disk since an entry was last applied. */
   #quietLooks = 0
@@ -82,12 +82,12 @@ export class Upkeep implements MemberMaintenance {
     this.#keeper = keeper
     const self = identity.id
     const propose = (request: ProposedRequest) => member.propose(request, BACKGROUND_CALLER)
-    this.#spaces = devicesOf(deps).map((device) => new DiskSpace(device))
+    this.space = new ClusterSpace(context)
     this.quota = new Quota(options, self, deps, {
       machine: () => this.#machine,
       leading: () => member.leading,
-      diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
-      diskLacks: () => Math.max(...this.#spaces.map(({ lacksBytes }) => lacksBytes)),
+      diskIsLow: () => this.space.blocksWrites,
+      diskLacks: () => this.space.lacksBytes,
       awaitsState: () => member.snapshots.awaited,
       isDown: (id) =>
         transport.peers().some((peer) => peer.id === id && peer.upSince === undefined),
@@ -180,9 +180,13 @@ export class Upkeep implements MemberMaintenance {
     if (this.#options.initialCorruptCheck) await this.#check.atStart()
   }
 
-  /** Answers a peer's consistency check; undefined for any other method. */
+  /** Answers a peer's question about consistency or space; undefined for any other method. */
   answer(method: string, body: Uint8Array): Promise<Uint8Array> | undefined {
-    return this.#check.answer(method, body) ?? this.#divergence.answer(method)
+    return (
+      this.#check.answer(method, body) ??
+      this.#divergence.answer(method) ??
+      this.space.answer(method)
+    )
   }
 
   hashHistory(revision: number, caller: Caller): Promise<HistoryHash> {
@@ -225,7 +229,7 @@ export class Upkeep implements MemberMaintenance {
   }
 
   async #look(): Promise<void> {
-    if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
+    if (this.#options.mendsDisk) await this.space.look()
     this.quota.look()
     void this.#attempt(() => this.#freeCompacted())
     this.#quietLooks += 1
@@ -236,7 +240,7 @@ export class Upkeep implements MemberMaintenance {
   /** Without peers, alarms or a disk that may soon be full, only a write gives upkeep work. */
   #hasNothingToWatch(): boolean {
     const isAlone = this.#context.transport.peers().length === 0
-    const isAmple = this.#spaces.every((space) => space.isAmple)
+    const isAmple = this.space.devices.every((space) => space.isAmple)
     return isAlone && isAmple && this.#machine.alarms.active.length === 0
   }
 
@@ -299,7 +303,7 @@ export class Upkeep implements MemberMaintenance {
   /** LevelDB frees space only as more is written, and a low disk accepts no writes. */
   async #freeCompacted(): Promise<void> {
     const { compactFinished, compactRevision } = this.#machine.store
-    const isLow = this.#spaces[0]?.isLow === true
+    const isLow = this.space.devices[0]?.isLow === true
     if (!isLow || !compactFinished || compactRevision <= this.#freedRevision) return
     this.#freedRevision = compactRevision
     await this.#defragmentFrom(WORTH_FREEING_BYTES)

@@ -189,7 +189,13 @@ export async function startComponents(
   await Promise.race([published, sleep(realClock, WAIT_ELECTION_TIMEOUTS * flags.electionTimeout)])
   await supervisor.start({
     name: 'the client ports',
-    start: async () => {
+    start: async (stopping) => {
+      // A script that sees an added member serve takes it for a voter, and may stop the next one.
+      const isListed = member.members().some(({ ID }) => ID === member.identity.id)
+      if (!isListed && flags.initialClusterState === 'existing') await published
+      await member.membership.joined()
+      await member.upkeep.space.untilFitToServe(stopping)
+      stopping.throwIfAborted()
       for (const url of flags.listenClientUrls) {
         log.info('serving client traffic', { address: await listen(() => rpc.listen(url)) })
       }
