@@ -11,7 +11,19 @@ const LONGEST_MS = 600_000
 
 /** A workload of `clients/load`, where each is described. */
 export interface LoadSpec {
-  readonly workload: 'puts' | 'gets' | 'leases' | 'watchers'
+  readonly workload:
+    | 'puts'
+    | 'gets'
+    | 'leases'
+    | 'watchers'
+    | 'lateRenewals'
+    | 'burst'
+    | 'logins'
+    | 'largeTxns'
+    | 'largeNumbers'
+    | 'connections'
+    | 'compactions'
+    | 'quota'
   readonly endpoints: readonly string[]
   readonly tls?: TlsFiles | undefined
   /** The number of callers, leases or watchers. Default 1. */

@@ -52,9 +52,9 @@ export class ServerProcess {
   }
 
   /** Starts the process unless it is running. Does not wait for it to serve. */
-  launch(): void {
+  launch(...moreFlags: readonly string[]): void {
     if (this.#child !== undefined) return
-    const [program = '', ...args] = this.#command
+    const [program = '', ...args] = [...this.#command, ...moreFlags]
     const log = openSync(this.#logFile, 'a')
     // As the release's launcher does. Go has an allocator of its own.
     const env = { ...SERVER_ENV, ...process.env }

@@ -1,5 +1,18 @@
 /** The scenarios that need only loopback. None may ask which store it runs on. */
 import type { Scenario } from '../scenario.ts'
+import { BUSY_DISKS, FULL_DISKS } from './disks.ts'
 import { LEASES } from './leases.ts'
+import { LIMITS } from './limits.ts'
+import { MEMBERSHIP } from './membership.ts'
+import { RAFT } from './raft.ts'
+import { WATCHES } from './watches.ts'
 
-export const STORE_SCENARIOS: readonly Scenario[] = [LEASES].flat()
+export const STORE_SCENARIOS: readonly Scenario[] = [
+  LEASES,
+  WATCHES,
+  LIMITS,
+  FULL_DISKS,
+  BUSY_DISKS,
+  RAFT,
+  MEMBERSHIP,
+].flat()

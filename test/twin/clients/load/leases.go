@@ -32,6 +32,21 @@ func leases(r *run) {
 	}
 }
 
+// lateRenewals grants leases, and first renews them when the scenario ends.
+func lateRenewals(r *run) {
+	ids := make([]etcd.LeaseID, r.Count)
+	each(r.Count, 100, func(n int) { ids[n] = r.grant(n) })
+	r.ready()
+	<-r.stop
+	each(r.Count, r.Count, func(n int) {
+		if <-must(r.client(n).KeepAlive(background, ids[n])) != nil {
+			r.add(&r.Served, 1)
+		} else {
+			r.add(&r.LeasesLost, 1)
+		}
+	})
+}
+
 func (r *run) grant(n int) etcd.LeaseID {
 	return retry(func(ctx context.Context) (*etcd.LeaseGrantResponse, error) {
 		return r.client(n).Grant(ctx, r.TTL)

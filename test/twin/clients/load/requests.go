@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"time"
 
 	etcd "go.etcd.io/etcd/client/v3"
 )
@@ -35,10 +36,12 @@ func gets(r *run) {
 	r.repeat(func(ctx context.Context, n int) error { return errorOf(r.client(n).Get(ctx, "gets")) })
 }
 
-// repeat lets Count callers make one request after another, until the scenario ends.
+// repeat lets Count callers make one request after another, until the scenario ends. Their starts
+// are spread over one pause.
 func (r *run) repeat(call func(context.Context, int) error) {
 	r.ready()
 	each(r.Count, r.Count, func(n int) {
+		time.Sleep(time.Duration(r.PauseMs*n/r.Count) * time.Millisecond)
 		for running := true; running; running = r.pause() {
 			r.request(func(ctx context.Context) error { return call(ctx, n) })
 		}
