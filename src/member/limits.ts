@@ -5,12 +5,8 @@ export const LIMITS = {
   inflightMessages: 512,
   /** Unacknowledged data per follower. All of it is read and encoded in one turn on reconnect. */
   inflightBytes: 4 * 1024 * 1024,
-  /** The leader's uncommitted entries. */
-  uncommittedBytes: 256 * 1024 * 1024,
   /** Committed entries handed to the applier at once. */
   committedBytes: 16 * 1024 * 1024,
-  /** Requests queued on this member while it waits for a leader. */
-  proposalQueueBytes: 256 * 1024 * 1024,
   /** New requests are refused above this many committed, unapplied entries (etcd: 5,000). */
   applyBacklogEntries: 5_000,
   /**

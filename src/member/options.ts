@@ -78,6 +78,8 @@ export interface MemberOptions {
    * leases need no checkpoints; nor do they get any in etcd, which makes one every five minutes.
    */
   readonly leaseGraceSeconds: number
+  /** The bound of the requests that wait for a leader, and of a leader's uncommitted entries. */
+  readonly pendingBytesMax: number
   /** Automatic compaction keeps `retention` milliseconds or revisions; 0 disables it. */
   readonly autoCompaction: AutoCompaction
   /** The interval between hash comparisons of the members' data; 0 disables them. */
@@ -123,6 +125,7 @@ export const MEMBER_DEFAULTS = {
   compactNearQuota: false,
   leaseCheckpoint: true,
   leaseGraceSeconds: 300,
+  pendingBytesMax: 256 * 1024 * 1024,
   autoCompaction: { mode: 'periodic', retention: 0 },
   corruptCheckMs: 0,
   compactHashCheckMs: 0,

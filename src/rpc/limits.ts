@@ -31,7 +31,7 @@ export const pingStrikesMax = 2
 /**
  * The limit on one connection's received but unconsumed bytes. A connection thread also forwards no
  * new calls while the member is this far behind. It is large because many clients put large values
- * concurrently.
+ * concurrently. A server with a larger `heldBytesMax` allows half of that.
  */
 export const connectionBufferBytesMax = 256 * 1024 * 1024
 
@@ -65,5 +65,5 @@ export const handshakeMs = 10_000
 /** How long a closing server keeps sending replies that clients are reading, as in etcd. */
 export const longAnswerMs = 7000
 
-/** TLS handshakes under way at once on one server; they take some milliseconds each. */
-export const handshakesMax = 512
+/** TLS handshakes under way at once on one server. After a restart, all clients come at once. */
+export const handshakesMax = 4096

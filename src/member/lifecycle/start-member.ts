@@ -184,7 +184,7 @@ function raftConfig(deps: MemberDeps, options: MemberOptions, id: bigint): RaftC
     messageBytesMax: LIMITS.messageBytes,
     inflightMessagesMax: LIMITS.inflightMessages,
     inflightBytesMax: LIMITS.inflightBytes,
-    uncommittedBytesMax: LIMITS.uncommittedBytes,
+    uncommittedBytesMax: options.pendingBytesMax,
     committedBytesMax: LIMITS.committedBytes,
     random: deps.random,
   }

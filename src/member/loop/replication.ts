@@ -5,7 +5,7 @@ import type { MemberContext } from '../context.ts'
 import { isNoSpace } from '../disk/disk-space.ts'
 import type { State } from '../disk/state.ts'
 import type { RunState } from '../lifecycle/run-state.ts'
-import { LIMITS, requestTimeoutMs } from '../limits.ts'
+import { requestTimeoutMs } from '../limits.ts'
 import { PeerCounts } from '../metrics/peer-counts.ts'
 import { FullDisk } from '../repair/full-disk.ts'
 import { LeaderHandover } from './leader-handover.ts'
@@ -46,7 +46,7 @@ export class Replication {
     this.#events = events
     this.proposals = new Proposals(deps.clock, deps.random, {
       timeoutMs,
-      queueBytesMax: LIMITS.proposalQueueBytes,
+      queueBytesMax: options.pendingBytesMax,
     })
     this.reads = new ReadQueue(deps.clock, deps.random, timeoutMs, {
       readIndex: (readId) => raft.readIndex(readId),

@@ -1,12 +1,18 @@
 import { join } from 'node:path'
 import { MEMBER_DEFAULTS, type MemberOptions } from '../../member/index.ts'
-import type { ServerOptions } from '../../rpc/index.ts'
+import { serverHeldBytesMax, type ServerOptions } from '../../rpc/index.ts'
 import { CLUSTER_VERSION } from '../../server/index.ts'
 import type { ServerSettings } from '../settings/server.ts'
+import { memoryLimitBytes } from '../supervisor/heap-limit.ts'
 import { upkeepOptions } from './upkeep-options.ts'
 
 /** As in etcd, gRPC accepts this much more than the request limit, so the error is etcd's own. */
 const RECEIVE_OVERHEAD_BYTES = 512 * 1024
+
+/** The bytes that clients may keep in buffers. etcd has no bound, so ours grows with the memory. */
+function bufferBytes(): number {
+  return Math.max(serverHeldBytesMax, Math.floor(memoryLimitBytes() / 8))
+}
 
 export function keysDirOf(flags: ServerSettings): string {
   return flags.objectKeysDir || join(dataDirOf(flags), 'object-keys')
@@ -45,6 +51,7 @@ export function memberOptions(flags: ServerSettings): MemberOptions {
     authTokenTtlMs: 1000 * flags.authTokenTtl || MEMBER_DEFAULTS.authTokenTtlMs,
     clusterVersion: CLUSTER_VERSION,
     mendsDisk: true,
+    pendingBytesMax: Math.floor(bufferBytes() / 2),
     leaseGraceSeconds: MEMBER_DEFAULTS.leaseGraceSeconds,
   }
 }
@@ -63,6 +70,7 @@ export function callLimits(flags: ServerSettings) {
 export function serverOptions(flags: ServerSettings): ServerOptions {
   return {
     receiveBytesMax: flags.maxRequestBytes + RECEIVE_OVERHEAD_BYTES,
+    heldBytesMax: bufferBytes(),
     concurrentStreamsMax: flags.maxConcurrentStreams,
     keepaliveMinTimeMs: flags.grpcKeepaliveMinTime,
     keepaliveIntervalMs: flags.grpcKeepaliveInterval,

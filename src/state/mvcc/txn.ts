@@ -24,8 +24,9 @@ import { keySpan, type View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
 /**
- * The most keys that the compares of one transaction may read, and that its ranges may return,
- * because it blocks every member's apply loop. A separate range request has no such limit.
+ * The compares of a transaction, and its ranges, may read every key of the store twice and this many
+ * more. Each member builds the whole reply, so a small request that repeats one range could
+ * otherwise exhaust the heap of all members, and again at each start.
  */
 export const TXN_KEYS_MAX = 100_000
 
@@ -71,7 +72,8 @@ export function readTxn(view: View, request: TxnRequest): TxnAnswer {
  * Runs a transaction whose form was checked. Every compare, nested ones too, is decided and every
  * refusal made before the first write, so it runs whole or not at all.
  */
-export function runTxn(write: RevisionWrite, request: TxnRequest, keysMax: number): TxnAnswer {
+export function runTxn(write: RevisionWrite, request: TxnRequest, extraKeysMax: number): TxnAnswer {
+  const keysMax = 2 * write.keys.liveCount + extraKeysMax
   const path = takenPath(write, request, new Looks(keysMax))
   refuseTxn(write, request, new Walk(path, keysMax), new KeySpans())
   // etcd counts the compares and the writes separately, so one compare and one put is no txn.

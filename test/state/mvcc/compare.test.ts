@@ -3,12 +3,12 @@ import { readTxn } from '../../../src/state/mvcc/index.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
 import { compareOf, op, putOf, txnOf } from './requests.ts'
 
-t.test('compares look at so many keys a txn, nested ones included', (t) => {
+t.test('compares look at all keys twice and 100,000 more, nested ones included', (t) => {
   const store = restoredStore(new MemoryBackend())
   const leases = new MemoryLeases([])
   for (let at = 0; at < 1000; at++) store.put(putOf({ key: `k${at}` }), leases)
   const all = compareOf({ key: 'k', rangeEnd: 'l', result: 1, version: 0 })
-  const compare = Array.from({ length: 100 }, () => all)
+  const compare = Array.from({ length: 102 }, () => all)
   t.equal(readTxn(store, txnOf({ compare })).succeeded, true)
   t.throws(
     () => readTxn(store, txnOf({ compare: [...compare, all] })),

@@ -55,7 +55,7 @@ export class ServerConnection
   /** The number of open non-gRPC requests. */
   #plain = 0
   readonly #heads: HeadBudget
-  readonly #received = new ReceiveBudget(connectionBufferBytesMax)
+  readonly #received: ReceiveBudget
   readonly #reader: MessageReader<ServerCall>
   readonly #stalls: StallWatch
 
@@ -67,6 +67,8 @@ export class ServerConnection
     this.#share = share
     this.#connection = new Connection(socket, true, share.held, this)
     const { options } = share
+    const halfOfAll = (options.heldBytesMax ?? 0) / 2
+    this.#received = new ReceiveBudget(Math.max(connectionBufferBytesMax, halfOfAll))
     this.#reader = new MessageReader(options.receiveBytesMax, this.#received, share.held, this)
     this.#heads = new HeadBudget(share.heads)
     const input = new ServerInput(this.#connection)
