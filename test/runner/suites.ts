@@ -7,7 +7,7 @@ export function isIn(list: readonly string[], name: string): boolean {
 }
 
 /** What every run of the gate has after `npm test`. */
-export const CORE = ['stories/', 'promises/', 'simulation/', 'verify/sim/']
+export const CORE = ['stories/', 'promises/', 'simulation/', 'verify/sim/', 'twin/store/core']
 
 /** `npm test`, which needs no root and takes at most 4 minutes on two cores. */
 export const QUICK = [
@@ -86,6 +86,7 @@ export const QUICK = [
   'docs/',
   'runner/',
   'tidy/tidy',
+  'twin/outcome',
 ]
 
 /** `npm test -- --smoke`, which CI runs on the other versions of Node. */
@@ -146,7 +147,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/kube/node/': ['cluster/pods/'],
   'src/kube/node/cri/': ['verify/chaos/machines/power-cut'],
   'src/kube/scheduler/': ['cluster/workloads/'],
-  'src/member/': ['scenarios/', 'cluster/membership', 'verify/chaos/crash-points'],
+  'src/member/': ['scenarios/', 'cluster/membership', 'verify/chaos/crash-points', 'twin/store/'],
   'src/raft/': ['scenarios/', 'cluster/membership', 'verify/chaos/chaos'],
   'src/rpc/': ['cluster/foreign-clients', 'cluster/tls', 'fuzz/'],
   'src/run/backups/': ['cluster/backups/', 'cluster/machines/volume-backups'],
@@ -155,7 +156,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/run/move/': ['move/'],
   'src/run/up/': ['cluster/up', 'cluster/machines/up-nodes'],
   'src/run/volumes/': ['cluster/machines/failover'],
-  'src/server/': ['conformance/', 'cluster/auth', 'cluster/foreign-clients'],
+  'src/server/': ['conformance/', 'cluster/auth', 'cluster/foreign-clients', 'twin/store/limits'],
   'src/state/': ['conformance/', 'scenarios/'],
 }
 
@@ -173,6 +174,7 @@ export const ON_HOST_NETWORK = [
   'package/install',
   'package/release',
   'tidy/audit',
+  'twin/store/',
 ]
 
 /** These load every core or measure the machine, so nothing runs beside them. */

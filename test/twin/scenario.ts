@@ -17,6 +17,8 @@ export interface Scenario {
   readonly title: string
   readonly needsRoot?: boolean
   readonly tolerance?: Tolerance
+  /** Why Keelson is still worse here. The table shows the scenario, and the gate leaves it out. */
+  readonly knownFault?: string
   play(run: Run): Promise<Outcome>
 }
 
@@ -52,7 +54,8 @@ export async function compare(scenario: Scenario, isFull: boolean): Promise<Comp
     const outcomes = { etcd: await onEtcd, keelson: await onKeelson }
     const worse = worseIn(outcomes.etcd, outcomes.keelson, scenario.tolerance)
     const isOnlySlower = worse.length === 1 && worse[0] === 'outageMs'
-    if (!isOnlySlower || tries === TRIES) return { ...outcomes, worse }
+    if (!isOnlySlower || tries === TRIES || scenario.knownFault !== undefined)
+      return { ...outcomes, worse }
   }
 }
 

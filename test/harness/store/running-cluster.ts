@@ -43,8 +43,8 @@ export class RunningCluster {
     process.once('exit', this.#onExit)
   }
 
-  /** Starts a fresh cluster and waits until every member serves. */
-  static async start(
+  /** Prepares a fresh cluster, whose members the caller launches. */
+  static async place(
     contender: Contender,
     members: number,
     hasTls: boolean = false,
@@ -53,7 +53,16 @@ export class RunningCluster {
     const dir = await mkdtemp(join(tmpdir(), `keelson-bench-${name}-`))
     const tls = hasTls ? await writeTlsFiles(dir) : undefined
     const placed = await placeMembers(dir, contender, members, tls)
-    const cluster = new RunningCluster(dir, placed, tls, isProfiled)
+    return new RunningCluster(dir, placed, tls, isProfiled)
+  }
+
+  /** Starts a fresh cluster and waits until every member serves. */
+  static async start(
+    contender: Contender,
+    members: number,
+    hasTls: boolean = false,
+  ): Promise<RunningCluster> {
+    const cluster = await RunningCluster.place(contender, members, hasTls)
     try {
       await cluster.#launch()
     } catch (error) {

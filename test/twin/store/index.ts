@@ -1,7 +1,8 @@
 /** The scenarios that need only loopback. None may ask which store it runs on. */
 import type { Scenario } from '../scenario.ts'
 import { BUSY_DISKS, FULL_DISKS } from './disks.ts'
-import { LEASES } from './leases.ts'
+import { GUARDS } from './guards.ts'
+import { LEASES, LEASES_AND_LEADERS } from './leases.ts'
 import { LIMITS } from './limits.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { RAFT } from './raft.ts'
@@ -9,10 +10,12 @@ import { WATCHES } from './watches.ts'
 
 export const STORE_SCENARIOS: readonly Scenario[] = [
   LEASES,
+  LEASES_AND_LEADERS,
   WATCHES,
   LIMITS,
   FULL_DISKS,
   BUSY_DISKS,
   RAFT,
   MEMBERSHIP,
+  GUARDS,
 ].flat()

@@ -21,6 +21,9 @@ export const LEASES: readonly Scenario[] = [
       return leases.finish()
     },
   },
+]
+
+export const LEASES_AND_LEADERS: readonly Scenario[] = [
   {
     title: 'the quorum is lost for longer than the TTL of 100 leases',
     async play(run) {

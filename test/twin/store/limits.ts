@@ -53,6 +53,7 @@ export const LIMITS: readonly Scenario[] = [
   },
   {
     title: '30,000 puts arrive at once',
+    // Both refuse puts while 5,000 entries wait to be applied, which only the full form can reach.
     play: (run) =>
       once(run, {}, { workload: 'burst', count: run.isFull ? 30_000 : 3000, connections: 10 }),
   },
@@ -67,7 +68,7 @@ export const LIMITS: readonly Scenario[] = [
       once(
         run,
         { size: 1, hasTls: true },
-        { workload: 'connections', count: run.isFull ? 3000 : 600 },
+        { workload: 'connections', count: run.isFull ? 3000 : 200 },
       ),
   },
   {

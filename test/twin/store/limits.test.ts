@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { LIMITS } from './limits.ts'
+
+testShortForms(LIMITS)

@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { MEMBERSHIP } from './membership.ts'
+
+testShortForms(MEMBERSHIP)

@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { WATCHES } from './watches.ts'
+
+testShortForms(WATCHES)
