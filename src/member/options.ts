@@ -74,8 +74,8 @@ export interface MemberOptions {
   /** Replicate the remaining TTLs of leases that are not renewed, for the next leader. */
   readonly leaseCheckpoint: boolean
   /**
-   * A new leader gives each lease at least this time, or its full TTL if that is shorter. Such short
-   * leases need no checkpoints; nor do they get any in etcd, which makes one every five minutes.
+   * A new leader gives each lease at least this time, or its full TTL if that is shorter. Such
+   * short leases need no checkpoints. They get none in etcd either.
    */
   readonly leaseGraceSeconds: number
   /** The bound of the requests that wait for a leader, and of a leader's uncommitted entries. */

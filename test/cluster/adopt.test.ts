@@ -113,9 +113,13 @@ t.test("transactions beyond Keelson's limits are replayed", withEtcd, async (t) 
     await etcd.channel.unary(txn, { success })
   }
   const all = prefix('k/')
+  const read = { requestRange: all }
   const isOld = { ...all, target: CompareTarget.MOD, result: CompareResult.LESS, modRevision: 1000 }
-  await etcd.channel.unary(txn, { compare: [isOld], success: [putOp('acked/compare')] })
-  await etcd.channel.unary(txn, { success: [{ requestRange: all }, putOp('acked/range')] })
+  await etcd.channel.unary(txn, {
+    compare: [isOld, isOld, isOld],
+    success: [putOp('acked/compare')],
+  })
+  await etcd.channel.unary(txn, { success: [read, read, read, putOp('acked/range')] })
   await etcd.program.end('SIGKILL')
   const { channel, program } = await serve(t, 'keelson', dir, place)
   t.notMatch(program.stderr, /"replayed-entries":[01],/, 'both were only in the WAL')

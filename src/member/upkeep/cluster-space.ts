@@ -10,8 +10,8 @@ const SERVE_BYTES = 32 * 1024 * 1024
 
 /**
  * Decides what this member's lack of disk space means for the cluster. While the other voters that
- * have room are a quorum, it means nothing: the member works until its disk is full, and then leaves
- * its clients to them. Otherwise writes must stop while deletes and compactions still fit.
+ * have room are a quorum, it means nothing: the member works until its disk is full, and then
+ * leaves its clients to them. Otherwise writes must stop while deletes and compactions still fit.
  */
 export class ClusterSpace {
   /** The state's device, and then the log's if that is another. */

@@ -24,8 +24,8 @@ import { keySpan, type View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
 /**
- * The compares of a transaction, and its ranges, may read every key of the store twice and this many
- * more. Each member builds the whole reply, so a small request that repeats one range could
+ * The compares of a transaction, and its ranges, may read every key of the store twice and this
+ * many more. Each member builds the whole reply, so a small request that repeats one range could
  * otherwise exhaust the heap of all members, and again at each start.
  */
 export const TXN_KEYS_MAX = 100_000
