@@ -37,8 +37,8 @@ async function churn(client: Client, random: Random): Promise<number> {
   return (await client.delete('last')).revision
 }
 
-async function cutOver(rig: MoveRig): Promise<string> {
-  const { code, said } = await ended(rig.move('cut-over', '--stop-etcd', rig.killCommand))
+async function cutOver(rig: MoveRig, ...flags: string[]): Promise<string> {
+  const { code, said } = await ended(rig.move('cut-over', '--stop-etcd', rig.killCommand, ...flags))
   if (code !== 0) throw new Error(said)
   return said
 }
@@ -120,14 +120,15 @@ for (const etcd of [OLD_ETCD, NEW_ETCD]) {
 
       // Enabling leaves the auth revision alone, and a new password shows in no list.
       for (const change of ['AuthEnable', 'UserChangePassword']) {
-        const command = rig.move('cut-over', '--by-hand')
+        const command = rig.move('cut-over', '--by-hand', '--accept-users')
         await command.says('Stop etcd now')
         await auth(change, { name: 'app', password: 'new' })
-        const said = /users or roles changed during the cut-over.\netcd is not fenced/
+        const said = /users or roles changed behind the fence.*\netcd is not fenced/
         t.match(await ended(command), { code: 1, said }, `${change} behind the fence ends it`)
       }
       await auth('UserDelete', { name: 'gone' })
-      await cutOver(rig)
+      await t.rejects(cutOver(rig), /review them in etcd/, 'they are not taken unasked')
+      await cutOver(rig, '--accept-users')
       const app = rig.client({ user: 'app', password: 'new' })
       t.equal((await app.get('k'))?.valueText, 'v')
       await t.rejects(app.put('k', 'w'), /permission denied/)

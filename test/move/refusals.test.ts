@@ -50,6 +50,7 @@ t.test('the check names each obstacle, and changes nothing', NEEDS_ETCD, async (
     [[`--listen-client-urls=${taken.replace('http', 'https')}`], /^1 failure: .*already in use/],
     [[`--data-dir=${rig.etcd.dataDirs[0]}`], /^1 failure: .*holds etcd's data/],
     [[`--move-from-cacert=${other.ca}`], /^1 failure: etcd does not answer: .*certificate/],
+    [['--listen-peer-urls=http://0.0.0.0:2390'], /^1 failure: etcd's peers use TLS/],
     [['--max-wals=9'], /^0 warning: --max-wals has no effect/],
     [['--no-such-flag'], /^2 .*unknown option/],
     [['--move-from='], /^2 .*--move-from/],
@@ -107,6 +108,7 @@ t.test('a source that refuses the user is named', NEEDS_ETCD, async (t) => {
   await rig.start(wrong)
   await rig.untilProblem(/etcd refuses the user/)
   t.match(await cutOver(rig), { code: 1, said: /refuses the user/ })
+  t.equal((await fetch(`${rig.metricsUrl()}/readyz`)).status, 503)
   t.notMatch(rig.log(), 'hush-hush')
   writeFileSync(file, `${rig.login?.password}\r\n`)
   await t.resolves(rig.untilFollowing(), 'the mended file is read without a restart')

@@ -169,6 +169,10 @@ export class MoveRig {
         COPY_MS,
       )
     }
+    await until('the members reach each other', async () => {
+      const reply = await ask(join(this.dataDir(), 'member', MOVE_SOCKET), { type: 'members' })
+      return !JSON.stringify(reply).includes('"down"')
+    })
   }
 
   async untilProblem(pattern: RegExp): Promise<void> {

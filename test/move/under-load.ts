@@ -19,7 +19,7 @@ export type Step = 'copying' | 'following' | 'comparing' | 'fencing' | 'proven' 
 
 /** Moves that together kill each victim at each step at which it exists. */
 export const KILLS: readonly Pick<MovePlan, 'victim' | 'steps'>[] = [
-  { victim: 'the command', steps: ['copying', 'comparing', 'fencing'] },
+  { victim: 'the command', steps: ['comparing', 'fencing'] },
   { victim: 'the command', steps: ['proven', 'stopped'] },
   { victim: "etcd's leader", steps: ['copying', 'following', 'comparing'] },
   { victim: "etcd's leader", steps: ['fencing'] },
@@ -68,9 +68,6 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     if (setting === 'secure') await rig.enableAuth()
     tell(`filling etcd ${plan.etcd.version} with ${plan.megabytes} MB; seed ${plan.seed}`)
     await rig.fill(plan.megabytes)
-    const client = rig.client()
-    const { revision } = await client.range('-')
-    const { hash } = await client.call(HASH, { revision }, LONG)
     const rollouts = stack && (await startRollouts(stack, ending.signal))
     const judged = startJudgedClients(rig, plan.etcd.version, plan.seed, ending.signal)
     const go = await startGoClients(rig, ending.signal)
@@ -78,6 +75,12 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     const move = new DisturbedMove(rig, plan)
     const copyBegan = Date.now()
     await move.copy()
+    const copySeconds = (Date.now() - copyBegan) / 1000
+    const client = rig.client()
+    const { revision } = await client.range('-')
+    const { hash } = await client.call(HASH, { revision }, LONG)
+    // That hash has blocked etcd's writes, which is no pause of the move.
+    await wait(1000)
     const cutOverBegan = Date.now()
     const commandMb = await move.cutOver()
     await wait(LINGER_MS)
@@ -94,7 +97,7 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
       time < cutOverBegan ? 0 : time - (writes[at - 1] ?? time),
     )
     const pauseMs = gaps.reduce((a, b) => Math.max(a, b))
-    return { faults, pauseMs, commandMb, copySeconds: (cutOverBegan - copyBegan) / 1000 }
+    return { faults, pauseMs, commandMb, copySeconds }
   } catch (error) {
     for (const at of rig.members.keys()) tell(rig.log(at).slice(-3000))
     throw error
@@ -119,15 +122,9 @@ class DisturbedMove {
   async copy(): Promise<void> {
     const rig = this.#rig
     await rig.start()
-    if (this.#plan.victim === 'the command' && this.#plan.steps?.includes('copying')) {
-      await until('the member answers', async () => (await rig.status()) !== undefined)
-      this.#command = rig.move('cut-over', '--by-hand')
-      await this.#command.says('Checking')
-    }
     // etcd takes part in the download, and Keelson's leader leaves more behind in the import.
     const isEtcd = this.#plan.victim === "etcd's leader"
     await this.#at('copying', ({ progress, revision }) => revision > 1 || (isEtcd && !!progress))
-    if (this.#command !== undefined) await ended(rig.move('abort'))
     await rig.untilFollowing()
     await this.#at('following', () => true)
     await rig.untilFollowing()
@@ -144,7 +141,11 @@ class DisturbedMove {
       isThere: (status: MoveStatus) => boolean,
       first?: () => Promise<void>,
     ) => {
-      await this.#at(step, isThere, first)
+      while ((await this.#at(step, isThere, first)) === 'missed') {
+        await ended(rig.move('abort'))
+        await this.#command?.exited
+        this.#command = start()
+      }
       if (this.#command?.ending?.signal) this.#command = start()
     }
     this.#command = start()
@@ -176,7 +177,7 @@ class DisturbedMove {
   async #at(step: Step, isThere: (status: MoveStatus) => boolean, first?: () => Promise<void>) {
     const { victim, steps = [], tell } = this.#plan
     const rig = this.#rig
-    if (!steps.includes(step)) return
+    if (!steps.includes(step)) return 'done'
     // The member that was killed before is back, so that this kill leaves a quorum.
     for (const at of rig.members.keys()) {
       await until('Keelson is whole', async () => (await rig.status(at))?.isFromLeader === true)
@@ -187,6 +188,8 @@ class DisturbedMove {
       if (this.#command?.ending?.code) throw new Error((await ended(this.#command)).said)
       await wait(2)
     }
+    const { members, proof } = status.record ?? {}
+    if ((step === 'comparing' && members) || (step === 'fencing' && proof)) return 'missed'
     await Promise.all([
       first?.(),
       (victim === 'the command' ? this.#command : member)?.end('SIGKILL'),
@@ -195,5 +198,6 @@ class DisturbedMove {
       `killed ${victim} at ${step}: phase ${status.record?.phase}, ${status.progress?.what ?? 'no long work'}`,
     )
     if (victim === "Keelson's leader" || step === 'copying' || step === 'following') member.launch()
+    return 'done'
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
+import { freePort } from '../../src/os/index.ts'
 import { AlarmAction } from '../../src/proto/index.ts'
 import { until } from '../cluster/processes.ts'
 import { untilServes } from '../harness/store/running-cluster.ts'
@@ -38,6 +39,9 @@ t.test('each way to end a cut-over returns etcd to service', NEEDS_ETCD, async (
   await isUndone(rig.move('cut-over', '--stop-etcd=exit 3'), 1, 'failed with status 3')
   await isUndone(rig.move('cut-over', '--stop-etcd=true', '--timeout=1s'), 1, 'did not stop in 1 s')
 
+  const late = `--stop-etcd=(sleep 10; ${rig.killCommand}); true`
+  await isUndone(rig.move('cut-over', late, '--timeout=1s'), 1, 'did not stop in 1 s')
+
   let command = await fenced()
   await t.rejects(client.put('k', 'fenced'), /corrupt cluster/)
   command.signal('SIGINT')
@@ -61,6 +65,10 @@ t.test('each way to end a cut-over returns etcd to service', NEEDS_ETCD, async (
 
 t.test('Keelson stays closed while a member of etcd may serve', NEEDS_ETCD, async (t) => {
   const { rig, member, client, fenced, phase } = await following(t, { members: 3 })
+  await rig.members[2]?.end('SIGKILL')
+  t.match(await ended(rig.move('cut-over', '--by-hand')), { code: 1, said: /k3 does not answer/ })
+  rig.members[2]?.launch()
+  await rig.untilFollowing()
   const others = rig.etcd.members.slice(1)
   const command = await fenced('--timeout=4s')
   await Promise.all(others.map((one) => one.end('SIGKILL')))
@@ -78,9 +86,14 @@ t.test('Keelson stays closed while a member of etcd may serve', NEEDS_ETCD, asyn
   for (const one of rig.etcd.members) one.launch()
   await until('etcd serves again', () => client.put('k', 'back').then(Boolean, () => false))
 
-  const vouched = await fenced('--silent-is-stopped')
+  const early = await fenced('--silent-is-stopped')
   process.kill(member.pid, 'SIGSTOP')
   await Promise.all(others.map((one) => one.end('SIGKILL')))
+  await early.says('m1 gives no answer')
+  await wait(500)
+  await early.end('SIGINT')
+  t.equal(await phase(), 'proven', 'a silence counts only once the user has stopped etcd')
+  const vouched = rig.move('cut-over', '--by-hand', '--silent-is-stopped')
   await until('Keelson opens', async () => (await phase()) === 'open')
   await until('the held port is named', () => /already in use; trying again/.test(rig.log()))
   await rig.killEtcd()
@@ -130,3 +143,22 @@ t.test(
     t.equal((await client.get('k'))?.valueText, 'missed')
   },
 )
+
+t.test('the proof expires unwatched, and an etcd that returns is named', NEEDS_ETCD, async (t) => {
+  const { rig, member, fenced, phase } = await following(t)
+  const url = `http://127.0.0.1:${await freePort()}`
+  await rig.start(`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`)
+  await rig.untilFollowing()
+  await t.rejects(fetch(`${url}/version`), 'no client is served before the opening')
+  await (await fenced()).end('SIGKILL')
+  process.kill(member.pid, 'SIGSTOP')
+  await until('the proof expires', async () => (await rig.status())?.isWitnessed === false)
+  await rig.killEtcd()
+  await wait(1000)
+  t.equal(await phase(), 'proven')
+  t.match(await ended(rig.move('cut-over', '--by-hand', '--fence-was-kept')), { code: 0 })
+  member.launch()
+  await until('the log names it', () => rig.log().includes('m1 runs again'))
+  t.match(await ended(rig.move('status')), { code: 1, said: /answers with old data/ })
+  await t.rejects(rig.client().put('k', 'old side'), /corrupt cluster/)
+})

@@ -1,4 +1,5 @@
 import type { BackupStatus } from '../../backup/index.ts'
+import { errorText } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { AlarmAction, AlarmType, method } from '../../proto/index.ts'
 
@@ -6,6 +7,7 @@ const ALARM = method('etcdserverpb.Maintenance', 'Alarm')
 /** The id names no member, so no member takes the alarm for its own. */
 const FENCE = { alarm: AlarmType.CORRUPT, memberID: 1n }
 
+export const FENCING = 'Fencing the cluster: it refuses writes until "alarm disarm".'
 export const FENCED =
   'The cluster refuses writes, and so will an etcd that is restored from the file. ' +
   'Run "alarm disarm" on the one that shall serve, after the other has stopped.'
@@ -21,8 +23,8 @@ export async function saveFenced<Saved>(
 ): Promise<Saved> {
   const alarm = (action: number) => client.call(ALARM, { ...FENCE, action }, { kind: 'repeatable' })
   const { alarms } = await alarm(AlarmAction.GET)
-  await alarm(AlarmAction.ACTIVATE)
   try {
+    await alarm(AlarmAction.ACTIVATE)
     const saved = await save()
     const file = await readBack()
     const { revision } = await client.range('\0', { countOnly: true })
@@ -31,7 +33,8 @@ export async function saveFenced<Saved>(
   } catch (error) {
     // After an earlier run's fence, the other side may serve already.
     const wasFenced = alarms.some(({ memberID }) => memberID === FENCE.memberID)
-    if (!wasFenced) await alarm(AlarmAction.DEACTIVATE)
-    throw error
+    const isLifted = !wasFenced && (await alarm(AlarmAction.DEACTIVATE).then(Boolean, () => false))
+    const fence = isLifted ? 'the fence is lifted' : 'the cluster may still be fenced'
+    throw new Error(`${errorText(error)}; ${fence}`, { cause: error })
   }
 }

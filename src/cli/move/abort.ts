@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isCuttingOver, MoveError, type MoveStatus } from '../../run/move/protocol.ts'
+import { hasCopy, isCuttingOver, MoveError, type MoveStatus } from '../../run/move/protocol.ts'
 import { write } from '../printer.ts'
 import type { MemberFlags } from './flags.ts'
 import { LocalMember, POLL_MS } from './member.ts'
@@ -24,8 +24,7 @@ export async function runAbort(flags: MemberFlags): Promise<void> {
     const remedy = 'to go back, restore etcd from the file of keelson snapshot save --fence'
     throw new MoveError('target', `Keelson is open, and may have writes that etcd lacks; ${remedy}`)
   }
-  const wasNeverFenced = record === undefined || record.phase === 'copying'
-  if (!wasNeverFenced && !(await untilUnfenced(member, attempt))) {
+  if (hasCopy(record) && !(await untilUnfenced(member, attempt))) {
     throw new MoveError('source', `the cut-over has ended, but ${STILL_FENCED}`)
   }
   if (flags.output === 'simple') return write(`${UNFENCED}\n`)

@@ -37,6 +37,8 @@ export function moveCommand(): Command {
     .option('--by-hand', 'wait while you stop them; writes are refused meanwhile')
     .option('--silent-is-stopped', 'count a member of etcd that gives no answer as stopped')
     .option('--fence-was-kept', "confirm that etcd's alarm stayed on while Keelson was down")
+    .option('--accept-users', 'take the users of etcd although they changed behind a fence')
+    .option('--allow-down-members', 'begin although a member of Keelson is down')
     .option('--timeout <duration>', 'time for etcd to stop (default: 30s, by hand 5m)', duration)
     .addHelpText('after', CUT_OVER)
   cutOver.action(async () => (await import('./cut-over.ts')).cutOver(cutOver.optsWithGlobals()))

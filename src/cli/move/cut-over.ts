@@ -1,11 +1,16 @@
-import { spawn } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printable, UsageError } from '../../base/index.ts'
-import { MoveError, type MoveStatus, type SourceMemberState } from '../../run/move/protocol.ts'
+import {
+  hasCopy,
+  MoveError,
+  type MoveStatus,
+  type SourceMemberState,
+} from '../../run/move/protocol.ts'
 import { currentAttempt, STILL_FENCED, UNFENCED, untilUnfenced } from './abort.ts'
 import type { CutOverFlags } from './flags.ts'
 import { LocalMember, POLL_MS } from './member.ts'
 import { memberText, printStatus, progressText } from './status.ts'
+import { StopCommand } from './stop-command.ts'
 
 const TIMEOUT_MS = { command: 30_000, byHand: 300_000 }
 /** A stop command that has failed may have stopped etcd all the same, as on a second run. */
@@ -22,8 +27,27 @@ export async function cutOver(flags: CutOverFlags): Promise<void> {
   }
   const member = new LocalMember(flags.dataDir)
   const first = await member.order({ type: 'status' })
-  const run = new CutOverRun(member, flags, currentAttempt(first))
+  if (first.record?.members === undefined) await checkReady(member, first, flags)
+  const run = new CutOverRun(member, flags, first)
   await run.readBack(first.record?.phase === 'open' ? first : await run.untilOpen())
+}
+
+async function checkReady(
+  member: LocalMember,
+  { record, problems }: MoveStatus,
+  flags: CutOverFlags,
+): Promise<void> {
+  if (!hasCopy(record)) {
+    const cause = problems[0] ?? 'wait until keelson move status shows that it does'
+    throw new MoveError('target', `Keelson does not follow etcd yet: ${cause}`)
+  }
+  const down = (await member.members()).find(({ state }) => state === 'down')
+  if (down === undefined || flags.allowDownMembers) return
+  const remedy = 'start it, or add --allow-down-members'
+  throw new MoveError(
+    'target',
+    `${memberText(down)}, so its address would serve no client: ${remedy}`,
+  )
 }
 
 class CutOverRun {
@@ -35,13 +59,17 @@ class CutOverRun {
   #fencedAt: number | undefined
   /** Until when etcd may take to stop, and what to say after that. Set once it is proven equal. */
   #deadline: { readonly at: number; readonly reason: string } | undefined
-  #isStopRunning = false
+  #stop: StopCommand | undefined
+  /** Whether this is a second run, after the user has stopped etcd. */
+  readonly #wasStopped: boolean
   #abortReason: string | undefined
 
-  constructor(member: LocalMember, flags: CutOverFlags, attempt: number) {
+  constructor(member: LocalMember, flags: CutOverFlags, first: MoveStatus) {
     this.#member = member
     this.#flags = flags
-    this.#attempt = attempt
+    this.#attempt = currentAttempt(first)
+    const states = first.sourceMembers.map(({ state }) => state)
+    this.#wasStopped = states.length > 0 && !states.includes('serving')
   }
 
   async untilOpen(): Promise<MoveStatus> {
@@ -52,12 +80,9 @@ class CutOverRun {
     this.#say('Checking the members and comparing all keys, while etcd serves.')
     for (; ; await sleep(POLL_MS)) {
       const status = await this.#order()
-      const { record, problems } = status
+      const { record } = status
       if (record?.phase === 'open') return status
-      if (record === undefined || record.phase === 'copying') {
-        const problem = problems[0] ?? this.#deadline?.reason
-        if (problem !== undefined) throw new MoveError('source', `${problem}\n${UNFENCED}`)
-      } else if (currentAttempt(status) > this.#attempt) throw await this.#failure(status)
+      if (currentAttempt(status) > this.#attempt) throw await this.#failure(status)
       this.#report(status)
       if (record?.phase === 'proven' && this.#trusts(status) && !this.#deadline)
         this.#stopEtcd(status)
@@ -91,10 +116,18 @@ class CutOverRun {
     const attempt = this.#attempt
     const reason = this.#abortReason
     if (reason !== undefined) return this.#member.order({ type: 'abort', attempt, reason })
-    // The user vouches for the silence that follows a successful stop, not for one during it.
-    const silentIsStopped = this.#flags.silentIsStopped === true && !this.#isStopRunning
-    const fenceWasKept = this.#flags.fenceWasKept === true
-    return this.#member.order({ type: 'cutOver', attempt, silentIsStopped, fenceWasKept })
+    const { fenceWasKept = false, acceptUsers: acceptsUsers = false } = this.#flags
+    // Before the stop, a silence may be a stall of a member that goes on serving.
+    const isAfterStop = this.#wasStopped || this.#stop?.state === 'succeeded'
+    const vouched = isAfterStop ? 'all' : 'silentBeforeFence'
+    const silentIsStopped = this.#flags.silentIsStopped ? vouched : 'none'
+    return this.#member.order({
+      type: 'cutOver',
+      attempt,
+      silentIsStopped,
+      fenceWasKept,
+      acceptsUsers,
+    })
   }
 
   #report({ record, progress, sourceMembers }: MoveStatus): void {
@@ -122,13 +155,16 @@ class CutOverRun {
     if (mayHaveQuorum(members)) return false
     throw new MoveError(
       'target',
-      'Keelson was down while etcd stopped, so it cannot know whether etcd took more writes.\n' +
+      'Keelson lost sight of etcd for a while, so it cannot know whether etcd took more writes.\n' +
         "If nobody has disarmed etcd's alarm, run this command again with --fence-was-kept.\n" +
         'Otherwise start etcd, and Keelson catches up with it.',
     )
   }
 
-  #stopEtcd({ record }: MoveStatus): void {
+  #stopEtcd({ record, sourceMembers }: MoveStatus): void {
+    for (const { name, url, state } of sourceMembers) {
+      if (state === 'stopped') this.#say(`  ${name} refuses connections at ${url} already.`)
+    }
     const { stopEtcd: command, byHand, timeout } = this.#flags
     const ms = timeout ?? TIMEOUT_MS[byHand ? 'byHand' : 'command']
     this.#deadline = { at: performance.now() + ms, reason: `etcd did not stop in ${ms / 1000} s` }
@@ -140,19 +176,20 @@ class CutOverRun {
       this.#say(`  ${reason}`)
       this.#deadline = { at: performance.now() + FAILED_STOP_MS, reason }
     }
-    this.#isStopRunning = true
-    spawn(command, { shell: true, stdio: ['inherit', 2, 2] })
-      .once('error', ({ message }) => failed(message))
-      .once('exit', (code, signal) => {
-        if (code === 0) this.#isStopRunning = false
-        else failed(signal ?? `status ${code}`)
-      })
+    this.#stop = new StopCommand(command, failed)
+  }
+
+  #killStop(): void {
+    if (this.#stop?.state !== 'running') return
+    this.#stop.kill()
+    this.#say('The stop command was killed. What it began elsewhere may still stop etcd.')
   }
 
   /** An etcd that has lost its quorum cannot return to service, so the cut-over stays open. */
   #checkDeadline(members: readonly SourceMemberState[]): void {
     if (this.#deadline === undefined || performance.now() < this.#deadline.at) return
     const { reason, at } = this.#deadline
+    this.#killStop()
     const left = members.filter(({ state }) => state !== 'stopped')
     if (mayHaveQuorum(members)) this.#abortReason = reason
     else if (left.length > 0 || at === 0) {
@@ -167,6 +204,7 @@ class CutOverRun {
   }
 
   async #failure({ record }: MoveStatus): Promise<MoveError> {
+    this.#killStop()
     const outcome = (await untilUnfenced(this.#member, this.#attempt)) ? UNFENCED : STILL_FENCED
     return new MoveError(
       'source',

@@ -10,5 +10,7 @@ export interface CutOverFlags extends MemberFlags {
   readonly byHand?: true
   readonly silentIsStopped?: true
   readonly fenceWasKept?: true
+  readonly acceptUsers?: true
+  readonly allowDownMembers?: true
   readonly timeout?: number
 }

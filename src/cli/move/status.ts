@@ -18,7 +18,8 @@ const NAME_WIDTH = 10
 export async function showStatus(flags: MemberFlags): Promise<void> {
   const member = new LocalMember(flags.dataDir)
   const [status, members] = await Promise.all([member.status(), member.members()])
-  if (status.problems.length > 0) process.exitCode = 1
+  const isWhole = members.every(({ state, problem }) => state !== 'down' && problem === undefined)
+  if (status.problems.length > 0 || !isWhole) process.exitCode = 1
   await printStatus(status, members, flags)
 }
 
@@ -65,6 +66,6 @@ export function progressText({ what, done, total }: Progress): string {
 export function memberText({ name, state, revision, clientUrls, problem }: MemberReport): string {
   const urls = clientUrls.join(', ')
   if (state === 'down') return `${name} ${problem ?? 'does not answer'}`
-  if (state === 'serving') return `${name} serves ${urls}`
+  if (state === 'serving') return `${name} serves ${urls}${problem ? `; ${problem}` : ''}`
   return `${name} is at revision ${revision}, and ${problem ?? `will serve ${urls}`}`
 }

@@ -203,7 +203,11 @@ export async function startComponents(
     // The gRPC server stops later, so clients can still call while leadership moves.
     stop: () => member.resign(),
   })
-  if (move !== undefined) move.isServing = true
+  if (move !== undefined) {
+    await supervisor.start(
+      task('the watch on the old etcd', (signal) => move.whileServing(signal), onFatal),
+    )
+  }
   // The code of the API and of the console is imported only if a flag asks for them.
   if (flags.listenObjectUrls.length > 0) {
     const { ownControlPlane } = await import('./own-control-plane.ts')

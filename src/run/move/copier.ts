@@ -30,26 +30,35 @@ export class Copier {
     this.#target = target
   }
 
-  /** Copies until the source is closed, or rejects. */
+  /** Copies until the source is closed. Resolves early or rejects if it must begin again. */
   async run(source: Source): Promise<void> {
     const target = this.#target
-    const record = target.record ?? (await this.#begin(source))
-    const copied = target.member.store.revision
-    const lag = (await source.revision(record.source, copied)) - copied
+    const record = target.record?.source ? target.record : await this.#begin(source)
+    const measureLag = async (): Promise<number> => {
+      const copied = target.member.store.revision
+      return (await source.revision(record.source, copied)) - copied
+    }
+    let lag = await measureLag()
     this.#checkSpace()
-    if (record.phase === 'copying' || lag > WATCH_LAG_MAX) await this.#import(source)
-    if (record.phase === 'copying') await target.advance({ ...record, phase: 'following' })
-    for (;;) {
-      try {
-        return await this.#follow(source, record.source)
-      } catch (error) {
-        if (!(error instanceof CompactedError)) throw error
-        const cause =
-          `etcd has compacted its history up to revision ${error.compactRevision}, past the ` +
-          `copy at ${target.member.store.revision}; catching up from a new snapshot`
-        target.log.warn(cause)
-        await this.#import(source, cause)
-      }
+    if (record.phase === 'copying') {
+      await this.#import(source)
+      await target.advance({ ...record, phase: 'following' })
+      lag = await measureLag()
+    }
+    // Snapshots are repeated only while they help.
+    for (let before = Infinity; lag > WATCH_LAG_MAX && lag < before / 2; lag = await measureLag()) {
+      before = lag
+      await this.#import(source)
+    }
+    try {
+      await this.#follow(source, record.source, lag + WATCH_LAG_MAX)
+    } catch (error) {
+      if (!(error instanceof CompactedError)) throw error
+      const cause =
+        `etcd has compacted its history up to revision ${error.compactRevision}, past the ` +
+        `copy at ${target.member.store.revision}; catching up from a new snapshot`
+      target.log.warn(cause)
+      await this.#import(source, cause)
     }
   }
 
@@ -74,7 +83,7 @@ export class Copier {
     })
   }
 
-  async #follow(source: Source, cluster: string): Promise<void> {
+  async #follow(source: Source, cluster: string, lagMax: number): Promise<void> {
     const writer = new HistoryWriter(this.#target)
     // From the revision that the store has already: an older etcd drops the deletes of the revision
     // that it compacts at, and does not cancel a watch that starts there.
@@ -89,7 +98,7 @@ export class Copier {
         this.receivedRevision = message.revision
         if (performance.now() - checkedAt > RECHECK_MS) {
           this.#checkSpace()
-          await source.revision(cluster, message.revision)
+          if ((await source.revision(cluster, message.revision)) > message.revision + lagMax) return
           checkedAt = performance.now()
         }
         await writer.add(

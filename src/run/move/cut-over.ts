@@ -46,6 +46,7 @@ export class CutOver {
       checkWanted()
       return this.#attempt(compare)
     }
+    if (this.#record.hasUnreviewedUsers === true && !order.acceptsUsers) throw usersChanged()
     await this.#checkAlarms()
     await this.#catchUp()
     let comparedRevision = store.revision
@@ -86,15 +87,21 @@ export class CutOver {
 
   /** Throws a MoveError unless the fence stands, and nothing has changed behind it. */
   async checkUnchanged(revision: number): Promise<void> {
-    const [attempts, now, hasAuth] = await Promise.all([
+    const [attempts, now, hasAuth, members] = await Promise.all([
       this.#checkAlarms(),
       this.#source.revision(this.#record.source, revision),
       this.#source.hasAuth(this.#target.member.auth),
+      this.#source.startedMembers(),
     ])
+    if (!hasAuth) throw usersChanged()
     if (!attempts.includes(this.#record.attempt) || now !== revision) {
       throw new MoveError('source', 'the alarm that fenced etcd was disarmed')
     }
-    if (!hasAuth) throw new MoveError('source', "etcd's users or roles changed during the cut-over")
+    const joined = members.find(
+      ({ name }) => !this.#record.members?.some((one) => one.name === name),
+    )
+    if (joined !== undefined)
+      throw new MoveError('source', `${joined.name} has joined etcd meanwhile`)
   }
 
   /** Throws if the source has another's alarm. Returns the numbers of the fences that it has. */
@@ -108,13 +115,13 @@ export class CutOver {
 
   async #membersToStop({ silentIsStopped }: CutOverOrder): Promise<readonly SourceMember[]> {
     const members = await findMembers(this.#source, this.#record.source)
-    const silent = members.find(({ reach }) => reach === 'silent')
-    if (silent !== undefined && !silentIsStopped) {
+    const silent = members.find(({ reach }) => reach === 'silent' || reach === 'hidden')
+    if (silent !== undefined && (silentIsStopped === 'none' || silent.reach === 'hidden')) {
       const remedy = 'if it is down for good, add --silent-is-stopped'
       const text = `etcd's member ${silent.name} gives no answer at ${silent.url}`
       throw new MoveError('source', `${text}, so its stop could not be seen; ${remedy}`)
     }
-    return members.map(({ name, url }) => ({ name, url }))
+    return members.map(({ name, url, reach }) => ({ name, url, isGone: reach === 'silent' }))
   }
 
   /** Waits for the source's present revision, and returns it. */
@@ -143,4 +150,10 @@ export class CutOver {
       }
     }
   }
+}
+
+/** Behind the fence, etcd 3.4 and 3.5 let any client make such a change. */
+function usersChanged(): MoveError {
+  const remedy = 'review them in etcd, and then cut over with --accept-users'
+  return new MoveError('users', `etcd's users or roles changed behind the fence: ${remedy}`)
 }

@@ -27,6 +27,7 @@ export interface FoundMember extends SourceMember {
    */
   readonly reach: 'answers' | 'down' | 'silent' | 'hidden'
   readonly clientUrls: readonly string[]
+  readonly peerUrls: readonly string[]
   readonly status?: MemberStatus
 }
 
@@ -52,6 +53,8 @@ export interface SourceFacts {
   readonly takesLargerRequests: boolean
   readonly takesLongerTxns: boolean
   readonly wantsClientCertificate: boolean
+  /** Whether its fence would let any client change users, as in etcd 3.4 and 3.5. */
+  readonly fenceExposesUsers: boolean
 }
 
 /** A URL that cannot be bound now. */
@@ -85,15 +88,18 @@ export async function readSource(source: Source, flags: ServerSettings): Promise
     takesLargerRequests: await isAccepted(source.read(RANGE, { key })),
     takesLongerTxns:
       success.length > flags.maxTxnOps && (await isAccepted(source.read(TXN, { success }))),
+    fenceExposesUsers:
+      members.some(({ status }) => /^3\.[45]\./.test(status?.version ?? '')) &&
+      (await source.asksForLogins()),
     wantsClientCertificate:
       cert !== undefined && isSecure(url) && (await failureAt(url, anonymous)) !== undefined,
   }
 }
 
 /** Finds the URL at which each member answers as itself. Rejects for a mix of clusters. */
-export async function findMembers({ client }: Source, cluster: string): Promise<FoundMember[]> {
-  // A member without client URLs has never started.
-  const members = (await client.members()).filter(({ clientUrls }) => clientUrls.length > 0)
+export async function findMembers(source: Source, cluster: string): Promise<FoundMember[]> {
+  const { client } = source
+  const members = await source.startedMembers()
   const urls = new Set([...members.flatMap(({ clientUrls }) => clientUrls), ...client.endpoints])
   const asked = [...urls].map(async (url) => {
     return { url, status: await client.status(url).catch(() => undefined) }
@@ -108,14 +114,22 @@ export async function findMembers({ client }: Source, cluster: string): Promise<
   }
   const find = async ({ id, name, clientUrls, peerUrls }: MemberInfo): Promise<FoundMember> => {
     const own = answers.find(({ status }) => status?.memberId === id)
-    if (own?.status) return { name, clientUrls, url: own.url, reach: 'answers', status: own.status }
+    if (own?.status)
+      return { name, clientUrls, peerUrls, url: own.url, reach: 'answers', status: own.status }
     const { url } =
       answers.find(({ url, status }) => {
         const isUsable = portOf(url) !== undefined && (!isLocal(url) || peerUrls.every(isLocal))
         return clientUrls.includes(url) && status === undefined && isUsable
       }) ?? {}
-    if (url === undefined) return { name, clientUrls, url: clientUrls.join(), reach: 'hidden' }
-    return { name, clientUrls, url, reach: (await refusesConnections(url)) ? 'down' : 'silent' }
+    if (url === undefined)
+      return { name, clientUrls, peerUrls, url: clientUrls.join(), reach: 'hidden' }
+    return {
+      name,
+      clientUrls,
+      peerUrls,
+      url,
+      reach: (await refusesConnections(url)) ? 'down' : 'silent',
+    }
   }
   return (await Promise.all(members.map(find))).toSorted((a, b) => a.name.localeCompare(b.name))
 }

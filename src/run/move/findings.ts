@@ -5,12 +5,15 @@ import type { KeySize } from './compare.ts'
 import { isSecure, portOf, type BindFailure, type Room, type SourceFacts } from './facts.ts'
 import { alarmText } from './fence.ts'
 
-/** Flags of etcd that keep clients out. Without one of them, the move would let someone in. */
+/** Flags of etcd that keep strangers out. Without one of them, the move would let someone in. */
 const GUARDS: readonly FlagName[] = [
   'client-cert-auth',
   'client-cert-allowed-hostname',
   'client-crl-file',
   'host-whitelist',
+  'peer-client-cert-auth',
+  'peer-cert-allowed-cn',
+  'peer-cert-allowed-hostname',
 ]
 /** Other flags of etcd whose absence clients notice. */
 const NOTICED: readonly FlagName[] = [
@@ -27,7 +30,8 @@ const NOTICED: readonly FlagName[] = [
 /** The Raft log keeps up to a quarter of the history's size. */
 const DISK_FACTOR = 1.25
 
-export function judgeSource({ members, alarms, revision }: SourceFacts): readonly Finding[] {
+export function judgeSource(facts: SourceFacts): readonly Finding[] {
+  const { members, alarms, revision, fenceExposesUsers } = facts
   const { ok, warning, failure } = verdictsOf('etcd')
   const versions = [...new Set(members.flatMap(({ status }) => status?.version ?? []))]
   const names = members.map(({ name }) => name).join(', ')
@@ -47,6 +51,14 @@ export function judgeSource({ members, alarms, revision }: SourceFacts): readonl
       ? failure(`etcd ${versions.join(', ')} is too old`, 'upgrade it to 3.4 or later')
       : ok(`version ${versions.join(', ')} at revision ${revision}; members: ${names}`),
     ...absent,
+    ...(fenceExposesUsers
+      ? [
+          warning(
+            'while it is fenced, this etcd lets any client change its users',
+            'keep that time short with --stop-etcd; Keelson takes no such change unasked',
+          ),
+        ]
+      : []),
     ...alarms.map((alarm) => failure(alarmText(alarm), 'remove its cause first')),
   ]
 }
@@ -132,12 +144,17 @@ export function judgeCertificates(
   const plain = flags.listenClientUrls.filter((url) => !isSecure(url))
   const hasTls = plain.length < flags.listenClientUrls.length
   const asEtcd = 'give https URLs, and the --cert-file, --key-file and --trusted-ca-file of etcd'
-  const isOpenToAll = plain.some((url) => !/^unix:|\/\/(localhost|127\.|\[::1\])/.test(url))
+  const isOpenToAll = plain.some((url) => !isLoopback(url))
   if (etcdUrls.every(isSecure) && (!hasTls || isOpenToAll)) {
     return failure(`etcd serves TLS, and this member would serve ${plain.join(', ')}`, asEtcd)
   }
   if (wantsClientCertificate && !flags.clientCertAuth && flags.trustedCaFile === '') {
     return failure('etcd demands client certificates, and this member would not', asEtcd)
+  }
+  const openPeer = flags.listenPeerUrls.find((url) => !isSecure(url) && !isLoopback(url))
+  if (openPeer !== undefined && members.every(({ peerUrls }) => peerUrls.every(isSecure))) {
+    const text = `etcd's peers use TLS, and this member's would connect to ${openPeer}`
+    return failure(text, "give https URLs, and etcd's --peer-cert-file and related flags")
   }
   if (!hasTls) return ok('clients connect without TLS, as they do to etcd')
   if (!etcdUrls.some(isSecure)) {
@@ -173,4 +190,8 @@ export function judgeAddresses(
   if (taken.length > 0) return [ok(`this member takes over ${taken.join(', ')} from etcd`)]
   const remedy = "add it to the clients' endpoints, or to their load balancer, before the cut-over"
   return [warning(`${own.join(', ')} is no address of etcd`, remedy)]
+}
+
+function isLoopback(url: string): boolean {
+  return /^unix:|\/\/(localhost|127\.|\[::1\])/.test(url)
 }

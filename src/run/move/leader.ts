@@ -4,12 +4,21 @@ import { maySucceed, type MoveRecord } from '../../state/apply/index.ts'
 import { Copier } from './copier.ts'
 import { CutOver, type Preparation } from './cut-over.ts'
 import { alarmText, attemptOf } from './fence.ts'
-import { isCuttingOver, MoveError, type CutOverOrder, type MoveStatus } from './protocol.ts'
-import type { Order, ServingState } from './protocol.ts'
+import {
+  hasCopy,
+  isCuttingOver,
+  MoveError,
+  type CutOverOrder,
+  type MoveStatus,
+} from './protocol.ts'
+import type { Order, SourceMemberState } from './protocol.ts'
 import { isAccessRefused, problemText, withSource, type Source } from './source.ts'
 import { Target, type MoveHost } from './target.ts'
 
+const FIRST: MoveRecord = { phase: 'connecting', source: '', attempt: 0 }
 const SURVEY_MS = 1000
+/** Less often, because etcd writes even a question for its alarms to its log. */
+const ALARMS_MS = 10_000
 /** The fence does not stop changes of users, so the leader looks for them this often. */
 const GUARD_MS = 100
 /** An order counts for this long. A command repeats it many times a second. */
@@ -40,6 +49,7 @@ export class MoveLeader {
   #failedAttempt = 0
   #sourceRevision: number | undefined
   #unfencedAttempt: number | undefined
+  #alarmsReadAt = -Infinity
   #problem: string | undefined
 
   constructor(host: MoveHost, service: LeaderService) {
@@ -85,12 +95,13 @@ export class MoveLeader {
   /**
    * Opens the cluster to clients if the source is proven equal, and all its members have stopped.
    */
-  async openIfStopped(states: readonly ServingState[], isWitnessed: boolean): Promise<void> {
+  async openIfStopped(states: readonly SourceMemberState[], isWitnessed: boolean): Promise<void> {
     const { record } = this.#target
     if (record?.phase !== 'proven' || record.attempt === this.#failedAttempt) return
     const order = this.#orderFor(record.attempt)
-    const hasStopped = (state: ServingState): boolean =>
-      state === 'stopped' || (state === 'silent' && order?.silentIsStopped === true)
+    const hasStopped = ({ state, isGone }: SourceMemberState): boolean =>
+      state === 'stopped' ||
+      (state === 'silent' && (isGone === true || order?.silentIsStopped === 'all'))
     if (states.length !== record.members?.length || !states.every(hasStopped)) return
     if (this.#copier.receivedRevision > (record.proof?.revision ?? 0)) {
       return this.#end(record.attempt, 'etcd has accepted a write again')
@@ -110,6 +121,7 @@ export class MoveLeader {
     for (let failures = 1; !signal.aborted; failures++) {
       const since = performance.now()
       try {
+        if (name === 'copy' && this.#target.record === undefined) await this.#target.advance(FIRST)
         await withSource(flags, signal, work)
       } catch (error) {
         if (signal.aborted) return
@@ -135,7 +147,7 @@ export class MoveLeader {
     while (!this.#target.signal.aborted) {
       const { record } = this.#target
       const order = record?.phase === 'following' ? this.#orderFor(record.attempt + 1) : undefined
-      if (record === undefined || record.phase === 'open') await this.#nap('control', GUARD_MS)
+      if (!record?.source || record.phase === 'open') await this.#nap('control', GUARD_MS)
       else if (order !== undefined || isCuttingOver(record)) await this.#step(source, record, order)
       else {
         await this.#survey(source, record)
@@ -146,25 +158,33 @@ export class MoveLeader {
 
   /** Between cut-overs: measures the lag, lifts old fences and repeats the source's compactions. */
   async #survey(source: Source, record: MoveRecord): Promise<void> {
-    const { store, identity } = this.#target.member
+    const { store } = this.#target.member
     const wasAway = this.#sourceRevision === undefined
     const revision = await source.revision(record.source, store.revision)
-    const alarms = await source.alarms()
-    const isOld = (attempt = Infinity): boolean => attempt <= record.attempt
-    const fence = alarms.find((alarm) => isOld(attemptOf(identity.clusterId, alarm)))
-    if (fence !== undefined) {
-      await source.setFence(fence.memberID, false)
-      return this.#survey(source, record)
-    }
+    const isDue =
+      this.#unfencedAttempt !== record.attempt || performance.now() - this.#alarmsReadAt > ALARMS_MS
+    if (isDue || this.#problem !== undefined) await this.#liftFences(source, record.attempt)
     this.#sourceRevision = revision
-    this.#unfencedAttempt = record.attempt
-    this.#problem = alarms.map(alarmText)[0]
     if (wasAway) this.#wake.copy()
     if (record.phase !== 'following') return
     const compactRevision = await source.compactedAbove(Math.max(store.compactRevision, 1))
     if (compactRevision === undefined || store.compactRevision >= store.revision) return
     const history = { compactRevision: Math.min(compactRevision, store.revision) }
     await this.#target.propose({ history })
+  }
+
+  /** Lifts the fences of all cut-overs up to `ended`, and reads the alarms back. */
+  async #liftFences(source: Source, ended: number): Promise<void> {
+    const { clusterId } = this.#target.member.identity
+    const alarms = await source.alarms()
+    const fence = alarms.find((alarm) => (attemptOf(clusterId, alarm) ?? Infinity) <= ended)
+    if (fence !== undefined) {
+      await source.setFence(fence.memberID, false)
+      return this.#liftFences(source, ended)
+    }
+    this.#alarmsReadAt = performance.now()
+    this.#unfencedAttempt = ended
+    this.#problem = alarms.map(alarmText)[0]
   }
 
   /** Takes a cut-over to its next phase, or ends it. */
@@ -181,8 +201,10 @@ export class MoveLeader {
     } catch (error) {
       // Once both sides are equal, the source is meant to stop answering.
       const isFault = error instanceof MoveError || isAccessRefused(error)
-      if (record.phase === 'proven' && !isFault) return await this.#nap('control', GUARD_MS)
-      await this.#end((order ?? record).attempt, problemText(error))
+      if (record.phase === 'proven' && !isFault) throw error
+      const isOfUsers =
+        error instanceof MoveError ? error.code === 'users' : isFault && order === undefined
+      await this.#end((order ?? record).attempt, problemText(error), isOfUsers)
     } finally {
       target.progress = undefined
     }
@@ -199,18 +221,22 @@ export class MoveLeader {
     await cutOver.checkUnchanged(revision)
     this.#service.onFenceSeen()
     this.#sourceRevision = revision
+    this.#problem = undefined
     if (performance.now() - this.#orderedAt > ORPHAN_MS) throw commandGone()
     await this.#nap('control', GUARD_MS)
   }
 
   /** Commits the end of a cut-over, unless it has ended or opened. The survey lifts its fence. */
-  async #end(attempt: number, failure: string): Promise<void> {
+  async #end(attempt: number, failure: string, isOfUsers = false): Promise<void> {
     const { record } = this.#target
     if (record === undefined) return
     const next = { phase: 'following', source: record.source, attempt, failure } as const
-    if (record.phase === 'copying' || !maySucceed(record, next)) return
+    if (!hasCopy(record) || !maySucceed(record, next)) return
     this.#failedAttempt = attempt
-    await this.#target.advance(next)
+    await this.#target.advance({
+      ...next,
+      hasUnreviewedUsers: isOfUsers || record.hasUnreviewedUsers === true,
+    })
   }
 }
 

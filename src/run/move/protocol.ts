@@ -4,15 +4,19 @@ import type { MoveRecord, SourceMember } from '../../state/apply/index.ts'
 /** The socket of `keelson move`, in the member's directory. */
 export const MOVE_SOCKET = 'move.sock'
 
-/** `source`: the cause lies in etcd. `target`: it lies in Keelson. `differs`: their data differ. */
-export class MoveError extends KeelsonError<'source' | 'target' | 'differs'> {}
+/**
+ * `source`: the cause lies in etcd. `target`: it lies in Keelson. `differs`: their data differ.
+ * `users`: etcd's users have changed behind the fence.
+ */
+export class MoveError extends KeelsonError<'source' | 'target' | 'differs' | 'users'> {}
 
 /** A command repeats this for as long as it wants the cut-over of that number. */
 export interface CutOverOrder {
   readonly type: 'cutOver'
   readonly attempt: number
-  /** Whether the user vouches that a member of etcd that gives no answer has stopped. */
-  readonly silentIsStopped: boolean
+  /** Which members of etcd that give no answer have stopped, as the user vouches. */
+  readonly silentIsStopped: 'none' | 'silentBeforeFence' | 'all'
+  readonly acceptsUsers: boolean
   /** Whether the user vouches that the fence stood while Keelson could not see it. */
   readonly fenceWasKept: boolean
 }
@@ -44,7 +48,7 @@ export interface Progress {
 
 /** The move as the leader sees it, or as the asked member does while no leader answers. */
 export interface MoveStatus {
-  /** Undefined until the source has answered for the first time. */
+  /** Undefined until the cluster has had a leader. */
   readonly record: MoveRecord | undefined
   readonly isFromLeader: boolean
   readonly revision: number
@@ -71,4 +75,9 @@ export interface MemberReport {
 /** Whether the source may have a fence that still counts. */
 export function isCuttingOver(record: MoveRecord | undefined): boolean {
   return record?.phase === 'fencing' || record?.phase === 'proven'
+}
+
+/** Whether the first copy is complete, so that a cut-over can begin. */
+export function hasCopy(record: MoveRecord | undefined): boolean {
+  return record !== undefined && record.phase !== 'connecting' && record.phase !== 'copying'
 }

@@ -5,24 +5,25 @@ import { realClock } from '../../os/index.ts'
 import { isEmpty } from '../../state/apply/index.ts'
 import { findingText, type Finding } from '../doctor/finding.ts'
 import { serveJson } from '../json-socket.ts'
+import { liftStrayFence, returnedSource } from './after-opening.ts'
 import { checkMove } from './check.ts'
 import type { KeySize } from './compare.ts'
 import { removeDownloads } from './import-snapshot.ts'
 import { MoveLeader } from './leader.ts'
 import { isCuttingOver, MOVE_SOCKET, MoveError } from './protocol.ts'
-import type { MemberReport, MoveStatus, Order } from './protocol.ts'
+import type { MemberReport, MoveStatus, Order, SourceMemberState } from './protocol.ts'
 import { sourceTls } from './source.ts'
 import { StopProbe } from './stop-probe.ts'
 import type { MoveHost } from './target.ts'
+import { Witness } from './witness.ts'
 
 const PEER_CALL = 'move'
 const ANSWER_MS = 2000
 const CHECK_MS = 60_000
 /** How often a member looks at the phase and at its role. Clients wait during a cut-over. */
 const LOOK_MS = { following: 50, cuttingOver: 5 }
-/** Longer than an election, and too short for a user to give up on Keelson. */
-const LEADERLESS_MS = 10_000
 const ASK_MS = 100
+const AFTER_OPENING_MS = 5000
 const BIND_RETRY_MS = 50
 const WITHOUT_FLAG = 'runs without --move-from'
 
@@ -34,8 +35,6 @@ type Question =
 
 /** One member's part in a move: it answers commands and peers, and drives the move if it leads. */
 export class MoveService {
-  /** Set by the member's process once its client ports are open. */
-  isServing = false
   readonly #host: MoveHost
   readonly #signal: AbortSignal
   #socket: { close(): Promise<void> } | undefined
@@ -43,12 +42,8 @@ export class MoveService {
   /** Every member probes, since the next leader could not open a stream to a closing etcd. */
   #probes: { readonly attempt: number; readonly all: readonly StopProbe[] } | undefined
   #problem: string | undefined
-  /**
-   * While Keelson is down, the user may disarm the fence and write to etcd. So a proof counts only
-   * if this process has had a leader ever since that saw the fence.
-   */
-  #isWitnessed = false
-  #hadLeaderAt = -Infinity
+  readonly #witness = new Witness()
+  #isServing = false
   #askedAt = -Infinity
 
   private constructor(host: MoveHost, signal: AbortSignal) {
@@ -115,6 +110,19 @@ export class MoveService {
     }
   }
 
+  /** Runs from the opening of the client ports until `signal` aborts. */
+  async whileServing(signal: AbortSignal): Promise<never> {
+    this.#isServing = true
+    for (;;) {
+      await sleep(realClock, AFTER_OPENING_MS, signal)
+      // Both are tried again, and the files of --move-from may be gone by now.
+      await liftStrayFence(this.#host, signal).catch(() => undefined)
+      const problem = await returnedSource(this.#host, signal).catch(() => undefined)
+      if (problem !== undefined && problem !== this.#problem) this.#host.log.error(problem)
+      this.#problem = problem
+    }
+  }
+
   #checkEmpty(): void {
     const { member } = this.#host
     if (member.move.record !== undefined || isEmpty(member)) return
@@ -124,12 +132,12 @@ export class MoveService {
 
   async #look(): Promise<void> {
     const { member, flags } = this.#host
-    this.#witness()
+    this.#keepWitness()
     if (!member.leading || this.#leader?.term !== member.term()) this.#resign()
     if (member.leading) {
       this.#leader ??= new MoveLeader(this.#host, {
         checkMembers: (largest) => this.#checkMembers(largest),
-        onFenceSeen: () => (this.#isWitnessed = true),
+        onFenceSeen: () => this.#witness.confirm(),
       })
     }
     const { attempt = 0, members } = member.move.record ?? {}
@@ -139,24 +147,29 @@ export class MoveService {
       const tls = await sourceTls(flags)
       this.#probes = { attempt, all: members.map((each) => new StopProbe(each, tls)) }
     }
-    await this.#leader?.openIfStopped(
-      this.#probes.all.map(({ state }) => state),
-      this.#isWitnessed,
-    )
+    await this.#leader?.openIfStopped(this.#sourceMembers(), this.#witness.isUnbroken)
   }
 
-  #witness(): void {
+  #keepWitness(): void {
     const { member } = this.#host
-    const now = performance.now()
-    if (now - this.#hadLeaderAt > LEADERLESS_MS) this.#isWitnessed = false
     if (member.leader() === 0n) return
-    this.#hadLeaderAt = now
-    if (this.#isWitnessed || member.leading || now - this.#askedAt < ASK_MS) return
-    this.#askedAt = now
-    // Before the proof there is nothing to miss.
+    // Before the proof there is nothing to miss, and without a quorum etcd takes no write.
+    const states = this.#sourceMembers()
+    const stopped = states.filter(({ state }) => state === 'stopped')
+    const isProven = member.move.record?.phase === 'proven'
+    if (!isProven || (stopped.length > 0 && stopped.length >= states.length / 2))
+      this.#witness.extend()
+    const isDue =
+      (isProven || !this.#witness.isUnbroken) && performance.now() - this.#askedAt > ASK_MS
+    if (member.leading || !isDue) return
+    this.#askedAt = performance.now()
     void this.#forward({ type: 'status' }).then(({ isFromLeader, isWitnessed, record }) => {
-      if (isFromLeader && (isWitnessed || record?.proof === undefined)) this.#isWitnessed = true
+      if (isFromLeader && (isWitnessed || record?.proof === undefined)) this.#witness.confirm()
     })
+  }
+
+  #sourceMembers(): readonly SourceMemberState[] {
+    return (this.#probes?.all ?? []).map(({ member, state }) => ({ ...member, state }))
   }
 
   #resign(): void {
@@ -172,13 +185,15 @@ export class MoveService {
   async #answer(question: Question): Promise<object> {
     const { member, flags } = this.#host
     if (question.type === 'report') {
-      const state = this.isServing ? 'serving' : 'waiting'
+      const state = this.#isServing ? 'serving' : 'waiting'
       return { state, revision: member.store.revision, problem: this.#problem }
     }
     if (question.type === 'check') {
       const running = { copiedBytes: member.store.historyBytes, largest: question.largest }
       return checkMove({ flags, warnings: [] }, running, this.#signal)
     }
+    // A user whose command still waits has not given up on Keelson.
+    if (question.type === 'cutOver') this.#witness.extend()
     await this.#leader?.take(question)
     // A deposed leader must not tell a command to stop etcd for a cut-over that has ended.
     await member.linearizable()
@@ -190,9 +205,9 @@ export class MoveService {
     return {
       record: move.record,
       isFromLeader: leader !== undefined,
-      isWitnessed: this.#isWitnessed,
+      isWitnessed: this.#witness.isUnbroken,
       revision: store.revision,
-      sourceMembers: (this.#probes?.all ?? []).map(({ member, state }) => ({ ...member, state })),
+      sourceMembers: this.#sourceMembers(),
       ...(leader?.status ?? { problems: move.record?.phase === 'open' ? [] : [problem] }),
     }
   }
@@ -223,7 +238,7 @@ export class MoveService {
     return (await Promise.all(reports)).toSorted((a, b) => a.name.localeCompare(b.name))
   }
 
-  /** A member that is down does not hold the cut-over, as it does not hold a write. */
+  /** A member that dies during a cut-over does not hold it, as it would not hold a write. */
   async #checkMembers(largest?: KeySize): Promise<void> {
     const { member } = this.#host
     if (member.status().alarms.length > 0) {

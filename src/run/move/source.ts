@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { errorText, metricValue, showId } from '../../base/index.ts'
 import { ClientError, CompactedError, connect, isCompacted } from '../../client/index.ts'
-import type { Client } from '../../client/index.ts'
+import type { Client, MemberInfo } from '../../client/index.ts'
 import { AlarmAction, AlarmType, method } from '../../proto/index.ts'
 import type { AlarmMember, Encodable, Method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
@@ -100,6 +100,11 @@ export class Source {
     throw new MoveError('source', `${what}; to copy it anew, empty Keelson's data directories`)
   }
 
+  /** A member without client URLs has never started. */
+  async startedMembers(): Promise<readonly MemberInfo[]> {
+    return (await this.client.members()).filter(({ clientUrls }) => clientUrls.length > 0)
+  }
+
   async keyCount(revision: number): Promise<number> {
     return (await this.read(RANGE, { ...NOTHING, rangeEnd: ZERO, revision })).count
   }
@@ -157,7 +162,7 @@ export class Source {
     }
     if ((await this.#measuredAuthRevision()) !== known.revision) return false
     // Disabling raises the revision, and enabling does not.
-    return known.enabled || !(await this.#asksForLogins())
+    return known.enabled || !(await this.asksForLogins())
   }
 
   /** etcd 3.4 lacks AuthStatus, but has the revision among its metrics. */
@@ -174,7 +179,8 @@ export class Source {
     throw new MoveError('source', `${text}: upgrade it to the latest 3.4, or a later version`)
   }
 
-  async #asksForLogins(): Promise<boolean> {
+  /** Whether authentication is enabled. */
+  async asksForLogins(): Promise<boolean> {
     try {
       await this.read(AUTHENTICATE, {})
       return true

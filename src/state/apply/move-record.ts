@@ -1,17 +1,20 @@
 /**
  * How far a move from another etcd, the source, has come. Only `open` serves clients.
+ * - `connecting`: the source has not answered yet.
  * - `copying`: the source's snapshot is not yet imported in full.
  * - `following`: the store follows the source's watch.
  * - `fencing`: a cut-over has begun, and the source may refuse writes.
  * - `proven`: the source is fenced, and both sides are equal. The source still serves reads.
  * - `open`: the source has stopped. This is final.
  */
-export type MovePhase = 'copying' | 'following' | 'fencing' | 'proven' | 'open'
+export type MovePhase = 'connecting' | 'copying' | 'following' | 'fencing' | 'proven' | 'open'
 
 /** A member of the source, and the client URL that shows whether it serves. */
 export interface SourceMember {
   readonly name: string
   readonly url: string
+  /** It gave no answer before the fence, and the user has said that it is down for good. */
+  readonly isGone?: boolean
 }
 
 /** What both sides held when they were proven equal. */
@@ -26,12 +29,14 @@ export interface MoveProof {
 /** The replicated state of a move, from which any leader can continue it. */
 export interface MoveRecord {
   readonly phase: MovePhase
-  /** The source's cluster id, in hexadecimal. */
+  /** The source's cluster id, in hexadecimal. Empty in `connecting`. */
   readonly source: string
   /** The number of the latest cut-over. In `following`, all up to this one have ended for good. */
   readonly attempt: number
   /** In `following`: why the latest cut-over has ended. */
   readonly failure?: string
+  /** In `following`: users changed behind a fence, so the user must accept them. */
+  readonly hasUnreviewedUsers?: boolean
   /** From `fencing` on: keys that have not changed since this revision have been compared. */
   readonly comparedRevision?: number
   /** From `fencing` on: the members that must stop. */
@@ -41,6 +46,7 @@ export interface MoveRecord {
 }
 
 const SAME_ATTEMPT: Readonly<Record<MovePhase, readonly MovePhase[]>> = {
+  connecting: ['copying'],
   copying: ['following'],
   following: [],
   fencing: ['proven', 'following'],
@@ -50,7 +56,7 @@ const SAME_ATTEMPT: Readonly<Record<MovePhase, readonly MovePhase[]>> = {
 
 /** Whether `next` may replace `record`. Of an abort and an opening, only the first one may. */
 export function maySucceed(record: MoveRecord | undefined, next: MoveRecord): boolean {
-  if (record === undefined) return next.phase === 'copying'
+  if (record === undefined) return next.phase === 'connecting'
   if (next.attempt === record.attempt) return SAME_ATTEMPT[record.phase].includes(next.phase)
   const isNew = record.phase === 'following' && next.attempt === record.attempt + 1
   return isNew && (next.phase === 'fencing' || next.phase === 'following')

@@ -51,7 +51,9 @@ t.test('a cut-over opens or ends, never both', async (t) => {
   const state = new Moving()
   const prove = (attempt: number) =>
     state.advance('fencing', attempt) && state.advance('proven', attempt)
-  t.ok(state.advance('copying', 0) && state.advance('following', 0))
+  t.ok(
+    state.advance('connecting', 0) && state.advance('copying', 0) && state.advance('following', 0),
+  )
   t.notOk(state.apply({ put: { key: bytes('k') } }), 'a client writes nothing')
   t.notOk(state.apply({ authRoleAdd: { name: 'r' } }))
   t.notOk(state.advance('open', 0) || state.advance('open', 1), 'nothing opens without a proof')
@@ -71,14 +73,14 @@ t.test('a cut-over opens or ends, never both', async (t) => {
 t.test('a store with data begins no move', async (t) => {
   const state = new Moving()
   state.apply({ leaseGrant: { ID: 1n, TTL: 5 } })
-  t.notOk(state.advance('copying', 0))
+  t.notOk(state.advance('connecting', 0))
 })
 
 t.test('copied leases never delete a key', async (t) => {
   const state = new Moving()
   const copy = (ID: bigint, TTL: number) =>
     state.apply({ move: { term: 1, leases: { leases: [{ ID, TTL }] } } })
-  state.advance('copying', 0)
+  state.advance('connecting', 0)
   state.put(2, 7n)
   state.put(3, 8n)
   t.strictSame(state.machine.lessor.ids(), [8n], 'an unknown lease goes with its last key')
@@ -144,7 +146,7 @@ t.test('imports that break off, between compactions and restarts, end equal', as
     const random = seededRandom(seed)
     const source = new SourceModel()
     const state = new Moving()
-    state.advance('copying', 0)
+    state.advance('connecting', 0)
     for (let round = 8; round >= 0; round--) {
       for (let count = random.below(12); count > 0; count--) source.write(random)
       const at = source.revision - random.below(2) * random.below(8)
