@@ -3,11 +3,12 @@ import { Command } from 'commander'
 import { errorText } from '../../src/base/index.ts'
 import { exitOnSignals } from '../../src/os/index.ts'
 import { exitOnUsage } from '../../src/verify/chaos/usage.ts'
+import { NETWORK_SCENARIOS } from './network/index.ts'
 import type { Outcome } from './outcome.ts'
 import { compare, obstacle, type Scenario } from './scenario.ts'
 import { STORE_SCENARIOS } from './store/index.ts'
 
-const SCENARIOS: readonly Scenario[] = [STORE_SCENARIOS].flat()
+const SCENARIOS: readonly Scenario[] = [STORE_SCENARIOS, NETWORK_SCENARIOS].flat()
 
 const COLUMNS: Readonly<Record<string, (outcome: Outcome) => number | string>> = {
   'leases lost': ({ leasesLost }) => leasesLost,

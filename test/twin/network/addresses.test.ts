@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { ADDRESSES } from './addresses.ts'
+
+testShortForms(ADDRESSES)

@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { CERTIFICATES } from './certificates.ts'
+
+testShortForms(CERTIFICATES)

@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { DNS } from './dns.ts'
+
+testShortForms(DNS)

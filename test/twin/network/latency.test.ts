@@ -1,0 +1,4 @@
+import { testShortForms } from '../short-forms.ts'
+import { LATENCY } from './latency.ts'
+
+testShortForms(LATENCY)
