@@ -133,6 +133,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/backup/': ['cluster/adopt', 'cluster/backup', 'cluster/backups/'],
   'src/cli/': ['cluster/up', 'cluster/drop-in'],
   'src/cli/move/': ['move/'],
+  'src/client/migrate/': ['cli/ctl/migrate'],
   'src/console/': ['cluster/pods/console'],
   'src/insight/rewind/': ['cluster/pods/rewind'],
   'src/insight/why/': ['cluster/pods/why'],
@@ -149,7 +150,9 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/kube/scheduler/': ['cluster/workloads/'],
   'src/member/': ['scenarios/', 'cluster/membership', 'verify/chaos/crash-points', 'twin/store/'],
   'src/raft/': ['scenarios/', 'cluster/membership', 'verify/chaos/chaos'],
+  'src/raft/transport/': ['twin/network/', 'cluster/start-scripts'],
   'src/rpc/': ['cluster/foreign-clients', 'cluster/tls', 'fuzz/'],
+  'src/rpc/dns/': ['twin/network/'],
   'src/run/backups/': ['cluster/backups/', 'cluster/machines/volume-backups'],
   'src/run/containerd/': ['verify/chaos/machines/power-cut', 'cluster/machines/registries'],
   'src/run/machine/': ['cluster/machines/', 'verify/chaos/machines/power-cut'],
@@ -174,6 +177,7 @@ export const ON_HOST_NETWORK = [
   'package/install',
   'package/release',
   'tidy/audit',
+  'twin/network/',
   'twin/store/',
 ]
 
