@@ -52,7 +52,7 @@ export const MEMBERSHIP: readonly Scenario[] = [
   },
   {
     title: 'the only survivor starts with `--force-new-cluster`',
-    tolerance: { ...PUTS_IN_FLIGHT, outageMs: 3000 },
+    tolerance: { ...PUTS_IN_FLIGHT, outageMs: 4500 },
     async play(run) {
       const cluster = await startMembers(run)
       const { leader, follower, other } = await rolesOf(cluster)

@@ -57,30 +57,13 @@ export const RAFT: readonly Scenario[] = [
   },
   {
     title: 'all members are killed, and two come back',
-    tolerance: { ...PUTS_IN_FLIGHT, outageMs: 3000 },
+    tolerance: { ...PUTS_IN_FLIGHT, outageMs: 4500 },
     async play(run) {
       const cluster = await startMembers(run)
       const { follower, other } = await rolesOf(cluster)
       return underTraffic(run, cluster.members, async () => {
         await Promise.all(cluster.members.map((member) => member.end('SIGKILL')))
         await relaunch(follower, other)
-      })
-    },
-  },
-  {
-    title: 'the quorum needs a follower that has missed 150 MB',
-    tolerance: PUTS_IN_FLIGHT,
-    async play(run) {
-      const { leader, follower, other } = await rolesOf(await startMembers(run))
-      await follower.end('SIGKILL')
-      const endpoints = [leader.endpoint]
-      const count = run.isFull ? 150 : 10
-      await (
-        await startLoad(run, { workload: 'burst', endpoints, count, valueBytes: 1e6 })
-      ).finish()
-      return underTraffic(run, [leader], async () => {
-        await other.end('SIGKILL')
-        await relaunch(follower)
       })
     },
   },

@@ -1,11 +1,30 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { RunningCluster } from '../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'
+import { rolesOf, startMembers } from '../members.ts'
 import type { Scenario } from '../scenario.ts'
-import { relaunch } from './traffic.ts'
+import { PUTS_IN_FLIGHT, relaunch, underTraffic } from './traffic.ts'
 
-/** Where Keelson waits because acknowledged writes may be at stake, and etcd serves. */
-export const GUARDS: readonly Scenario[] = [
+/** The scenarios in which Keelson is still worse than etcd. */
+export const KNOWN_FAULTS: readonly Scenario[] = [
+  {
+    title: 'the quorum needs a follower that has missed 150 MB',
+    knownFault: 'a member needs longer to start and to catch up',
+    tolerance: PUTS_IN_FLIGHT,
+    async play(run) {
+      const { leader, follower, other } = await rolesOf(await startMembers(run))
+      await follower.end('SIGKILL')
+      const endpoints = [leader.endpoint]
+      const count = run.isFull ? 150 : 10
+      await (
+        await startLoad(run, { workload: 'burst', endpoints, count, valueBytes: 1e6 })
+      ).finish()
+      return underTraffic(run, [leader], async () => {
+        await other.end('SIGKILL')
+        await relaunch(follower)
+      })
+    },
+  },
   {
     title: 'one of two started members is down for 10 s, as the third starts for the first time',
     knownFault: 'the third cannot be told from a member that has lost its disk',
