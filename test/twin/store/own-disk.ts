@@ -35,7 +35,8 @@ export async function ownDisk(run: Run): Promise<OwnDisk> {
       if (blocks * bsize !== DISK_BYTES) throw new Error(`process ${pid} has no disk of its own`)
       const file = await open(join(inside, 'filling'), 'w')
       // One write, which ends early if the member has taken some of the space meanwhile.
-      await file.write(Buffer.alloc(bavail * bsize - leftBytes)).finally(() => file.close())
+      await file.write(Buffer.alloc(bavail * bsize - leftBytes))
+      await file.close()
     },
   }
 }
