@@ -48,7 +48,10 @@ export class LocalMember {
       this.#hasAnswered ||= reply !== undefined
       if (reply !== undefined) return reply.result as Answer
       if (!this.#hasAnswered) {
-        throw new MoveError('target', `no member with --move-from runs on ${this.#dataDir}`)
+        throw new MoveError(
+          'target',
+          `no member with --move-from runs on ${this.#dataDir}, or it is still starting`,
+        )
       }
       if (performance.now() > end) throw lost(`the member on ${this.#dataDir} no longer answers`)
       await sleep(POLL_MS)

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { bytesToLatin1, equalBytes, latin1ToBytes } from '../../base/index.ts'
+import { bytesToLatin1, bytesToText, equalBytes, latin1ToBytes } from '../../base/index.ts'
 import type { KeyValue } from '../../proto/index.ts'
-import { keyPage, readHistory, readKey, type Store } from '../../state/mvcc/index.ts'
+import { keyPages, liveKeys, readHistory, readKey, type Store } from '../../state/mvcc/index.ts'
 import { MoveError } from './protocol.ts'
 import { RANGE, TXN, ZERO, type Source } from './source.ts'
 import type { Target } from './target.ts'
@@ -11,6 +11,7 @@ import type { Target } from './target.ts'
 
 /** Keys that one transaction reads; half of etcd's default limit. */
 const TXN_KEYS = 64
+const READS_IN_FLIGHT = 4
 const HISTORY_SLICE = { revisionsMax: 1000, bytesMax: 1024 * 1024 }
 
 /** The size of a key and its value. */
@@ -20,7 +21,7 @@ export interface KeySize {
 }
 
 /** Runs one comparison, and repeats it if the source has compacted its revision meanwhile. */
-export type Attempt = <Result>(compare: () => Promise<Result>) => Promise<Result>
+export type Attempt = (compare: () => Promise<void>) => Promise<void>
 
 /** Compares every key, each page at the revision of its moment. Returns the largest key. */
 export async function compareAll(
@@ -31,27 +32,24 @@ export async function compareAll(
   const { store } = target.member
   let largest: KeySize = { key: '', bytes: 0 }
   let done = 0
-  for (let next: string | undefined = '\0'; next !== undefined;) {
-    const from: string = next
-    next = await attempt(async () => {
-      const { keys, to } = keyPage(store, from)
+  await inParallel(keyPages(store), ({ from, to }) =>
+    attempt(async () => {
       const { revision } = store
-      const own = readKeys(store, keys)
       const span = {
         key: latin1ToBytes(from),
         rangeEnd: to === undefined ? ZERO : latin1ToBytes(to),
       }
+      const own = readKeys(store, liveKeys(store, { from, to }))
       const { kvs } = await source.read(RANGE, { ...span, revision, limit: own.length + 1 })
       checkEqual(own, kvs, revision)
       for (const { key, value } of own) {
         const bytes = key.length + value.length
-        if (bytes > largest.bytes) largest = { key: Buffer.from(key).toString(), bytes }
+        if (bytes > largest.bytes) largest = { key: bytesToText(key), bytes }
       }
       done += own.length
-      return to
-    })
-    target.progress = { what: 'comparing all keys', done, total: store.keyCount }
-  }
+      target.progress = { what: 'comparing all keys', done, total: store.keyCount }
+    }),
+  )
   return largest
 }
 
@@ -63,10 +61,27 @@ export async function compareChanged(
   attempt: Attempt,
 ): Promise<number> {
   const changed = await changedKeys(store, revision)
-  for (let at = 0; at < changed.length; at += TXN_KEYS) {
-    await attempt(() => compareKeys(source, store, changed.slice(at, at + TXN_KEYS)))
-  }
+  const parts = Array.from({ length: Math.ceil(changed.length / TXN_KEYS) }, (_, at) => {
+    return changed.slice(at * TXN_KEYS, (at + 1) * TXN_KEYS)
+  })
+  await inParallel(parts.values(), (keys) => attempt(() => compareKeys(source, store, keys)))
   return changed.length
+}
+
+/** Keeps a few reads in flight. After a failure it starts no more, and waits for those. */
+async function inParallel<Item>(
+  items: IterableIterator<Item>,
+  work: (item: Item) => Promise<void>,
+): Promise<void> {
+  const failure = new AbortController()
+  const lane = async (): Promise<void> => {
+    for (const item of items) {
+      await work(item).catch((error: unknown) => failure.abort(error))
+      if (failure.signal.aborted) return
+    }
+  }
+  await Promise.all(Array.from({ length: READS_IN_FLIGHT }, lane))
+  failure.signal.throwIfAborted()
 }
 
 async function changedKeys(store: Store, after: number): Promise<readonly string[]> {
@@ -100,11 +115,7 @@ function readKeys(store: Store, keys: readonly string[]): readonly KeyValue[] {
 }
 
 /** Throws `differs` with the first key in which two sorted lists differ. */
-export function checkEqual(
-  own: readonly KeyValue[],
-  theirs: readonly KeyValue[],
-  revision: number,
-): void {
+function checkEqual(own: readonly KeyValue[], theirs: readonly KeyValue[], revision: number): void {
   for (let at = 0; at < Math.max(own.length, theirs.length); at++) {
     const a = own[at]
     const b = theirs[at]

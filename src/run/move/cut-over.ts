@@ -140,7 +140,7 @@ export class CutOver {
     return wanted
   }
 
-  async #attempt<Result>(compare: () => Promise<Result>): Promise<Result> {
+  async #attempt(compare: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
         return await compare()

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { BackupFile, EtcdBackup, receiveBackup } from '../../backup/index.ts'
 import { bytesToLatin1, EMPTY_BYTES, latin1ToBytes } from '../../base/index.ts'
 import { namesIn } from '../../member/index.ts'
-import { keyPages } from '../../state/mvcc/index.ts'
+import { keyPages, liveKeys } from '../../state/mvcc/index.ts'
 import { HistoryWriter, type Write } from './history-writer.ts'
 import type { Source } from './source.ts'
 import type { Target } from './target.ts'
@@ -89,7 +89,7 @@ async function vanishedKeys(snapshot: EtcdBackup, target: Target): Promise<reado
   const compacted = snapshot.compactRevision()
   const keys = new Set<string>()
   for (const page of keyPages(target.member.store)) {
-    for (const key of page.keys) keys.add(key)
+    for (const key of liveKeys(target.member.store, page)) keys.add(key)
     await nextTurn()
   }
   for await (const slice of inSlices(snapshot.writes(), target)) {

@@ -1,34 +1,38 @@
+import type { KeySpan } from '../key-index/key-span.ts'
 import type { View } from '../view.ts'
 
-const PAGE_KEYS = 1000
+/** Each key may cost a read of the disk. */
+const PAGE_KEYS = 250
 const PAGE_BYTES = 1024 * 1024
 
-/** The live keys of a span, as latin1 text. An undefined `to` is no end. */
-export interface KeyPage {
-  readonly from: string
-  readonly to: string | undefined
-  readonly keys: readonly string[]
-}
-
-/** Cuts the whole key space into pages. Each is as of the moment at which it is yielded. */
-export function* keyPages(store: View): Generator<KeyPage, void, void> {
+/** Cuts the whole key space into spans, each with few keys at the moment at which it is yielded. */
+export function* keyPages(store: View): Generator<KeySpan, void, void> {
   for (let from: string | undefined = '\0'; from !== undefined;) {
-    const page = keyPage(store, from)
-    yield page
-    from = page.to
+    const to = pageEnd(store, from)
+    yield { from, to }
+    from = to
   }
 }
 
-/** The page that begins at the key `from`. */
-export function keyPage(store: View, from: string): KeyPage {
+/** The keys that exist in a span now, as latin1 text. */
+export function liveKeys(store: View, span: KeySpan): readonly string[] {
   const keys: string[] = []
-  let bytes = 0
-  let to: string | undefined
-  store.keys.visitLive({ from, to: undefined }, (index, packed, place) => {
-    if (keys.length >= PAGE_KEYS || bytes >= PAGE_BYTES) to = packed.at(place)
-    else keys.push(packed.at(place))
-    bytes += index.valueBytes
-    return to === undefined
+  store.keys.visitLive(span, (_, packed, place) => {
+    keys.push(packed.at(place))
+    return true
   })
-  return { from, to, keys }
+  return keys
+}
+
+function pageEnd(store: View, from: string): string | undefined {
+  let keys = 0
+  let bytes = 0
+  let end: string | undefined
+  store.keys.visitLive({ from, to: undefined }, (index, packed, place) => {
+    if (keys >= PAGE_KEYS || bytes >= PAGE_BYTES) end = packed.at(place)
+    keys += 1
+    bytes += index.valueBytes
+    return end === undefined
+  })
+  return end
 }
