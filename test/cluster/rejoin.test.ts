@@ -55,10 +55,9 @@ t.test('a lost disk takes one command, a lost file none', async (t) => {
   const empty = start('m3')
   await empty.says('waiting for a quorum of the founding members')
   const third = start('m2')
-  await empty.says('this member has no data, but others have')
+  await empty.exited
   t.notMatch(empty.stderr + third.stderr, /the leader changed/)
   await start('m1').says(READY)
-  await empty.exited
   t.match(empty.stderr, /has run before, but its data is not here/)
   t.same(await cluster.lost(), [])
 })

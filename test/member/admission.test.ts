@@ -87,6 +87,21 @@ t.test('a founder that lost its disk is known before it was heard of by clients'
   t.ok(rig.cluster.process('m1').running)
 })
 
+t.test('a founder that starts late restores a lost quorum', async (t) => {
+  for (const seed of seedsOf(t, 5)) {
+    const rig = new MemberRig(seed, { members: 3 })
+    rig.crash('m3')
+    await rig.led()
+    await rig.putAll('m1', 10)
+    rig.crash('m2')
+    await rig.world.runFor(5000)
+    rig.restart('m3')
+    await rig.led()
+    await rig.putAll('m3', 10)
+    t.strictSame(await rig.faults('m3'), [], `seed ${seed}`)
+  }
+})
+
 t.test('nothing is acknowledged before the directory says whose it is', async (t) => {
   for (const seed of seedsOf(t, 10)) {
     const rig = new MemberRig(seed, { members: 1 })

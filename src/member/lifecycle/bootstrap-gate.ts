@@ -51,8 +51,8 @@ export interface BootstrapGateParts {
  * because it was lost, and then its vote could undo entries that it had acknowledged.
  *
  * It is new if a quorum, itself included, is new and no peer that answers has data. It is also new
- * if the others have a quorum without it and no record that it has run. Until then its directory
- * has no identity, and the next start begins from scratch.
+ * if the peers with data, enough for a quorum with it, have no record that it has run. Until then
+ * its directory has no identity, and the next start begins from scratch.
  */
 export class BootstrapGate {
   readonly #parts: BootstrapGateParts
@@ -130,10 +130,22 @@ export class BootstrapGate {
     if (standings.includes('lost')) throw startedBefore(own)
     if (standings.includes('founded')) return true
     if (!standings.includes('runs')) return this.#birth.others.size + 1 > (others.length + 1) / 2
-    const urls = others.flatMap(({ peerURLs }) => peerURLs)
-    const found = await findCluster(this.#parts.deps, urls, true, QUORUM_MS)
-    if (found !== undefined) refuseReturn(found.members, own)
-    return found !== undefined
+    const { deps } = this.#parts
+    const running = others.filter((_, at) => standings[at] === 'runs')
+    const isQuorum = (count: number): boolean => count > (others.length + 1) / 2
+    if (isQuorum(running.length)) {
+      const urls = running.flatMap(({ peerURLs }) => peerURLs)
+      const found = await findCluster(deps, urls, true, QUORUM_MS)
+      if (found !== undefined) refuseReturn(found.members, own)
+      return found !== undefined
+    }
+    // The others need this member for a quorum, so their own records must do.
+    const asked = running.map(({ peerURLs }) => findCluster(deps, peerURLs, false, ANSWER_MS))
+    const lists = (await Promise.all(asked)).filter((list) => list !== undefined)
+    for (const { members } of lists) refuseReturn(members, own)
+    // A peer that knows of no started member has not applied its log yet.
+    const informed = lists.filter(({ members }) => members.some((one) => one.clientURLs.length > 0))
+    return isQuorum(informed.length + 1)
   }
 
   /** Returns undefined if the peer does not answer or belongs to another cluster. */
