@@ -48,7 +48,7 @@ export async function attachLeases(
 async function copyLease(source: Source, leases: TargetLeases, id: bigint): Promise<boolean> {
   if (leases.has(id)) return true
   const ttl = source.isKine ? Number(id) : (await source.client.lease.timeToLive(id)).grantedTtl
-  if (ttl > 0) await leases.grant(id, ttl)
+  if (ttl > 0) await leases.grant(id, ttl, source)
   return ttl > 0
 }
 

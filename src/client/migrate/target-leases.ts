@@ -1,5 +1,7 @@
 import { sleep, type Clock } from '../../base/index.ts'
 import { ClientError, type Client } from '../index.ts'
+import { MigrateError } from './migrate-error.ts'
+import type { Source } from './source.ts'
 
 const LOOK_MS = 200
 const RENEWALS_AT_ONCE = 100
@@ -29,12 +31,13 @@ export class TargetLeases {
     return this.#granted.has(id)
   }
 
-  async grant(id: bigint, ttl: number): Promise<void> {
+  async grant(id: bigint, ttl: number, source: Source): Promise<void> {
     try {
       await this.#client.lease.grant(ttl, { id })
     } catch (error) {
       // An interrupted earlier cut-over has granted it.
       if (!(error instanceof ClientError) || !error.message.includes('already exists')) throw error
+      if (source.prefix !== '') await this.#checkCopied(id, ttl, source)
       await this.#client.lease.renew(id)
     }
     this.#granted.set(id, { id, ttlMs: 1000 * ttl, renewedAt: this.#clock.now() })
@@ -54,6 +57,20 @@ export class TargetLeases {
   /** Gives every lease its full TTL. */
   renewAll(): Promise<void> {
     return this.#renew([...this.#granted.values()])
+  }
+
+  /** The end of a stranger's lease with the same id would delete the copied keys. */
+  async #checkCopied(id: bigint, ttl: number, source: Source): Promise<void> {
+    const { grantedTtl, keyTexts } = await this.#client.lease.timeToLive(id, { keys: true })
+    // In kine, all keys with one TTL share the lease of that id.
+    const own = source.isKine
+      ? keyTexts
+      : (await source.client.lease.timeToLive(id, { keys: true })).keyTexts
+    const known = new Set(own)
+    const isCopied = keyTexts.every((key) => key.startsWith(source.prefix) || known.has(key))
+    if (grantedTtl === ttl && isCopied) return
+    const text = `the target has another lease with the id ${id.toString(16)}`
+    throw new MigrateError('leaseTaken', `${text}: end one of the two, and run the command again`)
   }
 
   async #renew(leases: readonly Granted[]): Promise<void> {

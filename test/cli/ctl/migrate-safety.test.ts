@@ -52,6 +52,13 @@ t.test('a prefix moves between clusters that both stay in use', async (t) => {
     code: 1,
     err: /holds 1 keys under "a"/,
   })
+  await target.client.lease.grant(600, { id })
+  await target.client.put('stranger', '', { lease: id })
+  t.match(await cutOver(t, source.url, target.url, '--prefix=b/'), {
+    code: 1,
+    err: /another lease/,
+  })
+  await target.client.lease.revoke(id)
   const moved = await cutOver(t, source.url, target.url, '--prefix=b/')
   t.match(moved, { code: 0, out: /moved 1 keys, 1 leases.*leaves out roles and users/s })
   t.strictSame(await keysOf(target.client), ['a', 'b/leased', 'c'])
