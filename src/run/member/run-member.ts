@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AdoptionError } from '../../backup/index.ts'
 import { deferred, errorText, sleep, type Backoff, type Log } from '../../base/index.ts'
-import { createLevelDisk, isInitialised, isMendable } from '../../member/index.ts'
+import { createLevelDisk, DataDirError, isInitialised, isMendable } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
 import { damageText } from '../../raft/log/index.ts'
@@ -141,8 +141,8 @@ async function stop(
     log.warn('data-dir used by this member must be removed', { 'data-dir': dataDirOf(flags) })
     return supervisor.stop()
   }
-  // Bitnami's scripts erase the data directory after a fatal line, and etcd can still use this one.
-  const level = error instanceof AdoptionError ? 'error' : 'fatal'
+  // Bitnami's scripts erase the data after a fatal line. etcd or another release can use this data.
+  const level = error instanceof AdoptionError || error instanceof DataDirError ? 'error' : 'fatal'
   log[level]('the member cannot go on', { error: errorText(error) })
   // A close may hang on a broken disk.
   await Promise.race([supervisor.stop(), sleep(realClock, CLOSE_LIMIT_MS)])
