@@ -24,6 +24,7 @@ import { peerEvents } from './loop/peer-events.ts'
 import { Proposer } from './loop/proposer.ts'
 import { Replication, type ReplicationEvents } from './loop/replication.ts'
 import type { SnapshotTransfer } from './loop/snapshot-transfer.ts'
+import { readsSpans, WideTxns } from './loop/wide-txns.ts'
 import { storeFigures, type MemberFigures, type MemberStatus } from './metrics/figures.ts'
 import { Housekeeper } from './upkeep/housekeeper.ts'
 import { Leases } from './upkeep/leases.ts'
@@ -52,6 +53,7 @@ export class RunningMember implements Member {
   readonly #keeper: Housekeeper
   readonly #leases: Leases
   readonly #proposer: Proposer
+  readonly #wideTxns: WideTxns
   #closed: Promise<void> | undefined
 
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
@@ -80,6 +82,7 @@ export class RunningMember implements Member {
       keeper: this.#keeper,
     })
     this.peerCalls = new PeerCalls(context.transport)
+    this.#wideTxns = new WideTxns(this, this.#proposer, this.peerCalls, context.deps.clock)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
@@ -160,7 +163,8 @@ export class RunningMember implements Member {
   }
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
-    return this.#proposer.propose(request, caller)
+    const mayBeWide = request.txn !== undefined && readsSpans(request.txn)
+    return (mayBeWide ? this.#wideTxns : this.#proposer).propose(request, caller)
   }
 
   linearizable(): Later<void> {

@@ -2,7 +2,7 @@ import type { PeerTransport } from '../../raft/transport/index.ts'
 
 type Answer = (body: Uint8Array) => Promise<Uint8Array>
 
-/** Calls between the programs around the members, over the members' own connections. */
+/** Named calls that any member answers, over the members' own connections. */
 export class PeerCalls {
   readonly #transport: PeerTransport
   readonly #answers = new Map<string, Answer>()

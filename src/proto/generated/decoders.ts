@@ -12,6 +12,7 @@ const newUserAddOptions = zeros['authpb.UserAddOptions']
 const newRequestHeader = zeros['etcdserverpb.RequestHeader']
 const newInternalAuthenticateRequest = zeros['etcdserverpb.InternalAuthenticateRequest']
 const newDowngradeVersionTestRequest = zeros['etcdserverpb.DowngradeVersionTestRequest']
+const newEmptyResponse = zeros['etcdserverpb.EmptyResponse']
 const newResponseHeader = zeros['etcdserverpb.ResponseHeader']
 const newRangeRequest = zeros['etcdserverpb.RangeRequest']
 const newRangeResponse = zeros['etcdserverpb.RangeResponse']
@@ -397,6 +398,13 @@ function readInternalRaftRequest(
         break
       case 160002:
         message.move = readMoveRequest(reader, message.move ?? newMoveRequest(), reader.lengthEnd())
+        break
+      case 160010:
+        message.wideTxn = readEmptyResponse(
+          reader,
+          message.wideTxn ?? newEmptyResponse(),
+          reader.lengthEnd(),
+        )
         break
       default:
         reader.skip(tag)

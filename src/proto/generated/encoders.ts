@@ -288,6 +288,9 @@ function sizeInternalRaftRequest(
   if (message.move !== undefined) {
     size += 3 + writer.leave(writer.enter(), sizeMoveRequest(message.move, writer))
   }
+  if (message.wideTxn !== undefined) {
+    size += 3 + writer.leave(writer.enter(), sizeEmptyResponse(message.wideTxn, writer))
+  }
   return size
 }
 
@@ -429,6 +432,10 @@ function writeInternalRaftRequest(
   if (message.move !== undefined) {
     writer.tag(160002).length()
     writeMoveRequest(message.move, writer)
+  }
+  if (message.wideTxn !== undefined) {
+    writer.tag(160010).length()
+    writeEmptyResponse(message.wideTxn, writer)
   }
 }
 

@@ -248,6 +248,8 @@ export interface InternalRaftRequest {
   readonly downgradeVersionTest: DowngradeVersionTestRequest | undefined
   /** Keelson's own, with a number far from etcd's. */
   readonly move: MoveRequest | undefined
+  /** Beside a txn: it may read more keys than Keelson 0.4 and older allow. */
+  readonly wideTxn: EmptyResponse | undefined
 }
 
 /** The proposer of the change, and the auth revision that authorized it. */
@@ -1443,6 +1445,7 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     downgradeInfoSet: undefined,
     downgradeVersionTest: undefined,
     move: undefined,
+    wideTxn: undefined,
   }),
   'etcdserverpb.RequestHeader': () => ({
     ID: 0n,

@@ -134,6 +134,9 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
       message: 'etcdserverpb.DowngradeVersionTestRequest',
     }),
     fieldSchema(20000, 'move', 'presence', 'message', { message: 'keelson.move.MoveRequest' }),
+    fieldSchema(20001, 'wide_txn', 'presence', 'message', {
+      message: 'etcdserverpb.EmptyResponse',
+    }),
   ],
   'etcdserverpb.RequestHeader': () => [
     fieldSchema(1, 'ID', 'single', 'uint64', { isId: true }),

@@ -36,7 +36,9 @@ export function runRequest(state: State, request: InternalRaftRequest, index: nu
   if (alarms.active.length > 0) refuseInAlarm(alarms, request)
   if (auth.enabled) permitRequest(state, request)
   if (request.put !== undefined) return { put: store.put(request.put, lessor) }
-  if (request.txn !== undefined) return { txn: store.txn(request.txn, lessor) }
+  if (request.txn !== undefined) {
+    return { txn: store.txn(request.txn, lessor, request.wideTxn !== undefined) }
+  }
   if (request.deleteRange !== undefined) {
     return { deleteRange: store.deleteRange(request.deleteRange, lessor) }
   }

@@ -121,7 +121,7 @@ export class Auth {
     for (const name of this.#roles.keys()) this.#backend.del(recordKey(RecordKind.role, name))
     this.#users.clear()
     this.#roles.clear()
-    this.#spans.clear()
+    this.#changed()
     for (const role of roles) this.#putRole(role)
     for (const user of users) this.#putUser(user)
     this.#setState(state)

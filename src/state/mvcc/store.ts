@@ -25,7 +25,7 @@ import { RECORD_PREFIX, type VisitWrite } from './history/page.ts'
 import { Pages, PAGES_DEFAULTS, type PagesOptions, type PagesStats } from './history/pages.ts'
 import type { PrefixUsage } from './key-index/prefix-usage.ts'
 import { refusePut, runPut } from './put.ts'
-import { runTxn, TXN_KEYS_MAX, type TxnAnswer } from './txn.ts'
+import { runTxn, TXN_KEYS_MAX, wideKeysMax, type TxnAnswer } from './txn.ts'
 import type { View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
@@ -203,9 +203,9 @@ export class Store implements View {
    * Runs a transaction that passed `checkTxn`. A taken branch may throw `leaseNotFound`,
    * `keyNotFound`, `futureRevision` or `compacted`.
    */
-  txn(request: TxnRequest, leases: LeaseView): TxnAnswer {
+  txn(request: TxnRequest, leases: LeaseView, isWide = false): TxnAnswer {
     const write = new RevisionWrite(this, leases)
-    const reply = runTxn(write, request, this.#txnKeysMax)
+    const reply = runTxn(write, request, isWide ? wideKeysMax(this) : this.#txnKeysMax)
     this.#commit(write)
     return reply
   }

@@ -24,11 +24,17 @@ import { keySpan, type View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
 /**
- * The compares of a transaction, and its ranges, may read every key of the store twice and this
- * many more. Each member builds the whole reply, so a small request that repeats one range could
- * otherwise exhaust the heap of all members, and again at each start.
+ * The keys that the compares of a logged transaction, or its ranges, may read unless it is wide.
  */
 export const TXN_KEYS_MAX = 100_000
+
+/**
+ * The same for a wide or a read-only one. Each member builds the whole reply, so without a limit a
+ * small request that repeats one range could exhaust the heap of all, and again at each start.
+ */
+export function wideKeysMax(view: View): number {
+  return 2 * view.keys.liveCount + TXN_KEYS_MAX
+}
 
 /** The answer to a transaction; the member adds the rest of the header. */
 export interface TxnAnswer extends Encodable<TxnResponse> {
@@ -63,7 +69,7 @@ export function isSerializableTxn(request: TxnRequest): boolean {
 export function readTxn(view: View, request: TxnRequest): TxnAnswer {
   assert(isReadOnlyTxn(request), 'a transaction that writes goes through the log')
   const write = new RevisionWrite(view, NO_LEASES)
-  const reply = runTxn(write, request, TXN_KEYS_MAX)
+  const reply = runTxn(write, request, wideKeysMax(view))
   write.countPiece()
   return reply
 }
@@ -72,8 +78,7 @@ export function readTxn(view: View, request: TxnRequest): TxnAnswer {
  * Runs a transaction whose form was checked. Every compare, nested ones too, is decided and every
  * refusal made before the first write, so it runs whole or not at all.
  */
-export function runTxn(write: RevisionWrite, request: TxnRequest, extraKeysMax: number): TxnAnswer {
-  const keysMax = 2 * write.keys.liveCount + extraKeysMax
+export function runTxn(write: RevisionWrite, request: TxnRequest, keysMax: number): TxnAnswer {
   const path = takenPath(write, request, new Looks(keysMax))
   refuseTxn(write, request, new Walk(path, keysMax), new KeySpans())
   // etcd counts the compares and the writes separately, so one compare and one put is no txn.
