@@ -66,3 +66,4 @@ export type { Place, ValueFolder, ValueLimits } from './disk/values/value-folder
 export { openStateStore } from './disk/summed-store.ts'
 export { readSurvivor, recoverAlone, type Survivor } from './lifecycle/survivor.ts'
 export { switchable, type SwitchableNetwork } from './debug/switchable-network.ts'
+export { resolveOwnMember } from './lifecycle/resolve-urls.ts'

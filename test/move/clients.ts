@@ -28,7 +28,10 @@ const WEB = { namespace: 'default', name: 'web' }
 const REPLICAS = 20
 
 /** Locks, elections, a writer and a watcher of etcd's Go client. */
-export async function startGoClients({ endpoints, etcd, login }: MoveRig, signal: AbortSignal) {
+export async function startGoClients(
+  { allUrls: endpoints, etcd, login }: MoveRig,
+  signal: AbortSignal,
+) {
   const spec = JSON.stringify({ endpoints, tls: etcd.tls, login })
   const child = spawn(await buildClient('move'), [spec], { stdio: ['pipe', 'pipe', 'inherit'] })
   signal.addEventListener('abort', () => child.kill('SIGKILL'))

@@ -1,4 +1,9 @@
 import { OLD_ETCD } from './rig.ts'
 import { testMoves } from './test-moves.ts'
 
-testMoves([{ setting: 'kubernetes' }, { setting: 'secure' }, { setting: 'secure', etcd: OLD_ETCD }])
+testMoves([
+  { setting: 'kubernetes' },
+  { setting: 'secure' },
+  { setting: 'new addresses' },
+  { setting: 'secure', etcd: OLD_ETCD },
+])

@@ -51,6 +51,10 @@ t.test('the check names each obstacle, and changes nothing', NEEDS_ETCD, async (
     [[`--data-dir=${rig.etcd.dataDirs[0]}`], /^1 failure: .*holds etcd's data/],
     [[`--move-from-cacert=${other.ca}`], /^1 failure: etcd does not answer: .*certificate/],
     [['--listen-peer-urls=http://0.0.0.0:2390'], /^1 failure: etcd's peers use TLS/],
+    [['--initial-cluster-state=existing'], /^1 failure: Keelson begins a new cluster/],
+    [['--initial-cluster=k1=https://127.0.0.1:2380'], /^1 failure: the initial cluster has k1/],
+    [['--listen-client-urls=https://127.0.0.2:2379'], /^1 failure: etcd also serves/],
+    [['--config-file=k.yml'], /^2 .*put the move-from settings in k.yml/],
     [['--max-wals=9'], /^0 warning: --max-wals has no effect/],
     [['--no-such-flag'], /^2 .*unknown option/],
     [['--move-from='], /^2 .*--move-from/],
@@ -72,6 +76,9 @@ t.test(
     await rig.untilProblem(/more than the quota of 1.0 MB; raise --quota-backend-bytes/)
     await rig.start()
     await rig.untilFollowing()
+    await until('the status names the limit', async () =>
+      /cannot take over: etcd accepts more/.test((await ended(rig.move('status'))).said),
+    )
     t.match(await cutOver(rig), {
       code: 1,
       said: /the key "large" has 3000005 bytes.*--max-request-bytes/,

@@ -29,6 +29,8 @@ export class MoveRig {
   readonly etcd: RunningCluster
   readonly dir = mkdtempSync(join(tmpdir(), 'keelson-move-'))
   readonly endpoints: readonly string[]
+  /** Keelson's client URLs. */
+  urls: readonly string[]
   members: ServerProcess[] = []
   login: typeof ROOT | undefined
   readonly #ports: readonly number[]
@@ -43,6 +45,7 @@ export class MoveRig {
   private constructor(source: RunningCluster, ports: readonly number[]) {
     this.etcd = source
     this.endpoints = source.members.map(({ endpoint }) => endpoint)
+    this.urls = this.endpoints
     this.#ports = ports
     writeFileSync(join(this.dir, 'password'), `${ROOT.password}\n`)
     process.once('exit', this.#onExit)
@@ -52,10 +55,14 @@ export class MoveRig {
     return new MoveRig(source, await freePorts(2 * source.members.length))
   }
 
+  get allUrls(): readonly string[] {
+    return [...new Set([...this.endpoints, ...this.urls])]
+  }
+
   /** A client of whichever store has the addresses. */
   client(login = this.login): Client {
     const tls = this.etcd.tls && clientTls(this.etcd.tls)
-    const client = connect({ endpoints: this.endpoints, tls, login, timeoutMs: 30_000 })
+    const client = connect({ endpoints: this.allUrls, tls, login, timeoutMs: 30_000 })
     this.#clients.push(client)
     return client
   }
@@ -95,8 +102,8 @@ export class MoveRig {
       `--name=k${at + 1}`,
       `--data-dir=${this.dataDir(at)}`,
       `--initial-cluster=${this.endpoints.map((_, n) => `k${n + 1}=${peer(n)}`).join()}`,
-      `--listen-client-urls=${this.endpoints[at]}`,
-      `--advertise-client-urls=${this.endpoints[at]}`,
+      `--listen-client-urls=${this.urls[at]}`,
+      `--advertise-client-urls=${this.urls[at]}`,
       `--listen-peer-urls=${peer(at)}`,
       `--initial-advertise-peer-urls=${peer(at)}`,
       `--listen-metrics-urls=${this.metricsUrl(at)}`,

@@ -12,6 +12,8 @@ import { ended, MoveRig } from './rig.ts'
 const HASH = method('etcdserverpb.Maintenance', 'HashKV')
 /** A lease of 5 s that the move has harmed is gone by then. */
 const LINGER_MS = 8000
+/** By then gRPC would try an address that refuses it less often than a lease lasts. */
+const BACKOFF_MS = 45_000
 const LONG = { timeoutMs: 120_000 }
 
 export type Victim = 'the command' | "etcd's leader" | "Keelson's leader"
@@ -33,7 +35,7 @@ export interface MovePlan {
   readonly megabytes: number
   readonly seed: number
   /** `secure` is mutual TLS with logins. */
-  readonly setting?: 'kubernetes' | 'secure' | undefined
+  readonly setting?: 'kubernetes' | 'secure' | 'new addresses' | undefined
   readonly victim?: Victim
   readonly steps?: readonly Step[]
   readonly tell: (text: string) => void
@@ -65,6 +67,8 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
   )
   const ending = new AbortController()
   try {
+    if (setting === 'new addresses')
+      rig.urls = rig.endpoints.map((url) => url.replace('.0.1:', '.0.2:'))
     if (setting === 'secure') await rig.enableAuth()
     tell(`filling etcd ${plan.etcd.version} with ${plan.megabytes} MB; seed ${plan.seed}`)
     await rig.fill(plan.megabytes)
@@ -80,7 +84,7 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     const { revision } = await client.range('-')
     const { hash } = await client.call(HASH, { revision }, LONG)
     // That hash has blocked etcd's writes, which is no pause of the move.
-    await wait(1000)
+    await wait(setting === 'new addresses' ? BACKOFF_MS : 1000)
     const cutOverBegan = Date.now()
     const commandMb = await move.cutOver()
     await wait(LINGER_MS)
@@ -88,7 +92,7 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     const { faults, writes } = await go.end()
     faults.push(...((await rollouts?.end()) ?? []))
     faults.push(...(await judged.end((await rig.status())?.record?.proof?.revision ?? NaN)))
-    for (const endpoint of rig.endpoints) {
+    for (const endpoint of rig.urls) {
       await until('the member serves', () => client.status(endpoint).then(Boolean, () => false))
       const moved = await client.call(HASH, { revision }, { ...LONG, endpoint })
       if (moved.hash !== hash) faults.push(`the history at ${endpoint} is not etcd's`)
@@ -135,7 +139,7 @@ class DisturbedMove {
     const rig = this.#rig
     const isByHand = this.#plan.victim !== undefined
     const start = () =>
-      rig.move('cut-over', isByHand ? '--by-hand' : `--stop-etcd=${rig.killCommand}`)
+      rig.move('cut-over', '--now', isByHand ? '--by-hand' : `--stop-etcd=${rig.killCommand}`)
     const at = async (
       step: Step,
       isThere: (status: MoveStatus) => boolean,

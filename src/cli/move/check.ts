@@ -17,7 +17,7 @@ export async function runCheck(args: readonly string[], output: Output): Promise
   await checkSettings(setup.flags)
   // A member that runs already holds its own ports, and the room of its copy.
   const following = await new LocalMember(dataDirOf(setup.flags)).status().then(
-    () => ({ copiedBytes: Infinity }),
+    () => ({ copiedBytes: Infinity, heldUrls: setup.flags.listenClientUrls }),
     () => undefined,
   )
   const findings = await checkMove(setup, following, new AbortController().signal)

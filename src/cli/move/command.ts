@@ -39,6 +39,10 @@ export function moveCommand(): Command {
     .option('--fence-was-kept', "confirm that etcd's alarm stayed on while Keelson was down")
     .option('--accept-users', 'take the users of etcd although they changed behind a fence')
     .option('--allow-down-members', 'begin although a member of Keelson is down')
+    .option(
+      '--now',
+      'do not wait for clients to find the new addresses of members that just started',
+    )
     .option('--timeout <duration>', 'time for etcd to stop (default: 30s, by hand 5m)', duration)
     .addHelpText('after', CUT_OVER)
   cutOver.action(async () => (await import('./cut-over.ts')).cutOver(cutOver.optsWithGlobals()))

@@ -29,6 +29,7 @@ export async function cutOver(flags: CutOverFlags): Promise<void> {
   const first = await member.order({ type: 'status' })
   if (first.record?.members === undefined) await checkReady(member, first, flags)
   const run = new CutOverRun(member, flags, first)
+  if (first.record?.members === undefined && !flags.now) await run.untilClientsAreNear()
   await run.readBack(first.record?.phase === 'open' ? first : await run.untilOpen())
 }
 
@@ -72,12 +73,20 @@ class CutOverRun {
     this.#wasStopped = states.length > 0 && !states.includes('serving')
   }
 
+  async untilClientsAreNear(): Promise<void> {
+    const ms = Math.max(...(await this.#member.members()).map(({ settleMs = 0 }) => settleMs))
+    if (ms === 0) return
+    this.#say(
+      `Waiting ${Math.ceil(ms / 1000)} s for clients to find Keelson's new addresses; --now skips this.`,
+    )
+    await sleep(ms)
+  }
+
   async untilOpen(): Promise<MoveStatus> {
     const interrupt = (): void => {
       this.#deadline = { at: 0, reason: 'it was interrupted' }
     }
     process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
-    this.#say('Checking the members and comparing all keys, while etcd serves.')
     for (; ; await sleep(POLL_MS)) {
       const status = await this.#order()
       const { record } = status
@@ -132,12 +141,15 @@ class CutOverRun {
 
   #report({ record, progress, sourceMembers }: MoveStatus): void {
     // The fence comes after the last sight of this phase, so the reported pause is not too short.
-    if (record?.phase === 'following') this.#fencedAt = performance.now()
+    if (record?.phase === 'following') {
+      this.#fencedAt = performance.now()
+      this.#say('Checking the members and comparing all keys, while etcd serves.')
+    } else if (this.#fencedAt === undefined) this.#say('Continuing the cut-over that is under way.')
+    else this.#say('Fencing etcd: it refuses writes from now on.')
     if (progress !== undefined && performance.now() - this.#progressAt > PROGRESS_MS) {
       this.#progressAt = performance.now()
       this.#say(`  ${progressText(progress)}`)
     }
-    if (record?.members !== undefined) this.#say('Fencing etcd: it refuses writes from now on.')
     if (record?.proof === undefined) return
     const { revision, keys, leases, users, roles } = record.proof
     const counts = `keys: ${keys}, leases: ${leases}, users: ${users}, roles: ${roles}`

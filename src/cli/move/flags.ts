@@ -12,5 +12,6 @@ export interface CutOverFlags extends MemberFlags {
   readonly fenceWasKept?: true
   readonly acceptUsers?: true
   readonly allowDownMembers?: true
+  readonly now?: true
   readonly timeout?: number
 }

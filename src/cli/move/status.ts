@@ -53,7 +53,7 @@ export function printStatus(
     proof,
     lastFailure,
     problems,
-    etcdMembers,
+    ...(etcdMembers.length > 0 && { etcdMembers }),
     members,
   }
   return show({ json, head: ['what', 'state'], rows }, output)

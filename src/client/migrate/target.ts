@@ -31,8 +31,8 @@ export class Target {
     if (known !== undefined) {
       const position = JSON.parse(known.valueText) as Position
       if (position.source === name) return new Target(client, position, known.modRevision)
-      const text = `the target is being filled from another cluster (${position.source})`
-      throw new MigrateError('otherSource', `${text}: finish that, or empty the target`)
+      const text = `the target is being filled from another cluster or prefix (${position.source})`
+      throw new MigrateError('otherSource', `${text}: finish that copy first, with its own flags`)
     }
     const count = await countKeys(client, prefix)
     if (count === 0) return new Target(client, undefined, 0)

@@ -1,9 +1,17 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, SILENT_LOG } from '../../base/index.ts'
-import { createLevelDisk, isInitialised, isMarkedMoved } from '../../member/index.ts'
+import {
+  createLevelDisk,
+  isInitialised,
+  isMarkedMoved,
+  resolveOwnMember,
+} from '../../member/index.ts'
+import { realClock } from '../../os/index.ts'
+import { hostAddressesOf } from '../../rpc/index.ts'
+import { parseInitialCluster } from '../../state/membership/index.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
-import { dataDirOf } from '../member/member-options.ts'
+import { dataDirOf, memberOptions } from '../member/member-options.ts'
 import type { ServerSetup } from '../settings/server-sources.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import type { KeySize } from './compare.ts'
@@ -15,6 +23,8 @@ import { problemText, withSource, type Source } from './source.ts'
 /** What a member knows that follows the source already. */
 export interface Following {
   readonly copiedBytes: number
+  /** The client addresses that it has bound itself. */
+  readonly heldUrls: readonly string[]
   readonly largest?: KeySize | undefined
 }
 
@@ -26,13 +36,18 @@ export async function checkMove(
 ): Promise<readonly Finding[]> {
   const checked = withSource(flags, signal, (source) => checkAgainst(source, flags, following))
   const findings = await checked.catch((error: unknown) => {
-    const remedy = 'check the --move-from flags; a store such as kine moves by keelson migrate'
+    const isKine = /not supported|unsupported|unknown service/.test(errorText(error))
+    const remedy = isKine
+      ? 'a store such as kine moves by keelson migrate'
+      : 'check the --move-from flags'
     return [verdictsOf('etcd').failure(problemText(error), remedy)]
   })
   return [
     ...findings,
     ...warnings.map((text) => verdictsOf('flags').warning(text, 'the member starts all the same')),
-    ...(following === undefined ? await checkDataDir(flags) : []),
+    ...(following === undefined
+      ? [...(await checkDataDir(flags)), ...(await checkInitialCluster(flags))]
+      : []),
   ]
 }
 
@@ -46,7 +61,8 @@ async function checkAgainst(
   const handshake =
     flags.certFile === '' ? undefined : await handshakeFailure(flags, source.tls).catch(errorText)
   const otherUrls = following ? [] : [...flags.listenPeerUrls, ...flags.listenMetricsUrls]
-  const client = await bindFailures([...flags.listenClientUrls, ...flags.listenClientHttpUrls])
+  const clientUrls = [...flags.listenClientUrls, ...flags.listenClientHttpUrls]
+  const client = await bindFailures(clientUrls.filter((url) => !following?.heldUrls.includes(url)))
   return [
     ...judgeSource(facts),
     ...judgeFlags(facts, flags),
@@ -65,4 +81,24 @@ async function checkDataDir(flags: ServerSettings): Promise<readonly Finding[]> 
   if (!isEtcds && (!(await isInitialised(disk)) || (await isMarkedMoved(disk)))) return []
   const text = `${dataDir} holds ${isEtcds ? "etcd's data" : 'a member already'}`
   return [verdictsOf('data').failure(text, 'give an empty --data-dir')]
+}
+
+/** These flags are often copied from etcd, where they describe another cluster. */
+async function checkInitialCluster(flags: ServerSettings): Promise<readonly Finding[]> {
+  const { failure } = verdictsOf('flags')
+  if (flags.initialClusterState === 'existing') {
+    return [failure('Keelson begins a new cluster', 'leave out --initial-cluster-state existing')]
+  }
+  if (flags.discoverySrv !== '' || flags.discoveryToken !== '') return []
+  try {
+    const options = memberOptions(flags)
+    await resolveOwnMember(
+      { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf },
+      parseInitialCluster(options.initialCluster),
+      options,
+    )
+    return []
+  } catch (error) {
+    return [failure(errorText(error), "give Keelson's own peer URLs in --initial-cluster")]
+  }
 }

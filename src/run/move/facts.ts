@@ -49,6 +49,8 @@ export interface SourceFacts {
   /** One member's command line, and its quota; undefined if it does not serve those pages. */
   readonly args: readonly string[] | undefined
   readonly quotaBytes: number | undefined
+  /** Where the member listens whose address this one takes, as far as its command line says. */
+  readonly replacedUrls: readonly string[]
   /** Whether it accepts what this member's limits refuse. */
   readonly takesLargerRequests: boolean
   readonly takesLongerTxns: boolean
@@ -72,7 +74,11 @@ export async function readSource(source: Source, flags: ServerSettings): Promise
   // It rejects if a change of users could not be seen.
   await source.hasAuth({ enabled: true, revision: 0 })
   const members = await findMembers(source, cluster)
-  const url = members.find(({ reach }) => reach === 'answers')?.url ?? flags.moveFrom[0] ?? ''
+  const answering = members.filter(({ reach }) => reach === 'answers')
+  const replaced = answering.find(({ clientUrls }) =>
+    clientUrls.some((url) => flags.advertiseClientUrls.includes(url)),
+  )
+  const url = (replaced ?? answering[0])?.url ?? flags.moveFrom[0] ?? ''
   const page = (path: string) => readPage(url + path, source.tls, ANSWER_MS).catch(() => '')
   const args = parseRecord(await page('/debug/vars'))?.['cmdline']
   const key = new Uint8Array(serverOptions(flags).receiveBytesMax)
@@ -84,6 +90,7 @@ export async function readSource(source: Source, flags: ServerSettings): Promise
     members,
     alarms: await source.alarms(),
     args: isTexts(args) ? args : undefined,
+    replacedUrls: replaced && isTexts(args) ? listenUrlsIn(args) : [],
     quotaBytes: metricValue(await page('/metrics'), 'etcd_server_quota_backend_bytes'),
     takesLargerRequests: await isAccepted(source.read(RANGE, { key })),
     takesLongerTxns:
@@ -214,6 +221,10 @@ export function isSecure(url: string): boolean {
 /** Whether a URL leads to the host on which it is used. */
 export function isLocal(url: string): boolean {
   return /^unixs?:|^https?:\/\/(localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1?\]):/i.test(url)
+}
+
+function listenUrlsIn(args: readonly string[]): readonly string[] {
+  return /-listen-client-urls[= ](\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []
 }
 
 async function failureAt(url: string, tls: ClientTls): Promise<string | undefined> {

@@ -135,7 +135,7 @@ export function judgeRoom(room: Room): Finding {
  * `handshake` is why a client with the TLS files of `--move-from` cannot connect to this member.
  */
 export function judgeCertificates(
-  { members, wantsClientCertificate }: SourceFacts,
+  { members, replacedUrls, wantsClientCertificate }: SourceFacts,
   flags: ServerSettings,
   handshake: string | undefined,
 ): Finding {
@@ -144,7 +144,7 @@ export function judgeCertificates(
   const plain = flags.listenClientUrls.filter((url) => !isSecure(url))
   const hasTls = plain.length < flags.listenClientUrls.length
   const asEtcd = 'give https URLs, and the --cert-file, --key-file and --trusted-ca-file of etcd'
-  const isOpenToAll = plain.some((url) => !isLoopback(url))
+  const isOpenToAll = plain.some((url) => !isLoopback(url) && !replacedUrls.includes(url))
   if (etcdUrls.every(isSecure) && (!hasTls || isOpenToAll)) {
     return failure(`etcd serves TLS, and this member would serve ${plain.join(', ')}`, asEtcd)
   }
@@ -168,17 +168,26 @@ export function judgeCertificates(
 
 /** A client address may be in use by etcd, which frees it at the cut-over. */
 export function judgeAddresses(
-  { members }: SourceFacts,
+  { members, replacedUrls }: SourceFacts,
   flags: ServerSettings,
   failures: Readonly<Record<'client' | 'other', readonly BindFailure[]>>,
 ): readonly Finding[] {
   const { ok, warning, failure } = verdictsOf('addresses')
   const etcdUrls = [...flags.moveFrom, ...members.flatMap(({ clientUrls }) => clientUrls)]
-  const ports = etcdUrls.map(portOf)
+  const ports = [...etcdUrls, ...replacedUrls].map(portOf)
   const blocked = failures.client.filter(({ url, isInUse }) => {
     return !isInUse || !(ports.includes(portOf(url)) || flags.listenClientHttpUrls.includes(url))
   })
+  const dropped = replacedUrls.filter(
+    (url) => !flags.listenClientUrls.some((own) => covers(own, url)),
+  )
   const findings = [
+    ...dropped.map((url) =>
+      failure(
+        `etcd also serves ${url}, and this member would not`,
+        'add it to --listen-client-urls',
+      ),
+    ),
     ...blocked.map(({ message }) => failure(message, 'give other --listen-client-urls')),
     ...failures.other.map(({ message }) => {
       return failure(message, 'peers and metrics need ports that etcd does not use')
@@ -188,10 +197,17 @@ export function judgeAddresses(
   const own = flags.advertiseClientUrls
   const taken = own.filter((url) => etcdUrls.includes(url))
   if (taken.length > 0) return [ok(`this member takes over ${taken.join(', ')} from etcd`)]
-  const remedy = "add it to the clients' endpoints, or to their load balancer, before the cut-over"
+  const remedy = "add it to the clients' endpoints, or to a load balancer that checks by HTTP"
   return [warning(`${own.join(', ')} is no address of etcd`, remedy)]
 }
 
 function isLoopback(url: string): boolean {
   return /^unix:|\/\/(localhost|127\.|\[::1\])/.test(url)
+}
+
+/** Whether a listener at `own` gets the clients of one at `other`. */
+function covers(own: string, other: string): boolean {
+  const plain = (url: string): string => url.replace('localhost', '127.0.0.1').replace(/\/$/, '')
+  if (!/\/\/(0\.0\.0\.0|\[::\]):/.test(own)) return plain(own) === plain(other)
+  return isSecure(own) === isSecure(other) && portOf(own) === portOf(other)
 }

@@ -69,6 +69,8 @@ export interface MemberReport {
   readonly state: 'waiting' | 'serving' | 'down'
   readonly revision?: number
   readonly clientUrls: readonly string[]
+  /** How much longer clients may need to find its new address. */
+  readonly settleMs?: number
   readonly problem?: string | undefined
 }
 

@@ -12,9 +12,10 @@ import { removeDownloads } from './import-snapshot.ts'
 import { MoveLeader } from './leader.ts'
 import { isCuttingOver, MOVE_SOCKET, MoveError } from './protocol.ts'
 import type { MemberReport, MoveStatus, Order, SourceMemberState } from './protocol.ts'
-import { sourceTls } from './source.ts'
+import { sourceTls, withSource } from './source.ts'
 import { StopProbe } from './stop-probe.ts'
 import type { MoveHost } from './target.ts'
+import { WaitingRoom } from './waiting-room.ts'
 import { Witness } from './witness.ts'
 
 const PEER_CALL = 'move'
@@ -24,6 +25,7 @@ const CHECK_MS = 60_000
 const LOOK_MS = { following: 50, cuttingOver: 5 }
 const ASK_MS = 100
 const AFTER_OPENING_MS = 5000
+const GET_READY_MS = 15_000
 const BIND_RETRY_MS = 50
 const WITHOUT_FLAG = 'runs without --move-from'
 
@@ -43,6 +45,7 @@ export class MoveService {
   #probes: { readonly attempt: number; readonly all: readonly StopProbe[] } | undefined
   #problem: string | undefined
   readonly #witness = new Witness()
+  readonly #room = new WaitingRoom()
   #isServing = false
   #askedAt = -Infinity
 
@@ -74,6 +77,9 @@ export class MoveService {
   async untilOpen(): Promise<void> {
     const { member, log } = this.#host
     let isMarked = false
+    const waiting = new AbortController()
+    // It rejects only when it is aborted.
+    this.#getReady(waiting.signal).catch(() => undefined)
     try {
       while (member.move.record?.phase !== 'open') {
         this.#checkEmpty()
@@ -89,6 +95,9 @@ export class MoveService {
         await sleep(realClock, LOOK_MS[phase], this.#signal)
       }
     } finally {
+      waiting.abort()
+      this.#room.close()
+      this.#problem = undefined
       this.#resign()
       this.#stopProbes()
     }
@@ -113,6 +122,7 @@ export class MoveService {
   /** Runs from the opening of the client ports until `signal` aborts. */
   async whileServing(signal: AbortSignal): Promise<never> {
     this.#isServing = true
+    this.#room.release()
     for (;;) {
       await sleep(realClock, AFTER_OPENING_MS, signal)
       // Both are tried again, and the files of --move-from may be gone by now.
@@ -120,6 +130,27 @@ export class MoveService {
       const problem = await returnedSource(this.#host, signal).catch(() => undefined)
       if (problem !== undefined && problem !== this.#problem) this.#host.log.error(problem)
       this.#problem = problem
+    }
+  }
+
+  /** Opens the waiting room, and checks this member until it passes, for the status. */
+  async #getReady(signal: AbortSignal): Promise<void> {
+    const { flags } = this.#host
+    for (let hasRoom = false; ; await sleep(realClock, GET_READY_MS, signal)) {
+      hasRoom ||= await withSource(flags, signal, (source) =>
+        this.#room.open(this.#host, source, signal),
+      ).catch(() => false)
+      const findings = await checkMove(
+        { flags, warnings: [] },
+        { copiedBytes: Infinity, heldUrls: this.#room.urls },
+        signal,
+      )
+      signal.throwIfAborted()
+      const failures = findings.filter(({ level }) => level === 'failure')
+      // The leader reports the faults of etcd and of the room on the disk.
+      const own = failures.find(({ check }) => check !== 'etcd' && check !== 'room')
+      this.#problem = own && `cannot take over: ${findingText(own)}`
+      if (hasRoom && failures.length === 0) return
     }
   }
 
@@ -186,10 +217,19 @@ export class MoveService {
     const { member, flags } = this.#host
     if (question.type === 'report') {
       const state = this.#isServing ? 'serving' : 'waiting'
-      return { state, revision: member.store.revision, problem: this.#problem }
+      return {
+        state,
+        revision: member.store.revision,
+        problem: this.#problem,
+        settleMs: this.#room.settleMs,
+      }
     }
     if (question.type === 'check') {
-      const running = { copiedBytes: member.store.historyBytes, largest: question.largest }
+      const running = {
+        copiedBytes: member.store.historyBytes,
+        largest: question.largest,
+        heldUrls: this.#room.urls,
+      }
       return checkMove({ flags, warnings: [] }, running, this.#signal)
     }
     // A user whose command still waits has not given up on Keelson.

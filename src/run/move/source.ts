@@ -23,6 +23,11 @@ export const ZERO: Uint8Array = Uint8Array.of(0)
 /** A read that costs nothing, for its header. */
 const NOTHING = { key: ZERO, countOnly: true }
 const WATCH_MS = 10_000
+const HINTS = [
+  [/frame too large/, 'is that a client URL, and not a peer URL?'],
+  [/issuer|self.signed|verify/, 'does --move-from-cacert hold its CA?'],
+  [/alert.*(certificate|unknown ca)/, 'does it accept --move-from-cert?'],
+] as const
 
 /** Reads the files anew, since a move may outlast a certificate. */
 export async function sourceTls(flags: ServerSettings): Promise<ClientTls> {
@@ -38,7 +43,7 @@ export async function withSource<Result>(
 ): Promise<Result> {
   const { moveFrom: endpoints, moveFromUser: user, moveFromPasswordFile: file } = flags
   const tls = await sourceTls(flags)
-  const password = user === '' ? '' : (await readFile(file, 'utf8')).replace(/\r?\n$/, '')
+  const password = user === '' ? '' : ((await readFile(file, 'utf8')).split(/[\r\n]/)[0] ?? '')
   signal.throwIfAborted()
   const openChannel = (url: string): Channel => http2Engine.connect(url, { tls })
   const login = user === '' ? undefined : { user, password }
@@ -64,10 +69,12 @@ export function problemText(error: unknown): string {
   const text = errorText(error)
   if (isAccessRefused(error)) {
     const flags = '--move-from-user and --move-from-password-file'
-    return `etcd refuses the user (${text}): give ${flags} for a user with the role root`
+    return `etcd refuses the user (${text}): ${flags} must fit a user with the role root`
   }
   if (!(error instanceof ClientError)) return text
-  return error.code === 'refused' ? `etcd refuses: ${text}` : `etcd does not answer: ${text}`
+  if (error.code === 'refused') return `etcd refuses: ${text}`
+  const hint = HINTS.find(([sign]) => sign.test(text))?.[1]
+  return `etcd does not answer: ${text}${hint === undefined ? '' : `; ${hint}`}`
 }
 
 /** The etcd that a move leaves, from 3.4 on. Every read is linearizable. */

@@ -9,7 +9,7 @@ export const MOVE_SETTINGS = grouped('Moving from etcd:', {
   'move-from-key': file('', 'key of that client certificate'),
   'move-from-insecure-skip-tls-verify': bool('false', "do not verify that etcd's certificates"),
   'move-from-user': named('<name>')('', 'user of that etcd, with the role root'),
-  'move-from-password-file': file('', "file with that user's password"),
+  'move-from-password-file': file('', "file whose first line is that user's password"),
 })
 
 export type MoveSettings = Settings<typeof MOVE_SETTINGS>

@@ -40,6 +40,10 @@ export async function readServerSetup(
       ...listed('unknown variables are ignored', unknownVariables(environment)),
     ])
   }
+  // Without it the member would serve an empty store beside etcd.
+  if (given['move-from']?.at(-1)) {
+    throw new UsageError(`--config-file overrides all flags: put the move-from settings in ${path}`)
+  }
   // Loaded on demand: the YAML library adds milliseconds to the start.
   const file = (await import('./config-file.ts')).readConfigFile(path)
   const hasOthers = Object.keys(given).length > 1

@@ -188,6 +188,7 @@ async function finish(ctl: Session, { target }: Migration, source: Source): Prom
   await ctl.say(
     `moved ${alike} keys, ${leases} leases, ${roles.length} roles, ${users.length} users`,
   )
+  if (alike === 0 && source.prefix !== '') ctl.io.warn('the source has no key with this prefix\n')
   if (source.prefix !== '' && !source.isKine) await ctl.say('--prefix leaves out roles and users')
   if (users.length > 0)
     await ctl.say(`passwords are not copied; set them with "user passwd": ${users.join(' ')}`)
