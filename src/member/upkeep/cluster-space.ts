@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, sleep } from '../../base/index.ts'
+import { EMPTY_BYTES, NetworkError, sleep } from '../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import { devicesOf, DiskSpace, FREE_BYTES_MIN } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
@@ -19,6 +19,8 @@ export class ClusterSpace {
   /** Whether, at the last look, this member's disk was low and the quorum needed the member. */
   blocksWrites = false
   readonly #context: MemberContext
+  /** The peers whose last answer was that they have room. */
+  readonly #withRoom = new Set<bigint>()
 
   constructor(context: MemberContext) {
     this.#context = context
@@ -57,11 +59,12 @@ export class ClusterSpace {
   }
 
   /** Resolves when this member has room to serve clients, or the quorum needs it anyway. */
-  async untilFitToServe(signal: AbortSignal): Promise<void> {
+  async untilFitToServe(signal: AbortSignal, onWait: () => void): Promise<void> {
     const { clock, log } = this.#context.deps
     const isUnfit = async () => (await this.#freeBytes()) < SERVE_BYTES && this.othersHaveRoom()
     if (!(await isUnfit())) return
     log.warn('the disk is full: leaving clients to the other members until space is freed')
+    onWait()
     do await sleep(clock, LIMITS.upkeepMs, signal)
     while (await isUnfit())
   }
@@ -75,19 +78,27 @@ export class ClusterSpace {
     )
   }
 
-  /** A peer that is slow or of an older version counts as having room: it can raise the alarm. */
+  /** Whether a peer has room. For one that is slow, its last answer holds. */
   async #ask(peer: bigint): Promise<boolean> {
     const { deps, options, transport } = this.#context
     const limit = new AbortController()
     const timer = deps.clock.after(options.electionMs, () => limit.abort())
     try {
       const [hasRoom] = await transport.call(peer, HAS_ROOM, EMPTY_BYTES, limit.signal)
-      return hasRoom === 1
-    } catch {
-      return true
+      return this.#note(peer, hasRoom === 1)
+    } catch (error) {
+      if (limit.signal.aborted) return this.#withRoom.has(peer)
+      // An older version refuses the call in this way. It raises the alarm itself if it lacks room.
+      return this.#note(peer, error instanceof NetworkError && error.peerCode === 'notLeader')
     } finally {
       timer.cancel()
     }
+  }
+
+  #note(peer: bigint, hasRoom: boolean): boolean {
+    if (hasRoom) this.#withRoom.add(peer)
+    else this.#withRoom.delete(peer)
+    return hasRoom
   }
 
   async #freeBytes(): Promise<number> {

@@ -61,13 +61,13 @@ export interface MemberPlan {
 
 /**
  * Starts the components of a member. Resolves when clients are served. A member that follows
- * another etcd calls `onFollowing`, and may then wait for days.
+ * another etcd, or whose disk is full, calls `onLongWait`, and may then wait for days.
  */
 export async function startComponents(
   supervisor: Supervisor,
   { settings, companion, log }: MemberPlan,
   onFatal: (error: Error) => void,
-  onFollowing: () => void = () => {},
+  onLongWait: () => void = () => {},
 ): Promise<void> {
   const { flags } = settings.value
   const dataDir = dataDirOf(flags)
@@ -169,23 +169,22 @@ export async function startComponents(
   const published: Promise<boolean> = member.upkeep.publish()
   if (move !== undefined && member.move.record?.phase !== 'open') {
     log.info('following etcd: no client is served before `keelson move cut-over`')
-    onFollowing()
+    onLongWait()
     await move.untilOpen()
   }
   // A member that joins later learns from its peers that the cluster began with a move.
   published.then(() => member.move.record && markMoved(deps.disk)).catch(onFatal)
   const listen = (bind: () => Promise<string>): Promise<string> => move?.listen(bind) ?? bind()
   await supervisor.start(task('the backups', takeBackups, onFatal))
-  if (hasWebUrls) {
-    const http = await supervisor.start({
-      name: 'the HTTP ports',
-      start: () => new Acceptor(web),
-      stop: close,
-    })
-    for (const url of flags.listenClientHttpUrls) {
-      log.info('serving HTTP to clients', { address: await listen(() => http.listen(url)) })
-    }
-  }
+  const http = hasWebUrls
+    ? await supervisor.start({
+        name: 'the HTTP ports',
+        start: () => new Acceptor(web),
+        stop: close,
+      })
+    : undefined
+  // The servers stop later, so clients can still call while leadership moves.
+  await supervisor.start({ name: 'the leadership', start: () => {}, stop: () => member.resign() })
   await Promise.race([published, sleep(realClock, WAIT_ELECTION_TIMEOUTS * flags.electionTimeout)])
   await supervisor.start({
     name: 'the client ports',
@@ -194,14 +193,17 @@ export async function startComponents(
       const isListed = member.members().some(({ ID }) => ID === member.identity.id)
       if (!isListed && flags.initialClusterState === 'existing') await published
       await member.membership.joined()
-      await member.upkeep.space.untilFitToServe(stopping)
+      await member.upkeep.space.untilFitToServe(stopping, onLongWait)
       stopping.throwIfAborted()
+      if (http !== undefined) {
+        for (const url of flags.listenClientHttpUrls) {
+          log.info('serving HTTP to clients', { address: await listen(() => http.listen(url)) })
+        }
+      }
       for (const url of flags.listenClientUrls) {
         log.info('serving client traffic', { address: await listen(() => rpc.listen(url)) })
       }
     },
-    // The gRPC server stops later, so clients can still call while leadership moves.
-    stop: () => member.resign(),
   })
   if (move !== undefined) {
     await supervisor.start(

@@ -103,13 +103,13 @@ function runOnce(supervisor: Supervisor, plan: MemberPlan): Promise<RunEnding> {
       else
         resolve({ error, isMendable: isMendable(error) && (isServing || error.code === 'noSpace') })
     }
-    // A service manager must not wait for the cut-over of a move.
-    const onFollowing = (): void => {
+    // A service manager must not wait for the cut-over of a move, or for disk space.
+    const onLongWait = (): void => {
       isServing = true
       begun.resolve()
       void notifyReady(process.env['NOTIFY_SOCKET'], plan.log)
     }
-    void startComponents(supervisor, plan, onFatal, onFollowing)
+    void startComponents(supervisor, plan, onFatal, onLongWait)
       .then(() => {
         isServing = true
         void announce(supervisor, plan.log)
