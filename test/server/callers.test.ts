@@ -130,11 +130,46 @@ t.test('many users log in from one address, and delay no other address', async (
   const queue = new HashQueue()
   const order: string[] = []
   const logIn = (peer: string, user: string) =>
-    queue.run({ aborted: false, peer }, user, async () => order.push(user))
+    queue.run({ aborted: false, peer }, { name: user, password: '' }, async () => order.push(user))
   const many = Array.from({ length: 2000 }, (_, at) => logIn(`10.0.0.1:${at}`, `user${at}`))
   await Promise.all([...many, logIn('10.0.0.2:1', 'other')])
   t.equal(order.length, 2001)
   t.equal(order.indexOf('other'), 3)
+})
+
+t.test('waiting passwords are bounded in bytes, by address and in all', async (t) => {
+  const queue = new HashQueue()
+  const password = 'x'.repeat(1024 * 1024)
+  const served = async (addresses: number): Promise<number> => {
+    const calls = Array.from({ length: 40 }, (_, at) =>
+      queue.run(
+        { aborted: false, peer: `10.0.0.${at % addresses}:1` },
+        { password },
+        async () => 0,
+      ),
+    )
+    return (await Promise.allSettled(calls)).filter(({ status }) => status === 'fulfilled').length
+  }
+  t.equal(await served(1), 2 + 4)
+  t.equal(await served(40), 2 + 16)
+})
+
+t.test('a login does not scan the queue', async (t) => {
+  const queue = new HashQueue()
+  let looks = 0
+  const counted = {
+    peer: caller.peer,
+    get aborted() {
+      looks += 1
+      return false
+    },
+  }
+  await Promise.all(
+    Array.from({ length: 1000 }, (_, at) =>
+      queue.run(counted, { name: `user${at}`, password: '' }, async () => 0),
+    ),
+  )
+  t.ok(looks <= 2000, `${looks} looks`)
 })
 
 t.test('a login that is too long is refused before anything else', async (t) => {

@@ -4,15 +4,32 @@ import type { CallContext } from '../../rpc/index.ts'
 /** Each hash occupies one of the four threads that disk I/O uses too. */
 const RUNNING_MAX = 2
 /** These bound memory alone: so many hashes take minutes. */
-const WAITING_MAX = 16_384
-const WAITING_OF_ADDRESS_MAX = 4096
+const BYTES_MAX = 32 * 1024 * 1024
+const BYTES_OF_ADDRESS_MAX = BYTES_MAX / 4
+/** A call counts as at least this size, so at most 16,384 wait. */
+const CALL_BYTES_MIN = 2048
 /** Identical logins share a hash, so all but one of a user's waiting passwords are wrong. */
 const GUESSES_MAX = 32
 
 /** The parts of a call that the queue needs. */
 export type PasswordCaller = Pick<CallContext, 'aborted' | 'peer'>
 
+/** What a call holds while it waits. Only a login has a name. */
+interface Secret {
+  readonly name?: string
+  readonly password: string
+}
+
+/** The waiting calls of one address. */
+interface Queue {
+  /** The oldest comes first. */
+  readonly calls: Set<Waiting>
+  readonly byUser: Map<string | undefined, Set<Waiting>>
+  bytes: number
+}
+
 interface Waiting {
+  readonly bytes: number
   readonly caller: PasswordCaller
   readonly user: string | undefined
   /** Wakes the caller: true to proceed, false if the call was aborted. */
@@ -25,21 +42,23 @@ interface Waiting {
  */
 export class HashQueue {
   /** The waiting calls by address. The first address has the next turn. */
-  readonly #queues = new Map<string, Waiting[]>()
-  #waiting = 0
+  readonly #queues = new Map<string, Queue>()
+  #bytes = 0
   #running = 0
 
   /**
-   * Runs `work` in its turn. `user` is given for a login. Resolves with undefined if the call was
-   * aborted while it waited, and rejects with `tooManyRequests` if it may not wait.
+   * Runs `work` in its turn. Resolves with undefined if the call was aborted while it waited, and
+   * rejects with `tooManyRequests` if it may not wait.
    */
   async run<Value>(
     caller: PasswordCaller,
-    user: string | undefined,
+    { name: user, password }: Secret,
     work: () => Promise<Value>,
   ): Promise<Value | undefined> {
+    // A string takes up to two bytes for a character.
+    const bytes = Math.max(CALL_BYTES_MIN, 2 * ((user?.length ?? 0) + password.length))
     if (this.#running < RUNNING_MAX) this.#running += 1
-    else if (!(await new Promise((go) => this.#add({ caller, user, go })))) return undefined
+    else if (!(await new Promise((go) => this.#add({ caller, user, bytes, go })))) return undefined
     try {
       return await work()
     } finally {
@@ -50,36 +69,52 @@ export class HashQueue {
   #add(call: Waiting): void {
     // The port differs for each connection.
     const address = call.caller.peer.replace(/:\d+$/, '')
-    const queue = this.#dropAborted(address)
-    const guesses = queue.filter(({ user }) => user !== undefined && user === call.user).length
-    const isFull = this.#waiting >= WAITING_MAX || queue.length >= WAITING_OF_ADDRESS_MAX
-    if (isFull || guesses >= GUESSES_MAX) {
+    const queue: Queue = this.#queues.get(address) ?? {
+      calls: new Set(),
+      byUser: new Map(),
+      bytes: 0,
+    }
+    this.#oldestWanted(queue)
+    const guesses = queue.byUser.get(call.user) ?? new Set()
+    for (const guess of guesses) if (guess.caller.aborted) this.#wake(queue, guess, false)
+    const room = Math.min(BYTES_MAX - this.#bytes, BYTES_OF_ADDRESS_MAX - queue.bytes)
+    if (call.bytes > room || guesses.size >= GUESSES_MAX) {
       throw new MemberError('tooManyRequests', 'too many password checks are queued')
     }
-    this.#queues.set(address, [...queue, call])
-    this.#waiting += 1
+    if (call.user !== undefined) queue.byUser.set(call.user, guesses.add(call))
+    queue.calls.add(call)
+    queue.bytes += call.bytes
+    this.#bytes += call.bytes
+    this.#queues.set(address, queue)
   }
 
   #passTurn(): void {
-    for (const address of this.#queues.keys()) {
-      const [next, ...rest] = this.#dropAborted(address)
+    for (const [address, queue] of this.#queues) {
+      const next = this.#oldestWanted(queue)
       this.#queues.delete(address)
       if (next === undefined) continue
-      if (rest.length > 0) this.#queues.set(address, rest)
-      this.#waiting -= 1
-      return next.go(true)
+      if (queue.calls.size > 1) this.#queues.set(address, queue)
+      return this.#wake(queue, next, true)
     }
     this.#running -= 1
   }
 
-  /** Returns the calls of the address that still wait. */
-  #dropAborted(address: string): Waiting[] {
-    const all = this.#queues.get(address)
-    if (all === undefined) return []
-    for (const { caller, go } of all) if (caller.aborted) go(false)
-    const left = all.filter(({ caller }) => !caller.aborted)
-    this.#waiting -= all.length - left.length
-    this.#queues.set(address, left)
-    return left
+  /** Returns the oldest call that is not aborted, and drops those before it. */
+  #oldestWanted(queue: Queue): Waiting | undefined {
+    for (const call of queue.calls) {
+      if (!call.caller.aborted) return call
+      this.#wake(queue, call, false)
+    }
+    return undefined
+  }
+
+  #wake(queue: Queue, call: Waiting, isWanted: boolean): void {
+    const guesses = queue.byUser.get(call.user)
+    guesses?.delete(call)
+    if (guesses?.size === 0) queue.byUser.delete(call.user)
+    queue.calls.delete(call)
+    queue.bytes -= call.bytes
+    this.#bytes -= call.bytes
+    call.go(isWanted)
   }
 }

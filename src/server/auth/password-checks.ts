@@ -36,7 +36,7 @@ export class PasswordChecks {
 
   /** Returns the hash in base64, as proposals carry it. */
   async hash(password: string, caller: PasswordCaller): Promise<string> {
-    const hash = await this.#queue.run(caller, undefined, () => this.#hasher.hash(password))
+    const hash = await this.#queue.run(caller, { password }, () => this.#hasher.hash(password))
     if (hash === undefined) throw new MemberError('cancelled', 'the client cancelled the call')
     return Buffer.from(hash).toString('base64')
   }
@@ -65,7 +65,7 @@ export class PasswordChecks {
     const hash = Buffer.from(user?.passwordHash ?? '', 'base64').toString()
     const look = async () =>
       (await this.#hasher.matches(login.password, hash)) && user !== undefined
-    return this.#underWay.get(key) ?? this.#share(key, this.#queue.run(caller, login.name, look))
+    return this.#underWay.get(key) ?? this.#share(key, this.#queue.run(caller, login, look))
   }
 
   /** Lets concurrent identical logins share a check. Only success is cached. */
