@@ -45,6 +45,7 @@ export const QUICK = [
   'member/admission',
   'member/crash',
   'member/upkeep',
+  'member/cluster-space',
   'member/congestion',
   'member/kept',
   'member/ordered-store',

@@ -56,6 +56,7 @@ await new Command('twin')
     printRow(heads)
     printRow(heads.map(() => '---'))
     for (const scenario of chosen) {
+      if (flags.short === true && scenario.isFullOnly === true) continue
       await printScenario(scenario, flags).catch((error: unknown) => {
         console.error(`FAILED: ${scenario.title}: ${errorText(error)}`)
         process.exitCode = 1

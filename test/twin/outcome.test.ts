@@ -1,5 +1,6 @@
 import t from 'tap'
-import { combine, worseIn, type Outcome } from './outcome.ts'
+import { combine, worseIn, type Measure, type Outcome } from './outcome.ts'
+import { byMajority } from './scenario.ts'
 
 const got = (figures: Partial<Outcome> = {}): Outcome => combine({ served: 1 }, figures)
 
@@ -7,9 +8,28 @@ t.test('one loss more than etcd has is worse', (t) => {
   for (const name of ['leasesLost', 'refused', 'eventsMissed', 'writesLost'] as const) {
     t.strictSame(worseIn(got({ [name]: 2 }), got({ [name]: 3 })), [name])
     t.strictSame(worseIn(got({ [name]: 2 }), got({ [name]: 2 })), [])
-    t.strictSame(worseIn(got({ [name]: 2 }), got({ [name]: 3 }), { [name]: 1 }), [])
   }
   t.end()
+})
+
+t.test("a tolerance is not added to etcd's count", (t) => {
+  t.strictSame(worseIn(got({ refused: 2 }), got({ refused: 4 }), { refused: 4 }), [])
+  t.strictSame(worseIn(got({ refused: 2 }), got({ refused: 5 }), { refused: 4 }), ['refused'])
+  t.strictSame(worseIn(got({ leasesLost: 9 }), got({ leasesLost: 1 }), { leasesLost: 0 }), [
+    'leasesLost',
+  ])
+  t.end()
+})
+
+t.test('two good tries outvote a slow one, but never a loss', async (t) => {
+  const verdict = async (...tries: Measure[][]) => {
+    const next = async () => ({ etcd: got(), keelson: got(), worse: tries.shift() ?? [] })
+    return (await byMajority(next, () => {})).worse
+  }
+  t.strictSame(await verdict(['outageMs'], [], []), [])
+  t.strictSame(await verdict(['outageMs'], [], ['outageMs']), ['outageMs'])
+  t.strictSame(await verdict(['outageMs'], ['outageMs'], []), ['outageMs'])
+  t.strictSame(await verdict(['writesLost'], [], []), ['writesLost'])
 })
 
 t.test('an outage is worse only beyond what chance explains', (t) => {

@@ -18,8 +18,15 @@ const MEASURES = ['leasesLost', 'refused', 'eventsMissed', 'writesLost', 'outage
 
 export type Measure = (typeof MEASURES)[number]
 
-/** By how much Keelson's figure may exceed etcd's through chance alone. */
-export type Tolerance = Partial<Record<Measure, number>>
+/** What chance alone explains. */
+export interface Tolerance {
+  /** So many refusals pass even if etcd has fewer. They are not added to etcd's. */
+  readonly refused?: number
+  /** So many lost leases pass, whatever etcd loses. By default, etcd's count passes. */
+  readonly leasesLost?: number
+  /** By how much the outage may exceed etcd's. */
+  readonly outageMs?: number
+}
 
 /** An election takes one to two seconds by chance, and a busy host stretches every time. */
 const OUTAGE = { toleranceMs: 1500, factor: 1.5 }
@@ -45,11 +52,13 @@ export function combine(...parts: readonly Partial<Outcome>[]): Outcome {
 /** The measures in which Keelson is worse. Throws if etcd served nothing, which proves nothing. */
 export function worseIn(etcd: Outcome, keelson: Outcome, tolerance: Tolerance = {}): Measure[] {
   if (etcd.served === 0) throw new Error(`etcd served nothing: ${JSON.stringify(etcd.errors)}`)
-  const allowed = (name: Measure): number =>
-    name === 'outageMs'
-      ? etcd.outageMs * OUTAGE.factor + (tolerance.outageMs ?? OUTAGE.toleranceMs)
-      : etcd[name] + (tolerance[name] ?? 0)
+  const allowed: Record<Measure, number> = {
+    ...etcd,
+    leasesLost: tolerance.leasesLost ?? etcd.leasesLost,
+    refused: Math.max(etcd.refused, tolerance.refused ?? 0),
+    outageMs: etcd.outageMs * OUTAGE.factor + (tolerance.outageMs ?? OUTAGE.toleranceMs),
+  }
   return MEASURES.filter(
-    (name) => keelson[name] > allowed(name) || (name === 'refused' && keelson.served === 0),
+    (name) => keelson[name] > allowed[name] || (name === 'refused' && keelson.served === 0),
   )
 }

@@ -16,6 +16,8 @@ export interface Scenario {
   /** Its row in the table. It describes the full form. */
   readonly title: string
   readonly needsRoot?: boolean
+  /** Set if no short form could reach the limit in question. The gate leaves it out. */
+  readonly isFullOnly?: boolean
   readonly tolerance?: Tolerance
   /** Why Keelson is still worse here. The table shows the scenario, and the gate leaves it out. */
   readonly knownFault?: string
@@ -30,8 +32,6 @@ export interface Comparison {
 
 const ETCD = etcd('etcd-3.7') ?? etcd(`${process.cwd()}/.cache/bin/etcd-3.7`)
 const NO_ETCD = 'etcd-3.7 is not on PATH: `.ci/tools etcd` builds it'
-/** A busy host can stall one run, so a longer outage alone must show this often in a row. */
-const TRIES = 3
 
 /** Why a scenario cannot run here, if it cannot. */
 export function obstacle({ needsRoot = false }: Scenario): string | undefined {
@@ -46,17 +46,31 @@ export function obstacle({ needsRoot = false }: Scenario): string | undefined {
 export async function compare(scenario: Scenario, isFull: boolean): Promise<Comparison> {
   if (ETCD === undefined) throw new Error(NO_ETCD)
   await buildClient('load')
-  for (let tries = 1; ; tries++) {
+  const once = async (): Promise<Comparison> => {
     const onEtcd = play(scenario, ETCD, isFull)
     if (isFull) await onEtcd
     const onKeelson = play(scenario, keelson(), isFull)
     await Promise.allSettled([onEtcd, onKeelson])
     const outcomes = { etcd: await onEtcd, keelson: await onKeelson }
     const worse = worseIn(outcomes.etcd, outcomes.keelson, scenario.tolerance)
-    const isOnlySlower = worse.length === 1 && worse[0] === 'outageMs'
-    if (!isOnlySlower || tries === TRIES || scenario.knownFault !== undefined)
-      return { ...outcomes, worse }
+    return { ...outcomes, worse }
   }
+  if (scenario.knownFault !== undefined) return once()
+  return byMajority(once, (slow) =>
+    console.error(`RETRY: ${scenario.title}: ${slow.etcd.outageMs} / ${slow.keelson.outageMs} ms`),
+  )
+}
+
+/** A busy host can stall one try. If only its outage is worse, two more tries can outvote it. */
+export async function byMajority(
+  once: () => Promise<Comparison>,
+  onRetry: (slow: Comparison) => void,
+): Promise<Comparison> {
+  const first = await once()
+  if (first.worse.length !== 1 || first.worse[0] !== 'outageMs') return first
+  onRetry(first)
+  const second = await once()
+  return second.worse.length > 0 ? second : once()
 }
 
 async function play(scenario: Scenario, contender: Contender, isFull: boolean): Promise<Outcome> {

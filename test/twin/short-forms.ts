@@ -5,6 +5,7 @@ import { compare, obstacle, type Scenario } from './scenario.ts'
 export function testShortForms(scenarios: readonly Scenario[]): void {
   const chosen = new RegExp(process.env['SCENARIO'] ?? '')
   for (const scenario of scenarios.filter(({ title }) => chosen.test(title))) {
+    if (scenario.isFullOnly === true) continue
     void t.test(scenario.title, { skip: obstacle(scenario) ?? false }, async (t) => {
       const { worse, ...outcomes } = await compare(scenario, false)
       t.comment(JSON.stringify(outcomes))

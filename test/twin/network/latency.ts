@@ -36,6 +36,7 @@ async function startFarMembers(run: Run): Promise<RunningCluster> {
 export const LATENCY: readonly Scenario[] = [
   {
     title: '100 ms each way between members: puts, reads, watches and 200 leases at the followers',
+    tolerance: { leasesLost: 0 },
     async play(run) {
       const cluster = await startFarMembers(run)
       const leader = await cluster.leader()
@@ -53,7 +54,7 @@ export const LATENCY: readonly Scenario[] = [
   {
     title: '100 ms each way between members, and the leader is killed',
     // The one put that is under way.
-    tolerance: { refused: 1 },
+    tolerance: { refused: 1, leasesLost: 0 },
     async play(run) {
       const cluster = await startFarMembers(run)
       const leader = await cluster.leader()

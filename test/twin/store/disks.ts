@@ -4,7 +4,7 @@ import { endpointsOf, makeLeader, rolesOf, startMembers } from '../members.ts'
 import { combine, type Outcome } from '../outcome.ts'
 import type { Run, Scenario } from '../scenario.ts'
 import { ownDisk, withSlowSyncs } from './own-disk.ts'
-import { PUTS_IN_FLIGHT, underTraffic } from './traffic.ts'
+import { PUTS_IN_FLIGHT, underTraffic, WRITERS } from './traffic.ts'
 
 async function fillDisk(
   run: Run,
@@ -25,7 +25,6 @@ export const FULL_DISKS: readonly Scenario[] = [
   {
     title: "a follower's disk has 40 MB left",
     needsRoot: true,
-    tolerance: PUTS_IN_FLIGHT,
     play: (run) => fillDisk(run, 'follower', 40e6),
   },
   {
@@ -37,7 +36,8 @@ export const FULL_DISKS: readonly Scenario[] = [
   {
     title: "the leader's disk is full",
     needsRoot: true,
-    tolerance: PUTS_IN_FLIGHT,
+    // A writer can fail at the stopping leader, and again at a follower that forwards to it.
+    tolerance: { refused: 2 * WRITERS },
     play: (run) => fillDisk(run, 'leader', 0),
   },
 ]

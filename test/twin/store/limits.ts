@@ -59,17 +59,13 @@ export const LIMITS: readonly Scenario[] = [
   },
   {
     title: '400 puts of 1 MB arrive at once',
-    play: (run) =>
-      once(run, { size: 1 }, { workload: 'burst', count: run.isFull ? 400 : 20, valueBytes: 1e6 }),
+    isFullOnly: true,
+    play: (run) => once(run, { size: 1 }, { workload: 'burst', count: 400, valueBytes: 1e6 }),
   },
   {
     title: '3,000 clients connect at once with mutual TLS',
-    play: (run) =>
-      once(
-        run,
-        { size: 1, hasTls: true },
-        { workload: 'connections', count: run.isFull ? 3000 : 200 },
-      ),
+    isFullOnly: true,
+    play: (run) => once(run, { size: 1, hasTls: true }, { workload: 'connections', count: 3000 }),
   },
   {
     title: 'the quota is full, and a script disarms the alarm 7 s after its compaction',
@@ -77,7 +73,7 @@ export const LIMITS: readonly Scenario[] = [
       once(
         run,
         { size: 1, flags: ['--quota-backend-bytes=8000000'] },
-        { workload: 'quota', count: 2000, valueBytes: 100_000, pauseMs: run.isFull ? 7000 : 0 },
+        { workload: 'quota', count: 2000, valueBytes: 100_000, pauseMs: 7000 },
       ),
   },
 ]

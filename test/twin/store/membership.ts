@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { AlarmAction, AlarmType, method } from '../../../src/proto/index.ts'
 import { untilServes } from '../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'
-import { connectTo, idOf, rolesOf, startMembers } from '../members.ts'
+import { connectTo, idOf, openProxy, rolesOf, startMembers } from '../members.ts'
 import { combine } from '../outcome.ts'
 import type { Scenario } from '../scenario.ts'
 import { PUTS_IN_FLIGHT, underTraffic } from './traffic.ts'
@@ -62,6 +62,48 @@ export const MEMBERSHIP: readonly Scenario[] = [
         await Promise.all([leader.end('SIGKILL'), follower.end('SIGKILL')])
         follower.launch('--force-new-cluster')
         await untilServes(follower)
+      })
+    },
+  },
+  {
+    title: '`--force-new-cluster` is given at two starts in a row',
+    tolerance: { outageMs: 4500 },
+    async play(run) {
+      const cluster = await startMembers(run)
+      const survivor = await cluster.leader()
+      const force = async (): Promise<void> => {
+        await Promise.all(cluster.members.map((member) => member.end('SIGKILL')))
+        survivor.launch('--force-new-cluster')
+        await untilServes(survivor)
+      }
+      await force()
+      const endpoints = [survivor.endpoint]
+      const gets = await startLoad(run, { workload: 'gets', endpoints })
+      await force()
+      const puts = await startLoad(run, { workload: 'puts', endpoints })
+      return combine(await gets.finish(), await puts.finish())
+    },
+  },
+  {
+    title: 'an added voter never starts',
+    async play(run) {
+      const cluster = await startMembers(run, AT_ONCE)
+      const operator = connectTo(run, await cluster.leader())
+      const absent = await openProxy(run)
+      const peerURLs = [absent.url]
+      await absent.close()
+      return underTraffic(run, cluster.members, () => operator.unary(ADD, { peerURLs }))
+    },
+  },
+  {
+    title: 'a member returns with an empty disk under its old id',
+    async play(run) {
+      const { leader, follower, other } = await rolesOf(await startMembers(run))
+      return underTraffic(run, [leader, follower], async () => {
+        await other.end('SIGKILL')
+        await rm(other.dataDir, { recursive: true })
+        other.launch('--initial-cluster-state=existing')
+        await wait(3000)
       })
     },
   },

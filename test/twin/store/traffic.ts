@@ -6,10 +6,10 @@ import { endpointsOf, openProxy } from '../members.ts'
 import { combine, type Outcome, type Tolerance } from '../outcome.ts'
 import type { Run } from '../scenario.ts'
 
-const WRITERS = 4
+export const WRITERS = 4
 
 /** Chance decides whether a writer has a put under way when a member or a leader goes. */
-export const PUTS_IN_FLIGHT: Tolerance = { refused: 2 * WRITERS }
+export const PUTS_IN_FLIGHT: Tolerance = { refused: WRITERS }
 
 /** Runs a fault while ordinary clients write, read, watch and keep leases on these members. */
 export async function underTraffic(
@@ -25,7 +25,7 @@ export async function underTraffic(
     count: 3,
     connections: 3,
   })
-  const others = await Promise.all([
+  const [leases, ...others] = await Promise.all([
     startLoad(run, { workload: 'leases', endpoints, count: 30, connections: 3, ttl: 15 }),
     startLoad(run, { workload: 'gets', endpoints, pauseMs: 50 }),
     startLoad(run, { workload: 'puts', endpoints, count: WRITERS, pauseMs: 100, valueBytes }),
@@ -34,7 +34,7 @@ export async function underTraffic(
   await fault()
   await wait(run.isFull ? 16_000 : 1000)
   const outcomes = await Promise.all(others.map((load) => load.finish()))
-  return combine(...outcomes, await watchers.finish())
+  return combine(...outcomes, ...(await Promise.all([watchers.finish(), leases.finish()])))
 }
 
 /** Puts a proxy before each member. `reset` drops the connections of all clients. */

@@ -3,20 +3,24 @@ package main
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	etcd "go.etcd.io/etcd/client/v3"
 )
 
 // leases keeps leases alive. One is lost if the store ends it, or if the client gives it up because
-// no renewal was answered for a whole TTL.
+// no renewal was answered for a whole TTL. Each must be renewed once more after the scenario has
+// ended, because it may outlast a short run without any renewal.
 func leases(r *run) {
 	ids := make([]etcd.LeaseID, r.Count)
 	givenUp := make([]atomic.Bool, r.Count)
+	renewed := make([]atomic.Bool, r.Count)
 	each(r.Count, 100, func(n int) {
 		ids[n] = r.grant(n)
 		renewals := must(r.client(n).KeepAlive(background, ids[n]))
 		go func() {
 			for range renewals {
+				renewed[n].Store(true)
 				r.add(&r.Served, 1)
 			}
 			givenUp[n].Store(true)
@@ -24,6 +28,14 @@ func leases(r *run) {
 	})
 	r.ready()
 	<-r.stop
+	for n := range ids {
+		renewed[n].Store(false)
+	}
+	for n := range ids {
+		for !renewed[n].Load() && !givenUp[n].Load() {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
 	alive := r.liveLeases()
 	for n, id := range ids {
 		if givenUp[n].Load() || !alive[id] {

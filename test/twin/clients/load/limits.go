@@ -29,7 +29,11 @@ func burst(r *run) {
 		if _, err := r.client(n).Put(ctx, fmt.Sprint(n), value); err != nil {
 			return err
 		}
-		return errorOf(r.client(n).Get(ctx, fmt.Sprint(n)))
+		reply, err := r.client(n).Get(ctx, fmt.Sprint(n))
+		if err == nil && (len(reply.Kvs) != 1 || string(reply.Kvs[0].Value) != value) {
+			r.add(&r.WritesLost, 1)
+		}
+		return err
 	})
 }
 

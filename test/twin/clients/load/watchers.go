@@ -8,7 +8,7 @@ import (
 )
 
 // watchers follows the keys of the workload puts, which must start later and end earlier. An event
-// counts only if it is newer than the one before it. The outage is the time that the last watcher
+// that is repeated or out of order counts as missed. The outage is the time that the last watcher
 // needs to catch up at the end.
 func watchers(r *run) {
 	before, revision := r.countPuts()
@@ -22,6 +22,8 @@ func watchers(r *run) {
 					if event.Kv.ModRevision > last {
 						last = event.Kv.ModRevision
 						seen[n].Add(1)
+					} else {
+						r.add(&r.EventsMissed, 1)
 					}
 				}
 			}
@@ -36,7 +38,7 @@ func watchers(r *run) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		r.Served += int(seen[n].Load())
-		r.EventsMissed += int(max(0, after-before-seen[n].Load()))
+		r.add(&r.EventsMissed, int(max(0, after-before-seen[n].Load())))
 	}
 	r.OutageMs = time.Since(stopped).Milliseconds()
 }
