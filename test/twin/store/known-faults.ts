@@ -1,5 +1,4 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { RunningCluster } from '../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'
 import { rolesOf, startMembers } from '../members.ts'
 import type { Scenario } from '../scenario.ts'
@@ -39,23 +38,6 @@ export const KNOWN_FAULTS: readonly Scenario[] = [
         await other.end('SIGKILL')
         await relaunch(follower)
       })
-    },
-  },
-  {
-    title: 'one of two started members is down for 10 s, as the third starts for the first time',
-    knownFault: 'the third cannot be told from a member that has lost its disk',
-    async play(run) {
-      const cluster = await RunningCluster.place(run.contender, 3)
-      run.defer(() => cluster.stop())
-      const [first, second, third] = cluster.members
-      if (!first || !second || !third) throw new Error('expected three members')
-      await relaunch(first, second)
-      const gets = await startLoad(run, { workload: 'gets', endpoints: [first.endpoint] })
-      await second.end('SIGKILL')
-      third.launch()
-      await wait(10_000)
-      await relaunch(second)
-      return gets.finish()
     },
   },
 ]

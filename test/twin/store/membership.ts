@@ -1,12 +1,12 @@
 import { rm } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 import { AlarmAction, AlarmType, method } from '../../../src/proto/index.ts'
-import { untilServes } from '../../harness/store/running-cluster.ts'
+import { RunningCluster, untilServes } from '../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'
 import { connectTo, idOf, openProxy, rolesOf, startMembers } from '../members.ts'
 import { combine } from '../outcome.ts'
 import type { Scenario } from '../scenario.ts'
-import { PUTS_IN_FLIGHT, underTraffic } from './traffic.ts'
+import { PUTS_IN_FLIGHT, relaunch, underTraffic } from './traffic.ts'
 
 const ADD = method('etcdserverpb.Cluster', 'MemberAdd')
 const LIST = method('etcdserverpb.Cluster', 'MemberList')
@@ -119,6 +119,22 @@ export const MEMBERSHIP: readonly Scenario[] = [
       await operator.unary(ALARM, { ...alarm, action: AlarmAction.DEACTIVATE })
       const puts = await startLoad(run, { workload: 'puts', endpoints: [follower.endpoint] })
       return combine(await gets.finish(), await puts.finish())
+    },
+  },
+  {
+    title: 'one of two started members is down for 10 s, as the third starts for the first time',
+    async play(run) {
+      const cluster = await RunningCluster.place(run.contender, 3)
+      run.defer(() => cluster.stop())
+      const [first, second, third] = cluster.members
+      if (!first || !second || !third) throw new Error('expected three members')
+      await relaunch(first, second)
+      const gets = await startLoad(run, { workload: 'gets', endpoints: [first.endpoint] })
+      await second.end('SIGKILL')
+      third.launch()
+      await wait(10_000)
+      await relaunch(second)
+      return gets.finish()
     },
   },
 ]
