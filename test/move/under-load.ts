@@ -72,6 +72,12 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     if (setting === 'secure') await rig.enableAuth()
     tell(`filling etcd ${plan.etcd.version} with ${plan.megabytes} MB; seed ${plan.seed}`)
     await rig.fill(plan.megabytes)
+    const client = rig.client()
+    const hashNow = async () => {
+      const { revision } = await client.range('-')
+      return { revision, hash: (await client.call(HASH, { revision }, LONG)).hash }
+    }
+    const filled = await hashNow()
     const rollouts = stack && (await startRollouts(stack, ending.signal))
     const judged = startJudgedClients(rig, plan.etcd.version, plan.seed, ending.signal)
     const go = await startGoClients(rig, ending.signal)
@@ -80,16 +86,18 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     const copyBegan = Date.now()
     await move.copy()
     const copySeconds = (Date.now() - copyBegan) / 1000
-    const client = rig.client()
-    const { revision } = await client.range('-')
-    const { hash } = await client.call(HASH, { revision }, LONG)
-    // That hash has blocked etcd's writes, which is no pause of the move.
+    // A hash blocks etcd's writes while it runs, so only a small store gets one under the clients.
+    const { revision, hash } = plan.megabytes < 100 ? await hashNow() : filled
     await wait(setting === 'new addresses' ? BACKOFF_MS : 1000)
     const cutOverBegan = Date.now()
     const commandMb = await move.cutOver()
     await wait(LINGER_MS)
 
+    const endedAt = Date.now()
     const { faults, writes } = await go.end()
+    const [copy, cutOver] = [copyBegan, cutOverBegan].map((time) => new Date(time).toISOString())
+    const copyGap = longestGap(writes, copyBegan, cutOverBegan)
+    tell(`the copy began at ${copy}, and held writes for ${copyGap} ms; the cut-over at ${cutOver}`)
     faults.push(...((await rollouts?.end()) ?? []))
     faults.push(...(await judged.end((await rig.status())?.record?.proof?.revision ?? NaN)))
     for (const endpoint of rig.urls) {
@@ -97,10 +105,7 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
       const moved = await client.call(HASH, { revision }, { ...LONG, endpoint })
       if (moved.hash !== hash) faults.push(`the history at ${endpoint} is not etcd's`)
     }
-    const gaps = writes.map((time, at) =>
-      time < cutOverBegan ? 0 : time - (writes[at - 1] ?? time),
-    )
-    const pauseMs = gaps.reduce((a, b) => Math.max(a, b))
+    const pauseMs = longestGap(writes, cutOverBegan, endedAt)
     return { faults, pauseMs, commandMb, copySeconds }
   } catch (error) {
     for (const at of rig.members.keys()) tell(rig.log(at).slice(-3000))
@@ -110,6 +115,12 @@ export async function moveUnderLoad(plan: MovePlan): Promise<MoveResult> {
     await stack?.stop()
     await rig.stop()
   }
+}
+
+/** The longest part of a period without one of the sorted `times`. */
+function longestGap(times: readonly number[], from: number, to: number): number {
+  const marks = [from, ...times.filter((time) => time > from && time < to), to]
+  return marks.reduce((most, time, at) => Math.max(most, time - (marks[at - 1] ?? time)), 0)
 }
 
 /** Runs the steps of a move, and kills the plan's victim at those that it names. */

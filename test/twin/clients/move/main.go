@@ -156,7 +156,7 @@ func connect() *etcd.Client {
 func fault(format string, values ...any) {
 	outcome.Lock()
 	defer outcome.Unlock()
-	outcome.Faults = append(outcome.Faults, fmt.Sprintf(format, values...))
+	outcome.Faults = append(outcome.Faults, time.Now().UTC().Format("15:04:05.000 ")+fmt.Sprintf(format, values...))
 }
 
 func must[T any](value T, err error) T {
