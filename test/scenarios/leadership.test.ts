@@ -106,9 +106,10 @@ t.test('a lease outlasts a lost quorum by its TTL, or by the grace if that is le
     const settings = { leaseCheckpoint: true, leaseGraceSeconds: 20 }
     const { leader, name, rig } = await leased(1, ttl, { settings })
     const { cluster, world } = rig
-    const { commit } = leader.status().raft
+    // The checksum covers checkpoints, and not the members' other entries.
+    const { sum } = leader.lessor
     await world.runFor(7_000)
-    t.equal(leader.status().raft.commit > commit, ttl > 20, 'only a long lease gets checkpoints')
+    t.equal(leader.lessor.sum !== sum, ttl > 20, 'only a long lease gets checkpoints')
     world.partition(cluster.names.map((each) => [each]))
     await world.runFor(60_000)
     world.heal()

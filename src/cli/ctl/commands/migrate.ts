@@ -30,11 +30,12 @@ const STILL_MS = 1000
 const PREFIX_STILL_MS = 2500
 
 const NEW_REVISIONS = `Revisions are not preserved, so restart every client at the switch:
-- A watch that resumes at a revision of the source fails, or silently misses events.
-- Locks and elections keep their holders and their order. But a client that still
-  compares revisions of the source may wait forever, or take a lock that is held.`
-const USE_MOVE =
-  'From etcd to an empty Keelson cluster, "keelson move" keeps revisions and needs no restarts.'
+- A watch that resumes at a revision of the source fails, or
+  silently misses events.
+- Locks and elections keep their holders and their order. But a client that
+  still compares revisions of the source may wait forever, or take a lock that
+  is held.`
+const USE_MOVE = 'From etcd to an empty Keelson cluster, "keelson move" keeps the revisions.'
 const OF_KINE =
   'the source is kine: copying the keys under "/", where Kubernetes and k3s keep theirs'
 
@@ -42,7 +43,7 @@ const DETAILS = `
 Copies all keys, then follows changes until Ctrl-C. Run the same command again
 to resume, even after a restart of either cluster. When the copy has caught up,
 stop the writers and add --cut-over: it copies leases, roles and users, compares
-and counts the keys of both clusters, compacts the target, and releases it for use.
+and counts the keys of both clusters, compacts the target, and releases it.
 
 The target must hold no keys, or none under --prefix. The source may be kine.
 

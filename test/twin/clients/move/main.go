@@ -128,8 +128,19 @@ func write(client *etcd.Client, stop <-chan struct{}) {
 // watch expects each version of the counter once, in order, and returns the latest that it saw.
 func watch(client *etcd.Client, from int64) *atomic.Int64 {
 	var seen atomic.Int64
+	var responses etcd.WatchChan
+	// etcd may refuse a token that another member has just issued. The move has not begun yet.
+	for tries := 1; ; tries++ {
+		responses = etcd.NewWatcher(client).Watch(background, counter, etcd.WithRev(from), etcd.WithCreatedNotify())
+		created := <-responses
+		if created.Err() == nil || tries == 5 {
+			check(created.Err())
+			break
+		}
+		fmt.Fprintln(os.Stderr, "RETRY: etcd refused the first watch:", created.Err())
+	}
 	go func() {
-		for response := range client.Watch(background, counter, etcd.WithRev(from)) {
+		for response := range responses {
 			if err := response.Err(); err != nil {
 				fault("the watch failed: %v", err)
 			}
