@@ -63,9 +63,14 @@ export async function restoreBackup(
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
       const content = contentId(sum, bumpRevision)
-      const deps = { disk, sha1, clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
-      const restored = await restoreMember(deps, options, content, (state) =>
-        restoreState(backup, state, bumpRevision),
+      const dns = { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
+      const restored = await restoreMember(
+        disk,
+        sha1,
+        options,
+        content,
+        (state) => restoreState(backup, state, bumpRevision),
+        dns,
       )
       await syncFolder(folder)
       // The rename fails if a member has appeared meanwhile, since its directory is not empty.

@@ -147,6 +147,7 @@ t.test('a member refuses a directory that does not fit its flags', NEEDS_ETCD, a
   const refusal = async (...flags: string[]) => {
     await rig.start(...flags)
     await until('the member exits', () => !rig.members[0]?.running)
+    t.notMatch(rig.log(), '"level":"fatal"', 'a start script would erase the data after that')
     return rig.members[0]?.lastLogLine()
   }
   t.match(await ended(rig.move('status')), { code: 1, said: /no member with --move-from runs/ })

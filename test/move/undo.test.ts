@@ -102,14 +102,15 @@ t.test('Keelson stays closed while a member of etcd may serve', NEEDS_ETCD, asyn
 })
 
 t.test('Keelson waits for the streams that etcd serves after SIGTERM', NEEDS_ETCD, async (t) => {
-  const { member, fenced, phase } = await following(t)
+  const { member, client, fenced, phase } = await following(t)
+  await client.lease.grant(600)
   const command = await fenced()
   await wait(500)
   const stopped = member.end('SIGTERM')
   await command.says('still serves its open streams')
   t.equal(await phase(), 'proven')
   await stopped
-  t.match(await ended(command), { code: 0 })
+  t.match(await ended(command), { code: 0, said: /for up to \d+ s, clients may have been unable/ })
 })
 
 t.test(
@@ -163,5 +164,6 @@ t.test('the proof expires unwatched, and an etcd that returns is named', NEEDS_E
   member.launch()
   await until('the log names it', () => rig.log().includes('m1 runs again'))
   t.match(await ended(rig.move('status')), { code: 1, said: /answers with old data/ })
+  t.match(await ended(rig.move('cut-over', '--by-hand')), { code: 1, said: /m1 runs again/ })
   await t.rejects(rig.client().put('k', 'old side'), /corrupt cluster/)
 })

@@ -1,7 +1,6 @@
 import t from 'tap'
 import { restoreState } from '../../src/backup/restore-state.ts'
-import { SILENT_LOG, sleep } from '../../src/base/index.ts'
-import { ManualClock } from '../base/manual-clock.ts'
+import { sleep } from '../../src/base/index.ts'
 import { ALL_KEYS } from '../../src/verify/workloads/random-operation.ts'
 import { ignoreFaults } from '../../src/verify/workloads/lease-load.ts'
 import { judgeRun } from '../../src/verify/judge/judge-run.ts'
@@ -127,6 +126,7 @@ function restore({ cluster }: MemberRig, name: string, file: Uint8Array, bump: n
     initialClusterToken: 'restored',
     initialAdvertisePeerUrls: [cluster.peerUrl(name)],
   }
-  const deps = { disk, sha1, clock: new ManualClock(), log: SILENT_LOG }
-  return restoreMember(deps, options, 1n, (state) => restoreState(openBackup(file), state, bump))
+  return restoreMember(disk, sha1, options, 1n, (state) =>
+    restoreState(openBackup(file), state, bump),
+  )
 }

@@ -2,18 +2,22 @@ import { Command } from 'commander'
 import { directory, duration } from '../flags/read-argument.ts'
 
 const STEPS = `
-Clients take the move for a change of leader: revisions, history, leases, users
-and passwords stay. It needs etcd 3.4 or later, and an empty Keelson cluster.
+Clients notice only a short pause of their writes. Revisions, history, leases,
+users and passwords stay. The move needs etcd 3.4 or later, and an empty Keelson
+cluster.
 
   1. keelson move check FLAGS   on each host, with the flags of step 2
   2. keelson server FLAGS       etcd's flags, a new --data-dir, new peer ports,
                                 and --move-from with etcd's client URLs
-  3. keelson move status        until it follows etcd; that may go on for days
-  4. keelson move cut-over      fences etcd, has it stopped, and opens Keelson
+  3. keelson move status        shows when the copy has caught up with etcd
+  4. keelson move cut-over      switches the clients over, whenever you choose
 
 For kine, or a target that has data, see keelson migrate.`
 
 const CUT_OVER = `
+The command first fences etcd: it sets an alarm that makes etcd refuse writes.
+Keelson starts to serve only when all members of etcd have stopped.
+
 Kill etcd with SIGKILL, which loses nothing, and keep it from starting again.
 After SIGTERM it serves open streams for several seconds, while writes wait.
 If this command is killed, run it again, or run keelson move abort.`
@@ -32,12 +36,18 @@ export function moveCommand(): Command {
     })
   const status = memberCommand('status', 'show the phase, the lag and the members')
   status.action(async () => (await import('./status.ts')).showStatus(status.optsWithGlobals()))
-  const cutOver = memberCommand('cut-over', 'fence etcd, prove both sides equal, and open Keelson')
+  const cutOver = memberCommand(
+    'cut-over',
+    'stop writes to etcd, compare both stores, and let Keelson serve',
+  )
     .option('--stop-etcd <command>', 'shell command that stops all members of etcd')
-    .option('--by-hand', 'wait while you stop them; writes are refused meanwhile')
+    .option('--by-hand', 'wait while you stop etcd yourself; writes are refused meanwhile')
     .option('--silent-is-stopped', 'count a member of etcd that gives no answer as stopped')
     .option('--fence-was-kept', "confirm that etcd's alarm stayed on while Keelson was down")
-    .option('--accept-users', 'take the users of etcd although they changed behind a fence')
+    .option(
+      '--accept-users',
+      'take the users of etcd although they changed during an earlier cut-over',
+    )
     .option('--allow-down-members', 'begin although a member of Keelson is down')
     .option(
       '--now',

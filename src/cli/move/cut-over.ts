@@ -16,6 +16,8 @@ const TIMEOUT_MS = { command: 30_000, byHand: 300_000 }
 /** A stop command that has failed may have stopped etcd all the same, as on a second run. */
 const FAILED_STOP_MS = 1500
 const SERVE_MS = 15_000
+/** With gRPC's backoff on top, a lease of 5 s may not outlast this time without a renewal. */
+const SLOW_STOP_MS = 2000
 const PROGRESS_MS = 5000
 
 /**
@@ -58,6 +60,8 @@ class CutOverRun {
   readonly #said = new Set<string>()
   #progressAt = performance.now()
   #fencedAt: number | undefined
+  /** When etcd was last seen with a quorum, which a renewal of a lease needs. */
+  #quorumAt = -Infinity
   /** Until when etcd may take to stop, and what to say after that. Set once it is proven equal. */
   #deadline: { readonly at: number; readonly reason: string } | undefined
   #stop: StopCommand | undefined
@@ -92,6 +96,7 @@ class CutOverRun {
       const { record } = status
       if (record?.phase === 'open') return status
       if (currentAttempt(status) > this.#attempt) throw await this.#failure(status)
+      if (mayHaveQuorum(status.sourceMembers)) this.#quorumAt = performance.now()
       this.#report(status)
       if (record?.phase === 'proven' && this.#trusts(status) && !this.#deadline)
         this.#stopEtcd(status)
@@ -117,8 +122,24 @@ class CutOverRun {
       `etcd has stopped. Keelson opened at revision ${status.record?.proof?.revision}${when}.`,
     )
     for (const member of members) this.#say(`  ${memberText(member)}`)
+    this.#warn(status)
+    if (members.some(({ problem }) => problem !== undefined)) process.exitCode = 1
     this.#say('Keep etcd from starting again: it would refuse writes, but answer with old data.')
     if (this.#flags.output !== 'simple') await printStatus(status, members, this.#flags)
+  }
+
+  /** Names what a move that has succeeded may still have cost. */
+  #warn({ record }: MoveStatus): void {
+    const { leases = 0, users = 0 } = record?.proof ?? {}
+    const ms = performance.now() - this.#quorumAt
+    if (leases > 0 && ms > SLOW_STOP_MS) {
+      const time = ms === Infinity ? 'an unknown time' : `up to ${Math.ceil(ms / 1000)} s`
+      this.#say(`Warning: for ${time}, clients may have been unable to renew their leases.`)
+      this.#say('  Check the clients with short leases: they may have lost their locks.')
+    }
+    if (users > 0) {
+      this.#say('If you changed a user or a role just as etcd stopped, repeat that on Keelson.')
+    }
   }
 
   #order(): Promise<MoveStatus> {

@@ -36,9 +36,16 @@ export interface DataDirIdentity {
  * - `damaged`: the identity file is unreadable.
  * - `noMember`: a member was expected, but there is none.
  * - `logElsewhere`: the log is not where the flags say.
+ * - `unfitForMove`: it has data that `--move-from` excludes, or a move that needs the flag.
  */
 export type DataDirErrorCode =
-  'newerFormat' | 'olderFormat' | 'foreign' | 'damaged' | 'noMember' | 'logElsewhere'
+  | 'newerFormat'
+  | 'olderFormat'
+  | 'foreign'
+  | 'damaged'
+  | 'noMember'
+  | 'logElsewhere'
+  | 'unfitForMove'
 
 /** The data directory cannot be used with the given options. Nothing in it was changed. */
 export class DataDirError extends KeelsonError<DataDirErrorCode> {}

@@ -5,7 +5,7 @@ import {
   sleep,
   ThrottledLog,
 } from '../../base/index.ts'
-import { refuseReturn, startedBefore } from '../../state/membership/index.ts'
+import { hasRun, refuseReturn, startedBefore } from '../../state/membership/index.ts'
 import type { Member as MemberRecord } from '../../proto/index.ts'
 import type { MemberId } from '../../raft/core/index.ts'
 import type { PeerHandlers, PeerTransport } from '../../raft/transport/index.ts'
@@ -144,7 +144,7 @@ export class BootstrapGate {
     const lists = (await Promise.all(asked)).filter((list) => list !== undefined)
     for (const { members } of lists) refuseReturn(members, own)
     // A peer that knows of no started member has not applied its log yet.
-    const informed = lists.filter(({ members }) => members.some((one) => one.clientURLs.length > 0))
+    const informed = lists.filter(({ members }) => members.some(hasRun))
     return isQuorum(informed.length + 1)
   }
 

@@ -1,5 +1,10 @@
 import { assert } from '../../base/index.ts'
-import { clusterIdOf, newCluster, parseInitialCluster } from '../../state/membership/index.ts'
+import {
+  checkOwnMember,
+  clusterIdOf,
+  newCluster,
+  parseInitialCluster,
+} from '../../state/membership/index.ts'
 import type { MemberDeps, MemberOptions } from '../options.ts'
 import { resolveOwnMember, type ResolveDeps } from './resolve-urls.ts'
 import { seedMember, type EmptyState } from './seed-member.ts'
@@ -22,15 +27,17 @@ export type RestoredCluster = Pick<
  * different backups refuse each other instead of growing apart.
  */
 export async function restoreMember<Result>(
-  deps: ResolveDeps & Pick<MemberDeps, 'disk' | 'sha1'>,
+  disk: MemberDeps['disk'],
+  sha1: MemberDeps['sha1'],
   options: RestoredCluster,
   content: bigint,
   populate: (state: EmptyState) => Promise<Result>,
+  dns?: ResolveDeps,
 ): Promise<Result> {
-  const { disk, sha1 } = deps
   const { initialClusterToken: token, name } = options
   const initial = parseInitialCluster(options.initialCluster)
-  await resolveOwnMember(deps, initial, options)
+  if (dns === undefined) checkOwnMember(initial, name, options.initialAdvertisePeerUrls)
+  else await resolveOwnMember(dns, initial, options)
   const { members } = newCluster(initial, token, sha1)
   const self = members.find((member) => member.name === name)
   assert(self !== undefined, 'a member is in its own cluster')

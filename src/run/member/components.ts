@@ -4,6 +4,7 @@ import { adoptEtcdData, refuseHalfRestored } from '../../backup/index.ts'
 import { aborted, sleep, type Disk, type Log, type LogFields } from '../../base/index.ts'
 import {
   createLevelDisk,
+  DataDirError,
   DEBUG_SOCKET,
   isInitialised,
   logDeviceOf,
@@ -234,7 +235,10 @@ async function prepareFolder(flags: ServerSettings, log: Log): Promise<string> {
   const dataDir = dataDirOf(flags)
   const folder = join(dataDir, 'member')
   if (flags.moveFrom.length > 0 && existsSync(join(folder, 'snap'))) {
-    throw new Error(`${dataDir} holds etcd's data, and --move-from needs a new --data-dir`)
+    throw new DataDirError(
+      'unfitForMove',
+      `${dataDir} holds etcd's data, and --move-from needs a new --data-dir`,
+    )
   }
   await makeFolder(folder)
   await warnOfOpenFolders(dataDir, folder, log)

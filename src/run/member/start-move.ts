@@ -1,3 +1,4 @@
+import { DataDirError } from '../../member/index.ts'
 import type { MoveService } from '../move/index.ts'
 import type { MoveHost } from '../move/target.ts'
 import { close, type Supervisor } from '../supervisor/index.ts'
@@ -9,7 +10,10 @@ export async function startMove(
 ): Promise<MoveService | undefined> {
   if (host.flags.moveFrom.length === 0) {
     if (!host.member.move.isUnderWay) return undefined
-    throw new Error('this member holds an unfinished move from etcd: start it with --move-from')
+    throw new DataDirError(
+      'unfitForMove',
+      'this member holds an unfinished move from etcd: start it with --move-from',
+    )
   }
   const { MoveService } = await import('../move/index.ts')
   const start = (signal: AbortSignal): Promise<MoveService> => MoveService.start(host, signal)

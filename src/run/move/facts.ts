@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { errorText, isTexts, metricValue, NetworkError, parseRecord } from '../../base/index.ts'
 import { showId, SILENT_LOG, unlessThrown } from '../../base/index.ts'
 import { ClientError, type MemberInfo, type MemberStatus } from '../../client/index.ts'
+import { LIMITS } from '../../member/index.ts'
 import { method, type AlarmMember } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { listenAt, parseEndpoint, type ClientTls } from '../../rpc/index.ts'
@@ -18,7 +19,6 @@ import { callFailure, refusesConnections } from './stop-probe.ts'
 
 const ROLE_LIST = method('etcdserverpb.Auth', 'RoleList')
 const ANSWER_MS = 3000
-const QUOTA_DEFAULT = 2 * 1024 ** 3
 
 /** A member of the source, as this host finds it. */
 export interface FoundMember extends SourceMember {
@@ -154,7 +154,8 @@ export async function readRoom(
     usedBytes: Math.max(0, ...members.map(({ status }) => status?.dbBytesInUse ?? 0)),
     copiedBytes,
     freeBytes: bavail * bsize,
-    quotaBytes: flags.quotaBackendBytes < 0 ? Infinity : flags.quotaBackendBytes || QUOTA_DEFAULT,
+    quotaBytes:
+      flags.quotaBackendBytes < 0 ? Infinity : flags.quotaBackendBytes || LIMITS.quotaDefault,
   }
 }
 

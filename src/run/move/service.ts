@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { bytesToLatin1, encodeJson, errorText, NetworkError, sleep } from '../../base/index.ts'
-import { markMoved } from '../../member/index.ts'
+import { DataDirError, markMoved } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { isEmpty } from '../../state/apply/index.ts'
 import { findingText, type Finding } from '../doctor/finding.ts'
@@ -158,7 +158,7 @@ export class MoveService {
     const { member } = this.#host
     if (member.move.record !== undefined || isEmpty(member)) return
     const remedy = 'give an empty --data-dir, or leave the flag out to serve this data'
-    throw new MoveError('target', `--move-from needs a cluster without data: ${remedy}`)
+    throw new DataDirError('unfitForMove', `--move-from needs a cluster without data: ${remedy}`)
   }
 
   async #look(): Promise<void> {

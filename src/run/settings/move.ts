@@ -4,10 +4,10 @@ import { grouped, type Settings } from './setting.ts'
 /** How a member reaches the etcd that it takes over. */
 export const MOVE_SETTINGS = grouped('Moving from etcd:', {
   'move-from': urls('', 'follow the etcd at these URLs, and serve no client before the cut-over'),
-  'move-from-cacert': file('', "CA bundle that verifies that etcd's certificates"),
+  'move-from-cacert': file('', 'CA bundle for the certificates of that etcd'),
   'move-from-cert': file('', 'client certificate for that etcd'),
   'move-from-key': file('', 'key of that client certificate'),
-  'move-from-insecure-skip-tls-verify': bool('false', "do not verify that etcd's certificates"),
+  'move-from-insecure-skip-tls-verify': bool('false', 'accept any certificate of that etcd'),
   'move-from-user': named('<name>')('', 'user of that etcd, with the role root'),
   'move-from-password-file': file('', "file whose first line is that user's password"),
 })
