@@ -2,19 +2,35 @@ import { DiskError, type Disk } from '../../base/index.ts'
 import type { MemberDeps } from '../options.ts'
 
 const MIB = 1024 * 1024
+
+interface ReserveFile {
+  readonly path: string
+  readonly bytes: number
+}
+
 /** The reserve: 16 MiB in three files, so that a nearly full disk can still keep a part. */
-const PIECES = [
+const RESERVE: readonly ReserveFile[] = [
   { path: 'reserve', bytes: 12 * MIB },
   { path: 'reserve-2', bytes: 3 * MIB },
   { path: 'reserve-3', bytes: MIB },
-] as const
+]
 const RESERVE_BYTES = 16 * MIB
-/** A reserve file is created only if this many times its size is free. */
+/** A file of the reserve is created only if this many times its size is free. */
 const AMPLE = 4
-/** The space that is kept free beside the reserve. */
-export const FREE_BYTES_MIN: number = 64 * MIB
+/** The headroom: the space beside the reserve that puts must leave. */
+const HEADROOM_BYTES = 64 * MIB
+/**
+ * On a disk that may fill up, files hold the headroom, as etcd allocates its log in advance.
+ * Another program can then take nearly all free space, and puts still go on.
+ */
+const HEADROOM: readonly ReserveFile[] = [4, 5, 6, 7].map((number) => {
+  return { path: `reserve-${number}`, bytes: HEADROOM_BYTES / 4 }
+})
+/** The free space above which such a file is created, and below which it is removed. */
+const HOLD_FROM_BYTES = 80 * MIB
+const RELEASE_BELOW_BYTES = 48 * MIB
 /** The disk is low below `LOW_BYTES`, and stays low until `BACK_BYTES` are free. */
-const LOW_BYTES = FREE_BYTES_MIN + RESERVE_BYTES
+const LOW_BYTES = HEADROOM_BYTES + RESERVE_BYTES
 const BACK_BYTES = LOW_BYTES + 8 * MIB
 /** Short-lived members skip the reserve, unless the disk may fill up within that time. */
 const SETTLED_LOOKS = 20
@@ -22,8 +38,8 @@ const PLENTY_BYTES = 2 * 1024 * MIB
 
 /**
  * Tracks a disk's free space. The last of it is kept for work that frees space: deletes,
- * compactions and their log entries. Other programs ignore that limit, so reserve files hold a part
- * of it. A start on a full disk removes them, and can serve again.
+ * compactions and their log entries. Other programs ignore that limit, so files hold that space.
+ * The headroom is released as the disk fills, and the reserve only when a write has failed.
  */
 export class DiskSpace {
   /** How many bytes must be freed before the disk is no longer low. */
@@ -31,7 +47,7 @@ export class DiskSpace {
   /** Whether the disk is far from full. */
   isAmple = true
   readonly #disk: Disk
-  readonly #kept = new Set<(typeof PIECES)[number]>()
+  readonly #held = new Set<ReserveFile>()
   #looks = 0
 
   constructor(disk: Disk) {
@@ -44,28 +60,62 @@ export class DiskSpace {
 
   /** Measures the free space. The caller repeats this periodically. */
   async look(): Promise<void> {
-    let room = await this.#disk.freeBytes()
+    let free = await this.#disk.freeBytes()
     this.#looks += 1
-    if (this.#looks >= SETTLED_LOOKS || room < PLENTY_BYTES) room = await this.#keepBack(room)
+    if (this.#looks >= SETTLED_LOOKS || free < PLENTY_BYTES) free = await this.#holdReserve(free)
+    if (free < PLENTY_BYTES) free = await this.#adjustHeadroom(free)
+    // The files do not change this sum.
+    const room = free + this.#heldBytes(RESERVE) + this.#heldBytes(HEADROOM)
     this.isAmple = room >= PLENTY_BYTES
     this.lacksBytes = room < (this.isLow ? BACK_BYTES : LOW_BYTES) ? BACK_BYTES - room : 0
   }
 
-  /** Creates the reserve files. Returns the free space including them, which they do not change. */
-  async #keepBack(freeBytes: number): Promise<number> {
+  /** Whether the headroom is whole. It measures afresh, since one write may have taken it. */
+  async hasRoom(): Promise<boolean> {
+    const free = await this.#disk.freeBytes()
+    return !this.isLow && free + this.#heldBytes(HEADROOM) >= HEADROOM_BYTES
+  }
+
+  /** Returns the free space that is left. */
+  async #holdReserve(freeBytes: number): Promise<number> {
     let free = freeBytes
-    let kept = 0
-    for (const piece of PIECES) {
-      const { path, bytes } = piece
-      if (!this.#kept.has(piece) && !(await this.#disk.exists(path))) {
-        if (free < AMPLE * bytes) continue
-        await this.#disk.writeFile(path, new Uint8Array(bytes))
-        free -= bytes
-      }
-      this.#kept.add(piece)
-      kept += bytes
+    for (const file of RESERVE) {
+      if (!(await this.#holds(file)) && free >= AMPLE * file.bytes) free -= await this.#create(file)
     }
-    return free + kept
+    return free
+  }
+
+  /** Returns the free space that is left. */
+  async #adjustHeadroom(freeBytes: number): Promise<number> {
+    let free = freeBytes
+    for (const file of HEADROOM) {
+      const isHeld = await this.#holds(file)
+      if (isHeld && free < RELEASE_BELOW_BYTES) free += await this.#release(file)
+      else if (!isHeld && free >= HOLD_FROM_BYTES) free -= await this.#create(file)
+    }
+    return free
+  }
+
+  /** An earlier run may have left the file. */
+  async #holds(file: ReserveFile): Promise<boolean> {
+    if (!this.#held.has(file) && (await this.#disk.exists(file.path))) this.#held.add(file)
+    return this.#held.has(file)
+  }
+
+  async #create(file: ReserveFile): Promise<number> {
+    await this.#disk.writeFile(file.path, new Uint8Array(file.bytes))
+    this.#held.add(file)
+    return file.bytes
+  }
+
+  async #release(file: ReserveFile): Promise<number> {
+    await this.#disk.remove(file.path)
+    this.#held.delete(file)
+    return file.bytes
+  }
+
+  #heldBytes(files: readonly ReserveFile[]): number {
+    return files.reduce((sum, file) => sum + (this.#held.has(file) ? file.bytes : 0), 0)
   }
 }
 
@@ -77,10 +127,10 @@ export function devicesOf({
   return logDevice === undefined ? [disk] : [disk, logDevice]
 }
 
-/** Removes the reserve files if the disk is full. Called before any store is opened. */
+/** Removes the reserve and the headroom if the disk is full. Called before any store is opened. */
 export async function useReserve(disk: Disk): Promise<void> {
   if ((await disk.freeBytes()) >= RESERVE_BYTES) return
-  for (const { path } of PIECES) await disk.remove(path)
+  for (const { path } of [...RESERVE, ...HEADROOM]) await disk.remove(path)
 }
 
 /** Whether a write failed because the disk is full. */

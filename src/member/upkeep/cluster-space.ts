@@ -1,6 +1,6 @@
 import { EMPTY_BYTES, NetworkError, sleep } from '../../base/index.ts'
 import type { MemberContext } from '../context.ts'
-import { devicesOf, DiskSpace, FREE_BYTES_MIN } from '../disk/disk-space.ts'
+import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
 
 /** The peer call. Its reply is one byte: 1 if the peer has room, and 0 if not. */
@@ -30,6 +30,11 @@ export class ClusterSpace {
   /** How many bytes must be freed before no device is low. */
   get lacksBytes(): number {
     return Math.max(...this.devices.map(({ lacksBytes }) => lacksBytes))
+  }
+
+  /** Whether all devices are far from full. */
+  get isAmple(): boolean {
+    return this.devices.every(({ isAmple }) => isAmple)
   }
 
   /** Measures the free space. The caller repeats this periodically. */
@@ -72,9 +77,8 @@ export class ClusterSpace {
   /** Answers a peer's question; undefined for any other method. */
   answer(method: string): Promise<Uint8Array> | undefined {
     if (method !== HAS_ROOM) return undefined
-    // Measured afresh, since one write may have filled all disks.
-    return this.#freeBytes().then((free) =>
-      Uint8Array.of(free >= FREE_BYTES_MIN && this.lacksBytes === 0 ? 1 : 0),
+    return Promise.all(this.devices.map((device) => device.hasRoom())).then((answers) =>
+      Uint8Array.of(answers.every(Boolean) ? 1 : 0),
     )
   }
 

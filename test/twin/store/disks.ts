@@ -6,19 +6,22 @@ import type { Run, Scenario } from '../scenario.ts'
 import { ownDisk, withSlowSyncs } from './own-disk.ts'
 import { PUTS_IN_FLIGHT, underTraffic, WRITERS } from './traffic.ts'
 
-async function fillDisk(
-  run: Run,
-  role: 'leader' | 'follower',
-  leftBytes: number,
-): Promise<Outcome> {
+type Role = 'leader' | 'follower' | 'other'
+
+async function fillDisk(run: Run, role: Role, leftBytes: number, down?: Role): Promise<Outcome> {
   const disk = await ownDisk(run)
   const cluster = await startMembers(run, { adapt: (command) => disk.mount(command) })
-  const { pid } = (await rolesOf(cluster))[role]
+  const roles = await rolesOf(cluster)
+  if (down !== undefined) await roles[down].end('SIGKILL')
   const fault = async (): Promise<void> => {
-    await disk.fill(pid, leftBytes)
+    // Both stores allocate space in advance soon after their start.
+    await wait(1500)
+    await disk.fill(roles[role].pid, leftBytes)
     await wait(2000)
   }
-  return underTraffic(run, cluster.members, fault, 40_000)
+  const members = cluster.members.filter(({ running }) => running)
+  // A smaller value where the disk must last, so that the puts of the full form fit into it.
+  return underTraffic(run, members, fault, down === undefined ? 40_000 : 4000)
 }
 
 export const FULL_DISKS: readonly Scenario[] = [
@@ -26,6 +29,11 @@ export const FULL_DISKS: readonly Scenario[] = [
     title: "a follower's disk has 40 MB left",
     needsRoot: true,
     play: (run) => fillDisk(run, 'follower', 40e6),
+  },
+  {
+    title: "a follower's disk has 40 MB left, and the other follower is down",
+    needsRoot: true,
+    play: (run) => fillDisk(run, 'follower', 40e6, 'other'),
   },
   {
     title: "a follower's disk is full",

@@ -33,9 +33,9 @@ export async function ownDisk(run: Run): Promise<OwnDisk> {
       const inside = `/proc/${pid}/root${dir}`
       const { bavail, blocks, bsize } = await statfs(inside)
       if (blocks * bsize !== DISK_BYTES) throw new Error(`process ${pid} has no disk of its own`)
-      const file = await open(join(inside, 'filling'), 'w')
+      const file = await open(join(inside, 'filling'), 'a')
       // One write, which ends early if the member has taken some of the space meanwhile.
-      await file.write(Buffer.alloc(bavail * bsize - leftBytes))
+      await file.write(Buffer.alloc(Math.max(bavail * bsize - leftBytes, 0)))
       await file.close()
     },
   }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DgramSocket } from 'node-unix-socket'
 import t from 'tap'
+import { until } from '../../cluster/processes.ts'
 import { keelson } from '../../harness/store/contender.ts'
 import { startLoad } from '../load.ts'
 import { openProxy, startMembers } from '../members.ts'
@@ -44,6 +45,10 @@ void t.test(
     t.equal((await fetch(`${url}/version`)).status, 200)
 
     await startLoad(run, { workload: 'puts', endpoints: [other.endpoint], valueBytes: 40_000 })
+    await until('the member has released its headroom', async () => {
+      await disk.fill(full.pid, 20e6)
+      return full.lastLogLine().includes('the disk is nearly full')
+    })
     await Promise.all([ready(), disk.fill(full.pid, 0)])
     await t.rejects(fetch(`${url}/version`))
   },

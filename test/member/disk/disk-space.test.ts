@@ -1,0 +1,60 @@
+import t from 'tap'
+import type { Disk } from '../../../src/base/index.ts'
+import { DiskSpace, useReserve } from '../../../src/member/disk/disk-space.ts'
+
+const MIB = 1024 * 1024
+
+/** A disk whose free space follows its files. */
+function diskWith(freeMib: number) {
+  const files = new Map<string, number>()
+  const state = { freeMib, writes: 0 }
+  const disk = {
+    freeBytes: async () => state.freeMib * MIB,
+    exists: async (path: string) => files.has(path),
+    writeFile: async (path: string, bytes: Uint8Array) => {
+      files.set(path, bytes.length / MIB)
+      state.freeMib -= bytes.length / MIB
+      state.writes += 1
+    },
+    remove: async (path: string) => {
+      state.freeMib += files.get(path) ?? 0
+      files.delete(path)
+    },
+  } as Disk
+  return { disk, state }
+}
+
+t.test('an ample disk gets only the reserve', async (t) => {
+  const { disk, state } = diskWith(10_000)
+  const space = new DiskSpace(disk)
+  for (let looks = 0; looks < 30; looks++) await space.look()
+  t.equal(state.freeMib, 10_000 - 16)
+})
+
+t.test('puts may use all that another program has left free', async (t) => {
+  for (const left of [40, 10, 1]) {
+    const { disk, state } = diskWith(500)
+    await new DiskSpace(disk).look()
+    state.freeMib = left
+    const restarted = new DiskSpace(disk)
+    await restarted.look()
+    t.ok(await restarted.hasRoom())
+    let written = 0
+    for (; !restarted.isLow; written++) {
+      state.freeMib -= 1
+      await restarted.look()
+    }
+    t.equal(written, left + 1)
+    t.equal(state.freeMib, 63, 'the headroom is free for deletes and compactions')
+    t.notOk(await restarted.hasRoom())
+    t.equal(state.writes, 7, 'no file was written twice')
+  }
+})
+
+t.test('a start on a full disk releases all files', async (t) => {
+  const { disk, state } = diskWith(500)
+  await new DiskSpace(disk).look()
+  state.freeMib = 0
+  await useReserve(disk)
+  t.equal(state.freeMib, 80)
+})
