@@ -10,8 +10,8 @@ export const LIMITS = {
   /** New requests are refused above this many committed, unapplied entries (etcd: 5,000). */
   applyBacklogEntries: 5_000,
   /**
-   * The log keeps at most `logBytes` for lagging followers, or `logShare` of the history size if
-   * that is more, since a larger snapshot costs more to send. Startup reads the whole log.
+   * The log keeps at most `logBytes`, or `logShare` of the history size if that is more, since
+   * startup reads the whole log. For a peer that is down or behind, it keeps the history size more.
    */
   logBytes: 64 * 1024 * 1024,
   logShare: 1 / 4,

@@ -71,7 +71,7 @@ export class RunningMember implements Member {
     this.#watches = new WatchPump(context.deps.clock, this.store, (error) =>
       replication.fatal(error),
     )
-    this.#keeper = new Housekeeper(context, replication)
+    this.#keeper = new Housekeeper(context, replication, () => this.upkeep.space.isAmple)
     this.#leases = new Leases(context, this, leaderCalls)
     this.upkeep = new Upkeep(context, this, this.#keeper)
     this.#proposer = new Proposer(context, replication, this.upkeep.quota)
@@ -82,7 +82,7 @@ export class RunningMember implements Member {
       keeper: this.#keeper,
     })
     this.peerCalls = new PeerCalls(context.transport)
-    this.#wideTxns = new WideTxns(this, this.#proposer, this.peerCalls, context.deps.clock)
+    this.#wideTxns = new WideTxns(context, this.#proposer, this.peerCalls)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
@@ -273,6 +273,7 @@ export class RunningMember implements Member {
       },
       ticked: () => {
         this.#keeper.ticked()
+        this.#wideTxns.ticked()
         if (this.#replication.fullDisk.error === undefined) this.membership.ticked()
       },
       stateReceived: (next) => this.#replaceState(next),

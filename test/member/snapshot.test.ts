@@ -220,6 +220,25 @@ t.test('who comes back under load is sent one state, however long that takes', a
   t.ok(raftLog.lastIndex() - raftLog.firstIndex() < 100)
 })
 
+t.test('the log keeps large entries for a member that is down, and then drops them', async (t) => {
+  const rig = new MemberRig(1, {})
+  await rig.led()
+  const [behind = '', writer = ''] = followers(rig)
+  const putLarge = async (count: number): Promise<void> => {
+    for (let at = 0; at < count; at++) {
+      rig.put(writer, 1_000_000)
+      await rig.world.runFor(100)
+    }
+  }
+  rig.crash(behind)
+  await putLarge(80)
+  t.equal(rig.member(writer).raftLog.firstIndex(), 1, 'also on a follower, which may lead next')
+  t.equal(await catchUp({ rig, behind }), false, 'it needs no snapshot')
+  await putLarge(5)
+  t.strictSame(await rig.faults(behind), [])
+  for (const name of rig.cluster.names) t.ok(rig.member(name).raftLog.firstIndex() > 40, name)
+})
+
 t.test('a member that was brought up to date leads, and brings up another', async (t) => {
   const { rig, behind } = await away(3)
   t.ok(await catchUp({ rig, behind }))

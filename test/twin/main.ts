@@ -36,9 +36,7 @@ async function printScenario(scenario: Scenario, flags: Flags): Promise<void> {
   )
   printRow([scenario.title, ...cells])
   if (flags.verbose === true) console.error(JSON.stringify({ etcd, keelson }))
-  if (worse.length === 0) return
-  const known = scenario.knownFault === undefined ? '' : `, as is known: ${scenario.knownFault}`
-  throw new Error(`Keelson is worse in ${worse.join(', ')}${known}`)
+  if (worse.length > 0) throw new Error(`Keelson is worse in ${worse.join(', ')}`)
 }
 
 exitOnSignals()

@@ -19,8 +19,6 @@ export interface Scenario {
   /** Set if no short form could reach the limit in question. The gate leaves it out. */
   readonly isFullOnly?: boolean
   readonly tolerance?: Tolerance
-  /** Why Keelson is still worse here. The table shows the scenario, and the gate leaves it out. */
-  readonly knownFault?: string
   play(run: Run): Promise<Outcome>
 }
 
@@ -55,7 +53,6 @@ export async function compare(scenario: Scenario, isFull: boolean): Promise<Comp
     const worse = worseIn(outcomes.etcd, outcomes.keelson, scenario.tolerance)
     return { ...outcomes, worse }
   }
-  if (scenario.knownFault !== undefined) return once()
   return byMajority(once, (slow) =>
     console.error(`RETRY: ${scenario.title}: ${slow.etcd.outageMs} / ${slow.keelson.outageMs} ms`),
   )

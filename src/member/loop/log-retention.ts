@@ -30,6 +30,12 @@ export class LogRetention {
     return first
   }
 
+  /** Whether a peer may lack the entries before `index`. Only a leader knows more than the links. */
+  isNeededBefore({ progress }: Pick<RaftStatus, 'progress'>, index: number): boolean {
+    if (progress.length > 0) return progress.some(({ matched }) => matched + 1 < index)
+    return this.#transport.peers().some(({ upSince }) => upSince === undefined)
+  }
+
   #isThere(id: MemberId): boolean {
     return this.#transport.peers().some((peer) => peer.id === id && peer.upSince !== undefined)
   }

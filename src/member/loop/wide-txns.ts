@@ -1,13 +1,16 @@
-import { EMPTY_BYTES, Later, tell, type Clock } from '../../base/index.ts'
+import { EMPTY_BYTES, Later, tell } from '../../base/index.ts'
 import type { Init, TxnRequest } from '../../proto/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
-import type { Caller, Member, ProposedRequest } from '../api.ts'
+import type { Caller, ProposedRequest } from '../api.ts'
+import type { MemberContext } from '../context.ts'
 import type { PeerCalls } from './peer-calls.ts'
 import type { Proposer } from './proposer.ts'
 
 const ASK = 'member/wide-txns'
 const ANSWER_MS = 2000
+/** In a smaller store, 128 ranges over all keys stay below the limit. */
+const ASK_AHEAD_FROM_KEYS = 750
 
 /** Whether a transaction may meet the limit on the keys that it reads. */
 export function readsSpans({ compare, success, failure }: Init<TxnRequest>): boolean {
@@ -25,25 +28,30 @@ function hasEnd(span: { readonly rangeEnd?: Uint8Array | undefined } | undefined
 /**
  * Keelson 0.4 refuses a logged transaction that reads over 100,000 keys. Such an entry must have
  * that outcome in every version, or members would diverge in an upgrade or a replay. So it is
- * proposed again with a mark, once every member has said that it knows the mark.
+ * proposed again with a mark, once every member has said that it knows the mark. For a member that
+ * is down, the answer from its last connection counts.
  */
 export class WideTxns {
-  readonly #member: Pick<Member, 'identity' | 'members'>
+  readonly #context: MemberContext
   readonly #proposer: Proposer
   readonly #peerCalls: PeerCalls
-  readonly #clock: Clock
+  /** For each peer, the connection on which it was last asked, and whether it knows the mark. */
+  readonly #answers = new Map<bigint, { upSince: number; knowsMark: Promise<boolean> }>()
 
-  constructor(
-    member: Pick<Member, 'identity' | 'members'>,
-    proposer: Proposer,
-    peerCalls: PeerCalls,
-    clock: Clock,
-  ) {
-    this.#member = member
+  constructor(context: MemberContext, proposer: Proposer, peerCalls: PeerCalls) {
+    this.#context = context
     this.#proposer = proposer
     this.#peerCalls = peerCalls
-    this.#clock = clock
     peerCalls.serve(ASK, async () => EMPTY_BYTES)
+  }
+
+  /** Called at each tick of Raft. Asks the peers while they are up. */
+  ticked(): void {
+    if (this.#context.storage.machine.store.keyCount < ASK_AHEAD_FROM_KEYS) return
+    for (const { id, upSince } of this.#context.transport.peers()) {
+      if (upSince === undefined || this.#answers.get(id)?.upSince === upSince) continue
+      this.#answers.set(id, { upSince, knowsMark: this.#ask(id) })
+    }
   }
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
@@ -53,20 +61,34 @@ export class WideTxns {
     const onError = (error: unknown): void => {
       if (!(error instanceof MvccError) || error.code !== 'tooManyOps') return fail(error)
       const again = () => this.#proposer.propose({ ...request, wideTxn: {} }, caller)
-      this.#askPeers().then(
-        () => tell(again(), { onValue, onError: fail }),
-        () => fail(error),
-      )
+      this.#allKnowMark()
+        .then((isKnown) => (isKnown ? tell(again(), { onValue, onError: fail }) : fail(error)))
+        .catch(fail)
     }
     this.#proposer.propose(request, caller).listen({ onValue, onError })
     return outcome
   }
 
-  async #askPeers(): Promise<void> {
-    const peers = this.#member.members().filter(({ ID }) => ID !== this.#member.identity.id)
+  async #allKnowMark(): Promise<boolean> {
+    const answers = this.#context.transport.peers().map(async ({ id, upSince }) => {
+      const last = this.#answers.get(id)
+      const isSameProcess = upSince === undefined || upSince === last?.upSince
+      return (isSameProcess && (await last?.knowsMark)) || this.#ask(id)
+    })
+    return (await Promise.all(answers)).every(Boolean)
+  }
+
+  /** False also if the peer gives no answer. */
+  async #ask(peer: bigint): Promise<boolean> {
     const limit = new AbortController()
-    const timer = this.#clock.after(ANSWER_MS, () => limit.abort())
-    const asked = peers.map(({ ID }) => this.#peerCalls.ask(ID, ASK, EMPTY_BYTES, limit.signal))
-    await Promise.all(asked).finally(() => timer.cancel())
+    const timer = this.#context.deps.clock.after(ANSWER_MS, () => limit.abort())
+    try {
+      await this.#peerCalls.ask(peer, ASK, EMPTY_BYTES, limit.signal)
+      return true
+    } catch {
+      return false
+    } finally {
+      timer.cancel()
+    }
   }
 }

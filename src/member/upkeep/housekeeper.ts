@@ -60,6 +60,7 @@ export class Housekeeper {
   readonly #storage: MemberStorage
   readonly #replication: Replication
   readonly #retention: LogRetention
+  readonly #isDiskAmple: () => boolean
   readonly #compactionWaiters = new Set<CompactionWaiter>()
   readonly #scrubber: Scrubber
   readonly #cut: CutLog
@@ -74,7 +75,7 @@ export class Housekeeper {
   #dbSizeAt = -Infinity
   #stopped = false
 
-  constructor(context: MemberContext, replication: Replication) {
+  constructor(context: MemberContext, replication: Replication, isDiskAmple: () => boolean) {
     const { identity, options, storage, transport, deps } = context
     this.#deps = deps
     this.#compactions = new CompactionTimes(deps.clock)
@@ -82,6 +83,7 @@ export class Housekeeper {
     this.#options = options
     this.#storage = storage
     this.#replication = replication
+    this.#isDiskAmple = isDiskAmple
     this.#retention = new LogRetention(transport)
     this.#scrubber = new Scrubber(deps, {
       raftLog: storage.raftLog,
@@ -271,7 +273,7 @@ export class Housekeeper {
     const index = machine.appliedIndex
     const { bytes, firstIndex, lastIndex } = raftLog.stats()
     const kept = index - firstIndex + 1
-    const bytesMax = Math.max(LIMITS.logBytes, machine.store.historyBytes * LIMITS.logShare)
+    const bytesMax = this.#logBytesMax(bytes)
     // Truncating frees little while most of the log is unapplied.
     const isLarge = bytes > bytesMax && kept > (lastIndex - firstIndex) / 2
     // Called every time, so that it notices the followers that have caught up.
@@ -298,6 +300,17 @@ export class Housekeeper {
         this.#truncating = false
       }
     })
+  }
+
+  /** The size above which the log is truncated, whatever its followers need. */
+  #logBytesMax(logBytes: number): number {
+    const { historyBytes } = this.#storage.machine.store
+    const usual = Math.max(LIMITS.logBytes, historyBytes * LIMITS.logShare)
+    if (logBytes <= usual || !this.#isDiskAmple()) return usual
+    const firstKept = this.#storage.raftLog.firstWithin(usual / 2)
+    const isNeeded = this.#retention.isNeededBefore(this.#replication.loop.status, firstKept)
+    // A follower catches up faster from the log, unless that is much larger than a snapshot.
+    return isNeeded ? LIMITS.logBytes + historyBytes : usual
   }
 
   /** Truncates a damaged part of the log, up to the applied entry `last`. */

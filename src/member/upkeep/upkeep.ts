@@ -240,8 +240,7 @@ export class Upkeep implements MemberMaintenance {
   /** Without peers, alarms or a disk that may soon be full, only a write gives upkeep work. */
   #hasNothingToWatch(): boolean {
     const isAlone = this.#context.transport.peers().length === 0
-    const isAmple = this.space.devices.every((space) => space.isAmple)
-    return isAlone && isAmple && this.#machine.alarms.active.length === 0
+    return isAlone && this.space.isAmple && this.#machine.alarms.active.length === 0
   }
 
   /** A failed task is logged and does not stop the member. */

@@ -1,7 +1,6 @@
 /** The scenarios that need only loopback. None may ask which store it runs on. */
 import type { Scenario } from '../scenario.ts'
 import { BUSY_DISKS, FULL_DISKS } from './disks.ts'
-import { KNOWN_FAULTS } from './known-faults.ts'
 import { LEASES, LEASES_AND_LEADERS } from './leases.ts'
 import { LIMITS } from './limits.ts'
 import { MEMBERSHIP } from './membership.ts'
@@ -17,5 +16,4 @@ export const STORE_SCENARIOS: readonly Scenario[] = [
   BUSY_DISKS,
   RAFT,
   MEMBERSHIP,
-  KNOWN_FAULTS,
 ].flat()

@@ -35,6 +35,20 @@ export const LIMITS: readonly Scenario[] = [
       ),
   },
   {
+    title: 'a transaction compares and reads 101,000 keys while a member is down',
+    async play(run) {
+      const { leader, follower } = await rolesOf(await startMembers(run))
+      const txns = await startLoad(run, {
+        workload: 'largeTxns',
+        endpoints: [leader.endpoint],
+        count: 101_000,
+        pauseMs: 1000,
+      })
+      await follower.end('SIGKILL')
+      return txns.finish()
+    },
+  },
+  {
     title: 'a transaction has bounds beyond 2^53',
     play: (run) => once(run, { size: 1 }, { workload: 'largeNumbers' }),
   },

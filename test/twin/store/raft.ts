@@ -67,4 +67,21 @@ export const RAFT: readonly Scenario[] = [
       })
     },
   },
+  {
+    title: 'the quorum needs a follower that has missed 150 MB',
+    tolerance: PUTS_IN_FLIGHT,
+    async play(run) {
+      const { leader, follower, other } = await rolesOf(await startMembers(run))
+      await follower.end('SIGKILL')
+      const endpoints = [leader.endpoint]
+      const count = run.isFull ? 150 : 10
+      await (
+        await startLoad(run, { workload: 'burst', endpoints, count, valueBytes: 1e6 })
+      ).finish()
+      return underTraffic(run, [leader], async () => {
+        await other.end('SIGKILL')
+        await relaunch(follower)
+      })
+    },
+  },
 ]

@@ -57,7 +57,8 @@ func logins(r *run) {
 	})
 }
 
-// largeTxns compares and reads Count keys in one transaction, with and without a write.
+// largeTxns compares and reads Count keys in one transaction, with and without a write. It
+// pauses once before that.
 func largeTxns(r *run) {
 	const batch = 100
 	each(r.Count/batch, 16, func(n int) {
@@ -70,6 +71,7 @@ func largeTxns(r *run) {
 		})
 	})
 	r.ready()
+	r.pause()
 	allExist := etcd.Compare(etcd.Version("large/"), ">", 0).WithPrefix()
 	readAll := etcd.OpGet("large/", etcd.WithPrefix())
 	r.expectKeys(r.Count, allExist, readAll)
