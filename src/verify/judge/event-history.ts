@@ -1,4 +1,5 @@
-import { inSpan, type KeySpan, type KeyState } from './history.ts'
+import { lowerBound } from '../../base/index.ts'
+import type { KeySpan, KeyState } from './history.ts'
 import { listIn } from './list-in.ts'
 import { violation, type Violation } from './violation.ts'
 
@@ -72,7 +73,11 @@ export class EventHistory {
 
   /** The keys of a span at a revision, in key order. */
   range(span: KeySpan, revision: number): KeyState[] {
-    const keys = span.end === undefined ? [span.key] : this.#keys.filter((key) => inSpan(span, key))
+    const all = this.#keys
+    const keys =
+      span.end === undefined
+        ? [span.key]
+        : all.slice(lowerBound(all, span.key), lowerBound(all, span.end))
     return keys.flatMap((key) => this.get(key, revision) ?? [])
   }
 
