@@ -3,6 +3,7 @@ import { printable, UsageError } from '../../base/index.ts'
 import {
   hasCopy,
   MoveError,
+  SILENT_MS,
   type MoveStatus,
   type SourceMemberState,
 } from '../../run/move/protocol.ts'
@@ -131,14 +132,21 @@ class CutOverRun {
   /** Names what a move that has succeeded may still have cost. */
   #warn({ record }: MoveStatus): void {
     const { leases = 0, users = 0 } = record?.proof ?? {}
-    const ms = performance.now() - this.#quorumAt
-    if (leases > 0 && ms > SLOW_STOP_MS) {
-      const time = ms === Infinity ? 'an unknown time' : `up to ${Math.ceil(ms / 1000)} s`
+    // A member that has gone silent counts as serving for a while.
+    const ms = performance.now() - this.#quorumAt + (this.#flags.silentIsStopped ? SILENT_MS : 0)
+    if (leases > 0 && ms === Infinity) {
+      this.#say(
+        'This run did not see etcd stop. After a slow stop, clients may have lost their locks.',
+      )
+    } else if (leases > 0 && ms > SLOW_STOP_MS) {
+      const time = `up to ${Math.ceil(ms / 1000)} s`
       this.#say(`Warning: for ${time}, clients may have been unable to renew their leases.`)
       this.#say('  Check the clients with short leases: they may have lost their locks.')
     }
     if (users > 0) {
-      this.#say('If you changed a user or a role just as etcd stopped, repeat that on Keelson.')
+      this.#say(
+        'If you changed a user or a role just as etcd stopped, repeat that change on Keelson.',
+      )
     }
   }
 

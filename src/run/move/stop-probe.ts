@@ -5,14 +5,12 @@ import { method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { parseEndpoint, RpcError, type Channel, type ClientTls } from '../../rpc/index.ts'
 import type { SourceMember } from '../../state/apply/index.ts'
-import type { ServingState } from './protocol.ts'
+import { SILENT_MS, type ServingState } from './protocol.ts'
 
 const STATUS = method('etcdserverpb.Maintenance', 'Status')
 const WATCH = method('etcdserverpb.Watch', 'Watch')
 const NO_ANSWER = ['Unavailable', 'DeadlineExceeded', 'Canceled', 'Internal']
 const PROBE_MS = 25
-/** A member is silent after this long without an answer. */
-const SILENT_MS = 1000
 
 /**
  * Watches whether one member of the source has stopped. A closed port does not prove that: after
