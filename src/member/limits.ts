@@ -11,7 +11,8 @@ export const LIMITS = {
   applyBacklogEntries: 5_000,
   /**
    * The log keeps at most `logBytes`, or `logShare` of the history size if that is more, since
-   * startup reads the whole log. For a peer that is down or behind, it keeps the history size more.
+   * startup reads the whole log. While a peer is down or behind, the bound is `logBytes` plus the
+   * history size.
    */
   logBytes: 64 * 1024 * 1024,
   logShare: 1 / 4,

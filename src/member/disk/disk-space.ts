@@ -73,7 +73,9 @@ export class DiskSpace {
   /** Whether the headroom is whole. It measures afresh, since one write may have taken it. */
   async hasRoom(): Promise<boolean> {
     const free = await this.#disk.freeBytes()
-    return !this.isLow && free + this.#heldBytes(HEADROOM) >= HEADROOM_BYTES
+    // The files alone are no room: a write fails before the next look releases them.
+    if (this.isLow || free < RESERVE_BYTES) return false
+    return free + this.#heldBytes(HEADROOM) >= HEADROOM_BYTES
   }
 
   /** Returns the free space that is left. */
@@ -127,10 +129,11 @@ export function devicesOf({
   return logDevice === undefined ? [disk] : [disk, logDevice]
 }
 
-/** Removes the reserve and the headroom if the disk is full. Called before any store is opened. */
+/** Releases the files that a nearly full disk needs. Called before any store is opened. */
 export async function useReserve(disk: Disk): Promise<void> {
-  if ((await disk.freeBytes()) >= RESERVE_BYTES) return
-  for (const { path } of [...RESERVE, ...HEADROOM]) await disk.remove(path)
+  const free = await disk.freeBytes()
+  if (free < RELEASE_BELOW_BYTES) for (const { path } of HEADROOM) await disk.remove(path)
+  if (free < RESERVE_BYTES) for (const { path } of RESERVE) await disk.remove(path)
 }
 
 /** Whether a write failed because the disk is full. */

@@ -33,6 +33,10 @@ export class LogRetention {
   /** Whether a peer may lack the entries before `index`. Only a leader knows more than the links. */
   isNeededBefore({ progress }: Pick<RaftStatus, 'progress'>, index: number): boolean {
     if (progress.length > 0) return progress.some(({ matched }) => matched + 1 < index)
+    return this.isPeerDown()
+  }
+
+  isPeerDown(): boolean {
     return this.#transport.peers().some(({ upSince }) => upSince === undefined)
   }
 

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, Later, tell } from '../../base/index.ts'
+import { EMPTY_BYTES, Later, NetworkError, tell } from '../../base/index.ts'
 import type { Init, TxnRequest } from '../../proto/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
@@ -29,7 +29,7 @@ function hasEnd(span: { readonly rangeEnd?: Uint8Array | undefined } | undefined
  * Keelson 0.4 refuses a logged transaction that reads over 100,000 keys. Such an entry must have
  * that outcome in every version, or members would diverge in an upgrade or a replay. So it is
  * proposed again with a mark, once every member has said that it knows the mark. For a member that
- * is down, the answer from its last connection counts.
+ * is down, the answer from its last connection counts, and the entry then leaves the log at once.
  */
 export class WideTxns {
   readonly #context: MemberContext
@@ -50,7 +50,12 @@ export class WideTxns {
     if (this.#context.storage.machine.store.keyCount < ASK_AHEAD_FROM_KEYS) return
     for (const { id, upSince } of this.#context.transport.peers()) {
       if (upSince === undefined || this.#answers.get(id)?.upSince === upSince) continue
-      this.#answers.set(id, { upSince, knowsMark: this.#ask(id) })
+      const knowsMark = this.#ask(id).then((answer) => {
+        // Without an answer, the next tick asks again.
+        if (answer === undefined) this.#answers.delete(id)
+        return answer === true
+      })
+      this.#answers.set(id, { upSince, knowsMark })
     }
   }
 
@@ -78,15 +83,16 @@ export class WideTxns {
     return (await Promise.all(answers)).every(Boolean)
   }
 
-  /** False also if the peer gives no answer. */
-  async #ask(peer: bigint): Promise<boolean> {
+  /** Whether the peer knows the mark; undefined if it gives no answer. */
+  async #ask(peer: bigint): Promise<boolean | undefined> {
     const limit = new AbortController()
     const timer = this.#context.deps.clock.after(ANSWER_MS, () => limit.abort())
     try {
       await this.#peerCalls.ask(peer, ASK, EMPTY_BYTES, limit.signal)
       return true
-    } catch {
-      return false
+    } catch (error) {
+      // An older version refuses an unknown call in this way.
+      return error instanceof NetworkError && error.peerCode === 'notLeader' ? false : undefined
     } finally {
       timer.cancel()
     }

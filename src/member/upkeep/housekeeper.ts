@@ -68,6 +68,8 @@ export class Housekeeper {
   #work: Promise<void> = Promise.resolve()
   #flushingSoon = false
   #truncating = false
+  /** The latest wide transaction for which the log was truncated. */
+  #forgottenTxnIndex = 0
   #compacting = false
   #isApplyingDeletes = false
   #warmedUp = false
@@ -99,6 +101,7 @@ export class Housekeeper {
   applied(): void {
     this.#scheduleFlush()
     this.#truncateLog()
+    this.#forgetWideTxn()
     this.#compact()
     this.#applyLateDeletes()
   }
@@ -313,7 +316,18 @@ export class Housekeeper {
     return isNeeded ? LIMITS.logBytes + historyBytes : usual
   }
 
-  /** Truncates a damaged part of the log, up to the applied entry `last`. */
+  /**
+   * A peer that is down may return with Keelson 0.4, which would refuse a wide transaction and
+   * diverge. Without that entry in the log, the peer gets its outcome in a snapshot.
+   */
+  #forgetWideTxn(): void {
+    const { wideTxnIndex } = this.#storage.machine
+    if (wideTxnIndex <= this.#forgottenTxnIndex || !this.#retention.isPeerDown()) return
+    this.#forgottenTxnIndex = wideTxnIndex
+    this.#forgetLog(wideTxnIndex)
+  }
+
+  /** Truncates the log up to the applied entry `last`, whatever its followers need. */
   #forgetLog(last: number): void {
     this.#run(async () => {
       const { appliedIndex } = this.#storage.machine

@@ -90,6 +90,8 @@ export class StateMachine {
   readonly auth: Auth
   readonly alarms: Alarms
   readonly move: Move
+  /** The latest entry since this start that Keelson 0.4 would apply differently; 0 if none. */
+  wideTxnIndex = 0
   readonly #backend: CountedBackend
   #position: Position = { index: 0, term: 0 }
   /** The position that the backend has. */
@@ -243,6 +245,7 @@ export class StateMachine {
     if (this.move.isUnderWay && (isOfKeys(request) || authChangeOf(request) !== undefined)) {
       throw new ApplyError('moving', 'this cluster follows another etcd until the cut-over')
     }
+    if (request.wideTxn !== undefined) this.wideTxnIndex = index
     return runRequest(this, request, index)
   }
 

@@ -85,7 +85,11 @@ export class ServerProcess {
   }
 
   /** The last line of its log. */
+  log(): string {
+    return readFileSync(this.#logFile, 'utf8')
+  }
+
   lastLogLine(): string {
-    return readFileSync(this.#logFile, 'utf8').trim().split('\n').at(-1) ?? ''
+    return this.log().trim().split('\n').at(-1) ?? ''
   }
 }

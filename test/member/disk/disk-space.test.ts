@@ -51,6 +51,14 @@ t.test('puts may use all that another program has left free', async (t) => {
   }
 })
 
+t.test('a disk that has just been filled has no room, whatever its files hold', async (t) => {
+  const { disk, state } = diskWith(500)
+  const space = new DiskSpace(disk)
+  await space.look()
+  state.freeMib = 0
+  t.notOk(await space.hasRoom())
+})
+
 t.test('a start on a full disk releases all files', async (t) => {
   const { disk, state } = diskWith(500)
   await new DiskSpace(disk).look()

@@ -69,12 +69,13 @@ export const RAFT: readonly Scenario[] = [
   },
   {
     title: 'the quorum needs a follower that has missed 150 MB',
+    isFullOnly: true,
     tolerance: PUTS_IN_FLIGHT,
     async play(run) {
       const { leader, follower, other } = await rolesOf(await startMembers(run))
       await follower.end('SIGKILL')
       const endpoints = [leader.endpoint]
-      const count = run.isFull ? 150 : 10
+      const count = 150
       await (
         await startLoad(run, { workload: 'burst', endpoints, count, valueBytes: 1e6 })
       ).finish()

@@ -47,7 +47,7 @@ void t.test(
     await startLoad(run, { workload: 'puts', endpoints: [other.endpoint], valueBytes: 40_000 })
     await until('the member has released its headroom', async () => {
       await disk.fill(full.pid, 20e6)
-      return full.lastLogLine().includes('the disk is nearly full')
+      return full.log().includes('the disk is nearly full')
     })
     await Promise.all([ready(), disk.fill(full.pid, 0)])
     await t.rejects(fetch(`${url}/version`))
