@@ -212,7 +212,13 @@ class DisturbedMove {
     tell(
       `killed ${victim} at ${step}: phase ${status.record?.phase}, ${status.progress?.what ?? 'no long work'}`,
     )
-    if (victim === "Keelson's leader" || step === 'copying' || step === 'following') member.launch()
+    if (victim === "Keelson's leader") member.launch()
+    else if (step === 'copying' || step === 'following') {
+      // etcd binds its peer port before it loads its data. Followers that still take it for their
+      // leader then send it renewals, which hang. That loses leases of 5 s without any move.
+      await rig.etcd.leader()
+      member.launch()
+    }
     return 'done'
   }
 }

@@ -80,14 +80,15 @@ export class RunningCluster {
     return this.members.map(({ dataDir }) => dataDir)
   }
 
-  /** Returns the leader once all members agree on it. */
+  /** Returns the leader once all running members agree on it. */
   async leader(): Promise<ServerProcess> {
     const end = performance.now() + SERVE_MS
     while (performance.now() < end) {
-      const replies = await Promise.all(this.members.map(statusOf))
+      const members = this.members.filter(({ running }) => running)
+      const replies = await Promise.all(members.map(statusOf))
       const leads = (reply: StatusResponse | undefined): boolean =>
         replies.every((other) => other?.leader !== 0n && other?.leader === reply?.header?.memberId)
-      const leader = this.members[replies.findIndex(leads)]
+      const leader = members[replies.findIndex(leads)]
       if (leader !== undefined) return leader
       await wait(POLL_MS)
     }
