@@ -7,8 +7,11 @@ export const LIMITS = {
   inflightBytes: 4 * 1024 * 1024,
   /** Committed entries handed to the applier at once. */
   committedBytes: 16 * 1024 * 1024,
-  /** New requests are refused above this many committed, unapplied entries (etcd: 5,000). */
-  applyBacklogEntries: 5_000,
+  /**
+   * New requests are refused above this many committed, unapplied entries. etcd allows 5,000, but
+   * here a single batch of a burst can commit more than that.
+   */
+  applyBacklogEntries: 50_000,
   /**
    * The log keeps at most `logBytes`, or `logShare` of the history size if that is more, since
    * startup reads the whole log. While a peer is down or behind, the bound is `logBytes` plus the

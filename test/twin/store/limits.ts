@@ -67,7 +67,7 @@ export const LIMITS: readonly Scenario[] = [
   },
   {
     title: '30,000 puts arrive at once',
-    // Both refuse puts while 5,000 entries wait to be applied, which only the full form can reach.
+    // Only the full form can reach the limit on entries that wait to be applied.
     play: (run) =>
       once(run, {}, { workload: 'burst', count: run.isFull ? 30_000 : 3000, connections: 10 }),
   },
