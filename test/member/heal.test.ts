@@ -341,6 +341,9 @@ t.test('a full disk takes no writes, and serves again when there is room', async
     await rig.putAll('m1', 20)
     const { disk } = rig.cluster.process('m2')
     const makeRoom = disk.fill()
+    // If m2 leads, the put that finds its disk full is lost with it.
+    rig.put('m1')
+    await rig.world.runFor(8_000)
     await rig.putAll('m1', 20)
     await rig.world.runFor(20_000)
     makeRoom()

@@ -30,7 +30,7 @@ export class LogRetention {
     return first
   }
 
-  /** Whether a peer may lack the entries before `index`. Only a leader knows more than the links. */
+  /** Whether a peer may lack the entries before `index`. A follower knows only which is down. */
   isNeededBefore({ progress }: Pick<RaftStatus, 'progress'>, index: number): boolean {
     if (progress.length > 0) return progress.some(({ matched }) => matched + 1 < index)
     return this.isPeerDown()
