@@ -192,6 +192,9 @@ export const ALONE = [
   'bench/tests/overload',
   'cluster/addons/federation',
   'cluster/full-device',
+  // These compare how long members take to start, or hold short leases over slow links.
+  'twin/network/',
+  'twin/store/membership',
   'verify/chaos/chaos',
   'verify/chaos/machines/faults',
 ]
