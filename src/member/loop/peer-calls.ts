@@ -1,6 +1,12 @@
+import { NetworkError } from '../../base/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 
 type Answer = (body: Uint8Array) => Promise<Uint8Array>
+
+/** Whether a peer has refused a call because it serves none of that name, as an older one does. */
+export function isUnknownCall(error: unknown): boolean {
+  return error instanceof NetworkError && error.peerCode === 'notLeader'
+}
 
 /** Named calls that any member answers, over the members' own connections. */
 export class PeerCalls {

@@ -1,10 +1,10 @@
-import { EMPTY_BYTES, Later, NetworkError, tell } from '../../base/index.ts'
+import { EMPTY_BYTES, Later, tell } from '../../base/index.ts'
 import type { Init, TxnRequest } from '../../proto/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
 import type { Caller, ProposedRequest } from '../api.ts'
 import type { MemberContext } from '../context.ts'
-import type { PeerCalls } from './peer-calls.ts'
+import { isUnknownCall, type PeerCalls } from './peer-calls.ts'
 import type { Proposer } from './proposer.ts'
 
 const ASK = 'member/wide-txns'
@@ -91,8 +91,7 @@ export class WideTxns {
       await this.#peerCalls.ask(peer, ASK, EMPTY_BYTES, limit.signal)
       return true
     } catch (error) {
-      // An older version refuses an unknown call in this way.
-      return error instanceof NetworkError && error.peerCode === 'notLeader' ? false : undefined
+      return isUnknownCall(error) ? false : undefined
     } finally {
       timer.cancel()
     }

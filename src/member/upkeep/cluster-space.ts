@@ -1,7 +1,8 @@
-import { EMPTY_BYTES, NetworkError, sleep } from '../../base/index.ts'
+import { EMPTY_BYTES, sleep } from '../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
+import { isUnknownCall } from '../loop/peer-calls.ts'
 
 /** The peer call. Its reply is one byte: 1 if the peer has room, and 0 if not. */
 const HAS_ROOM = 'disk/hasRoom'
@@ -92,8 +93,8 @@ export class ClusterSpace {
       return this.#note(peer, hasRoom === 1)
     } catch (error) {
       if (limit.signal.aborted) return this.#withRoom.has(peer)
-      // An older version refuses the call in this way. It raises the alarm itself if it lacks room.
-      return this.#note(peer, error instanceof NetworkError && error.peerCode === 'notLeader')
+      // An older version does not know the call. It raises the alarm itself if it lacks room.
+      return this.#note(peer, isUnknownCall(error))
     } finally {
       timer.cancel()
     }

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { bytesToLatin1, encodeJson, errorText, NetworkError, sleep } from '../../base/index.ts'
-import { DataDirError, markMoved } from '../../member/index.ts'
+import { DataDirError, isUnknownCall, markMoved } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { isEmpty } from '../../state/apply/index.ts'
 import { findingText, type Finding } from '../doctor/finding.ts'
@@ -27,6 +27,7 @@ const ASK_MS = 100
 const AFTER_OPENING_MS = 5000
 const GET_READY_MS = 15_000
 const BIND_RETRY_MS = 50
+/** Only a member with the flag serves `PEER_CALL`. */
 const WITHOUT_FLAG = 'runs without --move-from'
 
 /** What one member asks of another. */
@@ -264,14 +265,17 @@ export class MoveService {
     const { member } = this.#host
     if (member.leader() === 0n || member.move.record?.phase === 'open') return this.#status()
     return this.#ask<MoveStatus>(member.leader(), order).catch((error: unknown) => {
-      return this.#status(undefined, lacksFlag(error) ? `the leader ${WITHOUT_FLAG}` : undefined)
+      return this.#status(
+        undefined,
+        isUnknownCall(error) ? `the leader ${WITHOUT_FLAG}` : undefined,
+      )
     })
   }
 
   async #reports(): Promise<readonly MemberReport[]> {
     const reports = this.#host.member.members().map(async ({ ID, name, clientURLs }) => {
       const told = await this.#ask<MemberReport>(ID, { type: 'report' }).catch((error: unknown) => {
-        return { state: 'down', problem: lacksFlag(error) ? WITHOUT_FLAG : undefined } as const
+        return { state: 'down', problem: isUnknownCall(error) ? WITHOUT_FLAG : undefined } as const
       })
       return { ...told, name: name || ID.toString(16), clientUrls: clientURLs }
     })
@@ -287,7 +291,8 @@ export class MoveService {
     const checks = member.members().map(async ({ ID, name }) => {
       const asked = this.#ask<readonly Finding[]>(ID, { type: 'check', largest }, CHECK_MS)
       const findings = await asked.catch((error: unknown) => {
-        if (lacksFlag(error)) throw new MoveError('target', `the member ${name} ${WITHOUT_FLAG}`)
+        if (isUnknownCall(error))
+          throw new MoveError('target', `the member ${name} ${WITHOUT_FLAG}`)
         if (error instanceof NetworkError && error.code === 'unreachable') return []
         throw error
       })
@@ -296,9 +301,4 @@ export class MoveService {
     })
     await Promise.all(checks)
   }
-}
-
-/** A member answers so to a call that it does not know. */
-function lacksFlag(error: unknown): boolean {
-  return error instanceof NetworkError && error.peerCode === 'notLeader'
 }
