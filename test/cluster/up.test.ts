@@ -187,6 +187,17 @@ t.test('up on a pipe speaks in plain lines; Ctrl-C is a success', async (t) => {
   )
 })
 
+t.test('up finishes its stop when Ctrl-C arrives twice, as under npm', async (t) => {
+  const dir = temporaryDir(t)
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir])
+  await up.says('Ctrl-C stops the cluster', 60_000)
+  const { members } = recordIn(dir)
+  up.signal('SIGINT')
+  await up.says('stopping ...')
+  t.strictSame(await up.end('SIGINT'), { code: 0, signal: null })
+  for (const { pid, name } of members) t.equal(isAlive(pid), false, `${name} is gone`)
+})
+
 t.test('up that is signalled while it starts leaves nothing behind', async (t) => {
   const dir = temporaryDir(t)
   const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])

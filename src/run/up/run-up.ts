@@ -54,7 +54,8 @@ export async function runUp(settings: UpSettings, screen: UpDisplay): Promise<nu
   }
   await checkChoices(settings)
   const signalled = new Promise<NodeJS.Signals>((resolve) => {
-    for (const signal of ENDING_SIGNALS) process.once(signal, resolve)
+    // The handlers stay, because npm forwards Ctrl-C, which then arrives twice.
+    for (const signal of ENDING_SIGNALS) process.on(signal, resolve)
   })
   tuneEngineForUp()
   const plan = { ...(await planCluster(settings, screen, signalled)), settings, screen, signalled }
