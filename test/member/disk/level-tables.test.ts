@@ -13,6 +13,7 @@ import { freshSeed } from '../../base/seeds.ts'
 import { LevelFactory } from './disk-kinds.ts'
 
 const seed = freshSeed()
+const LIFE_KEY = new TextEncoder().encode('life')
 
 /** A disk's answer to who wants to see all records while a store opens, and what LevelDB has. */
 async function bothWays(disk: Disk): Promise<readonly [shown: string[], found: string[]]> {
@@ -45,6 +46,8 @@ t.test('what a store shows while it opens is what LevelDB then has', async (t) =
   t.strictSame(await bothWays(disk), [[], []])
   for (let life = 0; life < 12; life++) {
     const store = await disk.open('state')
+    // A life may draw no batch at all, and two empty lists would agree whatever the reader does.
+    await store.batch([{ type: 'put', key: LIFE_KEY, value: Uint8Array.of(life) }], { sync: true })
     const batches = random.below(300)
     for (let at = 0; at < batches; at++) {
       await store.batch(randomBatch(random), { sync: random.below(20) === 0 })
