@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { errorText, sleep } from '../../base/index.ts'
-import { reviveGuards } from '../../kube/addons/local-volumes/guard.ts'
+import { reviveFences } from '../../kube/addons/local-volumes/fence/process-fence.ts'
 import type { Keepers } from '../../kube/addons/local-volumes/keepers.ts'
 import type { PoolFlags } from '../../kube/addons/local-volumes/names.ts'
 import { Node } from '../../kube/api/generated/core.ts'
@@ -36,7 +36,7 @@ export class VolumeTransfers {
   constructor(deps: KubeDeps, setup: TransferSetup) {
     this.#deps = deps
     this.#setup = setup
-    reviveGuards()
+    reviveFences()
     deps.informers.of(VolumePlacement).subscribe((now) => {
       if (now !== undefined && involves(now, setup.nodeName)) this.#keepers ??= this.#load()
     })

@@ -6,7 +6,7 @@ import { readMountTable } from '../../../os/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { EventRecorder } from '../../client/events.ts'
 import type { BuiltInDriver, DriverPlace } from '../../csi-protocol/driver.ts'
-import { ProcessGuard } from './guard.ts'
+import { ProcessFence } from './fence/process-fence.ts'
 import {
   FROZEN_FILE,
   isPooled,
@@ -35,7 +35,7 @@ export function localDriver(flags: PoolFlags): BuiltInDriver {
     assertUsable(handle) {
       if (!isPooled(handle)) return
       if (flags.cgroups === false) throw new Error(NEEDS_CGROUPS)
-      new ProcessGuard(handle).assertOpen()
+      new ProcessFence(handle).assertOpen()
     },
   }
 }

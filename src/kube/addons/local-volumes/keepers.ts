@@ -10,7 +10,7 @@ import { historyStart } from '../../client/read-mark.ts'
 import { BtrfsFiles } from './engines/btrfs-files.ts'
 import { FolderFiles } from './engines/folder-files.ts'
 import { isPooled } from './names.ts'
-import { ProcessGuard } from './guard.ts'
+import { ProcessFence } from './fence/process-fence.ts'
 import { Keeper, notNamed } from './keeper/keeper.ts'
 import type { KeeperParts } from './keeper/parts.ts'
 import { answerPeer, HttpsPeer, nodeOfCertificate, type PeerAccess } from './peers.ts'
@@ -99,7 +99,7 @@ export class Keepers {
       files: isPooled(handle)
         ? new BtrfsFiles(storage, handle, () => this.#historyStart)
         : new FolderFiles(storage, handle),
-      guard: new ProcessGuard(handle),
+      guard: new ProcessFence(handle),
       peerOf: (placement, ending) => new HttpsPeer(this.#reach, placement, ending),
       read: () => client.get(VolumePlacement, metadata),
       write: (placement) => client.update(VolumePlacement, placement, 'status'),

@@ -3,7 +3,7 @@ import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
 import { isSettled, VolumePlacement } from '../../api/objects/volume-placement.ts'
 import { hasStatus } from '../../client/kube-client.ts'
 import { CsiError, type DriverPlace } from '../../csi-protocol/driver.ts'
-import { ProcessGuard } from './guard.ts'
+import { ProcessFence } from './fence/process-fence.ts'
 import { isPooled } from './names.ts'
 import type { MountGate } from './publishing.ts'
 
@@ -14,7 +14,7 @@ const WAIT = { looks: 50, ms: 100 }
 export function mountGate({ nodeName, deps }: DriverPlace): MountGate {
   return {
     async wait(id) {
-      const guard = new ProcessGuard(id)
+      const guard = new ProcessFence(id)
       const isEarly = (): boolean => isPooled(id) && guard.deadline() === 0
       for (let look = 0; look < WAIT.looks && isEarly(); look++) await sleep(deps.clock, WAIT.ms)
     },
@@ -28,7 +28,7 @@ export function mountGate({ nodeName, deps }: DriverPlace): MountGate {
       })
       const refusal = placement ? mountRefusal(placement, nodeName) : undefined
       if (refusal !== undefined) throw new CsiError('FailedPrecondition', refusal)
-      if (isPooled(id)) new ProcessGuard(id).assertOpen()
+      if (isPooled(id)) new ProcessFence(id).assertOpen()
     },
   }
 }

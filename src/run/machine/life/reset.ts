@@ -3,7 +3,7 @@ import { existsSync, lstatSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { errorText } from '../../../base/index.ts'
-import { GUARDS_DIR } from '../../../kube/addons/local-volumes/guard.ts'
+import { GUARDS_DIR } from '../../../kube/addons/local-volumes/fence/process-fence.ts'
 import {
   LOCAL_DRIVER,
   POOL_DIR,

@@ -1,8 +1,8 @@
 // A machine whose agent runs the product's keeper. Its guard, its mount and its pod are models.
 import { sleep } from '../../../base/index.ts'
+import type { Fence } from '../../../kube/addons/local-volumes/fence/fence.ts'
 import { Keeper, notNamed } from '../../../kube/addons/local-volumes/keeper/keeper.ts'
 import type {
-  Guard,
   KeeperParts,
   Peer,
   PeerRequest,
@@ -48,7 +48,7 @@ export class VolumeNode {
   /** Undefined while no guard runs. */
   #deadline: number | undefined
   #bootedAt = 0
-  readonly #guard: Guard = {
+  readonly #guard: Fence = {
     now: () => this.agent.time.now() - this.#bootedAt,
     deadline: () => this.#deadline ?? 0,
     set: (deadline) => (this.#deadline = deadline),
@@ -148,7 +148,7 @@ export class VolumeNode {
     if (this.#isOpen()) this.#mountedFor = uid
   }
 
-  /** As `ProcessGuard.assertOpen`. */
+  /** As `ProcessFence.assertOpen`. */
   #isOpen(): boolean {
     return !this.#cluster.isReplicated || this.#guard.deadline() > this.#guard.now() + 1000
   }

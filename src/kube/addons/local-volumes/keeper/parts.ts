@@ -11,6 +11,7 @@ import type {
 } from '../../../api/objects/volume-placement.ts'
 import type { ClientDeps } from '../../../client/deps.ts'
 import type { EventDraft } from '../../../client/events.ts'
+import type { Fence } from '../fence/fence.ts'
 
 /** What a node has of a volume. */
 export interface Holdings extends Pick<NodeReport, 'has' | 'aside' | 'isShort' | 'history'> {
@@ -73,21 +74,11 @@ export interface VolumeFiles {
   removeAside(): Promise<void>
 }
 
-/** Kills the pods of a volume at a deadline, whatever becomes of the agent. */
-export interface Guard {
-  /** Milliseconds of a clock that is never set, and that runs while the machine sleeps. */
-  now(): number
-  /** An earlier agent may have set it. It is 0 after a boot. */
-  deadline(): number
-  set(deadline: number): void
-  dismiss(): void
-}
-
 /** What the keeper of one volume works with. */
 export interface KeeperParts extends Omit<ClientDeps, 'client'> {
   readonly nodeName: string
   readonly files: VolumeFiles
-  readonly guard: Guard
+  readonly guard: Fence
   readonly peerOf: (placement: VolumePlacement, signal: AbortSignal) => Peer
   readonly read: () => Promise<VolumePlacement | undefined>
   /** Stores the status, unless the object has changed. */

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
-import { textOrEmpty } from '../../../os/index.ts'
-import type { Guard } from './keeper/parts.ts'
+import { textOrEmpty } from '../../../../os/index.ts'
+import type { Fence } from './fence.ts'
 
 /** In memory, so a boot ends all leases, and a renewal writes to no disk. */
 export const GUARDS_DIR = '/run/keelson/guards'
@@ -28,7 +28,7 @@ const SCRIPT = `while read -r deadline <"$0"; do
 done`
 
 /** A shell that outlives the agent, and needs neither it nor the runtime to stop a pod. */
-export class ProcessGuard implements Guard {
+export class ProcessFence implements Fence {
   readonly #file: string
 
   constructor(handle: string) {
@@ -72,10 +72,10 @@ export class ProcessGuard implements Guard {
 }
 
 /** Starts the guards again that were killed with the last agent. It needs no API. */
-export function reviveGuards(): void {
+export function reviveFences(): void {
   const names = existsSync(GUARDS_DIR) ? readdirSync(GUARDS_DIR) : []
   for (const handle of names.filter((name) => !name.includes('.'))) {
-    const guard = new ProcessGuard(handle)
+    const guard = new ProcessFence(handle)
     guard.set(guard.deadline())
   }
 }
