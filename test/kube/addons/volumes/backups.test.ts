@@ -13,10 +13,10 @@ import {
 import {
   betweenHooks,
   joinedByPods,
-  restoreVolume,
   saveVolumes,
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
+import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/missing-volume.ts'
 import { roomForCopy } from '../../../../src/kube/addons/local-volumes/room.ts'
 import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'

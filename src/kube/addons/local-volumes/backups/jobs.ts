@@ -1,7 +1,8 @@
 import { errorText, KeyedLock } from '../../../../base/index.ts'
+import { restoreVolume } from '../restores/missing-volume.ts'
 import type { Answer, Order, Result } from './orders.ts'
 import { runOwedHooks } from './owed-hooks.ts'
-import { restoreVolume, saveVolumes, type Host } from './transfer.ts'
+import { saveVolumes, type Host } from './transfer.ts'
 
 /** Shorter than the time-outs of callers and proxies. */
 const ANSWER_MS = 10_000

@@ -1,13 +1,10 @@
 // Between the volumes of a node and a repository.
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { errorText } from '../../../../base/index.ts'
-import { findProgram, runProgram } from '../../../../os/index.ts'
+import { findProgram } from '../../../../os/index.ts'
 import type { Pod } from '../../../api/generated/core.ts'
 import { copyTogether, writersOf } from '../copying.ts'
-import { makeEmptyData } from '../folder-store.ts'
-import { isPooled } from '../names.ts'
 import { exclusively, existingVolume } from '../storage.ts'
-import { addVolume } from '../volumes.ts'
 import { hookOf } from './hooks.ts'
 import type { Order, Result } from './orders.ts'
 import { oweHook, settleHook, type HookHost } from './owed-hooks.ts'
@@ -50,30 +47,6 @@ export async function saveVolumes(host: Host, order: Save): Promise<readonly Res
   return results
 }
 
-/** Makes a volume that the node lacks. No pod can mount it before it is complete and on disk. */
-export async function restoreVolume(
-  host: Host,
-  order: Order & { readonly type: 'restore' },
-): Promise<Result> {
-  const { storage, signal } = host
-  const { volume, snapshot, capacityBytes, repository, isMoved } = order
-  return exclusively(storage, { volumes: [volume] }, async () => {
-    const isPresent = (await storage.volumes.get(volume)) !== undefined
-    if (isPresent && (!isMoved || snapshot === undefined)) return { volume, outcome: 'present' }
-    if (snapshot === undefined) throw new Error('the repository has no complete backup of it')
-    await checkRepository(host, order)
-    let setAside: string | undefined
-    await addVolume(storage, volume, { capacityBytes }, async (dir) => {
-      if (isPooled(volume)) await makeEmptyData(storage.pool, dir)
-      const args = ['restore', '--no-lock', `--target=${dirname(dir)}`, '--', snapshot]
-      await restic(repository, args, { signal })
-      await runProgram(['sync', '-f', dir])
-      if (isPresent) setAside = await storage.volumes.setAside(volume)
-    })
-    return { volume, outcome: 'restored', setAside }
-  })
-}
-
 /** Merges the groups that have a pod in common. */
 export function joinedByPods(groups: readonly Group[]): readonly Group[] {
   let joined: readonly Group[] = []
@@ -87,7 +60,7 @@ export function joinedByPods(groups: readonly Group[]): readonly Group[] {
   return joined
 }
 
-async function checkRepository({ storage, signal }: Host, order: Order): Promise<void> {
+export async function checkRepository({ storage, signal }: Host, order: Order): Promise<void> {
   const { repository } = order
   const node = `the node ${storage.nodeName}`
   if (findProgram('restic') === undefined) throw new Error(`restic is not installed on ${node}`)
