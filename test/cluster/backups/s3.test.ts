@@ -50,9 +50,8 @@ t.test('backups in a real S3 server', { skip }, async (t) => {
     const location = { url: 's3://other/prod', s3Endpoint, s3Region: 'test-1' }
     const repository = await repositoryAt(location, join(cwd, 'password'), env)
     await prepareRepository(repository, NEVER)
-    await engine.restic(repository, ['backup', ...engine.tagsFor('b', 'v', ['v', 'w']), 'data'], {
-      cwd,
-    })
+    const tags = engine.tagsFor({ backup: 'b', volume: 'v', claim: '', group: ['v', 'w'], time: 1 })
+    await engine.restic(repository, ['backup', ...tags, 'data'], { cwd })
     t.match(await engine.listSaved(repository), [{ backup: 'b', volume: 'v', group: ['v', 'w'] }])
     t.ok(existsSync(join(dir, 's3/other/prod/volumes/config')))
     t.same(await listBackups(open(location.url)), [], "it is none of the store's backups")

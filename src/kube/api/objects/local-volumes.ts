@@ -24,6 +24,8 @@ export const VOLUME_MARKS = {
   held: 'local.csi.keelson.io/held',
   /** On a volume: the node whose copy would take over. */
   copy: 'local.csi.keelson.io/copy',
+  /** On a volume: the backup that a restore would take, as JSON. See `savedOf`. */
+  saved: 'local.csi.keelson.io/saved',
   /** On a claim: its {@link VolumeHistory}, as JSON. */
   history: 'local.csi.keelson.io/history',
   /** On a claim, by a user: `TO,FROM`, two times. The files of now are kept under the second. */

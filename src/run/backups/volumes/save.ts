@@ -1,12 +1,9 @@
-import { originOf } from '../../../backup/archive/index.ts'
-import {
-  listSaved,
-  newestComplete,
-  restic,
-} from '../../../kube/addons/local-volumes/backups/restic.ts'
-import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
+import { markVolumes } from './marks.ts'
 import { prepareRepository, repositoryForNodes } from './repository.ts'
+import { expiredSnapshots, type Retention } from './retention.ts'
 
 /** Has all nodes save their volumes, under the name of a backup. */
 export async function saveVolumes(
@@ -24,7 +21,13 @@ export async function saveVolumes(
     const volumes = [...new Set(own.map(({ handle }) => handle))]
     session.tell(`saving the volumes of ${node}`)
     const claims = Object.fromEntries(own.map(({ handle, claim }) => [handle, claim]))
-    const work = { type: 'save', backup, volumes, claims, repositoryId } as const
+    const shapes = Object.fromEntries(
+      own.map(({ handle, object: { spec } }) => [
+        handle,
+        { capacityBytes: storageBytes(spec.capacity), storageClass: spec.storageClassName },
+      ]),
+    )
+    const work = { type: 'save', backup, volumes, claims, shapes, repositoryId } as const
     const results = await askAgent(session, node, work, repository)
     const reports = results.flatMap((result) => {
       const meant = own.filter(({ handle }) => handle === result.volume)
@@ -32,33 +35,9 @@ export async function saveVolumes(
     })
     return Promise.all(reports)
   })
-  return (await Promise.all(jobs)).flat()
-}
-
-/** What decides which snapshots stay. */
-export interface Retention {
-  readonly clusterId: string
-  /** The names of the store's backups that still exist. */
-  readonly backups: readonly string[]
-  /** The handles of the volumes that still exist. */
-  readonly volumes: readonly string[]
-}
-
-/**
- * The cluster's scheduled snapshots whose backup is gone. What a restore would take for a volume
- * that exists stays with its group, so a run of failures leaves it one. Takes the oldest first.
- */
-export function expiredSnapshots(saved: readonly Saved[], rules: Retention): readonly Saved[] {
-  const newest = newestComplete(saved)
-  const needed = rules.volumes.flatMap((volume) => {
-    const last = newest.get(volume) ?? saved.findLast((one) => one.volume === volume)
-    return last ? [volume, ...last.group].map((one) => `${last.backup}/${one}`) : []
-  })
-  return saved.filter(({ volume, backup }) => {
-    if (originOf(backup)?.clusterId !== rules.clusterId) return false
-    if (needed.includes(`${backup}/${volume}`)) return false
-    return !rules.backups.includes(backup)
-  })
+  const reports = (await Promise.all(jobs)).flat()
+  await markVolumes(session)
+  return reports
 }
 
 /** Deletes the expired snapshots, and the data that only they had. */

@@ -27,7 +27,7 @@ import {
   prepareRepository,
   repositoryForNodes,
 } from '../../../../src/run/backups/volumes/repository.ts'
-import { expiredSnapshots } from '../../../../src/run/backups/volumes/save.ts'
+import { expiredSnapshots } from '../../../../src/run/backups/volumes/retention.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
 const deps = { clock: realClock, log: SILENT_LOG }

@@ -10,6 +10,12 @@ export interface Repository {
     | undefined
 }
 
+/** The size and the class of a PersistentVolume. */
+export interface VolumeShape {
+  readonly capacityBytes: number | undefined
+  readonly storageClass: string | undefined
+}
+
 /** What an agent does with its volumes, which are named by their handles. */
 export type Work =
   | {
@@ -18,6 +24,8 @@ export type Work =
       readonly volumes: readonly string[]
       /** The claim of each volume that has one, as `NAMESPACE/NAME`. */
       readonly claims?: Readonly<Record<string, string>>
+      /** What a restore needs of each volume when its PersistentVolume is gone. */
+      readonly shapes?: Readonly<Record<string, VolumeShape>>
       /** Of the repository that the caller sees. The node may have another at the same path. */
       readonly repositoryId: string
     }

@@ -1,5 +1,7 @@
 import { errorText, parseRecord } from '../../../../base/index.ts'
 import { runProgram } from '../../../../os/index.ts'
+import { newestOf, parseVersion, versionText } from '../../../api/objects/volume-version.ts'
+import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
 import type { Repository } from './orders.ts'
 
 /** The folder in each snapshot that holds the volume's files. */
@@ -16,8 +18,12 @@ export interface Saved {
   readonly claim: string
   /** The volumes that were copied at the same instant. Each has a snapshot of its own. */
   readonly group: readonly string[]
-  /** Unix milliseconds. */
+  /** The instant that the files show, in Unix milliseconds. */
   readonly time: number
+  /** An agent of Keelson 0.4 saves none of these three. */
+  readonly version?: VolumeVersion | undefined
+  readonly capacityBytes?: number | undefined
+  readonly storageClass?: string | undefined
 }
 
 /** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
@@ -59,15 +65,18 @@ export async function idOf(repository: Repository, signal: AbortSignal): Promise
 }
 
 /** The arguments that make a snapshot which {@link listSaved} finds. */
-export function tagsFor(
-  backup: string,
-  volume: string,
-  group: readonly string[],
-  claim?: string,
-): readonly string[] {
-  const tags = [`backup=${backup}`, `volume=${volume}`, ...group.map((one) => `group=${one}`)]
-  if (claim) tags.push(`claim=${claim}`)
-  return tags.map((tag) => `--tag=${tag}`)
+export function tagsFor(saved: Omit<Saved, 'id'>): readonly string[] {
+  const tags = [
+    ['backup', saved.backup],
+    ['volume', saved.volume],
+    ...saved.group.map((one) => ['group', one]),
+    ['claim', saved.claim],
+    ['taken', Math.floor(saved.time)],
+    ['version', saved.version && versionText(saved.version)],
+    ['capacity', saved.capacityBytes],
+    ['class', saved.storageClass],
+  ]
+  return tags.flatMap(([key, value]) => (value ? `--tag=${key}=${value}` : []))
 }
 
 /** The snapshots of volumes in a repository, the oldest first. */
@@ -77,23 +86,40 @@ export async function listSaved(
 ): Promise<readonly Saved[]> {
   const text = await restic(repository, ['snapshots', '--json', '--no-lock'], { signal })
   const all = JSON.parse(text) as readonly { id: string; time: string; tags?: string[] }[] | null
-  const saved = (all ?? []).flatMap(({ id, time, tags = [] }) => {
+  const saved = (all ?? []).flatMap(({ id, time, tags = [] }): Saved | [] => {
     const values = (key: string) =>
       tags.filter((one) => one.startsWith(key)).map((one) => one.slice(key.length))
     const [volume] = values('volume=')
     const [backup] = values('backup=')
     const [claim = ''] = values('claim=')
-    const group = values('group=')
-    return volume && backup ? [{ id, volume, claim, backup, group, time: Date.parse(time) }] : []
+    if (!volume || !backup) return []
+    return {
+      id,
+      volume,
+      claim,
+      backup,
+      group: values('group='),
+      time: Number(values('taken=')[0]) || Date.parse(time),
+      version: parseVersion(values('version=')[0]),
+      capacityBytes: Number(values('capacity=')[0]) || undefined,
+      storageClass: values('class=')[0],
+    }
   })
   return saved.toSorted((a, b) => a.time - b.time)
 }
 
-/** Each volume's newest snapshot whose whole group was saved. Takes the oldest first. */
+/**
+ * Each volume's newest snapshot whose whole group was saved. The time decides only between those
+ * that their versions leave unordered. Takes the oldest first.
+ */
 export function newestComplete(saved: readonly Saved[]): ReadonlyMap<string, Saved> {
   const present = new Set(saved.map(({ backup, volume }) => `${backup}/${volume}`))
   const complete = saved.filter(({ backup, group }) => {
     return group.every((volume) => present.has(`${backup}/${volume}`))
   })
-  return new Map(complete.map((one) => [one.volume, one]))
+  const volumes = [...new Set(complete.map(({ volume }) => volume))]
+  const newest = volumes.flatMap((name) =>
+    newestOf(complete.filter(({ volume }) => volume === name)),
+  )
+  return new Map(newest.map((one) => [one.volume, one]))
 }

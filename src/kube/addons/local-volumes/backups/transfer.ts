@@ -83,11 +83,13 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
       return { from: storage.volumes.dataDir(id), to: join(stage, DATA) }
     })
     const writers = host.pods().filter(({ metadata }) => pods.includes(metadata.uid))
-    await betweenHooks(host, writers, () => {
-      return exclusively(storage, { volumes }, () => copyTogether(storage, copies))
+    let time = 0
+    await betweenHooks(host, writers, async () => {
+      time = await exclusively(storage, { volumes }, () => copyTogether(storage, copies))
     })
     for (const [id, cwd] of stages) {
-      const tags = tagsFor(order.backup, id, volumes, order.claims?.[id])
+      const names = { backup: order.backup, volume: id, claim: order.claims?.[id] ?? '' }
+      const tags = tagsFor({ ...order.shapes?.[id], ...names, group: volumes, time })
       const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA]
       await restic(order.repository, args, { cwd, signal })
     }

@@ -1,0 +1,54 @@
+// What a PersistentVolume says about its backups. The process that takes or verifies a backup
+// writes it from what the repository holds. Pure.
+import { parseRecord } from '../../../base/index.ts'
+import type { PersistentVolume } from '../generated/core.ts'
+import { VOLUME_MARKS } from './local-volumes.ts'
+import { parseVersion, versionText, type VolumeVersion } from './volume-version.ts'
+
+/** The backup that a restore of a volume would take. Times are Unix milliseconds. */
+export interface VolumeBackup {
+  readonly backup: string
+  /** The instant that its files show. */
+  readonly time: number
+  /** An agent of Keelson 0.4 saves none. */
+  readonly version: VolumeVersion | undefined
+  /** The folder or the S3 URL of the backups. */
+  readonly place?: string | undefined
+  /** When a backup of the volume that still exists was last restored and found intact. */
+  readonly provenAt?: number | undefined
+  /** Why this backup could not be restored. It is set only if no intact one is known. */
+  readonly damage?: string | undefined
+  /** Why a newer backup than this one could not be restored. */
+  readonly newerDamage?: string | undefined
+}
+
+/** Undefined if no backup has the volume, or if the annotation is malformed. */
+export function savedOf({ metadata }: PersistentVolume): VolumeBackup | undefined {
+  const record = parseRecord(metadata.annotations?.[VOLUME_MARKS.saved] ?? '') ?? {}
+  const { backup, time, version, place, provenAt, damage, newerDamage } = record
+  if (typeof backup !== 'string' || !isTime(time)) return undefined
+  return {
+    backup,
+    time,
+    version: parseVersion(version),
+    place: textOrNothing(place),
+    provenAt: isTime(provenAt) ? provenAt : undefined,
+    damage: textOrNothing(damage),
+    newerDamage: textOrNothing(newerDamage),
+  }
+}
+
+/** The value of the annotation {@link VOLUME_MARKS.saved}. */
+export function savedText(saved: VolumeBackup): string {
+  const { backup, time, place, provenAt, damage, newerDamage } = saved
+  const version = saved.version && versionText(saved.version)
+  return JSON.stringify({ backup, time, version, place, provenAt, damage, newerDamage })
+}
+
+function isTime(value: unknown): value is number {
+  return typeof value === 'number' && !Number.isNaN(new Date(value).getTime())
+}
+
+function textOrNothing(value: unknown): string | undefined {
+  return typeof value === 'string' ? value : undefined
+}

@@ -1,0 +1,51 @@
+import t from 'tap'
+import { newestComplete, type Saved } from '../../src/kube/addons/local-volumes/backups/restic.ts'
+import type { PersistentVolume } from '../../src/kube/api/generated/core.ts'
+import { VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
+import { savedOf, savedText } from '../../src/kube/api/objects/volume-backup.ts'
+import { parseVersion } from '../../src/kube/api/objects/volume-version.ts'
+import { expiredSnapshots, nextSaved } from '../../src/run/backups/volumes/retention.ts'
+
+const clusterId = 'a'.repeat(16)
+
+/** One snapshot of the volume `db` for each version, in the order of time. */
+function snapshots(...versions: readonly string[]): readonly Saved[] {
+  return versions.map((text, time) => ({
+    id: `${time}`,
+    volume: 'db',
+    claim: '',
+    backup: `keelson-${clusterId}-20260102T03000${time}Z-r${time}.db`,
+    group: ['db'],
+    time,
+    version: parseVersion(text),
+  }))
+}
+
+function expired(saved: readonly Saved[]): string {
+  const rules = { clusterId, backups: [], volumes: ['db'] }
+  return expiredSnapshots(saved, rules)
+    .map(({ id }) => id)
+    .join()
+}
+
+void t.test('the version decides before the time', async (t) => {
+  const wrongClock = snapshots('1:u/9:u/5', '7:u/5')
+  t.equal(newestComplete(wrongClock).get('db')?.id, '0')
+  t.equal(expired(wrongClock), '1')
+  t.equal(expired(snapshots('', '', '1:u/5', '2:u/5')), '0,1,2', 'those of 0.4 go by their time')
+  t.equal(expired(snapshots('1:u/7:u/5', '2:u/7:u/5', '1:u/8:u/5')), '0', 'both lineages stay')
+})
+
+void t.test('a volume says what the repository holds', async (t) => {
+  const saved = snapshots('1:u/5', '2:u/5')
+  const newest = nextSaved('db', undefined, { place: '/a', saved })
+  t.match(newest, { time: 1, place: '/a', version: { position: 2 } })
+  t.equal(nextSaved('db', newest, { place: '/a', saved: [] }), undefined)
+  t.equal(nextSaved('db', newest, { place: '/b', saved: saved.slice(0, 1) }), newest)
+  const read = (text: string) => {
+    const metadata = { annotations: { [VOLUME_MARKS.saved]: text } }
+    return savedOf({ metadata } as unknown as PersistentVolume)
+  }
+  t.match(newest && read(savedText(newest)), newest)
+  for (const text of ['', '[]', '{"backup":"b","time":1e99}']) t.equal(read(text), undefined)
+})
