@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ifExists, isWithin, runProgram, syncFolder } from '../../../os/index.ts'
+import { ifExists, isWithin, makeFolder, runProgram, syncFolder } from '../../../os/index.ts'
 import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
 import { isPooled } from './names.ts'
 import { clear, type Pool } from './pool/pool.ts'
@@ -36,21 +36,32 @@ export class FolderStore<Facts extends object> {
   readonly #kind: string
 
   /** The driver's folder and the pool each have a folder `kind`, and one for garbage, `scratch`. */
-  constructor(root: string, pool: Pool, kind: 'volumes' | 'snapshots') {
+  constructor(root: string, pool: Pool, kind: 'volumes' | 'snapshots' | 'staged') {
     this.#root = root
     this.#pool = pool
     this.#kind = kind
   }
 
+  /** The folder of the record and the files. Throws if the id is malformed. */
+  folderOf(id: string): string {
+    if (!isId(id)) throw new Error(`${JSON.stringify(id)} is not a valid id`)
+    return join(this.#rootOf(id), this.#kind, id)
+  }
+
   /** The folder of the files. Throws if the id is malformed. */
   dataDir(id: string): string {
-    return join(this.#folder(id), 'data')
+    return join(this.folderOf(id), 'data')
   }
 
   /** Undefined if there is no such id, which is true of every malformed one. */
   async get(id: string): Promise<Facts | undefined> {
     if (!isId(id) || (isPooled(id) && !(await this.#pool.open()))) return undefined
-    const text = await ifExists(readFile(join(this.#folder(id), RECORD), 'utf8'))
+    return this.factsIn(this.folderOf(id))
+  }
+
+  /** The record in the folder of an entry, or in one that is set aside. */
+  async factsIn(folder: string): Promise<Facts | undefined> {
+    const text = await ifExists(readFile(join(folder, RECORD), 'utf8'))
     return text === undefined ? undefined : (JSON.parse(text) as Facts)
   }
 
@@ -82,32 +93,33 @@ export class FolderStore<Facts extends object> {
   /** Takes over a folder whose `data` is on disk. */
   async insert(id: string, draft: string, facts: Facts): Promise<void> {
     await writeDurably(join(draft, RECORD), facts)
-    await rename(draft, this.#folder(id))
+    await makeFolder(dirname(this.folderOf(id)))
+    await rename(draft, this.folderOf(id))
     await this.#sync(id)
   }
 
   update(id: string, facts: Facts): Promise<void> {
-    return writeDurably(join(this.#folder(id), RECORD), facts)
+    return writeDurably(join(this.folderOf(id), RECORD), facts)
   }
 
   /** Frees an id, and keeps its files for an operator. Resolves with their folder. */
   async setAside(id: string): Promise<string> {
-    const aside = await mkdtemp(`${this.#folder(id)}${ASIDE}`)
-    await rename(this.#folder(id), aside)
+    const aside = await mkdtemp(`${this.folderOf(id)}${ASIDE}`)
+    await rename(this.folderOf(id), aside)
     await this.#sync(id)
     return aside
   }
 
   /** The folders that {@link setAside} has made. */
   async asideOf(id: string): Promise<readonly string[]> {
-    const dir = dirname(this.#folder(id))
+    const dir = dirname(this.folderOf(id))
     const names = (await ifExists(readdir(dir))) ?? []
     return names.filter((name) => name.startsWith(id + ASIDE)).map((name) => join(dir, name))
   }
 
   async remove(id: string): Promise<void> {
     const bin = await this.scratchFor(id)
-    await rename(this.#folder(id), bin)
+    await rename(this.folderOf(id), bin)
     await this.#sync(id)
     await this.discard(bin)
   }
@@ -126,12 +138,7 @@ export class FolderStore<Facts extends object> {
   /** btrfs syncs a folder by its log, which is not made for subvolumes and their limits. */
   async #sync(id: string): Promise<void> {
     if (isPooled(id)) await runProgram(['sync', '-f', this.#pool.dir])
-    else await syncFolder(dirname(this.#folder(id)))
-  }
-
-  #folder(id: string): string {
-    if (!isId(id)) throw new Error(`${JSON.stringify(id)} is not a valid id`)
-    return join(this.#rootOf(id), this.#kind, id)
+    else await syncFolder(dirname(this.folderOf(id)))
   }
 
   #rootOf(id: string): string {

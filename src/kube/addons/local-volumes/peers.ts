@@ -10,7 +10,7 @@ import { NODE_USER_PREFIX, NODES_GROUP } from '../../api/objects/signing-request
 import type { VolumePlacement } from '../../api/objects/volume-placement.ts'
 import type { ApiAccess } from '../../client/access.ts'
 import { problemText } from './keeper/duty.ts'
-import type { Peer, PeerRequest, Pipes } from './keeper/parts.ts'
+import type { Peer, PeerRequest, Pipes } from './engines/volume-files.ts'
 
 const PATH = '/volume-transfers'
 /** The request and its outcome travel as JSON around the body, which a copier may need. */

@@ -2,6 +2,7 @@ import { mkdir, readdir, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncFolder } from '../../../os/index.ts'
 import { errorText, KeyedLock, type Clock, type Log } from '../../../base/index.ts'
+import type { VolumeVersion } from '../../api/objects/volume-version.ts'
 import { CsiError } from '../../csi-protocol/driver.ts'
 import { FolderStore, removeFolders } from './folder-store.ts'
 import { Freezer } from './freezer.ts'
@@ -18,6 +19,10 @@ export interface VolumeFacts {
   readonly fromVolume?: string | undefined
   /** Of its VolumePlacement, if it has one. */
   readonly epoch?: string | undefined
+  /** The epochs that this one has replaced. Keelson 0.4 did not write them. */
+  readonly past?: readonly string[] | undefined
+  /** Of the last copy of a plain volume. In the pool, the snapshots count instead. */
+  readonly position?: number | undefined
 }
 
 /** The record of a snapshot. */
@@ -27,6 +32,15 @@ export interface SnapshotFacts {
   readonly sizeBytes: number
   /** Unix milliseconds. */
   readonly takenAt: number
+}
+
+/** The record of staged files. */
+export interface StagedFacts {
+  /** Names the restore. */
+  readonly token: string
+  readonly capacityBytes: number
+  /** Of the backup or the snapshot that they come from. */
+  readonly version?: VolumeVersion | undefined
 }
 
 /** Options of {@link openStorage}. */
@@ -41,6 +55,7 @@ export interface StorageOptions {
 export interface Storage extends StorageOptions {
   readonly volumes: FolderStore<VolumeFacts>
   readonly snapshots: FolderStore<SnapshotFacts>
+  readonly staged: FolderStore<StagedFacts>
   readonly pool: Pool
   readonly locks: KeyedLock
   readonly freezer: Freezer
@@ -65,7 +80,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const pool = new Pool(dir, options.flags)
   const volumes = new FolderStore<VolumeFacts>(dir, pool, 'volumes')
   const snapshots = new FolderStore<SnapshotFacts>(dir, pool, 'snapshots')
-  return { nodeName, dir, deps, volumes, snapshots, pool, locks: new KeyedLock(), freezer }
+  const staged = new FolderStore<StagedFacts>(dir, pool, 'staged')
+  return { nodeName, dir, deps, volumes, snapshots, staged, pool, locks: new KeyedLock(), freezer }
 }
 
 const opened = new WeakMap<StorageOptions['deps'], Promise<Storage>>()

@@ -1,6 +1,7 @@
 // The rules that hold at every moment, under any faults.
 import type { Point } from '../../../kube/addons/local-volumes/pool/points.ts'
 import type { PlacementSpec } from '../../../kube/api/objects/volume-placement.ts'
+import type { Lineage, VolumeVersion } from '../../../kube/api/objects/volume-version.ts'
 
 /** The content of a volume. Bit n is set if it has write n. */
 export type Writes = bigint
@@ -8,13 +9,15 @@ export type Writes = bigint
 export interface Snapshot extends Omit<Point, 'kind'> {
   readonly isHistory: boolean
   readonly writes: Writes
+  readonly version: VolumeVersion | undefined
 }
 
 /** What a node has of the volume. */
 export interface VolumeDisk {
-  files?: { writes: Writes; stamp?: string } | undefined
+  files?: { writes: Writes; lineage?: Lineage | undefined } | undefined
+  staged?: { writes: Writes; token: string; version: VolumeVersion | undefined } | undefined
   /** The target's folder in the move of a plain volume. A power cut leaves only `synced`. */
-  incoming?: { writes: Writes; synced: Writes; sealed?: unknown } | undefined
+  incoming?: { writes: Writes; synced: Writes; sealed?: string | undefined } | undefined
   /** Ordered by serial. */
   points: readonly Snapshot[]
   aside: readonly Writes[]

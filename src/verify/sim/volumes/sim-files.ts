@@ -2,14 +2,16 @@
 // and an agent can die between any two.
 import { chance, KeyedLock, sleep } from '../../../base/index.ts'
 import type {
+  DiskState,
   Displaced,
-  Holdings,
+  FileSource,
   Peer,
   PeerRequest,
   Pipes,
   VolumeFiles,
-} from '../../../kube/addons/local-volumes/keeper/parts.ts'
-import type { DataRewind, PlacementSpec } from '../../../kube/api/objects/volume-placement.ts'
+} from '../../../kube/addons/local-volumes/engines/volume-files.ts'
+import { LIVE, newestOf, succeeding } from '../../../kube/api/objects/volume-version.ts'
+import type { Lineage } from '../../../kube/api/objects/volume-version.ts'
 import type { SimHost } from '../host.ts'
 import type { Judge, Snapshot, VolumeDisk, Writes } from './judge.ts'
 
@@ -25,7 +27,7 @@ export interface FilesPlace {
 }
 
 /** What the two engines do alike. */
-export class SimFiles {
+export abstract class SimFiles {
   protected readonly place: FilesPlace
   protected readonly disk: VolumeDisk
   protected readonly turns: KeyedLock = new KeyedLock()
@@ -35,16 +37,19 @@ export class SimFiles {
     this.disk = place.disk
   }
 
-  async holdings(): Promise<Holdings> {
-    const { files, points, aside } = this.disk
-    const point = points.at(-1)?.name
+  async survey(): Promise<DiskState> {
+    const { files, points, aside, incoming, staged } = this.disk
+    const point = newestPoint(this.disk)
     await sleep(this.place.host.clock, this.place.host.random.below(20))
     return {
       has: files ? 'files' : point === undefined ? undefined : 'copy',
-      stamp: files?.stamp,
+      version: files ? files.lineage && { ...files.lineage, position: LIVE } : point?.version,
+      sealedFor: incoming?.sealed,
+      staged: staged?.token,
       aside: aside.map((_, at) => `aside-${at}`),
       history: points.filter(({ isHistory }) => isHistory).map(({ time }) => time),
-      point,
+      point: point?.name,
+      time: point?.time,
     }
   }
 
@@ -52,8 +57,13 @@ export class SimFiles {
     return this.locked(async () => !this.place.isMounted())
   }
 
-  stamp(stamp: string): Promise<void> {
-    return this.changeFiles(`stamps ${stamp}`, () => ({ writes: this.content(), stamp }))
+  open(source: FileSource, lineage: Lineage): Promise<void> {
+    if (source.type === 'staged') return this.#adoptStaged(source.token, lineage)
+    if (source.type !== 'files') return this.adopt(source, lineage)
+    return this.changeFiles(`goes on with its files as ${lineage.epoch}`, () => ({
+      writes: this.content(),
+      lineage: succeeding(lineage.epoch, lineage, this.disk.files?.lineage),
+    }))
   }
 
   async prepare(): Promise<void> {
@@ -96,6 +106,19 @@ export class SimFiles {
     return this.turns.hold(['volume'], work)
   }
 
+  protected abstract adopt(source: FileSource, lineage: Lineage): Promise<void>
+
+  async #adoptStaged(token: string, lineage: Lineage): Promise<void> {
+    const { staged, files } = this.disk
+    if (staged?.token !== token) throw new Error('the files of the restore are gone')
+    if (files !== undefined) await this.setAside(undefined)
+    await this.changeFiles(`adopts the staged files as ${lineage.epoch}`, () => {
+      this.disk.staged = undefined
+      const all = succeeding(lineage.epoch, lineage, staged.version, files?.lineage)
+      return { writes: staged.writes, lineage: all }
+    })
+  }
+
   protected content(): Writes {
     if (this.disk.files === undefined) throw new Error('there is no such volume')
     return this.disk.files.writes
@@ -117,12 +140,13 @@ export class SimFiles {
 
 /** A plain volume, as `FolderFiles` moves it. */
 export class SimFolder extends SimFiles implements VolumeFiles {
-  adopt({ epoch }: PlacementSpec): Promise<void> {
+  protected adopt(_: FileSource, lineage: Lineage): Promise<void> {
+    const { epoch } = lineage
     return this.changeFiles(`adopts its copy as ${epoch}`, () => {
       const { incoming } = this.disk
       if (incoming?.sealed !== epoch) throw new Error('its disk does not have them')
       this.disk.incoming = undefined
-      return { writes: incoming.writes, stamp: epoch }
+      return { writes: incoming.writes, lineage }
     })
   }
 
@@ -135,7 +159,7 @@ export class SimFolder extends SimFiles implements VolumeFiles {
     const incoming = (this.disk.incoming ??= { writes: 0n, synced: 0n })
     if (verb === 'sync') {
       await this.change('syncs its copy', () => (incoming.synced = incoming.writes))
-      incoming.sealed = args?.['finalFor'] ?? incoming.sealed
+      incoming.sealed = (args?.['finalFor'] as string | undefined) ?? incoming.sealed
       return
     }
     incoming.sealed = undefined
@@ -151,10 +175,18 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
   /** The content of the last snapshot that this agent has taken of the present files. */
   #taken: Writes | undefined
 
-  async adopt({ epoch }: PlacementSpec, rewind: DataRewind | undefined): Promise<void> {
+  override open(source: FileSource, lineage: Lineage): Promise<void> {
+    this.#taken = undefined
+    return super.open(source, lineage)
+  }
+
+  protected async adopt(from: FileSource, lineage: Lineage): Promise<void> {
     const { disk } = this
+    const { epoch } = lineage
+    const rewind = from.type === 'snapshot' ? from.rewind : undefined
+    const present = disk.files?.lineage
     const at = (time: number) => disk.points.findLast((one) => one.isHistory && one.time === time)
-    const source = rewind === undefined ? disk.points.at(-1) : at(rewind.to)
+    const source = rewind === undefined ? newestPoint(disk) : at(rewind.to)
     if (source === undefined) throw new Error('its pool does not have them')
     if (disk.files !== undefined && rewind !== undefined) {
       if (at(rewind.from) === undefined) await this.#take(rewind.from, true)
@@ -162,7 +194,10 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
       this.place.judge.onRewound(source.writes, at(rewind.from)?.writes ?? 0n)
     }
     this.#taken = undefined
-    const files = { writes: source.writes, stamp: epoch }
+    const files = {
+      writes: source.writes,
+      lineage: succeeding(epoch, lineage, source.version, present),
+    }
     await this.changeFiles(`adopts ${source.name} as ${epoch}`, () => files)
   }
 
@@ -192,7 +227,7 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
       return this.change(`receives ${point.name}`, () => {
         signal.throwIfAborted()
         this.#add(point)
-        this.place.judge.onCopied(this.place.host.name, this.disk.points.at(-1)?.writes ?? 0n)
+        this.place.judge.onCopied(this.place.host.name, newestPoint(this.disk)?.writes ?? 0n)
       })
     }
     const kept = args?.['kept'] as readonly string[]
@@ -214,7 +249,9 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
     const name = `${serial}-${this.place.host.random.below(1e6)}-${isHistory ? time : 'transfer'}`
     return this.change(`takes ${name}`, () => {
       this.#taken = this.content()
-      this.#add({ name, serial, time, isHistory, writes: this.#taken })
+      const { lineage } = this.disk.files ?? {}
+      const version = lineage && { ...lineage, position: serial }
+      this.#add({ name, serial, time, isHistory, version, writes: this.#taken })
     })
   }
 
@@ -235,6 +272,12 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
       this.disk.points = this.disk.points.filter((one) => !points.includes(one))
     })
   }
+}
+
+/** As `Points.newest`. */
+export function newestPoint({ points }: VolumeDisk): Snapshot | undefined {
+  const lastByEpoch = new Map(points.map((one) => [one.version?.epoch, one]))
+  return newestOf([...lastByEpoch.values()].toSorted((a, b) => a.serial - b.serial)).at(-1)
 }
 
 async function compare(peer: Peer, own: readonly Snapshot[]): Promise<readonly unknown[]> {

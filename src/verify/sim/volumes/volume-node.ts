@@ -2,12 +2,12 @@
 import { sleep } from '../../../base/index.ts'
 import type { Fence } from '../../../kube/addons/local-volumes/fence/fence.ts'
 import { Keeper, notNamed } from '../../../kube/addons/local-volumes/keeper/keeper.ts'
+import type { KeeperParts } from '../../../kube/addons/local-volumes/keeper/parts.ts'
 import type {
-  KeeperParts,
   Peer,
   PeerRequest,
   Pipes,
-} from '../../../kube/addons/local-volumes/keeper/parts.ts'
+} from '../../../kube/addons/local-volumes/engines/volume-files.ts'
 import { mountRefusal } from '../../../kube/addons/local-volumes/mount-gate.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'

@@ -149,9 +149,9 @@ inMountNamespace(() => {
     await files.remember(7)
     t.equal(storage.pool.generation(), idle, 'an idle volume writes nothing')
     await files.forget(1)
-    t.strictSame((await files.holdings()).history, [1, 3, 5])
+    t.strictSame((await files.survey()).history, [1, 3, 5])
     for (const _ of [1, 2]) await files.forget(undefined)
-    t.strictSame((await files.holdings()).history, [3, 5], 'the first stands for the time 4')
+    t.strictSame((await files.survey()).history, [3, 5], 'the first stands for the time 4')
 
     const image = () => statSync(join(dir, 'pool.img'))
     const { size } = image()

@@ -1,10 +1,8 @@
 // Keeps the copy of a subvolume with `btrfs send`, and its history.
-import { join } from 'node:path'
 import { KeyedLock } from '../../../../base/index.ts'
 import { runProgram } from '../../../../os/index.ts'
-import type { DataRewind, PlacementSpec } from '../../../api/objects/volume-placement.ts'
-import type { Displaced, Holdings, Peer, PeerRequest, Pipes, VolumeFiles } from '../keeper/parts.ts'
-import { isHistory, parsePoint, Points, type Point } from '../pool/points.ts'
+import { parseVersion, versionText, type Lineage } from '../../../api/objects/volume-version.ts'
+import { isHistory, parsePoint, pointsOf, type Point } from '../pool/points.ts'
 import {
   assertFlat,
   btrfs,
@@ -14,8 +12,11 @@ import {
   limitSubvolume,
 } from '../pool/subvolumes.ts'
 import type { Storage } from '../storage.ts'
+import { factsFor, versionOfFacts } from '../versions.ts'
 import { receiveBy, sendBy } from './copier.ts'
 import { StoredFiles } from './stored-files.ts'
+import type { DiskState, Displaced, FileSource, Peer } from './volume-files.ts'
+import type { PeerRequest, Pipes, VolumeFiles } from './volume-files.ts'
 
 /** Each snapshot slows btrfs's accounting of sizes down. */
 const HISTORY_MAX = 120
@@ -23,7 +24,7 @@ const LAST_CHANGE = `find "$0" -printf '%C@\\n' | awk '$1 > most { most = $1 } E
 
 /** A volume of the class `replicated`. Its copy is its newest snapshot. */
 export class BtrfsFiles extends StoredFiles implements VolumeFiles {
-  readonly #points = new Points(join(this.storage.pool.dir, 'points', this.id))
+  readonly #points = pointsOf(this.storage.pool, this.id)
   readonly #turns = new KeyedLock()
   /** The time of the oldest state to which objects can be rewound. */
   readonly #historyStart: () => number
@@ -37,38 +38,47 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     this.#historyStart = historyStart
   }
 
-  override async holdings(): Promise<Holdings> {
+  override async survey(): Promise<DiskState> {
     const { pool } = this.storage
     if (!(await pool.open())) return {}
-    const own = await super.holdings()
+    const own = await super.survey()
     const all = await this.#points.list()
-    const newest = all.at(-1)
+    const newest = await this.#points.newest()
     const history = all.filter(isHistory).map(({ time }) => time)
     const has = own.has ?? (newest && 'copy')
-    return { ...own, has, history, point: newest?.name, isShort: await pool.isShort() }
+    const version = own.has ? own.version : newest && (await this.#points.versionOf(newest))
+    const isShort = await pool.isShort()
+    return { ...own, has, version, history, point: newest?.name, time: newest?.time, isShort }
   }
 
-  async adopt(spec: PlacementSpec, rewind: DataRewind | undefined): Promise<void> {
-    const { epoch, capacityBytes } = spec
+  override open(source: FileSource, lineage: Lineage, capacityBytes: number): Promise<void> {
+    // The replica gets a snapshot of the new epoch, also if no file changes.
+    this.#unchanged = undefined
+    return super.open(source, lineage, capacityBytes)
+  }
+
+  protected async adopt(from: FileSource, lineage: Lineage, capacityBytes: number): Promise<void> {
     const { volumes, pool } = this.storage
-    const hasFiles = (await volumes.get(this.id)) !== undefined
+    const rewind = from.type === 'snapshot' ? from.rewind : undefined
+    const present = await volumes.get(this.id)
     const all = await this.#points.list()
     const at = (time: number) => all.findLast((one) => isHistory(one) && one.time === time)
-    const source = rewind === undefined ? all.at(-1) : at(rewind.to)
+    const source = rewind === undefined ? await this.#points.newest() : at(rewind.to)
     if (source === undefined) throw new Error('its pool does not have them')
     // The pod must start even if the volume has outgrown this pool.
     await pool.reserve(this.id, capacityBytes).catch(() => undefined)
-    if (hasFiles && rewind !== undefined) {
-      if (at(rewind.from) === undefined) await this.#points.take(this.dataDir, rewind.from, 'undo')
+    if (present !== undefined && rewind !== undefined) {
+      if (at(rewind.from) === undefined) await this.#take(rewind.from, 'undo')
       await this.removeFiles()
     }
     this.#unchanged = undefined
     this.#needed = [source]
+    const sources = [await this.#points.versionOf(source), versionOfFacts(present)]
     await this.locked(() =>
       volumes.create(this.id, async (dir) => {
         await btrfs('subvolume', 'snapshot', this.#points.pathOf(source), dir)
         await limitSubvolume(dir, capacityBytes)
-        return { capacityBytes, epoch }
+        return factsFor(lineage, capacityBytes, ...sources)
       }),
     )
   }
@@ -87,7 +97,9 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     let parent = base
     for (const point of chain as readonly Point[]) {
       const from = parent === undefined ? [] : ['-p', this.#points.pathOf(parent)]
-      const request = { verb: 'receive', args: { name: point.name } }
+      const version = await this.#points.versionOf(point)
+      const args = { name: point.name, version: version && versionText(version) }
+      const request = { verb: 'receive', args }
       const command = ['btrfs', '-q', 'send', ...from, this.#points.pathOf(point)]
       await sendBy(command, { peer, request }, signal)
       parent = point
@@ -99,12 +111,12 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     await compare(peer, sent)
   }
 
-  async prepare({ capacityBytes }: PlacementSpec): Promise<void> {
+  async prepare(capacityBytes: number): Promise<void> {
     await this.storage.pool.reserve(this.id, capacityBytes)
   }
 
   async serve({ args }: PeerRequest, signal: AbortSignal, pipes?: Pipes): Promise<unknown> {
-    if (pipes !== undefined) return this.#receive(parsePoint(args?.['name']), pipes, signal)
+    if (pipes !== undefined) return this.#receive(args, pipes, signal)
     const kept: readonly unknown[] = [args?.['kept']].flat()
     const own = await this.#points.list()
     // Until it has the holder's newest, the others are all that this node could go on with.
@@ -161,10 +173,11 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     await this.storage.pool.release(this.id)
   }
 
-  async #receive(point: Point | undefined, pipes: Pipes, signal: AbortSignal): Promise<void> {
+  async #receive(args: PeerRequest['args'], pipes: Pipes, signal: AbortSignal): Promise<void> {
+    const point = parsePoint(args?.['name'])
     if (point === undefined) throw new Error('the request names no snapshot')
     const { filesDir } = this.#points
-    await this.#points.add(point, async () => {
+    await this.#points.add(point, parseVersion(args?.['version']), async () => {
       // The stream can name any path, and clone from any subvolume that it can reach.
       await receiveBy(['btrfs', '-q', 'receive', '-e', '--chroot', filesDir], pipes, signal)
       if (!(await isSubvolume(this.#points.pathOf(point)))) throw new Error('the stream is empty')
@@ -173,7 +186,8 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
   }
 
   async #take(time: number, kind: Point['kind']): Promise<void> {
-    const point = await this.#points.take(this.dataDir, time, kind)
+    const lineage = versionOfFacts(await this.storage.volumes.get(this.id))
+    const point = await this.#points.take(this.dataDir, { time, kind }, lineage)
     this.#unchanged = { files: await takenIn(this.#points.pathOf(point)) }
   }
 

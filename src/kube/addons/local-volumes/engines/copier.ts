@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { Duplex } from 'node:stream'
 import { findProgram, ProgramError } from '../../../../os/index.ts'
-import type { Peer, PeerRequest, Pipes } from '../keeper/parts.ts'
+import type { Peer, PeerRequest, Pipes } from './volume-files.ts'
 
 const OUTPUT_CHARS_MAX = 2000
 

@@ -2,13 +2,15 @@
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasCode, replaceFile, runProgram, textOrEmpty } from '../../../../os/index.ts'
-import type { PlacementSpec } from '../../../api/objects/volume-placement.ts'
+import type { Lineage } from '../../../api/objects/volume-version.ts'
 import { usedBytes } from '../copying.ts'
 import { removeFolders } from '../folder-store.ts'
-import type { Peer, PeerRequest, Pipes, VolumeFiles } from '../keeper/parts.ts'
 import { megabytes, roomForCopy } from '../room.ts'
+import { factsFor } from '../versions.ts'
 import { assertInstalled, receiveBy, sendBy } from './copier.ts'
 import { StoredFiles } from './stored-files.ts'
+import type { DiskState, FileSource, Peer, PeerRequest, Pipes } from './volume-files.ts'
+import type { VolumeFiles } from './volume-files.ts'
 
 const RSYNC = [
   'rsync',
@@ -43,10 +45,15 @@ export class FolderFiles extends StoredFiles implements VolumeFiles {
   /** Names the epoch that the copy may begin. It exists only while the copy is exact. */
   readonly #sealFile = join(this.#incoming, 'sealed')
 
-  async adopt({ epoch, capacityBytes }: PlacementSpec): Promise<void> {
-    if (textOrEmpty(this.#sealFile) !== epoch) throw new Error('its disk does not have them')
-    const { volumes } = this.storage
-    await this.locked(() => volumes.insert(this.id, this.#incoming, { capacityBytes, epoch }))
+  override async survey(): Promise<DiskState> {
+    return { ...(await super.survey()), sealedFor: textOrEmpty(this.#sealFile) || undefined }
+  }
+
+  protected async adopt(_: FileSource, lineage: Lineage, capacityBytes: number): Promise<void> {
+    if (textOrEmpty(this.#sealFile) !== lineage.epoch)
+      throw new Error('its disk does not have them')
+    const facts = factsFor(lineage, capacityBytes)
+    await this.locked(() => this.storage.volumes.insert(this.id, this.#incoming, facts))
   }
 
   async send(peer: Peer, finalFor: string | undefined, signal: AbortSignal): Promise<void> {

@@ -1,11 +1,14 @@
 import { readMountTable } from '../../../../os/index.ts'
-import type { Displaced, Holdings } from '../keeper/parts.ts'
+import type { Lineage } from '../../../api/objects/volume-version.ts'
 import { mountsOf } from '../mounts.ts'
+import { adoptStaged, discardStaged } from '../staging.ts'
 import { exclusively, existingVolume, type Storage } from '../storage.ts'
+import { factsFor, versionOfFacts } from '../versions.ts'
 import { deleteVolume } from '../volumes.ts'
+import type { DiskState, Displaced, FileSource } from './volume-files.ts'
 
 /** What the two engines do alike with the files that pods use. */
-export class StoredFiles {
+export abstract class StoredFiles {
   protected readonly storage: Storage
   protected readonly id: string
   protected readonly dataDir: string
@@ -16,20 +19,24 @@ export class StoredFiles {
     this.dataDir = storage.volumes.dataDir(id)
   }
 
-  async holdings(): Promise<Holdings> {
+  async survey(): Promise<DiskState> {
     const facts = await this.storage.volumes.get(this.id)
     const aside = await this.storage.volumes.asideOf(this.id)
-    return { has: facts && 'files', stamp: facts?.epoch, aside }
+    const staged = (await this.storage.staged.get(this.id))?.token
+    return { has: facts && 'files', version: versionOfFacts(facts), aside, staged }
   }
 
   isUnused(): Promise<boolean> {
     return this.locked(async () => mountsOf(readMountTable(), this.dataDir).length === 0)
   }
 
-  stamp(epoch: string): Promise<void> {
+  open(source: FileSource, lineage: Lineage, capacityBytes: number): Promise<void> {
+    if (source.type === 'staged') return adoptStaged(this.storage, this.id, source.token, lineage)
+    if (source.type !== 'files') return this.adopt(source, lineage, capacityBytes)
     return this.locked(async () => {
       const facts = await existingVolume(this.storage, this.id)
-      await this.storage.volumes.update(this.id, { ...facts, epoch })
+      const next = factsFor(lineage, facts.capacityBytes, versionOfFacts(facts))
+      await this.storage.volumes.update(this.id, { ...facts, ...next })
     })
   }
 
@@ -45,7 +52,15 @@ export class StoredFiles {
   async removeAside(): Promise<void> {
     const { volumes } = this.storage
     for (const dir of await volumes.asideOf(this.id)) await volumes.discard(dir)
+    await discardStaged(this.storage, this.id)
   }
+
+  /** Makes the files from the copy, or from a snapshot. Rejects if there is none. */
+  protected abstract adopt(
+    source: FileSource & { readonly type: 'copy' | 'snapshot' },
+    lineage: Lineage,
+    capacityBytes: number,
+  ): Promise<void>
 
   protected locked<Result>(work: () => Promise<Result>): Promise<Result> {
     return exclusively(this.storage, { volumes: [this.id] }, work)

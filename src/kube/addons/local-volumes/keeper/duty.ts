@@ -6,7 +6,8 @@ import {
   type VolumePlacement,
 } from '../../../api/objects/volume-placement.ts'
 import { hasStatus } from '../../../client/kube-client.ts'
-import type { Holdings, KeeperParts } from './parts.ts'
+import type { DiskState } from '../engines/volume-files.ts'
+import type { KeeperParts } from './parts.ts'
 
 /** A write to a server that has died must not hold up the next, on which a lease may depend. */
 const WRITE_MS = 3000
@@ -79,8 +80,8 @@ export class Duty {
   }
 
   /** Notes what the disk has. */
-  async survey(): Promise<Holdings> {
-    const holdings = await this.parts.files.holdings()
+  async survey(): Promise<DiskState> {
+    const holdings = await this.parts.files.survey()
     const { has, aside, isShort } = holdings
     this.note({ has, aside, isShort })
     return holdings

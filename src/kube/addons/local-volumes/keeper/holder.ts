@@ -3,7 +3,7 @@ import { FRESH_MS, type NextEpoch } from '../../../api/objects/volume-placement.
 import type { Replication } from '../../../api/objects/volume-placement.ts'
 import { problemText, type Duty } from './duty.ts'
 import { HolderLease } from './lease.ts'
-import type { Peer } from './parts.ts'
+import type { FileSource, Peer } from '../engines/volume-files.ts'
 
 /** From the start of one transfer of a replicated volume to that of the next. */
 const SEND_MS = 4000
@@ -65,12 +65,16 @@ export class Holder {
   async #settle(): Promise<void> {
     const { files } = this.#duty.parts
     const { spec } = this.#duty.placement
-    const { has, stamp } = await this.#duty.survey()
+    const { has, version } = await this.#duty.survey()
+    const stamp = version?.epoch
+    const open = (source: FileSource) =>
+      files.open(source, { epoch: spec.epoch, past: [] }, spec.capacityBytes)
     const rewind = spec.origin?.rewind
     const isUnwound = rewind !== undefined && stamp === spec.origin?.epoch
-    if (has !== 'files' || isUnwound) await files.adopt(spec, rewind)
-    else if (stamp !== spec.epoch) await files.stamp(spec.epoch)
-    const { history } = await files.holdings()
+    if (has !== 'files' || isUnwound)
+      await open(rewind ? { type: 'snapshot', rewind } : { type: 'copy' })
+    else if (stamp !== spec.epoch) await open({ type: 'files' })
+    const { history } = await files.survey()
     this.#duty.note({ epoch: spec.epoch, has: 'files', history })
   }
 
@@ -96,7 +100,7 @@ export class Holder {
   async #seal({ epoch, rewind }: NextEpoch): Promise<void> {
     const { clock, random, files } = this.#duty.parts
     if (rewind !== undefined) {
-      if ((await files.holdings()).history?.includes(rewind.to) !== true) return
+      if ((await files.survey()).history?.includes(rewind.to) !== true) return
     } else if (!(await this.#send(epoch))) {
       if (this.#lease !== undefined) return
       this.#copied = undefined

@@ -3,7 +3,8 @@ import { involves, type VolumePlacement } from '../../../api/objects/volume-plac
 import { Duty, type Sighting } from './duty.ts'
 import { Holder } from './holder.ts'
 import { erase, leave } from './leaving.ts'
-import type { KeeperParts, PeerRequest, Pipes } from './parts.ts'
+import type { PeerRequest, Pipes } from '../engines/volume-files.ts'
+import type { KeeperParts } from './parts.ts'
 import { Receiver } from './receiver.ts'
 
 /** The placement does not name the caller as the holder, and this node as its receiver. */

@@ -3,7 +3,7 @@
 // The control plane fails over by a write to that same object, so only one of the two succeeds.
 import { parseTerm, reportOf } from '../../../api/objects/volume-placement.ts'
 import type { Duty } from './duty.ts'
-import type { Peer } from './parts.ts'
+import type { Peer } from '../engines/volume-files.ts'
 
 /** Stands for whatever an earlier duty or agent has stored. */
 const INHERITED = 'inherited'

@@ -13,7 +13,8 @@ const ASIDE_LOOK_MS = 30_000
 export async function retireFiles(duty: Duty): Promise<void> {
   const { files, guard, nodeName, tell } = duty.parts
   const { origin, replication } = duty.placement.spec
-  const { has, stamp } = await duty.survey()
+  const { has, version } = await duty.survey()
+  const stamp = version?.epoch
   if (has !== 'files') return guard.dismiss()
   if (replication !== undefined) guard.set(0)
   while (!isSettled(duty.placement) || !(await files.isUnused())) await wait(duty)

@@ -2,7 +2,7 @@ import { KeyedLock } from '../../../../base/index.ts'
 import { parseTerm, reportOf } from '../../../api/objects/volume-placement.ts'
 import { problemText, type Duty } from './duty.ts'
 import { retireFiles } from './leaving.ts'
-import type { PeerRequest, Pipes } from './parts.ts'
+import type { PeerRequest, Pipes } from '../engines/volume-files.ts'
 
 /** For the guard to wake and kill, and for clocks that run at different rates. */
 const MARGIN = { ms: 2000, share: 0.02 }
@@ -89,7 +89,9 @@ export class Receiver {
     const duty = this.#duty
     const { clock, files, nodeName } = duty.parts
     for (;;) {
-      this.#obstacle = await files.prepare(duty.placement.spec).then(() => undefined, problemText)
+      this.#obstacle = await files
+        .prepare(duty.placement.spec.capacityBytes)
+        .then(() => undefined, problemText)
       const { point } = await duty.survey()
       const { holder, epoch } = duty.placement.spec
       const { term } = reportOf(duty.placement, holder)

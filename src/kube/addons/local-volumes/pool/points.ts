@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, rm, rmdir } from 'node:fs/promises'
+import { mkdir, readdir, readlink, rm, rmdir, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ifExists, syncFolder } from '../../../../os/index.ts'
+import { newestOf, parseVersion, versionText } from '../../../api/objects/volume-version.ts'
+import type { Lineage, VolumeVersion } from '../../../api/objects/volume-version.ts'
 import { removeFolders } from '../folder-store.ts'
-import { clear } from './pool.ts'
+import { clear, type Pool } from './pool.ts'
 import { btrfs, deleteSubvolumes } from './subvolumes.ts'
 
 const NAME = /^(\d{1,15})-(\d{1,15})-[0-9a-f]{8}-(history|undo|transfer)$/
@@ -31,6 +33,11 @@ export function parsePoint(name: unknown): Point | undefined {
   return { name: whole, serial: Number(serial), time: Number(time), kind: kind as Point['kind'] }
 }
 
+/** The snapshots that a pool has of a volume. */
+export function pointsOf(pool: Pool, id: string): Points {
+  return new Points(join(pool.dir, 'points', id))
+}
+
 /**
  * The snapshots of one volume. One counts only when it has a mark beside the folder that streams
  * can write, because btrfs calls a received snapshot complete before its data is on disk.
@@ -39,11 +46,15 @@ export class Points {
   readonly filesDir: string
   readonly #dir: string
   readonly #marksDir: string
+  /** Has a link for each snapshot, whose target is its version. A link needs no sync of its own. */
+  readonly #versionsDir: string
+  readonly #versions = new Map<string, VolumeVersion | undefined>()
 
   constructor(dir: string) {
     this.#dir = dir
     this.filesDir = join(dir, 'files')
     this.#marksDir = join(dir, 'complete')
+    this.#versionsDir = join(dir, 'versions')
   }
 
   pathOf({ name }: Pick<Point, 'name'>): string {
@@ -56,22 +67,63 @@ export class Points {
     return names.flatMap((name) => parsePoint(name) ?? []).toSorted((a, b) => a.serial - b.serial)
   }
 
-  async take(source: string, time: number, kind: Point['kind']): Promise<Point> {
+  /** Undefined for a snapshot that Keelson 0.4 has taken or received. */
+  async versionOf({ name }: Point): Promise<VolumeVersion | undefined> {
+    if (!this.#versions.has(name)) {
+      this.#versions.set(
+        name,
+        parseVersion(await ifExists(readlink(join(this.#versionsDir, name)))),
+      )
+    }
+    return this.#versions.get(name)
+  }
+
+  /** A former primary may have snapshots of its own epoch with higher serials than this one. */
+  async newest(): Promise<Point | undefined> {
+    const lastByEpoch = new Map<unknown, { point: Point; version: VolumeVersion | undefined }>()
+    for (const point of await this.list()) {
+      const version = await this.versionOf(point)
+      lastByEpoch.delete(version?.epoch)
+      lastByEpoch.set(version?.epoch, { point, version })
+    }
+    return newestOf([...lastByEpoch.values()]).at(-1)?.point
+  }
+
+  /** The snapshot's serial is its position in the lineage. */
+  async take(
+    source: string,
+    { time, kind }: Pick<Point, 'time' | 'kind'>,
+    lineage: Lineage | undefined,
+  ): Promise<Point> {
     const serial = ((await this.list()).at(-1)?.serial ?? 0) + 1
     const name = `${serial}-${Math.round(time)}-${randomBytes(4).toString('hex')}-${kind}`
     const point = { name, serial, time, kind }
-    await this.add(point, () => btrfs('subvolume', 'snapshot', '-r', source, this.pathOf(point)))
+    const version = lineage && { ...lineage, position: serial }
+    await this.add(point, version, () =>
+      btrfs('subvolume', 'snapshot', '-r', source, this.pathOf(point)),
+    )
     return point
   }
 
   /** `make` creates the snapshot durably. Calls must take turns. */
-  async add({ name }: Point, make: () => Promise<unknown>): Promise<void> {
-    for (const dir of [this.filesDir, this.#marksDir]) await mkdir(dir, { recursive: true })
+  async add(
+    { name }: Point,
+    version: VolumeVersion | undefined,
+    make: () => Promise<unknown>,
+  ): Promise<void> {
+    for (const dir of [this.filesDir, this.#marksDir, this.#versionsDir])
+      await mkdir(dir, { recursive: true })
     const marked = await readdir(this.#marksDir)
     const partial = (await readdir(this.filesDir)).filter((one) => !marked.includes(one))
     const paths = partial.map((one) => this.pathOf({ name: one }))
     await deleteSubvolumes(paths)
     await removeFolders(paths)
+    for (const one of await readdir(this.#versionsDir)) {
+      if (marked.includes(one)) continue
+      await rm(join(this.#versionsDir, one))
+      this.#versions.delete(one)
+    }
+    if (version !== undefined) await symlink(versionText(version), join(this.#versionsDir, name))
     await make()
     await mkdir(join(this.#marksDir, name))
     await syncFolder(this.#marksDir)
