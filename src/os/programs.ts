@@ -22,6 +22,8 @@ export interface ProgramOptions {
   readonly cwd?: string | undefined
   /** Replaces the environment of this process. */
   readonly env?: NodeJS.ProcessEnv | undefined
+  /** Of the input and the output. `latin1` keeps every byte. */
+  readonly encoding?: 'utf8' | 'latin1'
   /** Kills the program. */
   readonly signal?: AbortSignal | undefined
 }
@@ -36,7 +38,7 @@ export function findProgram(name: string): string | undefined {
 /** Runs a program without a shell. Resolves with its output, or rejects with its error text. */
 export function runProgram(
   [name = '', ...args]: readonly string[],
-  { input, needsPipe, cwd, env, signal }: ProgramOptions = {},
+  { input, needsPipe, cwd, env, encoding = 'utf8', signal }: ProgramOptions = {},
 ): Promise<string> {
   const path = findProgram(name)
   if (path === undefined) return Promise.reject(new ProgramError(`${name} is not installed`))
@@ -45,10 +47,12 @@ export function runProgram(
     const child = spawn(program, words, { cwd, env, signal, killSignal: 'SIGKILL' })
     let output = ''
     let errors = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text))
+    child.stdout.setEncoding(encoding).on('data', (text: string) => (output += text))
     child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text))
     // A program that fails early closes its input. Its exit status says why.
-    child.stdin.on('error', () => undefined).end(input)
+    child.stdin
+      .on('error', () => undefined)
+      .end(input === undefined ? undefined : Buffer.from(input, encoding))
     child.once('error', reject).once('close', (code, killer) => {
       if (code === 0) return resolve(output)
       const cause = errors.trim() || (killer ?? `exit status ${code}`)

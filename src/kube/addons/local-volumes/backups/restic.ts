@@ -20,10 +20,12 @@ export interface Saved {
   readonly group: readonly string[]
   /** The instant that the files show, in Unix milliseconds. */
   readonly time: number
-  /** An agent of Keelson 0.4 saves none of these three. */
+  /** An agent of Keelson 0.4 saves none of the following. */
   readonly version?: VolumeVersion | undefined
   readonly capacityBytes?: number | undefined
   readonly storageClass?: string | undefined
+  /** The size of the files, without their holes. */
+  readonly bytes?: number | undefined
 }
 
 /** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
@@ -75,6 +77,7 @@ export function tagsFor(saved: Omit<Saved, 'id'>): readonly string[] {
     ['version', saved.version && versionText(saved.version)],
     ['capacity', saved.capacityBytes],
     ['class', saved.storageClass],
+    ['bytes', saved.bytes?.toString()],
   ]
   return tags.flatMap(([key, value]) => (value ? `--tag=${key}=${value}` : []))
 }
@@ -103,6 +106,7 @@ export async function listSaved(
       version: parseVersion(values('version=')[0]),
       capacityBytes: Number(values('capacity=')[0]) || undefined,
       storageClass: values('class=')[0],
+      bytes: values('bytes=').map(Number).find(Number.isSafeInteger),
     }
   })
   return saved.toSorted((a, b) => a.time - b.time)

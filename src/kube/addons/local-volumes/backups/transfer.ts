@@ -9,6 +9,7 @@ import { hookOf } from './hooks.ts'
 import type { Order, Result } from './orders.ts'
 import { oweHook, settleHook, type HookHost } from './owed-hooks.ts'
 import { DATA, idOf, restic, tagsFor } from './restic.ts'
+import { SUMS, writeSums } from './sums.ts'
 
 type Save = Order & { readonly type: 'save' }
 
@@ -89,8 +90,9 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
     })
     for (const [id, cwd] of stages) {
       const names = { backup: order.backup, volume: id, claim: order.claims?.[id] ?? '' }
-      const tags = tagsFor({ ...order.shapes?.[id], ...names, group: volumes, time })
-      const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA]
+      const { bytes } = await writeSums(cwd, signal)
+      const tags = tagsFor({ ...order.shapes?.[id], ...names, group: volumes, time, bytes })
+      const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA, SUMS]
       await restic(order.repository, args, { cwd, signal })
     }
   } finally {

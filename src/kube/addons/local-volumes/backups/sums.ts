@@ -1,0 +1,132 @@
+// The sums of a volume's files. They are taken from the copy that restic then reads, and lie in the
+// snapshot beside the files, so a restore is compared with its source and not with restic's word.
+import { createHash } from 'node:crypto'
+import { constants, open, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { KeelsonError, printable, unlessThrown } from '../../../../base/index.ts'
+import { ifExists } from '../../../../os/index.ts'
+import { listTree, pathIn, visit, type Entry } from '../trees/listing.ts'
+import { DATA } from './restic.ts'
+
+/** The file in each snapshot that has a line of JSON for each path of {@link DATA}. */
+export const SUMS = 'sums'
+const READERS = 4
+const READ_BYTES = 1024 * 1024
+const LINES_PER_WRITE = 1000
+/** How many differences an error names. */
+const EXAMPLES_MAX = 3
+
+/** `content` is the SHA-256 of a file, or the target of a link. */
+type Sum = Pick<Entry, 'type' | 'mode' | 'owner' | 'bytes'> & {
+  readonly path: string
+  readonly content: string
+}
+
+/** How much a set of files holds. Holes do not count. */
+export interface Totals {
+  readonly files: number
+  readonly bytes: number
+}
+
+/** Restored files are not those that were saved. */
+export class SumsError extends KeelsonError<'differs'> {}
+
+/** Writes the sums of `dir/data` to `dir/sums`. Nothing may change those files meanwhile. */
+export async function writeSums(dir: string, signal: AbortSignal): Promise<Totals> {
+  const { sums, totals } = await sumsOf(join(dir, DATA), signal)
+  function* lines(): Generator<string, void, void> {
+    for (let at = 0; at < sums.length; at += LINES_PER_WRITE) {
+      const some = sums.slice(at, at + LINES_PER_WRITE)
+      yield some.map((sum) => `${JSON.stringify(sum)}\n`).join('')
+    }
+  }
+  await writeFile(join(dir, SUMS), lines(), { mode: 0o600, flag: 'wx' })
+  return totals
+}
+
+/**
+ * Compares the files of a snapshot that restic has restored into `dir` with its sums, and then
+ * deletes the sums. Rejects with {@link SumsError}. Resolves with undefined for a snapshot of
+ * Keelson 0.4, which has none. Only root can restore owners, so they count only for root.
+ */
+export async function checkRestored(dir: string, signal: AbortSignal): Promise<Totals | undefined> {
+  const file = await ifExists(open(join(dir, SUMS), constants.O_RDONLY | constants.O_NOFOLLOW))
+  if (file === undefined) return undefined
+  try {
+    const { sums, totals } = await sumsOf(join(dir, DATA), signal)
+    const found = new Map(sums.map((sum) => [sum.path, sum]))
+    const differences = found.get('')?.type === 'd' ? [] : ['/ is no folder']
+    for await (const line of file.readLines({ autoClose: false })) {
+      const wanted = unlessThrown(() => JSON.parse(line) as Sum | null)
+      if (typeof wanted?.path !== 'string') throw new SumsError('differs', 'its sums are damaged')
+      const difference = differenceOf(wanted, found.get(wanted.path))
+      if (difference !== undefined) differences.push(`${shown(wanted.path)} ${difference}`)
+      found.delete(wanted.path)
+    }
+    for (const path of found.keys()) differences.push(`${shown(path)} was not in the volume`)
+    if (differences.length > 0) throw mismatch(differences)
+    await rm(join(dir, SUMS))
+    return totals
+  } finally {
+    await file.close()
+  }
+}
+
+function differenceOf(wanted: Sum, found: Sum | undefined): string | undefined {
+  if (found === undefined) return 'is missing'
+  if (found.type !== wanted.type) return 'has another type'
+  if (found.bytes !== wanted.bytes) return `has ${found.bytes} bytes instead of ${wanted.bytes}`
+  if (found.content !== wanted.content) return 'has other content'
+  if (found.mode !== wanted.mode) return `has the mode ${found.mode} instead of ${wanted.mode}`
+  if (found.owner === wanted.owner || process.getuid?.() !== 0) return undefined
+  return `has the owner ${found.owner} instead of ${wanted.owner}`
+}
+
+function mismatch(differences: readonly string[]): SumsError {
+  const rest = differences.length - EXAMPLES_MAX
+  const examples = [...differences.slice(0, EXAMPLES_MAX), ...(rest > 0 ? [`${rest} more`] : [])]
+  const text = `the restored files differ from those that were saved: ${examples.join('; ')}`
+  return new SumsError('differs', printable(text))
+}
+
+function shown(path: string): string {
+  return `/${Buffer.from(path, 'latin1').toString()}`
+}
+
+async function sumsOf(
+  dir: string,
+  signal: AbortSignal,
+): Promise<{ readonly sums: readonly Sum[]; readonly totals: Totals }> {
+  const sums: { -readonly [Key in keyof Sum]: Sum[Key] }[] = []
+  let bytes = 0
+  await visit(await listTree(dir), (path, entry) => {
+    const { type, mode, owner, target: content } = entry
+    // restic does not save sockets, which are of no use without their server.
+    if (type === 's') return
+    sums.push({ path, type, mode, owner, bytes: type === 'f' ? entry.bytes : 0, content })
+    if (type === 'f') bytes += Math.min(entry.bytes, entry.usedBytes)
+  })
+  const files = sums.filter(({ type }) => type === 'f')
+  const unread = files.values()
+  const read = async (): Promise<void> => {
+    const buffer = Buffer.allocUnsafe(READ_BYTES)
+    for (const sum of unread) sum.content = await hashOf(pathIn(dir, sum.path), buffer, signal)
+  }
+  await Promise.all(Array.from({ length: READERS }, read))
+  return { sums, totals: { files: files.length, bytes } }
+}
+
+async function hashOf(path: Buffer, buffer: Buffer, signal: AbortSignal): Promise<string> {
+  const hash = createHash('sha256')
+  const file = await open(path)
+  try {
+    for (;;) {
+      signal.throwIfAborted()
+      const { bytesRead } = await file.read(buffer)
+      if (bytesRead === 0) return hash.digest('hex')
+      hash.update(buffer.subarray(0, bytesRead))
+    }
+  } finally {
+    await file.close()
+  }
+}
