@@ -125,6 +125,42 @@ void t.test('a ready pod has a finding only while it keeps restarting', async (t
   t.equal(await verdict(1, 20), 'healthy')
 })
 
+function withClaim({ resource, object }: Stored): Stored {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  return { resource, object: { ...object, spec: { ...object.spec, volumes } } }
+}
+
+const READY = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+
+void t.test('a kill by the fence is named, also when the pod runs again', async (t) => {
+  const terminated = { exitCode: 137, startedAt: ago(100), finishedAt: ago(20) }
+  const killed = pod({ state: { terminated } }, { phase: 'Running' })
+  const again = pod({ ready: true, state: { running: {} }, lastState: { terminated } }, READY)
+  const kill = (age: number) => event('VolumeFenced', 'The fence on n1 killed the pod', age)
+  const named = { code: 'VolumeFenced', summary: /^The fence on n1/ }
+  t.match(await why([killed, NODE, kill(20)]), named)
+  t.match(await why([killed, NODE, kill(200)]), { code: 'Crashes' }, 'that was an earlier run')
+  t.match(await why([again, NODE, kill(20), event('Started', '', 5, 'Normal')]), named)
+  t.match(await why([again, NODE, kill(700)]), { verdict: 'healthy' })
+})
+
+void t.test("a volume's conditions show for its claim and its pods", async (t) => {
+  const running = withClaim(pod({ ready: true, state: { running: {} } }, READY))
+  const pending = withClaim(waiting('ContainerCreating'))
+  const cases = [
+    ['WritesLost', 'WritesLost', 'True', 'FailedOver', running],
+    ['BackupIsNewer', 'Replicated', 'False', 'BackupIsNewer', pending],
+    ['VolumeRecovering', 'Changing', 'True', 'Recovering', pending],
+  ] as const
+  for (const [code, type, status, reason, user] of cases) {
+    const conditions = [{ type, status, reason, message: 'It has both times.' }]
+    const claim = stored(PersistentVolumeClaim, 'data', { status: { phase: 'Bound', conditions } })
+    const expected = { verdict: 'finding', code, summary: /^It has both times\.$/ }
+    t.match(await why([claim, user, NODE]), expected)
+    t.match(await why([user, claim, NODE]), expected)
+  }
+})
+
 void t.test('a start that hangs without an error is no all-clear', async (t) => {
   const { resource, object } = waiting('ContainerCreating')
   const client = clientOf([{ resource, object }, NODE])

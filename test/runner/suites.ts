@@ -139,7 +139,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/insight/rewind/': ['cluster/pods/rewind'],
   'src/insight/why/': ['cluster/pods/why'],
   'src/kube/addons/': ['cluster/addons/'],
-  'src/kube/addons/local-volumes/': ['cluster/machines/failover'],
+  'src/kube/addons/local-volumes/': ['cluster/machines/failover', 'cluster/machines/volumes/'],
   'src/kube/apiserver/': ['cluster/kube/', 'kube/differential/'],
   'src/kube/control-plane/': ['cluster/kube/'],
   'src/kube/controllers/': ['cluster/workloads/'],

@@ -1,8 +1,8 @@
 // All checks of one object, in the order of what they prove.
 import type { Job } from '../../kube/api/generated/batch.ts'
-import { Pod } from '../../kube/api/generated/core.ts'
+import { PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'
 import { isActive, isReady, isTerminal } from '../../kube/api/objects/pods.ts'
-import { isDeleting, type KubeObject } from '../../kube/api/objects/resource.ts'
+import { isDeleting, type KubeObject, type Resource } from '../../kube/api/objects/resource.ts'
 import { isOfKubernetes } from '../../kube/api/references/index.ts'
 import { statusFinding } from './any-kind/conditions.ts'
 import { referenceFindings } from './any-kind/references.ts'
@@ -12,6 +12,7 @@ import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from './finding.ts'
 import { deepened, loggedFinding, runningFinding } from './inside/deepen.ts'
 import { deletionFinding } from './objects/deletion.ts'
 import { ownChecksOf } from './objects/kinds.ts'
+import { holdFinding, inClaims, recentKill, volumeTrouble } from './objects/local-volume.ts'
 import { silenceOf } from './objects/node.ts'
 import { oneOfEach } from './objects/origin.ts'
 
@@ -27,13 +28,18 @@ const JUDGED_BY_PODS = /^(apps|batch)\/v1 |^v1 (Pod|ReplicationController)$/
 
 /** The findings of an object, the worst first. Each is computed when it is asked for. */
 export function* findingsOf(object: KubeObject, evidence: Evidence): Iterable<Graded> {
-  if (isDeleting(object)) return yield* graded('degraded', deletionFinding(object, evidence))
+  if (isDeleting(object)) {
+    const held = isOf(Pod, object) ? inClaims(object, evidence, holdFinding) : undefined
+    return yield* graded('degraded', held ?? deletionFinding(object, evidence))
+  }
   const checks = ownChecksOf(object)
   const found = evidence.ifReadable(() => checks?.diagnose(object, evidence))
   const own = found ? deepened(found, evidence) : onSilentNode(object, evidence)
   const fails = graded('failing', own)[0]?.severity === 'failing'
   if (fails) yield* graded('failing', own)
   if (isFinished(object)) return
+  const ofVolume = volumeFinding(object, evidence)
+  yield* graded('degraded', ofVolume)
   const hasWord = !JUDGED_BY_PODS.test(`${object.apiVersion} ${object.kind}`)
   const status = hasWord && !fails ? statusFinding(object) : undefined
   const isReported = status !== undefined && status.code !== IN_PROGRESS
@@ -44,8 +50,9 @@ export function* findingsOf(object: KubeObject, evidence: Evidence): Iterable<Gr
   const isExplained = references.length > 0 && isOfKubernetes(object)
   if (isReported && !isExplained) yield* graded('failing', status)
   for (const one of references) yield* graded(isReported ? 'failing' : 'latent', one)
-  if (fails || isReported || inside || references.length > 0) return
-  const warned = (one: KubeObject) => warningFinding(one, evidence, checks !== undefined)
+  if (fails || isReported || inside || ofVolume || references.length > 0) return
+  const warned = (one: KubeObject) =>
+    recentKill(one, evidence) ?? warningFinding(one, evidence, checks !== undefined)
   yield* graded(
     'warning',
     evidence.ifAllowed(() => worstOf([object, ...readyPodsOf(object, evidence)], warned)),
@@ -82,6 +89,19 @@ export function readyPodsOf(object: KubeObject, evidence: Evidence): readonly Po
   return all.filter((pod) => isActive(pod) && isReady(pod))
 }
 
+/** Each pod of a StatefulSet has claims of its own, so all are checked. */
+function volumeFinding(object: KubeObject, evidence: Evidence): Finding | undefined {
+  if (isOf(PersistentVolumeClaim, object)) return volumeTrouble(object)
+  return evidence.ifAllowed(() => {
+    const pods = ownChecksOf(object)?.podsOf(object, evidence).filter(isActive) ?? []
+    return worstOf(pods, (pod) => inClaims(pod, evidence, volumeTrouble))
+  })
+}
+
+function isOf<Type extends KubeObject>(kind: Resource<Type>, object: KubeObject): object is Type {
+  return object.apiVersion === kind.apiVersion && object.kind === kind.kind
+}
+
 function onSilentNode(object: KubeObject, evidence: Evidence): Finding | undefined {
   return evidence.ifAllowed(() =>
     worstOf(readyPodsOf(object, evidence), (pod) =>
@@ -109,6 +129,6 @@ function graded(severity: Severity, finding: Finding | undefined): readonly Grad
 }
 
 function isFinished(object: KubeObject): boolean {
-  if (object.apiVersion === 'v1' && object.kind === Pod.kind) return isTerminal(object as Pod)
+  if (isOf(Pod, object)) return isTerminal(object)
   return object.apiVersion === 'batch/v1' && Boolean((object as Job).status?.completionTime)
 }

@@ -7,6 +7,7 @@ import {
   localDriver,
   watchSizes,
 } from '../../kube/addons/local-volumes/built-in.ts'
+import { FenceReporter } from '../../kube/addons/local-volumes/fence/reporter.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
@@ -155,6 +156,9 @@ export class RealNode {
         void this.#upkeep(runtime, pods).run()
         const place = { deps: this.#deps, nodeName: name, rootDir: flags.rootDir }
         void watchSizes(place, () => pods.pods(), flags)
+        const fence = new FenceReporter(this.#deps, name, () => pods.pods())
+        pods.subscribe(() => fence.check())
+        fence.check()
       },
       onNode: () => this.#csi.onChange(),
     })

@@ -19,6 +19,7 @@ import { missing } from '../any-kind/references.ts'
 import { kubectl, on, patch, recreate } from '../commands.ts'
 import { eventsOf, type Evidence } from '../evidence.ts'
 import { IN_PROGRESS, nameOf, someOf, suspect, via, worstOf, type Finding } from '../finding.ts'
+import { holdFinding } from './local-volume.ts'
 
 type Claim = PersistentVolumeClaim
 
@@ -46,10 +47,10 @@ export function claimsFinding(pod: Pod, evidence: Evidence): Finding | undefined
   })
 }
 
-/** Why a claim has no volume. Undefined if it has one, or gets one when its pod has a node. */
+/** Why a claim has no volume to use. Undefined if it gets one when its pod has a node. */
 export function claimFinding(claim: Claim, evidence: Evidence): Finding | undefined {
   const { phase } = claim.status
-  if (phase === 'Bound') return undefined
+  if (phase === 'Bound') return holdFinding(claim)
   const { volumeName } = claim.spec
   const finding = volumeName ? namedVolume(claim, volumeName, evidence) : anyVolume(claim, evidence)
   return via(

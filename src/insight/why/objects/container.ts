@@ -5,6 +5,7 @@ import { on } from '../commands.ts'
 import { timeOf, type Evidence } from '../evidence.ts'
 import { IN_PROGRESS, via, type Finding } from '../finding.ts'
 import { excerpt, keyLine } from '../key-line.ts'
+import { fenceFinding } from './local-volume.ts'
 import { changeContainer } from './origin.ts'
 import { commandOf, eventsAbout, failureOf, probeFinding, type ProbeKind } from './probes.ts'
 import { imageError, startError, type Subject } from './start-errors.ts'
@@ -90,6 +91,8 @@ function exitFinding(
   if (reason === 'StartError' || reason === 'ContainerCannotRun') {
     return startError(subject, reason, message, evidence)
   }
+  const fenced = fenceFinding(pod, exit, evidence)
+  if (fenced !== undefined) return fenced
   const killing = eventsAbout(subject, evidence)
     .filter((event) => timeOf(event) > Date.parse(exit.finishedAt ?? '') - RECOVERED_MS)
     .map((event) =>

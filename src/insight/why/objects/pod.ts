@@ -1,7 +1,7 @@
 import { Node, type Pod } from '../../../kube/api/generated/core.ts'
 import { conditionOf, isTrue } from '../../../kube/api/objects/conditions.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
-import { isReady } from '../../../kube/api/objects/pods.ts'
+import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting, type ObjectName } from '../../../kube/api/objects/resource.ts'
 import { on } from '../commands.ts'
 import { eventsOf, firstOf, type Evidence } from '../evidence.ts'
@@ -9,6 +9,7 @@ import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from '../finding.ts'
 import { errorLines, excerpt, keyLine } from '../key-line.ts'
 import { containerFinding, isFlapping } from './container.ts'
 import { deletionFinding } from './deletion.ts'
+import { holdFinding, inClaims } from './local-volume.ts'
 import { outageOf } from './node.ts'
 import { changeSpec, originOf, type Origin } from './origin.ts'
 import { schedulingFinding } from './scheduling.ts'
@@ -19,6 +20,9 @@ const HELPER_PATIENCE_MS = 5000
 
 /** Why a pod is neither ready nor has succeeded. */
 export function podFinding(pod: Pod, evidence: Evidence): Finding | undefined {
+  // A node that is lost keeps its pods terminating, and only the claim says what to do.
+  const held = isTerminal(pod) ? undefined : inClaims(pod, evidence, holdFinding)
+  if (held !== undefined) return held
   if (isDeleting(pod)) return deletionFinding(pod, evidence)
   const { phase, conditions, containerStatuses = [] } = pod.status
   const flaps = containerStatuses.some((status) => isFlapping(status, evidence.now))

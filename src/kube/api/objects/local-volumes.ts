@@ -34,6 +34,9 @@ export const VOLUME_MARKS = {
   transfers: 'local.csi.keelson.io/transfers',
 } as const
 
+/** The reason of the Events of a pod that the fence has killed, and of its claim. */
+export const FENCED = 'VolumeFenced'
+
 /** A request to rewind files lapses after this, so that it cannot surprise a user days later. */
 export const REWIND_MS_MAX = 600_000
 

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SILENT_LOG, sleep } from '../../../base/index.ts'
 import { thawLeftPods } from '../../../kube/addons/local-volumes/built-in.ts'
+import { FENCE_NAME } from '../../../kube/addons/local-volumes/fence/guard-files.ts'
 import { CriClient } from '../../../kube/node/cri/client.ts'
 import { despiteDamagedResults } from '../../../kube/node/cri/cni-results.ts'
 import { OWNED } from '../../../kube/node/cri/labels.ts'
@@ -58,14 +59,15 @@ export async function removePods(
   await untilSilent(node.runtimeEndpoint)
 }
 
-/** Removes the pods' cgroups. The kernel keeps any that still has a process. */
+/** Removes the cgroups of the pods and the fence. The kernel keeps any that still has a process. */
 export async function removeCgroups(): Promise<void> {
   const hierarchies = ['', ...((await ifExists(readdir(CGROUPS))) ?? [])]
   const named = (name: string): string[] =>
     hierarchies.map((one) => join(CGROUPS, one, name)).filter(existsSync)
   const slices = named('kubepods.slice')
   if (slices.length > 0) await systemctl('stop', 'kubepods.slice').catch(() => undefined)
-  await runProgram(['sh', '-c', removalScript([...slices, ...named('kubepods')])])
+  const folders = [...slices, ...named('kubepods'), ...named(FENCE_NAME)]
+  await runProgram(['sh', '-c', removalScript(folders)])
 }
 
 async function removeThrough({ runtimeEndpoint, podLogsDir }: NodeRecord): Promise<void> {

@@ -3,7 +3,7 @@ import { existsSync, lstatSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { errorText } from '../../../base/index.ts'
-import { GUARDS_DIR } from '../../../kube/addons/local-volumes/fence/process-fence.ts'
+import { removeFence } from '../../../kube/addons/local-volumes/fence/process-fence.ts'
 import {
   LOCAL_DRIVER,
   POOL_DIR,
@@ -100,7 +100,7 @@ export async function reset(plan: ResetPlan, tell: (progress: string) => void): 
   if (hasRun) {
     tell('removing the pods')
     await removePods(node, hasOwnRuntime ? containerdDir : undefined, tell)
-    await removeTree(GUARDS_DIR)
+    removeFence()
     await new Pool(join(node.rootDir, 'plugins', LOCAL_DRIVER)).empty().catch((error: unknown) => {
       tell(`warning: the replicated volumes stay on their disk: ${errorText(error)}`)
     })

@@ -5,6 +5,7 @@ import { PersistentVolumeClaim, Pod } from '../../../../src/kube/api/generated/c
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import { isDeleting } from '../../../../src/kube/api/objects/resource.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
+import { MAIN } from '../../../../src/run/program-path.ts'
 import { DISK, type Host, type Program } from '../../../../src/verify/chaos/machines/host.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
 import type { Site } from '../../../../src/verify/chaos/machines/site.ts'
@@ -118,6 +119,16 @@ export class Store {
 
   async keelson(...args: readonly string[]): Promise<string> {
     return (this.site.hosts.find(({ isOn }) => isOn) as Host).keelson([...args, KUBECONFIG])
+  }
+
+  /** The output of a command whose exit status is a verdict, such as `why` and `status`. */
+  verdict(...args: readonly string[]): Promise<string> {
+    const host = this.site.hosts.find(({ isOn }) => isOn) as Host
+    return host.shell('"$@" 2>&1 || :', process.execPath, MAIN, ...args)
+  }
+
+  why(what: string): Promise<string> {
+    return this.verdict('why', '-n', this.name, what, KUBECONFIG)
   }
 
   /** Waits for a condition of the claim, and resolves with the pattern's first group. */

@@ -11,8 +11,8 @@ const PATCHES: readonly Patch[] = [
     find: 'if (asked !== undefined)',
     instead: 'if (false)',
   },
-  // The guard lets the pods live.
-  { file: 'kube/addons/local-volumes/guard', find: 'kill -9', instead: 'kill -0' },
+  // The fence lets the pods live.
+  { file: 'kube/addons/local-volumes/fence/main', find: 'leftMs <= 0', instead: 'false' },
   // A node that returns deletes the writes that only it has.
   {
     file: 'kube/addons/local-volumes/engines/btrfs-files',

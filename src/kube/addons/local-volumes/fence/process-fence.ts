@@ -1,33 +1,31 @@
+// The agent's side of the fence: it writes deadlines, and starts the program of `main.ts`.
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, rmSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { unlessThrown } from '../../../../base/index.ts'
 import { textOrEmpty } from '../../../../os/index.ts'
 import type { Fence } from './fence.ts'
+import {
+  DEADLINE_UNIT_MS,
+  FENCE_NAME,
+  guardedHandles,
+  GUARDS_DIR,
+  LOG_FILE,
+  PID_FILE,
+  waitUntil,
+  writeWhole,
+} from './guard-files.ts'
 
-/** In memory, so a boot ends all leases, and a renewal writes to no disk. */
-export const GUARDS_DIR = '/run/keelson/guards'
+export { GUARDS_DIR } from './guard-files.ts'
 
-/** The file has hundredths of a second, as /proc/uptime does. */
-const TICK_MS = 10
+const PROGRAM = fileURLToPath(new URL('main.js', import.meta.url))
 const NEVER = 1e15
+/** A start takes a tenth of a second, unless systemd does not answer. */
+const START_MS = 10_000
 
-/**
- * The mount table names the pods of the volume, and their cgroups name their processes. It goes on
- * killing, in case an agent wakes up and starts a container. It ends when its file is gone.
- */
-const SCRIPT = `while read -r deadline <"$0"; do
-  read -r now _ </proc/uptime
-  left=$((deadline - \${now%.*}\${now#*.}))
-  if [ $left -gt 500 ]; then sleep 5; continue; fi
-  [ $left -gt 0 ] ||
-    sed -n "s|.*/volumes/\${0##*/}/data .*/pods/\\([^/]*\\)/volumes/.*|pod\\1|p" \\
-      /proc/self/mountinfo | tr - . | grep -lsf - /proc/[0-9]*/cgroup | cut -d/ -f3 |
-    xargs -r sh -c 'kill -9 "$@"' sh
-  sleep 0.25
-done`
-
-/** A shell that outlives the agent, and needs neither it nor the runtime to stop a pod. */
+/** The deadline of one volume, which a process outside the service enforces. */
 export class ProcessFence implements Fence {
   readonly #file: string
 
@@ -40,24 +38,14 @@ export class ProcessFence implements Fence {
   }
 
   deadline(): number {
-    return Number(textOrEmpty(this.#file)) * TICK_MS
+    return Number(textOrEmpty(this.#file)) * DEADLINE_UNIT_MS
   }
 
   /** Throws if no process could enforce the deadline. */
   set(deadline: number): void {
-    const file = this.#file
     mkdirSync(GUARDS_DIR, { recursive: true, mode: 0o700 })
-    writeFileSync(`${file}.new`, `${Math.floor(Math.min(deadline / TICK_MS, NEVER))}\n`)
-    renameSync(`${file}.new`, file)
-    if (textOrEmpty(`/proc/${textOrEmpty(`${file}.pid`)}/cmdline`).includes(file)) return
-    const child = spawn('/bin/sh', ['-c', SCRIPT, file], {
-      detached: true,
-      stdio: 'ignore',
-      cwd: '/',
-    })
-    child.on('error', () => undefined).unref()
-    if (child.pid === undefined) throw new Error('cannot start the guard of the volume')
-    writeFileSync(`${file}.pid`, String(child.pid))
+    writeWhole(this.#file, `${Math.floor(Math.min(deadline / DEADLINE_UNIT_MS, NEVER))}\n`)
+    if (fencePid() === undefined) startFence()
   }
 
   dismiss(): void {
@@ -71,11 +59,63 @@ export class ProcessFence implements Fence {
   }
 }
 
-/** Starts the guards again that were killed with the last agent. It needs no API. */
+/**
+ * Starts a fence of this version if any volume has a deadline. An earlier fence ends only when the
+ * new one is in charge. It needs no API. A failure shows in the log, and in the next `set`.
+ */
 export function reviveFences(): void {
-  const names = existsSync(GUARDS_DIR) ? readdirSync(GUARDS_DIR) : []
-  for (const handle of names.filter((name) => !name.includes('.'))) {
-    const guard = new ProcessFence(handle)
-    guard.set(guard.deadline())
+  if (guardedHandles().length === 0) return
+  unlessThrown(() => {
+    startFence()
+    endShellGuards()
+  })
+}
+
+/** Ends the fence and removes its files. No pod may run. */
+export function removeFence(): void {
+  const pid = fencePid()
+  rmSync(GUARDS_DIR, { recursive: true, force: true, maxRetries: 3 })
+  if (pid === undefined) return
+  unlessThrown(() => process.kill(pid, 'SIGKILL'))
+  waitUntil(() => hasEnded(pid), START_MS)
+}
+
+function fencePid(): number | undefined {
+  const pid = Number(textOrEmpty(PID_FILE))
+  return textOrEmpty(`/proc/${pid}/comm`) === `${FENCE_NAME}\n` && !hasEnded(pid) ? pid : undefined
+}
+
+/** Blocks until the fence is in charge, since the caller goes on to let a replica take over. */
+function startFence(): void {
+  const log = openSync(LOG_FILE, 'a', 0o600)
+  const { PATH, NODE_OPTIONS } = process.env
+  const child = spawn(process.execPath, ['--max-semi-space-size=1', PROGRAM], {
+    detached: true,
+    stdio: ['ignore', 'ignore', log],
+    cwd: '/',
+    env: { PATH, NODE_OPTIONS, MALLOC_ARENA_MAX: '1' },
+  })
+  closeSync(log)
+  child.on('error', () => undefined).unref()
+  const { pid } = child
+  if (pid !== undefined) {
+    waitUntil(() => fencePid() === pid || hasEnded(pid), START_MS)
+    if (fencePid() === pid) return
+    child.kill('SIGKILL')
   }
+  throw new Error(`cannot start the fence of the replicated volumes; see ${LOG_FILE}`)
+}
+
+/** Version 0.4.0 ran a shell for each volume, whose kills would be in no log. */
+function endShellGuards(): void {
+  for (const file of guardedHandles().map((handle) => join(GUARDS_DIR, handle))) {
+    const pid = Number(textOrEmpty(`${file}.pid`))
+    if (textOrEmpty(`/proc/${pid}/cmdline`).includes(file)) process.kill(pid, 'SIGKILL')
+    rmSync(`${file}.pid`, { force: true })
+  }
+}
+
+/** A child stays a zombie until its parent's event loop turns. */
+function hasEnded(pid: number): boolean {
+  return !/^State:\s+[^ZX\s]/m.test(textOrEmpty(`/proc/${pid}/status`))
 }

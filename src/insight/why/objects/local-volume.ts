@@ -1,0 +1,97 @@
+// What Keelson's own volumes report: kills by the fence, and a claim's conditions.
+import {
+  PersistentVolumeClaim,
+  type ContainerStateTerminated,
+  type Event,
+  type Pod,
+} from '../../../kube/api/generated/core.ts'
+import { FENCED } from '../../../kube/api/objects/local-volumes.ts'
+import type { KubeObject } from '../../../kube/api/objects/resource.ts'
+import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
+import { on } from '../commands.ts'
+import { eventsOf, timeOf, type Evidence } from '../evidence.ts'
+import { nameOf, via, worstOf, type Finding } from '../finding.ts'
+
+type Claim = PersistentVolumeClaim
+
+const KILLED = 137
+/** The API has both times in whole seconds. */
+const ROUNDING_MS = 2000
+/** For this long, a kill by the fence is the answer for a pod that runs again. */
+const RECENT_MS = 600_000
+
+/** The conditions under which a volume waits, by the code of their finding. */
+const HOLDS = [
+  { code: 'BackupIsNewer', type: 'Replicated', reason: 'BackupIsNewer' },
+  { code: 'VolumeRecovering', type: 'Changing', reason: 'Recovering' },
+]
+
+/** The fence as the cause of a container's end. */
+export function fenceFinding(
+  pod: Pod,
+  { exitCode, startedAt, finishedAt }: ContainerStateTerminated,
+  evidence: Evidence,
+): Finding | undefined {
+  const isDuringRun = (time: number): boolean =>
+    time >= Date.parse(startedAt ?? '') && time <= Date.parse(finishedAt ?? '') + ROUNDING_MS
+  const kill = killsOf(pod, evidence).find((event) => isDuringRun(timeOf(event)))
+  return exitCode === KILLED && kill !== undefined ? killFinding(pod, kill) : undefined
+}
+
+/** A recent kill of a pod, or of a claim's pod, that has run again since. */
+export function recentKill(object: KubeObject, evidence: Evidence): Finding | undefined {
+  const [kill] = killsOf(object, evidence)
+  if (kill === undefined || evidence.now - timeOf(kill) > RECENT_MS) return undefined
+  return killFinding(object, kill)
+}
+
+/** Why a claim's volume opens for no pod, until the user or a node has answered. */
+export function holdFinding(claim: Claim): Finding | undefined {
+  return worstOf(HOLDS, ({ code, type, reason }) => {
+    const found = claim.status.conditions?.find((one) => one.type === type)
+    return found?.reason === reason ? conditionFinding(claim, code, found) : undefined
+  })
+}
+
+/** What is wrong with a volume that pods can use. */
+export function volumeTrouble(claim: Claim): Finding | undefined {
+  const lost = claim.status.conditions?.find(({ type }) => type === 'WritesLost')
+  return lost?.status === 'True' ? conditionFinding(claim, 'WritesLost', lost) : undefined
+}
+
+/** The first finding among the claims of a pod. */
+export function inClaims(
+  pod: Pod,
+  evidence: Evidence,
+  check: (claim: Claim, evidence: Evidence) => Finding | undefined,
+): Finding | undefined {
+  const { namespace } = pod.metadata
+  return worstOf(claimNamesOf(pod), (name) => {
+    const claim = evidence.ifAllowed(() => evidence.get(PersistentVolumeClaim, { namespace, name }))
+    return claim && via(`${nameOf(pod)} uses ${nameOf(claim)}`, check(claim, evidence))
+  })
+}
+
+function killsOf(object: KubeObject, evidence: Evidence): readonly Event[] {
+  return eventsOf(evidence, object).filter(({ reason }) => reason === FENCED)
+}
+
+function killFinding(object: KubeObject, { message = '', lastTimestamp }: Event): Finding {
+  const chain = [`${nameOf(object)} got the Event ${FENCED} at ${lastTimestamp}`]
+  return { code: FENCED, cause: message, chain, look: on(object, 'describe') }
+}
+
+function conditionFinding(
+  claim: Claim,
+  code: string,
+  condition: NonNullable<Claim['status']['conditions']>[number],
+): Finding {
+  const { type, status, reason, message, lastTransitionTime } = condition
+  return {
+    code,
+    cause: message ?? code,
+    chain: [`${nameOf(claim)} has ${type}=${status}, with the reason ${reason}`],
+    look: on(claim, 'describe'),
+    since: lastTransitionTime,
+  }
+}
