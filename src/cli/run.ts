@@ -1,3 +1,5 @@
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
+import { PATIENT_DIALING } from '../base/index.ts'
 import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
 import { BACKUP_JOB_COMMAND } from '../run/backups/jobs.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
@@ -42,6 +44,7 @@ const CHILDREN = new Map<string, () => Promise<number>>([
  * lazily, so that a member does not load the CLI and the CLI does not load the member.
  */
 export async function runKeelson(given: readonly string[]): Promise<number | undefined> {
+  setDefaultAutoSelectFamilyAttemptTimeout(PATIENT_DIALING.autoSelectFamilyAttemptTimeout)
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // The reader, such as `head`, has exited, or the terminal was closed.
     if (error.code === 'EPIPE' || error.code === 'EIO') process.exit()

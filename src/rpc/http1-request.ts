@@ -1,5 +1,6 @@
 import { request as plainRequest, type IncomingMessage } from 'node:http'
 import { request as secureRequest, type RequestOptions } from 'node:https'
+import { PATIENT_DIALING } from '../base/index.ts'
 
 /**
  * Sends one HTTP/1.1 request, over TLS if the URL says so, and resolves when the response begins.
@@ -12,10 +13,18 @@ export function sendHttp1(
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const send = new URL(url).protocol === 'https:' ? secureRequest : plainRequest
-    const sent = send(url, options, resolve)
+    const sent = send(url, { ...PATIENT_DIALING, ...options }, resolve)
     const { timeout } = options
     if (timeout !== undefined) {
       sent.on('timeout', () => sent.destroy(new Error(`no traffic for ${timeout / 1000} s`)))
+    }
+    // After a switch of protocols, the response's socket is the caller's.
+    if (sent.hasHeader('upgrade')) {
+      sent.once('upgrade', (response, socket, head) => {
+        socket.on('error', () => undefined).setTimeout(0)
+        socket.unshift(head)
+        resolve(response)
+      })
     }
     // The listener stays: an abort raises an error on the request even after the response began.
     sent.on('error', reject).end(body)

@@ -1,9 +1,10 @@
 import { createReadStream } from 'node:fs'
 import { open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { makeFolder, syncFolder } from '../../os/index.ts'
+import { Readable } from 'node:stream'
+import { ifExists, makeFolder, syncFolder } from '../../os/index.ts'
 import { SyncedWriter } from '../synced-writer.ts'
-import type { Pieces, Place, StoredFile, UnfinishedWrite } from './place.ts'
+import type { FilePart, Pieces, Place, StoredFile, UnfinishedWrite } from './place.ts'
 
 /** The suffix of a file that is being written. */
 const PART = '.part'
@@ -11,6 +12,7 @@ const READ_BYTES = 1024 * 1024
 
 /** A folder of backups. Only the owner may read what is written there. */
 export class FolderPlace implements Place {
+  readonly keepsRemoved = false
   readonly #folder: string
   readonly #signal: AbortSignal | undefined
 
@@ -37,6 +39,16 @@ export class FolderPlace implements Place {
   async *read(name: string): AsyncGenerator<Uint8Array, void, void> {
     const options = { highWaterMark: READ_BYTES, signal: this.#signal }
     yield* createReadStream(this.locate(name), options)
+  }
+
+  async readPart(name: string, start: number, end: number): Promise<FilePart | undefined> {
+    const found = await ifExists(stat(this.locate(name)))
+    if (found === undefined) return undefined
+    const bytes = Math.min(end, found.size) - start
+    if (bytes <= 0) return { bytes: 0, stream: Readable.from([]) }
+    const range = { start, end: start + bytes - 1 }
+    const options = { ...range, highWaterMark: READ_BYTES, signal: this.#signal }
+    return { bytes, stream: createReadStream(this.locate(name), options) }
   }
 
   async write(name: string, pieces: Pieces): Promise<void> {

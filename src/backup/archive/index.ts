@@ -15,6 +15,7 @@ export { isS3Url, openPlace, splitLocation, type Location } from './open-place.t
 export { addBackup, surveyBackups, takeBackup } from './own-backups.ts'
 export type { BackupOrder, GoodBackup, Survey } from './own-backups.ts'
 export { decryptKeys, readPassword } from './password.ts'
-export type { Environment, Place } from './place.ts'
+export { ArchiveError, readAll } from './place.ts'
+export type { Environment, Pieces, Place, StoredFile } from './place.ts'
 export { s3Address } from './s3-address.ts'
 export { readCredentials } from './s3-credentials.ts'

@@ -11,6 +11,10 @@ import { readAll, type Pieces, type Place } from './place.ts'
 /** The clocks of two members may differ by this much. */
 const SKEW_MS = 60_000
 
+const HIDDEN_VERSIONS =
+  'the bucket keeps deleted backups as hidden versions, which take room until a lifecycle rule ' +
+  'of the bucket removes them'
+
 /** A backup that was read back intact. */
 export type GoodBackup = Pick<Backup, 'name' | 'time' | 'bytes'>
 
@@ -76,6 +80,7 @@ export async function takeBackup(
   }
   await deleteExpired(place, order).catch(warn('old backups'))
   await discardUnfinished(place, order.origin).catch(warn('unfinished backups'))
+  if (place.keepsRemoved) warnings.push(HIDDEN_VERSIONS)
   return { newest, damaged: [], warnings }
 }
 

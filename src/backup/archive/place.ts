@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream'
 import { KeelsonError } from '../../base/index.ts'
 
 /**
@@ -25,6 +26,12 @@ export interface StoredFile {
   readonly modified: number
 }
 
+/** A range of a file. The receiver reads the stream to its end, or destroys it. */
+export interface FilePart {
+  readonly bytes: number
+  readonly stream: Readable
+}
+
 /** A write that was neither completed nor cleaned up, because its process was killed. */
 export interface UnfinishedWrite {
   readonly name: string
@@ -37,10 +44,14 @@ export interface Place {
   locate(name: string): string
   list(): Promise<readonly StoredFile[]>
   read(name: string): AsyncIterable<Uint8Array>
+  /** The bytes from `start` up to `end`, or to the file's end. Undefined if there is no file. */
+  readPart(name: string, start: number, end: number): Promise<FilePart | undefined>
   /** The file appears only once it is complete and durable. If `pieces` throws, nothing stays. */
   write(name: string, pieces: Pieces): Promise<void>
   /** A missing file is no error. */
   remove(name: string): Promise<void>
+  /** Whether a file that was removed has turned out to stay as a hidden version. */
+  readonly keepsRemoved: boolean
   unfinished(): Promise<readonly UnfinishedWrite[]>
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { AwsV4Signer } from 'aws4fetch'
 import { EMPTY_BYTES, errorText, printable, sleep } from '../../base/index.ts'
 import { sendHttp1, systemTrust } from '../../rpc/index.ts'
@@ -22,8 +22,16 @@ export interface S3Request {
   /** A 404 then counts as an empty response. */
   readonly mayBeMissing?: boolean
   readonly query?: Readonly<Record<string, string>>
+  /** The value of the header `Range`. */
+  readonly range?: string | undefined
   readonly body?: Uint8Array
   readonly signal: AbortSignal | undefined
+}
+
+/** A response that was read to its end. */
+export interface S3Answer {
+  readonly xml: string
+  readonly headers: IncomingHttpHeaders
 }
 
 /** Signs and sends requests. It follows no redirect, so they go to the given server alone. */
@@ -56,17 +64,18 @@ export class S3Client {
   }
 
   /** Like {@link open}, and reads the response. */
-  async call(request: S3Request): Promise<{ readonly xml: string; readonly etag: string }> {
+  async call(request: S3Request): Promise<S3Answer> {
     const response = await this.open(request)
     const xml = (await readAll(response)).toString()
-    if (response.statusCode === 404) return { xml: '', etag: '' }
+    if (response.statusCode === 404) return { xml: '', headers: {} }
     // The completion of an upload sends its status before it knows the outcome.
     if (elements(xml, 'Error').length > 0) throw this.#refusal(request, response, xml)
-    return { xml, etag: response.headers.etag ?? '' }
+    return { xml, headers: response.headers }
   }
 
   /** Reads the credentials each time, so that a rotated file takes effect. */
-  async #send({ method, key, query = {}, body, signal }: S3Request): Promise<IncomingMessage> {
+  async #send(request: S3Request): Promise<IncomingMessage> {
+    const { method, key, query = {}, range, body, signal } = request
     const { bucketUrl, region } = this.#address
     const path = key === '' ? '' : `/${key.split('/').map(encode).join('/')}`
     const pairs = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`)
@@ -76,7 +85,7 @@ export class S3Client {
       region,
       method,
       url: bucketUrl + path + (pairs.length === 0 ? '' : `?${pairs.join('&')}`),
-      headers: bodyHeaders(body),
+      headers: { ...bodyHeaders(body), ...(range && { range }) },
     }).sign()
     const trust = url.protocol === 'https:' ? systemTrust() : {}
     const options = { method, headers: Object.fromEntries(headers), signal, timeout: IDLE_MS }

@@ -35,7 +35,9 @@ function readProfile(text: string, profile: string): Environment {
   for (const line of text.split('\n')) {
     section = /^\s*\[(.*?)\]/.exec(line)?.[1]?.trim() ?? section
     const [, name, value = ''] = /^\s*(\w+)\s*=\s*(\S+)/.exec(line) ?? []
-    if (section === profile && name !== undefined) settings[name.toUpperCase()] = value
+    if (section !== profile || name === undefined) continue
+    // Amazon's SDK for Go takes quotes off too, so files that restic and Velero read have them.
+    settings[name.toUpperCase()] = value.replace(/^(["'])(.*)\1$/, '$2')
   }
   return settings
 }

@@ -1,16 +1,20 @@
+import { Readable } from 'node:stream'
 import { errorText } from '../../base/index.ts'
-import { ArchiveError } from './place.ts'
-import type { Pieces, Place, StoredFile, UnfinishedWrite } from './place.ts'
+import { ArchiveError, readAll } from './place.ts'
+import type { FilePart, Pieces, Place, StoredFile, UnfinishedWrite } from './place.ts'
 import type { S3Address } from './s3-address.ts'
 import type { S3Client, S3Request } from './s3-client.ts'
 import { elements, textOf } from './s3-xml.ts'
 
-/** S3 takes at most 10,000 parts, so they grow by this much after each thousand: 430 GiB in all. */
+/** Cloudflare R2 wants parts of one size, and S3 takes 10,000 of them: 78 GiB in all. */
 const PART_BYTES = 8 * 1024 * 1024
-const PARTS_PER_SIZE = 1000
+const PARTS_MAX = 10_000
+/** Each bucket of Backblaze B2 has versions. */
+const ALWAYS_VERSIONED = /^https?:\/\/[^/]+\.backblazeb2\.com[:/]/
 
 /** Backups under a prefix of a bucket. An upload holds one part in memory. */
 export class S3Place implements Place {
+  keepsRemoved = false
   readonly #client: S3Client
   readonly #address: S3Address
   readonly #signal: AbortSignal | undefined
@@ -57,6 +61,18 @@ export class S3Place implements Place {
     }
   }
 
+  async readPart(name: string, start: number, end: number): Promise<FilePart | undefined> {
+    const last = end === Infinity ? '' : end - 1
+    const range = start === 0 && last === '' ? undefined : `bytes=${start}-${last}`
+    const request = { ...this.#request('GET', name), range, mayBeMissing: true }
+    const stream = await this.#client.open(request)
+    if (stream.statusCode === 404) return void stream.resume()
+    const length = stream.headers['content-length']
+    if (length !== undefined) return { bytes: Number(length), stream }
+    const whole = await readAll(stream)
+    return { bytes: whole.length, stream: Readable.from([whole]) }
+  }
+
   /** A file below the size of a part takes one request. */
   async write(name: string, pieces: Pieces): Promise<void> {
     const put = this.#request('PUT', name)
@@ -69,8 +85,12 @@ export class S3Place implements Place {
           return void (await this.#client.call({ ...put, body }))
         }
         uploadId ??= await this.#beginUpload(post)
+        if (parts.length === PARTS_MAX) {
+          throw new ArchiveError('refused', `${this.locate(name)} would be larger than 78 GiB`)
+        }
         const partNumber = String(parts.length + 1)
-        const { etag } = await this.#client.call({ ...put, query: { partNumber, uploadId }, body })
+        const sent = await this.#client.call({ ...put, query: { partNumber, uploadId }, body })
+        const { etag = '' } = sent.headers
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`)
       }
       const xml = `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`
@@ -84,7 +104,10 @@ export class S3Place implements Place {
   }
 
   async remove(name: string): Promise<void> {
-    await this.#client.call({ ...this.#request('DELETE', name), signal: undefined })
+    const request = { ...this.#request('DELETE', name), signal: undefined }
+    const { headers } = await this.#client.call(request)
+    this.keepsRemoved ||=
+      headers['x-amz-delete-marker'] === 'true' || ALWAYS_VERSIONED.test(this.#address.bucketUrl)
   }
 
   async unfinished(): Promise<readonly UnfinishedWrite[]> {
@@ -119,7 +142,7 @@ export class S3Place implements Place {
 
 /** Yields at least one part. Parts share a buffer, so each is valid until the next is asked for. */
 async function* inParts(pieces: Pieces): AsyncGenerator<Uint8Array, void, void> {
-  let part = Buffer.allocUnsafe(PART_BYTES)
+  const part = Buffer.allocUnsafe(PART_BYTES)
   let used = 0
   let count = 0
   for await (const piece of pieces) {
@@ -132,7 +155,6 @@ async function* inParts(pieces: Pieces): AsyncGenerator<Uint8Array, void, void> 
       yield part
       used = 0
       count += 1
-      if (count % PARTS_PER_SIZE === 0) part = Buffer.allocUnsafe(part.length + PART_BYTES)
     }
   }
   if (used > 0 || count === 0) yield part.subarray(0, used)

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import {
   KeelsonError,
   LineSplitter,
@@ -133,6 +134,17 @@ export class ApiClient {
       signal.removeEventListener('abort', end)
       end()
     }
+  }
+
+  /** Switches a new connection to another protocol. Rejects as {@link call} does. */
+  async upgrade(path: string, protocol: string): Promise<Duplex> {
+    const ending = new AbortController()
+    const headers = { 'user-agent': this.#userAgent, connection: 'Upgrade', upgrade: protocol }
+    const request = { method: 'GET', path, headers, signal: ending.signal }
+    const { socket } = await this.#inTime(request, ending, this.#send(request, false))
+    if (socket !== undefined) return socket
+    ending.abort()
+    throw new Error(`the response to GET ${path} does not switch protocols`)
   }
 
   /** Rejects after the timeout, even if the transport ignores the abort. */

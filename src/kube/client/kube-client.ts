@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import { errorText } from '../../base/index.ts'
 import { objectsOf } from '../api/json.ts'
 import type { JsonObject } from '../../proto/index.ts'
@@ -8,7 +9,7 @@ import { HEARTBEAT_PARAMETER } from './heartbeat.ts'
 import type { LeaseTerm } from './transport.ts'
 
 /** The requests that a {@link KubeClient} is built on. */
-export type Api = Pick<ApiClient, 'call' | 'watch'>
+export type Api = Pick<ApiClient, 'call' | 'watch'> & Partial<Pick<ApiClient, 'upgrade'>>
 
 /** Narrows a list or a watch. */
 export interface Selection {
@@ -217,6 +218,12 @@ export class KubeClient {
   /** Posts to a subresource that is an action, such as a pod's `binding` or `eviction`. */
   async post(resource: Resource, at: ObjectName, subresource: string, body: object): Promise<void> {
     await this.#call('POST', objectPath(resource, at, subresource), body)
+  }
+
+  /** Opens a connection that speaks another protocol, as through a node's `proxy`. */
+  upgrade(path: string, protocol: string): Promise<Duplex> {
+    const opened = this.api.upgrade?.(path, protocol)
+    return opened ?? Promise.reject(new Error('this client cannot switch protocols'))
   }
 
   #call<Type>(method: string, path: string, body?: object, type?: string): Promise<Type> {

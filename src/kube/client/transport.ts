@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import { KeelsonError } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 
@@ -39,6 +40,8 @@ export interface TransportResponse {
   readonly headers: HeaderMap
   /** Throws if the response breaks off. Chunks may be shared, and must not be modified. */
   readonly body: AsyncIterable<Chunk>
+  /** The connection, after the status 101. Only a transport on the network has one. */
+  readonly socket?: Duplex | undefined
 }
 
 /**

@@ -50,7 +50,7 @@ import { VolumeTransfers } from './volume-transfers.ts'
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
 const STATUS_DELAY_MS = 1000
 
-type BackupHandler = NonNullable<AgentApiOptions['volumeBackups']>
+type BackupHandlers = Required<Pick<AgentApiOptions, 'volumeBackups' | 'backupRelay'>>
 type NetworkSysctls = ConfigurerOptions['networkSysctls']
 
 /** The flags, and what stands for those that were left out. */
@@ -272,7 +272,7 @@ export class RealNode {
         this.#deps.informers.of(REVOCATION_LIST).subscribe((now) => listener(now?.data))
       },
       callDriver: (steps, request) => this.#csi.serve(steps, request),
-      volumeBackups: this.#backupsOnFirstUse(runtime, pods),
+      ...this.#backupsOnFirstUse(runtime, pods),
       volumeTransfers: (request, response) => this.transfers.serve(request, response),
       cri: this.#cri,
       configz: configzOf(flags, address),
@@ -297,22 +297,25 @@ export class RealNode {
     })
   }
 
-  #backupsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): BackupHandler {
+  #backupsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): BackupHandlers {
     const { flags, name: nodeName } = this.#setup
     const { rootDir } = flags
     const parts = { deps: this.#deps, nodeName, rootDir, flags, runtime, pods }
-    let handler: Promise<BackupHandler> | undefined
-    const load = (): Promise<BackupHandler> => {
+    let handler: Promise<BackupHandlers> | undefined
+    const load = (): Promise<BackupHandlers> => {
       handler ??= import('./volume-backups.ts').then((code) => code.volumeBackups(parts))
       handler.catch(() => (handler = undefined))
       return handler
     }
     // The code runs the post hooks of a backup during which the last agent has ended.
     if (existsSync(join(flags.rootDir, 'plugins', LOCAL_DRIVER, OWED_HOOKS_FILE))) void load()
-    return async (request) => {
-      // Without its pods, the agent would skip their hooks.
-      if (this.#pods === undefined) throw new HttpError(503, 'the agent is starting')
-      return (await load())(request)
+    return {
+      volumeBackups: async (request) => {
+        // Without its pods, the agent would skip their hooks.
+        if (this.#pods === undefined) throw new HttpError(503, 'the agent is starting')
+        return (await load()).volumeBackups(request)
+      },
+      backupRelay: async (job, socket) => (await load()).backupRelay(job, socket),
     }
   }
 

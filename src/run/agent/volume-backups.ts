@@ -1,4 +1,3 @@
-import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { BackupJobs } from '../../kube/addons/local-volumes/backups/jobs.ts'
 import type { Order } from '../../kube/addons/local-volumes/backups/orders.ts'
@@ -10,6 +9,7 @@ import type { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import { readMessage } from '../../kube/node/csi/relay.ts'
 import type { Run } from '../../kube/node/runtime/runtime.ts'
 import { HttpError } from '../../kube/node/streams/agent-api.ts'
+import type { AgentApiOptions } from '../../kube/node/streams/server.ts'
 
 /** The parts of an agent that its backups use. */
 export interface BackupParts {
@@ -21,10 +21,10 @@ export interface BackupParts {
   readonly pods: () => readonly Pod[]
 }
 
-/** The handler of `POST /volume-backups`. */
+/** The handlers of `/volume-backups`. */
 export async function volumeBackups(
   parts: BackupParts,
-): Promise<(request: IncomingMessage) => Promise<object>> {
+): Promise<Required<Pick<AgentApiOptions, 'volumeBackups' | 'backupRelay'>>> {
   const { deps, nodeName, rootDir, flags, runtime, pods } = parts
   const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
   const runOf = async (podUid: string, container: string): Promise<Run | undefined> => {
@@ -42,10 +42,14 @@ export async function volumeBackups(
       return runtime.runHook(run.id, { exec: { command } }, timeoutMs, signal)
     },
   })
-  return async (request) => {
-    const order = (await readMessage(request)) as Order
-    const hasWork = order.type === 'save' ? Array.isArray(order.volumes) : order.type === 'restore'
-    if (hasWork && typeof order.id === 'string') return jobs.answer(order)
-    throw new HttpError(400, 'the request is no order to save or to restore volumes')
+  return {
+    backupRelay: async (job, socket) => jobs.relay.offer(job, socket),
+    volumeBackups: async (request) => {
+      const order = (await readMessage(request)) as Order
+      const hasWork =
+        order.type === 'save' ? Array.isArray(order.volumes) : order.type === 'restore'
+      if (hasWork && typeof order.id === 'string') return jobs.answer(order)
+      throw new HttpError(400, 'the request is no order to save or to restore volumes')
+    },
   }
 }

@@ -15,6 +15,9 @@ export const FROZEN_FILE = 'frozen'
 /** The file in the driver's folder that lists the post hooks which a backup has yet to run. */
 export const OWED_HOOKS_FILE = 'owed-hooks.json'
 
+/** restic's cache, in the driver's folder. It may be deleted between two backups. */
+export const RESTIC_CACHE_DIR = 'restic-cache'
+
 /** What the driver says about its node. */
 export function nodeInfoOf(nodeName: string): NodeGetInfoResponse {
   return { nodeId: nodeName, accessibleTopology: { segments: { [NODE_KEY]: nodeName } } }

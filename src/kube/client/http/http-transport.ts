@@ -53,8 +53,8 @@ function secureSender(url: URL, access: ApiAccess, pingMs: number): Send {
       if (ca !== undefined) trust = trustOptions({ ...access, ca })
       http2 = { cert, ca, pool: new Http2Pool(url, { ...trust, cert, key }, pingMs, access.proxy) }
     }
-    const response =
-      request.path.length > HTTP2_PATH_MAX ? undefined : await http2.pool.send(request)
+    const needsHttp1 = request.path.length > HTTP2_PATH_MAX || 'upgrade' in request.headers
+    const response = needsHttp1 ? undefined : await http2.pool.send(request)
     return response ?? sendOverHttp1(url, request, { ...trust, cert, key, agent }, access.proxy)
   }
 }
@@ -68,7 +68,9 @@ async function sendOverHttp1(
   const options = { ...tls, method, path, signal, headers: headers as OutgoingHttpHeaders }
   const route = proxy === undefined ? {} : await tunnelled(url, tls, proxy)
   const response = await sendHttp1(url, { ...options, ...route }, body)
-  return { status: response.statusCode ?? 500, headers: response.headers, body: response }
+  const { statusCode: status = 500 } = response
+  const socket = status === 101 ? response.socket : undefined
+  return { status, headers: response.headers, body: response, socket }
 }
 
 /** The options of a request that has a tunnel of its own. */

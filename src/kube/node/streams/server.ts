@@ -37,6 +37,8 @@ export interface AgentApiOptions extends AgentState {
   readonly callDriver?: (steps: readonly string[], request: IncomingMessage) => Promise<object>
   /** Answers `POST /volume-backups` in the same way. */
   readonly volumeBackups?: (request: IncomingMessage) => Promise<object>
+  /** Takes over the connection of an upgrade at `/volume-backups/JOB`. */
+  readonly backupRelay?: (job: string, socket: Duplex) => Promise<void>
   /** Answers `POST /volume-transfers`, which other nodes call. It checks its callers itself. */
   readonly volumeTransfers?: (request: IncomingMessage, response: ServerResponse) => Promise<void>
   /** Registers a listener for new serving certificates and CAs, which later connections get. */
@@ -156,6 +158,9 @@ async function serveUpgrade(
   // A WebSocket starts with GET, but the right to read must not let anyone run a command.
   await authorize(client, options.nodeName, request, { verb: 'create', subresource: 'proxy' })
   const { route, steps, query } = parsePath(request)
+  if (route === 'volume-backups' && options.backupRelay) {
+    return options.backupRelay(steps[0] ?? '', socket)
+  }
   if (!STREAMS.has(route)) throw new HttpError(404, '404 page not found')
   await joinStream(await prepareStream(options, route, steps, query), request, socket)
 }

@@ -1,5 +1,6 @@
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
+import { PATIENT_DIALING } from '../../../base/index.ts'
 import { socketLookup } from '../../dns/system-lookups.ts'
 import type { Endpoint } from '../../endpoint-url.ts'
 import type { ConnectOptions } from '../../engine.ts'
@@ -23,7 +24,7 @@ export function dial(
   if (endpoint.type === 'tcp') {
     const from = localAddress === undefined ? {} : { localAddress }
     const lookup = socketLookup(staleAddressMs)
-    const place = { host: endpoint.host, port: endpoint.port, lookup, ...from }
+    const place = { host: endpoint.host, port: endpoint.port, lookup, ...from, ...PATIENT_DIALING }
     return open(place, endpoint.secure, tls, ready)
   }
   const place = openSocketPath(endpoint.path)

@@ -9,6 +9,7 @@ import { timeText } from '../../../kube/api/times.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
+import { lend, type Loan } from './lending.ts'
 
 /** A backup that was missed begins at the start of the cluster, before the agents answer. */
 const PATIENCE_MS = 30_000
@@ -50,28 +51,54 @@ export async function localVolumes(client: KubeClient): Promise<readonly LocalVo
   return items.filter((one) => !isDiscarded(one)).flatMap((one) => localVolumeOf(one) ?? [])
 }
 
-/** Has an agent do some work. A failure to reach it is the result of each volume. */
+/**
+ * Has an agent do some work, and serves it the repository meanwhile: to append to for a backup, and
+ * else to read. The node gets only the password of `repository`. A failure to reach it is the
+ * result of each volume.
+ */
 export async function askAgent(
   { client, signal }: Session,
   node: string,
   work: orders.Work,
   repository: orders.Repository,
 ): Promise<readonly orders.Result[]> {
-  const order: orders.Order = { ...work, repository, id: randomUUID() }
-  const body = JSON.parse(JSON.stringify(order)) as JsonObject
+  const job = randomUUID()
+  const access = work.type === 'save' ? 'append' : 'read'
   const path = `/api/v1/nodes/${node}/proxy/${BACKUPS_ROUTE}`
-  for (let answeredAt = realClock.now(); ;) {
-    signal.throwIfAborted()
-    try {
-      const { results } = (await client.api.call('POST', path, body)) as orders.Answer
-      if (results !== undefined) return results
-      answeredAt = realClock.now()
-    } catch (cause) {
-      const isFinal = [403, 404, 405].some((status) => hasStatus(cause, status))
-      if (isFinal || realClock.now() - answeredAt > PATIENCE_MS) return unreached(node, work, cause)
-      await sleep(realClock, RETRY_MS, signal)
+  let loan: Loan | undefined
+  try {
+    for (let answeredAt = realClock.now(); ;) {
+      signal.throwIfAborted()
+      try {
+        loan ??= await lend(client, repository, { node, job, access })
+        const order: orders.Order = { ...work, repository: loan.repository, id: job }
+        const body = JSON.parse(JSON.stringify(order)) as JsonObject
+        const { results } = (await client.api.call('POST', path, body)) as orders.Answer
+        if (results !== undefined) return withFault(results, loan.fault())
+        if (loan.isUnreached()) return unreached(node, work, loan.fault())
+        answeredAt = realClock.now()
+      } catch (cause) {
+        const isFinal = hasStatus(cause, 403, 404, 405)
+        if (isFinal || realClock.now() - answeredAt > PATIENCE_MS) {
+          return unreached(node, work, cause)
+        }
+        await sleep(realClock, RETRY_MS, signal)
+      }
     }
+  } finally {
+    await loan?.close()
   }
+}
+
+/** The node's restic knows only the status of a request that has failed here. */
+function withFault(
+  results: readonly orders.Result[],
+  fault: string | undefined,
+): readonly orders.Result[] {
+  return results.map((result) => {
+    if (fault === undefined || result.outcome !== 'failed') return result
+    return { ...result, error: `the place of the backups has failed: ${fault}; ${result.error}` }
+  })
 }
 
 function unreached(node: string, work: orders.Work, cause: unknown): readonly orders.Result[] {

@@ -5,9 +5,8 @@ import { s3Address, type Location } from '../../../backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { REPOSITORY_FOLDER } from './repository-files.ts'
 
-/** The repository's folder among the backups. */
-const FOLDER = 'volumes'
 /** Those of the archive of the keys, so the user's password is as costly to guess from either. */
 const ITERATIONS = 600_000
 
@@ -19,14 +18,17 @@ export async function repositoryAt(
 ): Promise<Repository> {
   const { url, s3Endpoint, s3Region } = location
   const password = await readPassword(passwordFile)
-  if (!isS3Url(url)) return { url: join(url, FOLDER), password }
+  if (!isS3Url(url)) return { url: join(url, REPOSITORY_FOLDER), password }
   const { bucket, bucketUrl, prefix, region } = s3Address(url, s3Endpoint, s3Region, env)
   // restic wants the bucket in the path, also at Amazon.
   const isInPath = new URL(bucketUrl).pathname !== '/'
   const base = isInPath ? bucketUrl : `${bucketUrl.replace(`//${bucket}.`, '//')}/${bucket}`
+  const path = prefix + REPOSITORY_FOLDER
+  const endpoint = isInPath ? bucketUrl.slice(0, -`/${bucket}`.length) : ''
   // With these, restic asks no metadata service.
-  const s3 = { region, ...(await readCredentials(env)) }
-  return { url: `s3:${base}/${prefix}${FOLDER}`, password, s3 }
+  const credentials = await readCredentials(env)
+  const s3 = { ...credentials, url: `s3://${bucket}/${path}`, endpoint, region }
+  return { url: `s3:${base}/${path}`, password, s3 }
 }
 
 /** Creates the repository if there is none, and removes the locks of killed processes. */
@@ -43,7 +45,7 @@ export async function prepareRepository(
 }
 
 /**
- * The repository as nodes get it, and its id. Its password is derived from the user's, which also
+ * The repository with the password that nodes get, and its id. That is derived from the user's, which also
  * decrypts the cluster's keys and so must not reach a node. It is added as a second key of the
  * repository, so the user's goes on working with restic and with earlier releases.
  */

@@ -2,6 +2,7 @@ import { errorText, KeyedLock } from '../../../../base/index.ts'
 import { restoreVolume } from '../restores/missing-volume.ts'
 import type { Answer, Order, Result } from './orders.ts'
 import { runOwedHooks } from './owed-hooks.ts'
+import { Relay } from './relay.ts'
 import { saveVolumes, type Host } from './transfer.ts'
 
 /** Shorter than the time-outs of callers and proxies. */
@@ -18,6 +19,7 @@ interface Job {
 
 /** The backups and restores of a node. They take turns, and each may outlast many requests. */
 export class BackupJobs {
+  readonly relay: Relay = new Relay()
   readonly #host: Host
   readonly #jobs = new Map<string, Job>()
   readonly #turns = new KeyedLock()
@@ -52,8 +54,10 @@ export class BackupJobs {
     const ending = new AbortController()
     const host = { ...this.#host, signal: AbortSignal.any([this.#host.signal, ending.signal]) }
     const results = this.#turns
-      .hold(TURN, async () => {
-        return order.type === 'save' ? saveVolumes(host, order) : [await restoreVolume(host, order)]
+      .hold(TURN, () => {
+        return this.relay.during(order.id, order.repository, (repository) => {
+          return perform(host, { ...order, repository })
+        })
       })
       .catch((cause: unknown) => {
         const error = errorText(cause)
@@ -69,4 +73,8 @@ export class BackupJobs {
     this.#jobs.set(order.id, job)
     return job
   }
+}
+
+async function perform(host: Host, order: Order): Promise<readonly Result[]> {
+  return order.type === 'save' ? saveVolumes(host, order) : [await restoreVolume(host, order)]
 }

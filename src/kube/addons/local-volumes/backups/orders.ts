@@ -1,13 +1,32 @@
 /** The first step of the agent's path for backups: `POST /volume-backups`. */
 export const BACKUPS_ROUTE = 'volume-backups'
+/** What a connection to `/volume-backups/JOB` is upgraded to. */
+export const RELAY_PROTOCOL = 'keelson-restic'
 
 /** A restic repository, with all that opens it. It holds secrets. */
 export interface Repository {
   readonly url: string
   readonly password: string
-  readonly s3?:
-    | Readonly<Record<'region' | 'accessKeyId' | 'secretAccessKey' | 'sessionToken', string>>
-    | undefined
+  /** Only the caller of a job has it. A caller of Keelson 0.4 also sends it to nodes. */
+  readonly s3?: S3Access | undefined
+  /** A node then reaches the repository through the caller of its job, which asks for this. */
+  readonly token?: string | undefined
+  /** What restic opens in place of `url`. */
+  readonly via?: string | undefined
+  /** The folder in which restic may keep the repository's index and trees, encrypted. */
+  readonly cacheDir?: string | undefined
+}
+
+/** Where a repository is in S3, and the credentials for it. */
+export interface S3Access {
+  /** `s3://BUCKET/PREFIX`. */
+  readonly url: string
+  /** Empty for Amazon's. */
+  readonly endpoint: string
+  readonly region: string
+  readonly accessKeyId: string
+  readonly secretAccessKey: string
+  readonly sessionToken: string
 }
 
 /** The size and the class of a PersistentVolume. */

@@ -30,7 +30,7 @@ export interface Saved {
 
 /** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
 export function restic(
-  { url, password, s3 }: Repository,
+  { url, via = url, password, s3, cacheDir }: Repository,
   args: readonly string[],
   options: {
     readonly cwd?: string
@@ -40,7 +40,7 @@ export function restic(
 ): Promise<string> {
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),
-    RESTIC_REPOSITORY: url,
+    RESTIC_REPOSITORY: via,
     RESTIC_PASSWORD: password,
     ...(s3 && {
       AWS_DEFAULT_REGION: s3.region,
@@ -49,9 +49,9 @@ export function restic(
       AWS_SESSION_TOKEN: s3.sessionToken,
     }),
   }
-  return runProgram(['restic', '--no-cache', '--quiet', ...args], { ...options, env }).catch(
-    inPlainText,
-  )
+  const cache = cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']
+  const command = ['restic', ...cache, '--quiet', ...args]
+  return runProgram(command, { ...options, env }).catch(inPlainText)
 }
 
 /** With `--json`, restic prints its errors as JSON too. */

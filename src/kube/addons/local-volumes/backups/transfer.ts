@@ -3,8 +3,11 @@ import { join } from 'node:path'
 import { errorText } from '../../../../base/index.ts'
 import { findProgram } from '../../../../os/index.ts'
 import type { Pod } from '../../../api/generated/core.ts'
+import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
 import { copyTogether, writersOf } from '../copying.ts'
+import { RESTIC_CACHE_DIR } from '../names.ts'
 import { exclusively, existingVolume } from '../storage.ts'
+import { versionForCopy } from '../versions.ts'
 import { hookOf } from './hooks.ts'
 import type { Order, Result } from './orders.ts'
 import { oweHook, settleHook, type HookHost } from './owed-hooks.ts'
@@ -85,15 +88,22 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
     })
     const writers = host.pods().filter(({ metadata }) => pods.includes(metadata.uid))
     let time = 0
-    await betweenHooks(host, writers, async () => {
-      time = await exclusively(storage, { volumes }, () => copyTogether(storage, copies))
+    const versions = new Map<string, VolumeVersion | undefined>()
+    await betweenHooks(host, writers, () => {
+      return exclusively(storage, { volumes }, async () => {
+        for (const id of volumes) versions.set(id, await versionForCopy(storage, id))
+        time = await copyTogether(storage, copies)
+      })
     })
+    const repository = { ...order.repository, cacheDir: join(storage.dir, RESTIC_CACHE_DIR) }
     for (const [id, cwd] of stages) {
       const names = { backup: order.backup, volume: id, claim: order.claims?.[id] ?? '' }
       const { bytes } = await writeSums(cwd, signal)
-      const tags = tagsFor({ ...order.shapes?.[id], ...names, group: volumes, time, bytes })
-      const args = ['backup', `--host=${storage.nodeName}`, ...tags, DATA, SUMS]
-      await restic(order.repository, args, { cwd, signal })
+      const state = { group: volumes, time, bytes, version: versions.get(id) }
+      const tags = tagsFor({ ...order.shapes?.[id], ...names, ...state })
+      // Each file of a copy looks changed, so an earlier snapshot would be loaded in vain.
+      const args = ['backup', '--force', `--host=${storage.nodeName}`, ...tags, DATA, SUMS]
+      await restic(repository, args, { cwd, signal })
     }
   } finally {
     for (const stage of stages.values()) await storage.volumes.discard(stage)

@@ -1,0 +1,45 @@
+// The files of a restic repository, read and written without restic.
+import { createHash } from 'node:crypto'
+import { openPlace, type Pieces, type Place } from '../../../backup/archive/index.ts'
+import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
+
+/** The repository's folder among the backups. */
+export const REPOSITORY_FOLDER = 'volumes'
+/** restic names each file but `config` by the SHA-256 of its bytes. */
+export const FILE_ID = /^[0-9a-f]{64}$/
+
+/** A folder of a repository, such as `index`. The empty one is the repository's own. */
+export function folderIn(repository: Repository, folder: string, signal?: AbortSignal): Place {
+  const { url, s3 } = repository
+  if (s3 === undefined) {
+    return openPlace({ url: `${url}/${folder}`, s3Endpoint: '', s3Region: '' }, {}, signal)
+  }
+  const env = {
+    AWS_ACCESS_KEY_ID: s3.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: s3.secretAccessKey,
+    AWS_SESSION_TOKEN: s3.sessionToken,
+  }
+  const location = { url: `${s3.url}/${folder}`, s3Endpoint: s3.endpoint, s3Region: s3.region }
+  return openPlace(location, env, signal)
+}
+
+/** The folder of a file of some type. Packs are spread over 256. */
+export function folderOf(type: string, id: string): string {
+  return type === 'data' ? `data/${id.slice(0, 2)}` : type
+}
+
+/** The bytes of a file do not have the hash that is its name. */
+export class WrongHash extends Error {}
+
+/** Passes the bytes of the file `id` on, and throws {@link WrongHash} in place of their end. */
+export async function* checkedAs(
+  id: string,
+  pieces: Pieces,
+): AsyncGenerator<Uint8Array, void, void> {
+  const hash = createHash('sha256')
+  for await (const piece of pieces) {
+    hash.update(piece)
+    yield piece
+  }
+  if (hash.digest('hex') !== id) throw new WrongHash(`the bytes of ${id} have another hash`)
+}

@@ -1,0 +1,75 @@
+// Volumes are saved to an S3 server that only the member can reach, also by an agent of 0.4.0.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { IMAGE, writeImage } from '../../promises/contents.ts'
+import { mainOf, needsRelease } from '../../promises/releases.ts'
+import { needsNodes } from '../pods/set-up.ts'
+import { temporaryDir } from '../processes.ts'
+import { NODE_FLAGS, startHosts } from './installed.ts'
+import { eventually } from './volumes/store.ts'
+
+const S3_DIR = '/var/lib/s3'
+const SECRET = 'the-secret-of-s3'
+const START_S3 = `mkdir -p ${S3_DIR}/bucket /etc/keelson
+printf 'AWS_ACCESS_KEY_ID=tester\\nAWS_SECRET_ACCESS_KEY=${SECRET}\\n' >/etc/keelson/environment
+setsid rclone serve s3 ${S3_DIR} --addr=127.0.0.1:9000 --auth-key=tester,${SECRET} \\
+  --dir-cache-time=1s </dev/null >/dev/null 2>&1 &`
+const OBJECTS = `
+kind: PersistentVolumeClaim
+apiVersion: v1
+metadata: { name: data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 100Mi } } }
+---
+kind: Pod
+apiVersion: v1
+metadata: { name: db }
+spec:
+  nodeSelector: { kubernetes.io/hostname: worker }
+  volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
+  containers: [{ name: main, image: '${IMAGE}', volumeMounts: [{ name: data, mountPath: /data }] }]`
+
+const skip = needsRelease('0.4.0').skip || (await needsNodes('restic', 'rclone', 'rsync')).skip
+
+void t.test('backups of volumes are proven, and nodes get no credentials', { skip }, async (t) => {
+  const addHost = await startHosts(t)
+  const first = await addHost('first')
+  const worker = await addHost('worker')
+  const { kubectl } = first
+  const dir = temporaryDir(t)
+  const password = join(dir, 'password')
+  writeFileSync(password, 'correct horse\n')
+  const image = await writeImage(dir)
+  const inPod = (script: string) =>
+    eventually('the pod runs', () => kubectl('exec -i db -- sh -e', `${script}; echo done`))
+  const backUp = async () => JSON.parse(await first.keelson('backup', '--output=json'))
+
+  await first.shell(START_S3)
+  const backups = [
+    '--backup-to=s3://bucket/prod',
+    '--backup-s3-endpoint=http://127.0.0.1:9000',
+    '--backup-schedule=24h',
+    '--backup-keys',
+    '--backup-volumes',
+    `--backup-password-file=${password}`,
+  ]
+  await first.keelson('init', '--install', ...NODE_FLAGS, ...backups)
+  await first.keelson('image', 'load', image)
+  const [, ...line] = (await first.keelson('token', 'create')).split(' ')
+  await worker.keelsonOf(mainOf('0.4.0'), ...line, '--install', ...NODE_FLAGS)
+  await worker.keelsonOf(mainOf('0.4.0'), 'image', 'load', image)
+  await kubectl('create namespace shop')
+  await eventually('the objects are accepted', () => kubectl('apply -f -', OBJECTS))
+  await inPod('head -c 30000000 /dev/urandom >/data/table')
+
+  // It fails the backup if a node's restic is given the credentials.
+  const guard = `#!/bin/sh\n! env | grep -q ${SECRET} && exec $(command -v restic) "\\$@"`
+  await worker.shell(`cat >${worker.bin}/guard <<END\n${guard}\nEND`)
+  await worker.shell(`cd ${worker.bin}; chmod +x guard; mv guard restic`)
+  t.match(await backUp(), { volumes: [{ outcome: 'saved' }] }, 'by the agent of 0.4.0')
+  await worker.keelson('upgrade')
+  await inPod('head -c 30000000 /dev/urandom >/data/index')
+  const { name, volumes } = await backUp()
+  t.match(volumes, [{ outcome: 'saved' }], 'by the new agent')
+  t.match(await kubectl('get pv -o=jsonpath={..annotations}'), name)
+})
