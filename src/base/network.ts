@@ -91,8 +91,8 @@ export function endpointUrl(host: string, port: number, secure = false): string 
 }
 
 /**
- * Options of `net.connect`. Node tries the addresses of a name in turn, and gives up on each but the
- * last after 250 ms. A far server is then out of reach if its last address is of a family that this
- * host lacks. Two seconds also cover a SYN that is sent again.
+ * Options of `net.connect`. Node tries the addresses of a name in turn, and gives each but the last
+ * only 250 ms. A far server is then out of reach if its last address is of a family that this host
+ * lacks. Two seconds also cover a SYN that is sent again.
  */
 export const PATIENT_DIALING = { autoSelectFamilyAttemptTimeout: 2000 } as const

@@ -1,55 +1,104 @@
 import { randomUUID } from 'node:crypto'
 import { constants, copyFile, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { errorText } from '../../../base/index.ts'
 import { CsiError } from '../../csi-protocol/driver.ts'
 import { isWithin, readMountTable, runProgram } from '../../../os/index.ts'
+import { removeFolders } from './folder-store.ts'
 import { mountsOf, podOf } from './mounts.ts'
 import { assertFlat, btrfs } from './pool/subvolumes.ts'
 import { roomForCopy } from './room.ts'
 import type { Storage } from './storage.ts'
+import { copyLive } from './trees/live-copy.ts'
+
+/** A smaller folder is copied in less time than it takes to find its changes. */
+const LIVE_BYTES_MIN = 16 * 1024 * 1024
+
+/** Two folders. The second does not exist yet. */
+interface Copy {
+  readonly from: string
+  readonly to: string
+}
 
 /**
  * Copies a volume's or a snapshot's files durably, and resolves with the time that the copy shows.
- * The pods that can write them are frozen meanwhile. That makes the copy crash-consistent, and
- * keeps a pod from swapping a folder for a link under `cp`. The caller holds the source's lock.
+ * The pods that can write them are frozen for the last changes, which makes the copy
+ * crash-consistent. The caller holds the source's lock.
  */
 export async function copyData(storage: Storage, from: string, to: string): Promise<number> {
-  const takenAt = await copyTogether(storage, [{ from, to }])
+  const finish = await beginCopies(storage, [{ from, to }])
+  const takenAt = await finish()
   // The pods need not wait for the disk.
   await runProgram(['sync', '-f', to])
   return takenAt
 }
 
-/** Like {@link copyData}, for several folders at one instant. It does not wait for the disk. */
-export async function copyTogether(
+/**
+ * Copies what it can while the pods run. The function that it resolves with freezes them, completes
+ * all copies at one instant, and resolves with that. It does not wait for the disk. The caller
+ * holds the sources' locks during both steps, but need not hold them in between.
+ */
+export async function beginCopies(
   storage: Storage,
-  copies: readonly { readonly from: string; readonly to: string }[],
-): Promise<number> {
+  copies: readonly Copy[],
+): Promise<() => Promise<number>> {
   const { clock, log } = storage.deps
   const sources = copies.map(({ from }) => from)
   const isInPool = (path: string): boolean => isWithin(path, storage.pool.dir)
-  const isSnapshot = (copy: (typeof copies)[number]): boolean =>
-    [copy.from, copy.to].every(isInPool)
-  const plain = copies.filter(({ to }) => !isInPool(to)).map(({ from }) => from)
-  const reflink = await reflinkMode(plain, storage.dir)
-  for (const { from } of copies.filter(isSnapshot)) await assertFlat(from)
-  // One snapshot shows one instant by itself.
-  const isAtomic = copies.length === 1 && copies.every(isSnapshot)
-  const pods = isAtomic ? [] : [...new Set(sources.flatMap(writersOf))]
-  return storage.freezer.whileFrozen(pods, async () => {
-    const startedAt = clock.now()
-    const time = clock.wallTime()
-    for (const { from, to } of copies) {
-      if (isSnapshot({ from, to })) await btrfs('subvolume', 'snapshot', from, to)
-      else {
-        if (isInPool(to)) await btrfs('subvolume', 'create', to)
-        await runProgram(['cp', '-aT', `--reflink=${reflink}`, '--', from, to])
-      }
-    }
-    const fields = { from: sources.join(), ms: Math.round(clock.now() - startedAt) }
-    if (pods.length > 0) log.info('copied a volume while its pods were frozen', fields)
-    return time
-  })
+  const isSnapshot = ({ from, to }: Copy): boolean => isInPool(from) && isInPool(to)
+  const sizes = new Map<Copy, number>()
+  for (const copy of copies.filter(({ to }) => !isInPool(to))) {
+    sizes.set(copy, await usedBytes(copy.from))
+  }
+  const needed = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0)
+  const reflink = await reflinkMode(needed, storage.dir)
+  const begun = new Map<Copy, (() => Promise<void>) | undefined>()
+  for (const [copy, bytes] of sizes) {
+    if (bytes < LIVE_BYTES_MIN || isInPool(copy.from)) continue
+    begun.set(copy, await copyWhileUsed(storage, copy, reflink))
+  }
+  const complete = async (copy: Copy): Promise<unknown> => {
+    const { from, to } = copy
+    const finish = begun.get(copy)
+    if (finish !== undefined) return finish()
+    if (isSnapshot(copy)) return btrfs('subvolume', 'snapshot', from, to)
+    if (isInPool(to)) await btrfs('subvolume', 'create', to)
+    // No pod can swap a folder for a link under `cp` now.
+    return runProgram(['cp', '-aT', `--reflink=${reflink}`, '--', from, to])
+  }
+  return async () => {
+    for (const { from } of copies.filter(isSnapshot)) await assertFlat(from)
+    // One snapshot shows one instant by itself.
+    const isAtomic = copies.length === 1 && copies.every(isSnapshot)
+    const pods = isAtomic ? [] : [...new Set(sources.flatMap(writersOf))]
+    return storage.freezer.whileFrozen(pods, async () => {
+      const startedAt = clock.now()
+      const time = clock.wallTime()
+      for (const copy of copies) await complete(copy)
+      const fields = { from: sources.join(), ms: Math.round(clock.now() - startedAt) }
+      if (pods.length > 0) log.info('copied a volume while its pods were frozen', fields)
+      return time
+    })
+  }
+}
+
+/** Undefined if nothing is copied yet: no pod writes the folder, or this host cannot do it. */
+async function copyWhileUsed(
+  { dir: root, freezer, deps }: Storage,
+  { from, to }: Copy,
+  reflink: 'auto' | 'always',
+): Promise<(() => Promise<void>) | undefined> {
+  if (writersOf(from).length === 0) return undefined
+  // A process freezes only when its system call has ended.
+  const awaitWrites = (): Promise<void> => freezer.whileFrozen(writersOf(from), async () => {})
+  try {
+    return await copyLive({ root, from, to, reflink, awaitWrites })
+  } catch (error) {
+    await removeFolders([to])
+    if (error instanceof CsiError) throw error
+    deps.log.warn('the pods are frozen for the whole copy', { from, error: errorText(error) })
+    return undefined
+  }
 }
 
 /** The bytes that a folder takes on its disk. */
@@ -74,9 +123,7 @@ export function writersOf(dir: string): readonly string[] {
  * The `--reflink` of `cp` with which the copy fits. Throws if there is none: otherwise each retry
  * would freeze the pods and fill the disk that they write to.
  */
-async function reflinkMode(sources: readonly string[], dir: string): Promise<'auto' | 'always'> {
-  let needed = 0
-  for (const source of sources) needed += await usedBytes(source)
+async function reflinkMode(needed: number, dir: string): Promise<'auto' | 'always'> {
   const { bavail, blocks, bsize } = await statfs(dir)
   const room = roomForCopy(bavail * bsize, blocks * bsize)
   if (needed <= room) return 'auto'

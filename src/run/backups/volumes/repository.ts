@@ -45,9 +45,9 @@ export async function prepareRepository(
 }
 
 /**
- * The repository with the password that nodes get, and its id. That is derived from the user's, which also
- * decrypts the cluster's keys and so must not reach a node. It is added as a second key of the
- * repository, so the user's goes on working with restic and with earlier releases.
+ * The repository with the password that nodes get, and its id. That password is derived from the
+ * user's, which also decrypts the cluster's keys and so must not reach a node. It is added as a
+ * second key of the repository, so the user's goes on working with restic and earlier releases.
  */
 export async function repositoryForNodes(
   repository: Repository,

@@ -4,7 +4,7 @@ import { errorText } from '../../../../base/index.ts'
 import { findProgram } from '../../../../os/index.ts'
 import type { Pod } from '../../../api/generated/core.ts'
 import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
-import { copyTogether, writersOf } from '../copying.ts'
+import { beginCopies, writersOf } from '../copying.ts'
 import { RESTIC_CACHE_DIR } from '../names.ts'
 import { exclusively, existingVolume } from '../storage.ts'
 import { versionForCopy } from '../versions.ts'
@@ -86,13 +86,15 @@ async function saveGroup(host: Host, order: Save, { volumes, pods }: Group): Pro
     const copies = [...stages].map(([id, stage]) => {
       return { from: storage.volumes.dataDir(id), to: join(stage, DATA) }
     })
+    // A pre hook may lock a database, so the long part of the copy comes before it.
+    const finish = await exclusively(storage, { volumes }, () => beginCopies(storage, copies))
     const writers = host.pods().filter(({ metadata }) => pods.includes(metadata.uid))
     let time = 0
     const versions = new Map<string, VolumeVersion | undefined>()
     await betweenHooks(host, writers, () => {
       return exclusively(storage, { volumes }, async () => {
         for (const id of volumes) versions.set(id, await versionForCopy(storage, id))
-        time = await copyTogether(storage, copies)
+        time = await finish()
       })
     })
     const repository = { ...order.repository, cacheDir: join(storage.dir, RESTIC_CACHE_DIR) }
