@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, UsageError } from '../../base/index.ts'
-import { splitToken } from '../../kube/api/objects/bootstrap-token.ts'
+import { splitToken } from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import { CONFIG_FILE } from '../../run/machine/machine.ts'
 import type { Prepared } from '../../run/machine/prepare.ts'
 import {

@@ -1,5 +1,5 @@
 import { KUBELET_CLIENT } from '../api/rbac/default-roles/keelson.ts'
-import type { Sign } from '../api/objects/signing-requests.ts'
+import type { Sign } from '../api/objects/credentials/signing-requests.ts'
 import { FRONT_PROXY } from '../api/request-headers.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import type { ApiKeys, KeyPair } from '../pki/authority.ts'

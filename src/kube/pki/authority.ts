@@ -17,7 +17,7 @@ import {
 } from '@peculiar/x509'
 import { errorText } from '../../base/index.ts'
 import { createFile, makeFolder, syncFolder, textOrEmpty } from '../../os/index.ts'
-import type { Grant } from '../api/objects/signing-requests.ts'
+import type { Grant } from '../api/objects/credentials/signing-requests.ts'
 import {
   algorithm,
   alternativeName,

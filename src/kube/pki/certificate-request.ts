@@ -6,7 +6,7 @@ import {
   SubjectAlternativeNameExtension,
   type Name,
 } from '@peculiar/x509'
-import type { CertificateRequest } from '../api/objects/signing-requests.ts'
+import type { CertificateRequest } from '../api/objects/credentials/signing-requests.ts'
 
 const PEM = /-----BEGIN CERTIFICATE REQUEST-----([^-]*)-----END CERTIFICATE REQUEST-----/
 /** The attributes of X.520, by the library's names or by OID. */

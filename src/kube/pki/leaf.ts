@@ -16,7 +16,7 @@ import {
   type JsonGeneralName,
   type X509Certificate,
 } from '@peculiar/x509'
-import { BACKDATE_MS, type Grant } from '../api/objects/signing-requests.ts'
+import { BACKDATE_MS, type Grant } from '../api/objects/credentials/signing-requests.ts'
 import { algorithm, validFor } from './certificates.ts'
 
 const DAY_SECONDS = 86_400

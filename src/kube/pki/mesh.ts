@@ -11,7 +11,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509'
 import { algorithm, authorityValidity, keyText, newKeys, readKeys } from './certificates.ts'
-import { BACKDATE_MS } from '../api/objects/signing-requests.ts'
+import { BACKDATE_MS } from '../api/objects/credentials/signing-requests.ts'
 import { literalName, signLeaf } from './leaf.ts'
 
 /** A certificate and its key as PEM. Each ends with a newline, since HAProxy gets them joined. */

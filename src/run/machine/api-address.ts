@@ -1,7 +1,7 @@
 // `--api-address`: a virtual IP, which the leader of the store holds.
 import { errorText, sleep, ThrottledLog, UsageError, type Log } from '../../base/index.ts'
 import { ConfigMap } from '../../kube/api/generated/core.ts'
-import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
+import { CLUSTER_INFO } from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import {
   assertArping,

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from 'node:crypto'
 import { errorText, printable } from '../../base/index.ts'
 import { ConfigMap } from '../../kube/api/generated/core.ts'
-import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
+import { CLUSTER_INFO } from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { ApiClient, ApiRefusal } from '../../kube/client/api-client.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'

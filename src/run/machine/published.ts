@@ -1,6 +1,6 @@
 // What a member tells the cluster about itself, and what a machine reads before it joins.
 import { ConfigMap, Node } from '../../kube/api/generated/core.ts'
-import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
+import { CLUSTER_INFO } from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { commandClient } from './discovery.ts'

@@ -8,7 +8,7 @@ import {
   NODES_GROUP,
   SIGNERS,
   verdictOf,
-} from '../../kube/api/objects/signing-requests.ts'
+} from '../../kube/api/objects/credentials/signing-requests.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import { algorithm, alternativeName, keyText, newKeys } from '../../kube/pki/certificates.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'

@@ -6,10 +6,10 @@ import {
   tokenSecretName,
   tokenUser,
   type TokenParts,
-} from '../../kube/api/objects/bootstrap-token.ts'
+} from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import type { Draft, KubeObject, Resource } from '../../kube/api/objects/resource.ts'
 import { SETTINGS } from '../../kube/api/objects/revocations.ts'
-import { NODES_GROUP } from '../../kube/api/objects/signing-requests.ts'
+import { NODES_GROUP } from '../../kube/api/objects/credentials/signing-requests.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { bundleSecretName } from './key-bundle.ts'
 import { RANGES } from './published.ts'

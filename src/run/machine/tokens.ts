@@ -8,7 +8,7 @@ import {
   tokenExpiry,
   tokenSecretName,
   validToken,
-} from '../../kube/api/objects/bootstrap-token.ts'
+} from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import { timeText } from '../../kube/api/times.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { PeerCertificate } from 'node:tls'
 import { timeOfSerial } from '../../../base/index.ts'
-import { BACKDATE_MS, NODE_USER_PREFIX } from './signing-requests.ts'
+import { BACKDATE_MS, NODE_USER_PREFIX } from './credentials/signing-requests.ts'
 
 /**
  * The ConfigMap of revocations. A machine's key is its name and its value a time, as older releases

@@ -1,6 +1,6 @@
 import { isSameJson, partOf, textIn } from '../../api/json.ts'
 import { parseCertificateRequest } from '../../pki/certificate-request.ts'
-import { SIGNERS } from '../../api/objects/signing-requests.ts'
+import { SIGNERS } from '../../api/objects/credentials/signing-requests.ts'
 import { MASTERS, type User } from '../authn/user.ts'
 import { withoutOwners } from '../authz/escalation.ts'
 import { forbidden, invalidValue, type Problems } from '../validation/problem.ts'

@@ -7,7 +7,7 @@ import {
   tokenSecretName,
   tokenUser,
   validToken,
-} from '../../api/objects/bootstrap-token.ts'
+} from '../../api/objects/credentials/bootstrap-token.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { ApiTokens } from './bearer.ts'
 import { authenticatedUser } from './user.ts'

@@ -7,7 +7,7 @@ import {
   NODE_USER_PREFIX,
   SIGNERS,
   withVerdict,
-} from '../../api/objects/signing-requests.ts'
+} from '../../api/objects/credentials/signing-requests.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'

@@ -6,7 +6,7 @@ import {
   tokenExpiry,
   validToken,
   type TokenParts,
-} from '../../api/objects/bootstrap-token.ts'
+} from '../../api/objects/credentials/bootstrap-token.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { narrowed } from '../../client/cache/informers.ts'

@@ -4,7 +4,7 @@ import {
   CertificateSigningRequest,
   PodCertificateRequest,
 } from '../../api/generated/certificates.ts'
-import { verdictOf } from '../../api/objects/signing-requests.ts'
+import { verdictOf } from '../../api/objects/credentials/signing-requests.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { remove } from '../../client/runner/writes.ts'
 

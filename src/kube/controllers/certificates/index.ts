@@ -1,5 +1,5 @@
 /** The controllers of signing requests and bootstrap tokens. */
-import type { Sign } from '../../api/objects/signing-requests.ts'
+import type { Sign } from '../../api/objects/credentials/signing-requests.ts'
 import type { Controller } from '../../client/runner/controller.ts'
 import { approvingController } from './approver.ts'
 import { bootstrapSigner, tokenCleaner } from './bootstrap-tokens.ts'

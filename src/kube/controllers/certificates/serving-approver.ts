@@ -1,6 +1,6 @@
 import { CertificateSigningRequest } from '../../api/generated/certificates.ts'
 import { Node } from '../../api/generated/core.ts'
-import type { CertificateRequest } from '../../api/objects/signing-requests.ts'
+import type { CertificateRequest } from '../../api/objects/credentials/signing-requests.ts'
 import { isSame } from '../../api/objects/same.ts'
 import {
   isPending,
@@ -8,7 +8,7 @@ import {
   NODES_GROUP,
   SIGNERS,
   withVerdict,
-} from '../../api/objects/signing-requests.ts'
+} from '../../api/objects/credentials/signing-requests.ts'
 import type { View } from '../../client/cache/view.ts'
 import { warning } from '../../client/events.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'

@@ -1,8 +1,12 @@
 import { errorText } from '../../../base/index.ts'
 import type { CertificateSigningRequest } from '../../api/generated/certificates.ts'
 import { parseCertificateRequest } from '../../pki/certificate-request.ts'
-import { type CertificateRequest } from '../../api/objects/signing-requests.ts'
-import { NODE_USER_PREFIX, NODES_GROUP, SIGNERS } from '../../api/objects/signing-requests.ts'
+import { type CertificateRequest } from '../../api/objects/credentials/signing-requests.ts'
+import {
+  NODE_USER_PREFIX,
+  NODES_GROUP,
+  SIGNERS,
+} from '../../api/objects/credentials/signing-requests.ts'
 
 type Rule = (request: CertificateRequest, usages: readonly string[]) => string | undefined
 

@@ -1,5 +1,9 @@
 import { CertificateSigningRequest } from '../../api/generated/certificates.ts'
-import { verdictOf, withVerdict, type Sign } from '../../api/objects/signing-requests.ts'
+import {
+  verdictOf,
+  withVerdict,
+  type Sign,
+} from '../../api/objects/credentials/signing-requests.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task, update } from '../../client/runner/writes.ts'
 import { checkedRequest, isBuiltInSigner } from './signer-rules.ts'

@@ -13,7 +13,7 @@ import type {
 } from '../../api/generated/core.ts'
 import type { Amounts } from '../../api/objects/requests.ts'
 import { selectorMatches } from '../../api/objects/selectors.ts'
-import { mergedAnchors } from '../../api/objects/trust-bundles.ts'
+import { mergedAnchors } from '../../api/objects/credentials/trust-bundles.ts'
 import { fieldValue, resourceValue } from '../config/downward.ts'
 import { credentialPathsOf } from './pod-certificate.ts'
 

@@ -2,7 +2,7 @@ import { backoffMs, errorText, sleep, type Backoff } from '../../../base/index.t
 import { PodCertificateRequest } from '../../api/generated/certificates.ts'
 import { ServiceAccount } from '../../api/generated/core.ts'
 import type { Node, Pod, PodCertificateProjection } from '../../api/generated/core.ts'
-import { certificatesText, pemBlocksOf } from '../../api/objects/trust-bundles.ts'
+import { certificatesText, pemBlocksOf } from '../../api/objects/credentials/trust-bundles.ts'
 import { Informer } from '../../client/cache/informer.ts'
 import type { ClientDeps } from '../../client/deps.ts'
 import { newPodKey } from './pod-key.ts'

@@ -5,7 +5,7 @@ import {
   BACKDATE_MS,
   NODE_USER_PREFIX,
   NODES_GROUP,
-} from '../../../kube/api/objects/signing-requests.ts'
+} from '../../../kube/api/objects/credentials/signing-requests.ts'
 import type { ApiAccess } from '../../../kube/client/access.ts'
 import type { ClientDeps } from '../../../kube/client/deps.ts'
 import type { ApiAuthority, KeyPair } from '../../../kube/pki/authority.ts'

@@ -1,6 +1,9 @@
 // The objects that hold a CA or a token, during a rotation.
 import { ConfigMap, Namespace, Secret } from '../../../kube/api/generated/core.ts'
-import { BOOTSTRAP_TOKEN_TYPE, CLUSTER_INFO } from '../../../kube/api/objects/bootstrap-token.ts'
+import {
+  BOOTSTRAP_TOKEN_TYPE,
+  CLUSTER_INFO,
+} from '../../../kube/api/objects/credentials/bootstrap-token.ts'
 import { isDeleting, keyOf } from '../../../kube/api/objects/resource.ts'
 import { FORMER_TOKEN } from '../../../kube/apiserver/authn/token-dependencies.ts'
 import type { TokenKey } from '../../../kube/apiserver/authn/token-key.ts'

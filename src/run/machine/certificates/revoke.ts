@@ -10,7 +10,7 @@ import {
   shownCertificate,
   type Revocation,
 } from '../../../kube/api/objects/revocations.ts'
-import { NODE_USER_PREFIX } from '../../../kube/api/objects/signing-requests.ts'
+import { NODE_USER_PREFIX } from '../../../kube/api/objects/credentials/signing-requests.ts'
 import { KUBELET_CLIENT } from '../../../kube/api/rbac/default-roles/keelson.ts'
 import { timeText } from '../../../kube/api/times.ts'
 import type { ApiAccess } from '../../../kube/client/access.ts'

@@ -11,12 +11,12 @@ import { partOf, valueAt } from '../../../../src/kube/api/json.ts'
 import {
   BOOTSTRAP_TOKEN_TYPE,
   CLUSTER_INFO,
-} from '../../../../src/kube/api/objects/bootstrap-token.ts'
+} from '../../../../src/kube/api/objects/credentials/bootstrap-token.ts'
 import {
   SIGNERS,
   verdictOf,
   withVerdict,
-} from '../../../../src/kube/api/objects/signing-requests.ts'
+} from '../../../../src/kube/api/objects/credentials/signing-requests.ts'
 import * as pki from '../../../../src/kube/pki/certificates.ts'
 import { collectionPath, type KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import {

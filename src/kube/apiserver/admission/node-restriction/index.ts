@@ -3,7 +3,7 @@ import { isSameJson, partOf, textIn, valueAt, withFields } from '../../../api/js
 import { withMetadata } from '../../../api/metadata.ts'
 import { involves, type VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import { parseCertificateRequest } from '../../../pki/certificate-request.ts'
-import { SIGNERS } from '../../../api/objects/signing-requests.ts'
+import { SIGNERS } from '../../../api/objects/credentials/signing-requests.ts'
 import { ONLY_NODE_LEASES, onlyOwn } from '../../authz/node/node-rules.ts'
 import { nodeOf } from '../../authz/node/node-user.ts'
 import { signingRequestProblem } from '../../validation/kinds/signing-request.ts'

@@ -1,4 +1,4 @@
-import { NODE_USER_PREFIX, NODES_GROUP } from '../../../api/objects/signing-requests.ts'
+import { NODE_USER_PREFIX, NODES_GROUP } from '../../../api/objects/credentials/signing-requests.ts'
 import type { User } from '../../authn/user.ts'
 
 /** The user of a node's agent. */

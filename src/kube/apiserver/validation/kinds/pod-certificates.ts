@@ -1,7 +1,7 @@
 // PodCertificateRequests, and the projection that makes a node create them.
 import { createPublicKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { unlessThrown } from '../../../../base/index.ts'
-import { pemBlocksOf } from '../../../api/objects/trust-bundles.ts'
+import { pemBlocksOf } from '../../../api/objects/credentials/trust-bundles.ts'
 import { parseRequestBytes } from '../../../pki/certificate-request.ts'
 import { conditionListProblems } from '../conditions.ts'
 import { objectsOf, partOf, textIn, type Fields } from '../fields.ts'

@@ -1,6 +1,6 @@
 // ClusterTrustBundles, and their projection into pods.
 import { X509Certificate } from 'node:crypto'
-import { pemBlocksOf, type PemBlock } from '../../../api/objects/trust-bundles.ts'
+import { pemBlocksOf, type PemBlock } from '../../../api/objects/credentials/trust-bundles.ts'
 import { partOf, textIn, type Fields } from '../fields.ts'
 import { subdomainProblem } from '../names.ts'
 import { invalidIf, invalidValue, required, tooLong } from '../problem.ts'

@@ -1,4 +1,4 @@
-import type { Secret } from '../generated/core.ts'
+import type { Secret } from '../../generated/core.ts'
 
 /** The `type` of the Secrets that hold bootstrap tokens. */
 export const BOOTSTRAP_TOKEN_TYPE = 'bootstrap.kubernetes.io/token'

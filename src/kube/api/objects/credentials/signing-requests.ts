@@ -1,8 +1,8 @@
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
-} from '../generated/certificates.ts'
-import { timeText } from '../times.ts'
+} from '../../generated/certificates.ts'
+import { timeText } from '../../times.ts'
 
 /** How long before its issue a certificate is valid: upstream's allowance for slow clocks. */
 export const BACKDATE_MS: number = 5 * 60_000
