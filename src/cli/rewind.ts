@@ -56,7 +56,7 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
   const when = flags.to === undefined ? undefined : parseWhen(flags.to)
   if (flags.withData && flags.fromBackup !== undefined) {
     throw new UsageError(
-      '--with-data takes no backup; keelson volume restore brings its files back',
+      '--with-data takes no backup; keelson restore namespace brings its files back',
     )
   }
   const { client, transport, namespace } = await connect(flags)
@@ -113,7 +113,7 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
 }
 
 /** A plan can stop a rewind, but is not required: it needs more rights, and may fail. */
-async function planOf(
+export async function planOf(
   transport: Transport,
   rewind: Rewind,
 ): Promise<{

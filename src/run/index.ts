@@ -3,6 +3,7 @@
  *
  * - settings/: every setting, declared once. supervisor/: how parts start, stop and restart.
  * - member/, control-plane/, agent/, console/, backups/: one process each.
+ * - restores/: the commands that bring a claim's or a namespace's files back.
  * - up/: a cluster on this machine, on local-cluster/. machine/: `init` and `join`.
  * - doctor/: the checks of the host, for these and for `keelson doctor`.
  * - own-cluster/: finds either on this host, for `keelson status`, `backup` and `kubectl`.

@@ -61,7 +61,8 @@ async function ownUnlessKubectlHasOne(): Promise<string | undefined> {
   return (await findOwnCluster())?.kubeconfig
 }
 
-function namespaceName(text: string): string {
+/** Parses the name of a namespace. */
+export function namespaceName(text: string): string {
   if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(text)) return text
   throw new InvalidArgumentError('want lower-case letters, digits and dashes')
 }

@@ -13,12 +13,16 @@ export { historyOf, writesTo, type HistoryEntry } from './history.ts'
 export { parseWhen, RewindError, type When } from './moment.ts'
 export { writesIn } from './namespace-history.ts'
 export type { ObjectChange, RewindReport, RewindResult } from './report.ts'
+export { RESTORED_FROM, RestoredPast } from './restored-past.ts'
 export {
   FILES_STAY,
   isNamespace,
   performRewind,
   prepareRewind,
+  writeSteps,
   type Rewind,
   type RewindOrder,
 } from './rewind.ts'
+export type { RewindWrite } from './step.ts'
 export { historyLines, reportLines } from './text.ts'
+export { claimManifest } from './volumes.ts'

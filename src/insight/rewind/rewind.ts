@@ -98,10 +98,18 @@ export async function performRewind(
     const text = `${labelOf(target)} has changed since the diff was made; nothing was written`
     throw new RewindError('changed', text)
   }
+  return { changes: await writeSteps({ client, clock }, steps), undoRevision }
+}
+
+/** A step fails if its object has changed since the decision, which does not stop the others. */
+export async function writeSteps(
+  { client, clock }: Pick<RewindOrder, 'client' | 'clock'>,
+  steps: readonly RewindWrite[],
+): Promise<readonly ObjectChange[]> {
   const writer = new StepWriter(client, clock)
   const changes: ObjectChange[] = []
   for (const step of steps) changes.push(await attempt(writer, step))
-  return { changes, undoRevision }
+  return changes
 }
 
 async function podNotes(

@@ -143,13 +143,15 @@ export function volumeManifest(past: PersistentVolume): JsonObject {
   return withSpec(manifestOf(past), { claimRef })
 }
 
+/** A StatefulSet's claim is all the controller's, which would make it on a new volume. */
+export function claimManifest(past: PersistentVolumeClaim): JsonObject {
+  const spec = partOf(manifestOf(past), 'spec')
+  return withMetadata(withFields(declaredPart(past), { spec }), { labels: past.metadata.labels })
+}
+
 /** Creates a deleted claim, on its volume if that is still there and free. */
 export function restoreClaim(pair: Pair, past: PersistentVolumeClaim, storage: Storage): Decision {
-  // A StatefulSet's claim is all the controller's, which would make it on a new volume.
-  const spec = partOf(manifestOf(past), 'spec')
-  const claim = withMetadata(withFields(declaredPart(past), { spec }), {
-    labels: past.metadata.labels,
-  })
+  const claim = claimManifest(past)
   const create = stepTo(pair, claim)
   const { volumeName } = past.spec
   if (volumeName === undefined) return { steps: [create], notes: [] }

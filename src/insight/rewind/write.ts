@@ -145,7 +145,8 @@ function isTaken(message: string): boolean {
   return /already allocated|not in the valid range|failed to allocate/.test(message)
 }
 
-function withoutAddresses(service: JsonObject): JsonObject {
+/** A Service for which the cluster chooses the addresses and the node ports. */
+export function withoutAddresses(service: JsonObject): JsonObject {
   const ports = objectsOf(valueAt(service, 'spec.ports'))
   return withSpec(service, {
     clusterIP: undefined,

@@ -273,6 +273,10 @@ export class RealNode {
       },
       callDriver: (steps, request) => this.#csi.serve(steps, request),
       ...this.#backupsOnFirstUse(runtime, pods),
+      volumePoints: async (request) => {
+        const { answerPoints } = await import('./volume-points.ts')
+        return answerPoints({ deps: this.#deps, nodeName: this.#setup.name, flags }, request)
+      },
       volumeTransfers: (request, response) => this.transfers.serve(request, response),
       cri: this.#cri,
       configz: configzOf(flags, address),

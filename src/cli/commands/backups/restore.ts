@@ -8,6 +8,7 @@ import { withSettings } from '../../flags/setting-options.ts'
 import type { Output } from '../../printer.ts'
 import { init } from '../join.ts'
 import { up } from '../up.ts'
+import { restoreClaimCommand, restoreNamespaceCommand } from './restore-files.ts'
 import { restoreVolumesCommand } from './volume.ts'
 
 const HELP = `
@@ -46,6 +47,8 @@ export function restoreCommand(): Command {
     .addCommand(machine)
     .addCommand(local)
     .addCommand(restoreVolumesCommand('volumes', withClusterDir))
+    .addCommand(restoreClaimCommand())
+    .addCommand(restoreNamespaceCommand())
     .addHelpText('after', HELP)
 }
 

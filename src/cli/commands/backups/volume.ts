@@ -7,6 +7,7 @@ import { withCluster } from '../../flags/cluster.ts'
 import { withMachineDir } from '../../flags/machine-dir.ts'
 import { duration } from '../../flags/read-argument.ts'
 import { show, type Output } from '../../printer.ts'
+import { extractCommand, pointsCommand } from './restore-files.ts'
 
 type Moves = ReadonlyMap<string, string>
 type Flags = VolumeFlags & Output & { readonly backup?: string; readonly move?: Moves }
@@ -29,6 +30,8 @@ export function volumeCommand(): Command {
     .addCommand(moveCommand())
     .addCommand(backup)
     .addCommand(restoreVolumesCommand('restore'))
+    .addCommand(pointsCommand())
+    .addCommand(extractCommand())
 }
 
 function listCommand(): Command {

@@ -5,6 +5,7 @@ import { copyData } from './copying.ts'
 import { idOf } from './folder-store.ts'
 import { isPooled } from './names.ts'
 import { exclusively, existingVolume, type SnapshotFacts, type Storage } from './storage.ts'
+import { versionForCopy } from './versions.ts'
 
 /** Copies a volume. The snapshot is complete and on disk when this resolves. */
 export async function createSnapshot(
@@ -56,8 +57,9 @@ export async function existingSnapshot(storage: Storage, id: string): Promise<Sn
 async function take(storage: Storage, id: string, volumeId: string): Promise<SnapshotFacts> {
   const { capacityBytes: sizeBytes } = await existingVolume(storage, volumeId)
   return storage.snapshots.create(id, async (dir) => {
+    const version = await versionForCopy(storage, volumeId)
     const takenAt = await copyData(storage, storage.volumes.dataDir(volumeId), dir)
-    return { volumeId, sizeBytes, takenAt }
+    return { volumeId, sizeBytes, takenAt, version }
   })
 }
 

@@ -32,6 +32,7 @@ export interface SnapshotFacts {
   readonly sizeBytes: number
   /** Unix milliseconds. */
   readonly takenAt: number
+  readonly version?: VolumeVersion | undefined
 }
 
 /** The record of staged files. */

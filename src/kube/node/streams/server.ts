@@ -39,6 +39,8 @@ export interface AgentApiOptions extends AgentState {
   readonly volumeBackups?: (request: IncomingMessage) => Promise<object>
   /** Takes over the connection of an upgrade at `/volume-backups/JOB`. */
   readonly backupRelay?: (job: string, socket: Duplex) => Promise<void>
+  /** Answers `POST /volume-points` in the same way. */
+  readonly volumePoints?: (request: IncomingMessage) => Promise<object>
   /** Answers `POST /volume-transfers`, which other nodes call. It checks its callers itself. */
   readonly volumeTransfers?: (request: IncomingMessage, response: ServerResponse) => Promise<void>
   /** Registers a listener for new serving certificates and CAs, which later connections get. */
@@ -126,6 +128,9 @@ async function serveRequest(
   }
   if (route === 'volume-backups' && request.method === 'POST' && options.volumeBackups) {
     return sendJson(response, await options.volumeBackups(request))
+  }
+  if (route === 'volume-points' && request.method === 'POST' && options.volumePoints) {
+    return sendJson(response, await options.volumePoints(request))
   }
   if (route === 'observations' && options.observations) {
     const refusal = verb === 'create' ? (query.get('refusal') ?? '') : undefined

@@ -16,7 +16,7 @@ import {
   saveVolumes,
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
-import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/missing-volume.ts'
+import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/from-backup.ts'
 import { roomForCopy } from '../../../../src/kube/addons/local-volumes/room.ts'
 import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
@@ -216,8 +216,8 @@ void t.test("a node saves into its caller's repository, and restores", { skip },
   const work = { id: '2', volume: 'v', snapshot: saved[0]?.id, capacityBytes: 1, repository }
   const restore = (isMoved: boolean) => restoreVolume(host, { type: 'restore', ...work, isMoved })
   t.match(await restore(false), { outcome: 'present' })
-  const { setAside } = (await restore(true)) as { setAside: string }
-  t.same(await readdir(storage.volumes.dataDir('v')), ['folder'], 'a moved one is the backup')
-  t.same(await readdir(join(setAside, 'data')), ['folder', 'stale'])
-  t.equal((await storage.volumes.list()).length, 1)
+  await t.rejects(restore(true), /has older files/, 'a move of 0.4 must not take them')
+  await storage.volumes.remove('v')
+  t.match(await restore(true), { outcome: 'restored' })
+  t.same(await readdir(storage.volumes.dataDir('v')), ['folder'])
 })

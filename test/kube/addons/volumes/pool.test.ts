@@ -12,7 +12,7 @@ import {
   saveVolumes,
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
-import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/missing-volume.ts'
+import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/from-backup.ts'
 import { openLocalDriver } from '../../../../src/kube/addons/local-volumes/driver.ts'
 import { BtrfsFiles } from '../../../../src/kube/addons/local-volumes/engines/btrfs-files.ts'
 import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'

@@ -1,5 +1,5 @@
 import { errorText, KeyedLock } from '../../../../base/index.ts'
-import { restoreVolume } from '../restores/missing-volume.ts'
+import { restoreVolume } from '../restores/from-backup.ts'
 import type { Answer, Order, Result } from './orders.ts'
 import { runOwedHooks } from './owed-hooks.ts'
 import { Relay } from './relay.ts'

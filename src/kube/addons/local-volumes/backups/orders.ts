@@ -1,3 +1,5 @@
+import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
+
 /** The first step of the agent's path for backups: `POST /volume-backups`. */
 export const BACKUPS_ROUTE = 'volume-backups'
 /** What a connection to `/volume-backups/JOB` is upgraded to. */
@@ -56,6 +58,9 @@ export type Work =
       readonly snapshot: string | undefined
       /** The volume was last on another node, so a copy on this one is outdated. */
       readonly isMoved?: boolean
+      /** Stages the files beside the present ones, for the restore in place of this name. */
+      readonly token?: string | undefined
+      readonly version?: VolumeVersion | undefined
     }
 
 /** The caller repeats an order until it has an answer with results. `id` makes that one job. */

@@ -1,0 +1,219 @@
+// What `keelson volume points`, `volume extract`, `restore claim` and `restore namespace` do.
+import { bytesText, errorText, printable, shellLine, UsageError } from '../base/index.ts'
+import { parseWhen } from '../insight/rewind/index.ts'
+import { shownPath } from '../kube/addons/local-volumes/restores/confined-files.ts'
+import type { FileEntry } from '../kube/addons/local-volumes/restores/requests.ts'
+import { keyOf } from '../kube/api/objects/resource.ts'
+import { versionText } from '../kube/api/objects/volume-version.ts'
+import { timeText } from '../kube/api/times.ts'
+import { realClock } from '../os/index.ts'
+import { absenceText } from '../run/restores/agents.ts'
+import * as claims from '../run/restores/claim.ts'
+import { extractFiles, pathsOf } from '../run/restores/extract.ts'
+import { lookUp, parseClaim } from '../run/restores/look-up.ts'
+import * as namespaces from '../run/restores/namespace.ts'
+import type { Restored } from '../run/restores/perform.ts'
+import type { ClaimPlan } from '../run/restores/plan.ts'
+import { hasTime, isNewest, pointText, type Point } from '../run/restores/points.ts'
+import { openBackups, openCluster, sessionFor, type AccessFlags } from '../run/restores/session.ts'
+import { confirm } from './confirm.ts'
+import { show, write, type Output } from './printer.ts'
+import { planOf } from './rewind.ts'
+
+type Flags = AccessFlags & Output
+type ExtractFlags = Flags & {
+  readonly into?: string
+  readonly point?: string
+  readonly list?: boolean
+}
+type RestoreFlags = Flags & {
+  readonly to?: string
+  readonly as?: string
+  readonly node?: string
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+/** Prints what it has found, and then fails if the backups could not be read. */
+export async function showPoints(text: string, flags: Flags): Promise<void> {
+  const { source, survey, backups, clusterFailure } = await lookUp(text, flags)
+  const { points: all, unasked } = survey
+  const points = all.map((one) => ({ ...pointJson(one), isNewest: isNewest(one, all) }))
+  const rows = points.map(({ id, kind, time, node, place, name, isNewest }) => {
+    const when = time === undefined ? '-' : timeText(Date.parse(time))
+    return [id, kind, when, node ?? place ?? '', name ?? '-', isNewest ? 'newest' : '-']
+  })
+  const head = ['id', 'kind', 'time', 'where', 'name', 'mark']
+  const json = { claim: keyOf(source), points, unasked }
+  await show({ json, head, rows: rows.map((row) => row.map(printable)) }, flags.output)
+  for (const absence of unasked) tell(`warning: ${absenceText(absence)}`)
+  if (clusterFailure) tell(`warning: only backups are listed: ${errorText(clusterFailure)}`)
+  if (backups?.failure) throw backups.failure
+  if (backups === undefined) tell('no backups are listed; pass --from and --password-file')
+  if (points.length === 0) throw new Error(`no point of the claim ${keyOf(source)} was found`)
+}
+
+export async function extract(
+  text: string,
+  given: readonly string[],
+  flags: ExtractFlags,
+): Promise<void> {
+  const paths = pathsOf(given.length === 0 ? ['.'] : given)
+  const into = given.length === 0 || flags.list ? undefined : flags.into
+  if (given.length > 0 && !flags.list && into === undefined) {
+    throw new UsageError('name a folder by --into, or pass --list')
+  }
+  const { point, files } = (await lookUp(text, flags)).open(flags.point)
+  tell(`reading ${pointText(point)} (point ${point.id})`)
+  const entries =
+    into === undefined
+      ? (await Promise.all(paths.map((path) => files.list(path)))).flat()
+      : await extractFiles(files, paths, into)
+  const left = into === undefined ? [] : entries.filter(({ type }) => type === 'other')
+  for (const { path } of left) tell(`left out ${shownPath(path)}: it is a device, pipe or socket`)
+  const shown = entries.filter((one) => into === undefined || one.type !== 'other').map(entryJson)
+  const json = { point: pointJson(point), into, files: shown }
+  if (into === undefined || flags.output === 'json') {
+    const rows = shown.map((one) => [printable(one.path), one.type, `${one.size}`, one.modified])
+    return show({ json, head: ['path', 'type', 'bytes', 'modified'], rows }, flags.output)
+  }
+  const bytes = bytesText(shown.reduce((sum, { size }) => sum + size, 0))
+  const count = shown.filter(({ type }) => type !== 'folder').length
+  await print([`Extracted ${count} ${count === 1 ? 'file' : 'files'} (${bytes}) into ${into}.`])
+}
+
+export async function restoreClaim(
+  text: string,
+  flags: RestoreFlags & { readonly point?: string },
+): Promise<void> {
+  const time = timeOf(flags.to)
+  const { client, namespace } = await openCluster(flags)
+  const source = parseClaim(text, namespace)
+  const as = flags.as === undefined ? undefined : parseClaim(flags.as, source.namespace)
+  const backups = await openBackups(flags)
+  const session = sessionFor(client, backups)
+  const restore = await claims.prepareClaim(session, backups, { ...flags, source, as, time })
+  const json = { ...planJson(restore.plan), notes: restore.lines.slice(1).map((one) => one.trim()) }
+  if (!(await isAgreed(restore.lines, json, flags))) return
+  const [done] = (await claims.restoreClaim(session, restore)).map((one) => resultOf(one, flags))
+  if (flags.output === 'json') return print([JSON.stringify({ ...json, ...done, isWritten: true })])
+  await print(done === undefined ? [] : resultLines(done))
+}
+
+export async function restoreNamespace(
+  name: string,
+  flags: RestoreFlags & Omit<namespaces.NamespaceOrder, 'name' | 'time'>,
+): Promise<void> {
+  const time = timeOf(flags.to)
+  const backups = await openBackups(flags)
+  if (backups === undefined) throw new UsageError('name the place of the backups by --from')
+  const { client, transport } = await openCluster(flags)
+  const session = sessionFor(client, backups)
+  const restore = await namespaces.prepareNamespace(session, backups, { ...flags, name, time })
+  const { backup, rewind, plans } = restore
+  // The plan knows what controllers would delete after a change.
+  const isRisky = rewind.steps.some(({ live }) => live !== undefined)
+  const obstacle = isRisky ? (await planOf(transport, rewind)).obstacle : undefined
+  if (obstacle !== undefined) throw new Error(`nothing was changed: ${printable(obstacle)}`)
+  const namespace = flags.as ?? name
+  const { changes, notes } = rewind.report
+  const json = { namespace, backup, changes, notes, claims: plans.map(planJson) }
+  if (!(await isAgreed(restore.lines, json, flags))) return
+  const result = await namespaces.restoreNamespace(session, restore)
+  const done = result.claims.map((one) => resultOf(one, flags))
+  const point = ['--to', `${result.undoRevision}`, ...clusterWords({ ...flags, dataDir: '' })]
+  const isUndoable = isRisky && result.undoRevision !== undefined
+  const undo = isUndoable
+    ? shellLine(['keelson', 'rewind', `namespace/${namespace}`, ...point])
+    : undefined
+  const failed = result.changes.filter(({ error }) => error !== undefined)
+  const all = { ...json, changes: result.changes, claims: done, undo, isWritten: true }
+  const lines = [
+    ...result.changes.flatMap(({ object, error, remark = error }) =>
+      remark ? `${object}: ${remark}` : [],
+    ),
+    ...done.flatMap(resultLines),
+    `Restored ${result.changes.length - failed.length} objects of ${namespace} from ${backup}.`,
+    ...(undo === undefined ? [] : [`To undo that: ${undo}`]),
+  ]
+  await print(flags.output === 'json' ? [JSON.stringify(all)] : lines)
+  if (failed.length > 0)
+    throw new Error(`${failed.length} of ${result.changes.length} writes failed`)
+}
+
+/** Shows what would change, and asks. Resolves with false after a dry run. */
+async function isAgreed(
+  lines: readonly string[],
+  json: object,
+  { output, dryRun, yes }: RestoreFlags,
+): Promise<boolean> {
+  // The question needs its text, and stdout holds nothing but the JSON.
+  if (output === 'json') lines.forEach(tell)
+  else await print(lines)
+  if (dryRun && output === 'json') await print([JSON.stringify({ ...json, isWritten: false })])
+  if (!dryRun && !yes) await confirm()
+  return !dryRun
+}
+
+type Result = Omit<Restored, 'aside' | 'point'> & Partial<Record<'aside' | 'undo', string>>
+
+function resultOf({ claim, volume, node, aside }: Restored, flags: Flags): Result {
+  if (aside === undefined) return { claim, volume, node }
+  const words = ['keelson', 'restore', 'claim', claim, '--point', aside.id, ...clusterWords(flags)]
+  return { claim, volume, node, aside: aside.id, undo: shellLine(words) }
+}
+
+function resultLines({ claim, node, aside, undo }: Result): readonly string[] {
+  const kept =
+    undo === undefined ? [] : [`Its former files are the point ${aside}. To undo: ${undo}`]
+  return [`Restored the claim ${claim} on ${node}.`, ...kept]
+}
+
+/** An undo names the cluster as this command did, so that it cannot reach another. */
+function clusterWords({ kubeconfig, dataDir }: Flags): readonly string[] {
+  const flags = Object.entries({ '--kubeconfig': kubeconfig, '--data-dir': dataDir })
+  return flags.flatMap(([flag, value]) => (value ? [flag, value] : []))
+}
+
+function timeOf(text: string | undefined): number | undefined {
+  const when = text === undefined ? undefined : parseWhen(text)
+  if (when?.type === 'revision') throw new UsageError('--to wants a duration or a time')
+  return when?.type === 'ago' ? realClock.wallTime() - when.milliseconds : when?.time
+}
+
+function planJson(plan: ClaimPlan): object {
+  const isInPlace = plan.type === 'in-place'
+  return {
+    claim: keyOf(plan.at),
+    point: pointJson(plan.point),
+    node: plan.finalNode,
+    isInPlace,
+    isPrimaryLost: isInPlace && plan.isPrimaryLost,
+    stoppedPods: isInPlace ? plan.pods.map(({ metadata }) => metadata.name) : [],
+  }
+}
+
+function pointJson(
+  point: Point,
+): Pick<Point, 'id' | 'kind' | 'volume' | 'node' | 'name'> &
+  Record<'time' | 'place' | 'version', string | undefined> {
+  const { id, kind, volume, node, name } = point
+  const isDated = hasTime(point) || kind === 'live'
+  const time = isDated ? new Date(point.time).toISOString() : undefined
+  const place = point.saved && point.place
+  const version = point.version && versionText(point.version)
+  return { id, kind, time, node, place, name, volume, version }
+}
+
+function entryJson(entry: FileEntry): Omit<FileEntry, 'modified'> & { modified: string } {
+  const target = entry.target && shownPath(entry.target)
+  return { ...entry, path: shownPath(entry.path), target, modified: timeText(entry.modified) }
+}
+
+function tell(text: string): void {
+  console.error(printable(text))
+}
+
+function print(lines: readonly string[]): Promise<void> {
+  return write(lines.map((line) => `${printable(line)}\n`).join(''))
+}

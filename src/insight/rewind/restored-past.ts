@@ -1,0 +1,91 @@
+// A backup's past of a namespace, as `keelson restore namespace` wants to have it in this cluster.
+import { Namespace, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
+import type { Mark, Past, PastList, Scope } from '../../kube/api/history/index.ts'
+import { objectsOf, withFields } from '../../kube/api/json.ts'
+import { asJson } from '../../kube/api/objects/resource.ts'
+import type { KubeObject, ObjectName, Resource } from '../../kube/api/objects/resource.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import type { JsonObject } from '../../proto/index.ts'
+import { typeOf } from './declared.ts'
+import { CLAIM } from './volumes.ts'
+import { withoutAddresses } from './write.ts'
+
+/** On a namespace that was restored under a new name: its name in the backup. */
+export const RESTORED_FROM = 'keelson.io/restored-from'
+
+const NAME_LABEL = 'kubernetes.io/metadata.name'
+
+/** Which namespace comes back, and under which name. */
+export interface NamespaceRestore {
+  readonly from: string
+  readonly to: string
+  /** The claims that the caller restores with their files. A rewind finds them as they are now. */
+  readonly claims: readonly string[]
+}
+
+/** Shows the namespace `from` of another past as the namespace `to`. */
+export class RestoredPast implements Past {
+  readonly #past: Past
+  readonly #client: KubeClient
+  readonly #restore: NamespaceRestore
+
+  constructor(past: Past, client: KubeClient, restore: NamespaceRestore) {
+    this.#past = past
+    this.#client = client
+    this.#restore = restore
+  }
+
+  async list<Type extends KubeObject>(
+    resource: Resource<Type>,
+    scope: Scope,
+    revision?: number,
+  ): Promise<PastList<Type> | undefined> {
+    const { from, to, claims } = this.#restore
+    const list = await this.#past.list(resource, this.#asSaved(resource, scope), revision)
+    if (list === undefined || !this.#isMeant(resource, scope)) return list
+    const items = from === to ? list.items : list.items.map((one) => renamed(one, from, to))
+    if (typeOf(resource) !== CLAIM) return { ...list, items }
+    const isOwn = ({ metadata }: KubeObject): boolean => claims.includes(metadata.name)
+    const live = (await this.#client.list(PersistentVolumeClaim, { namespace: to })).items
+    const own = live.filter(isOwn) as unknown as readonly Type[]
+    return { ...list, items: [...items.filter((one) => !isOwn(one)), ...own] }
+  }
+
+  mark(revision?: number): Promise<Mark | undefined> {
+    return this.#past.mark(revision)
+  }
+
+  deletions(resource: Resource, name: ObjectName): Promise<readonly number[]> {
+    return this.#past.deletions(resource, this.#asSaved(resource, name))
+  }
+
+  #isMeant(resource: Resource, { namespace, name }: Scope): boolean {
+    return (typeOf(resource) === typeOf(Namespace) ? name : namespace) === this.#restore.to
+  }
+
+  #asSaved<Where extends Scope>(resource: Resource, scope: Where): Where {
+    if (!this.#isMeant(resource, scope)) return scope
+    return { ...scope, [resource.isNamespaced ? 'namespace' : 'name']: this.#restore.from }
+  }
+}
+
+/** Pure. The copy must take neither the addresses of the original nor give rights to its pods. */
+export function renamed<Type extends KubeObject>(object: Type, from: string, to: string): Type {
+  const { metadata } = object
+  if (typeOf(object) === typeOf(Namespace)) {
+    const labels = { ...metadata.labels, [NAME_LABEL]: to }
+    const annotations = { ...metadata.annotations, [RESTORED_FROM]: from }
+    return { ...object, metadata: { ...metadata, name: to, labels, annotations } }
+  }
+  const moved = asJson({ ...object, metadata: { ...metadata, namespace: to } })
+  return withoutTies(typeOf(object), moved, from, to) as unknown as Type
+}
+
+function withoutTies(type: string, object: JsonObject, from: string, to: string): JsonObject {
+  if (type === 'v1 Service') return withoutAddresses(object)
+  if (type !== 'rbac.authorization.k8s.io/v1 RoleBinding' || !object['subjects']) return object
+  const subjects = objectsOf(object['subjects']).map((one) => {
+    return one['namespace'] === from ? withFields(one, { namespace: to }) : one
+  })
+  return withFields(object, { subjects })
+}

@@ -1,0 +1,26 @@
+import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
+import { stageFiles } from '../staging.ts'
+import { exclusively, type Storage } from '../storage.ts'
+import { addVolume } from '../volumes.ts'
+import type { Destination } from './requests.ts'
+
+/**
+ * Has `fill` create restored files durably. No pod can mount them before they are complete, and a
+ * failure leaves nothing. Resolves with false if they were to become a volume that is present.
+ */
+export async function fillDestination(
+  storage: Storage,
+  { volume, capacityBytes, token }: Destination,
+  version: VolumeVersion | undefined,
+  fill: (dir: string) => Promise<unknown>,
+): Promise<boolean> {
+  if (token !== undefined) {
+    await stageFiles(storage, volume, { token, capacityBytes, version }, fill)
+    return true
+  }
+  return exclusively(storage, { volumes: [volume] }, async () => {
+    if ((await storage.volumes.get(volume)) !== undefined) return false
+    await addVolume(storage, volume, { capacityBytes }, fill)
+    return true
+  })
+}

@@ -1,0 +1,114 @@
+// From a repository to the disk of a node.
+import { rename, statfs } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { bytesText, errorText, sleep } from '../../../../base/index.ts'
+import { runProgram } from '../../../../os/index.ts'
+import type { Order, Result } from '../backups/orders.ts'
+import { checkRestored } from '../backups/sums.ts'
+import { checkRepository, type Host } from '../backups/transfer.ts'
+import { usedBytes } from '../copying.ts'
+import { makeEmptyData } from '../folder-store.ts'
+import { isPooled } from '../names.ts'
+import { roomForCopy } from '../room.ts'
+import type { Storage } from '../storage.ts'
+import { fillDestination } from './destination.ts'
+import { restoreFailure, restoreSparsely } from './restic-restore.ts'
+
+type Restore = Order & { readonly type: 'restore' }
+
+const MEASURE_MS = 100
+/** No pod is evicted for a full pool, but its other volumes need room to go on. */
+const POOL_RESERVED_SHARE = 0.05
+
+/** The bytes that each running restore has taken on its disk, by the volume's handle. */
+export const restoredBytes: Map<string, number> = new Map()
+
+/** Stages the files of a backup, or makes a volume of them that the node lacks. */
+export async function restoreVolume(host: Host, order: Restore): Promise<Result> {
+  const { storage } = host
+  const { volume, snapshot, token, isMoved } = order
+  const isPresent = token === undefined && (await storage.volumes.get(volume)) !== undefined
+  // Keelson 0.4 would go on to point the PersistentVolume at these outdated files.
+  if (isPresent && isMoved) throw new Error('the node has older files of it; upgrade this command')
+  if (isPresent) return { volume, outcome: 'present' }
+  if (snapshot === undefined) throw new Error('the repository has no complete backup of it')
+  await checkRepository(host, order)
+  const isFilled = await fillDestination(storage, order, order.version, async (dir) => {
+    if (isPooled(volume)) await makeEmptyData(storage.pool, dir)
+    await withinRoom(host, volume, dirname(dir), async (signal) => {
+      const isSparse = await restoreSparsely(order.repository, snapshot, dirname(dir), { signal })
+      // A volume that is over its size would refuse each write.
+      const isOver = !isSparse && isPooled(volume) && (await usedBytes(dir)) > order.capacityBytes
+      if (isOver) await rewriteSparsely(storage, volume, dir, signal)
+    })
+    await Promise.all([checkRestored(dirname(dir), host.signal), runProgram(['sync', '-f', dir])])
+  })
+  return { volume, outcome: isFilled ? 'restored' : 'present' }
+}
+
+/** A hole that is punched into a file frees nothing while a part of its extent is in use. */
+async function rewriteSparsely(
+  { volumes, pool }: Storage,
+  volume: string,
+  dir: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const scratch = await volumes.scratchFor(volume)
+  try {
+    const dense = join(scratch, 'data')
+    await rename(dir, dense)
+    await makeEmptyData(pool, dir)
+    await runProgram(['cp', '-aT', '--sparse=always', '--reflink=never', dense, dir], { signal })
+  } finally {
+    await volumes.discard(scratch)
+  }
+}
+
+/**
+ * Ends `work` before it takes the room that the node's pods need. The size of a backup cannot tell
+ * that in advance, because it counts the holes of sparse files.
+ */
+async function withinRoom(
+  { storage, signal }: Host,
+  volume: string,
+  dir: string,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const { bavail, blocks, bsize } = await statfs(dir)
+  const share = isPooled(volume) ? POOL_RESERVED_SHARE : undefined
+  const room = roomForCopy(bavail * bsize, blocks * bsize, share)
+  const ending = new AbortController()
+  const measure = async (): Promise<number> => (bavail - (await statfs(dir)).bavail) * bsize
+  let isFull = false
+  const watch = async (): Promise<void> => {
+    while (!isFull) {
+      await sleep(storage.deps.clock, MEASURE_MS, ending.signal)
+      const taken = await measure()
+      restoredBytes.set(volume, Math.max(0, taken))
+      isFull = taken > room
+    }
+    ending.abort()
+  }
+  const watching = watch().catch(() => undefined)
+  try {
+    await work(AbortSignal.any([signal, ending.signal]))
+    if ((await measure()) > room) throw new Error('no space left')
+  } catch (cause) {
+    const isShort = isFull || /no space left|quota exceeded/.test(errorText(cause))
+    if (!isShort) throw restoreFailure(cause)
+    const where = `the ${isPooled(volume) ? 'pool' : 'disk'} of the node ${storage.nodeName}`
+    const text = `${where} has too little room: the files need more than ${bytesText(room)}`
+    throw new Error(text + (await holesAdvice()), { cause })
+  } finally {
+    ending.abort()
+    await watching
+    restoredBytes.delete(volume)
+  }
+}
+
+async function holesAdvice(): Promise<string> {
+  const isOld = !(await runProgram(['restic', 'restore', '--help'])).includes('--sparse')
+  return isOld
+    ? '; its restic writes the holes of sparse files as zeros, so install 0.15 or later'
+    : ''
+}

@@ -1,0 +1,108 @@
+// The sets of a volume's files that a node has.
+import { stat } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { ifExists } from '../../../../os/index.ts'
+import { isId } from '../folder-store.ts'
+import { isPooled } from '../names.ts'
+import { isHistory, pointsOf } from '../pool/points.ts'
+import type { Storage } from '../storage.ts'
+import { versionOfFacts } from '../versions.ts'
+import type { NodePoint, PointAddress } from './requests.ts'
+
+/** A point, and the folder of its files. */
+export interface FoundPoint {
+  readonly point: NodePoint
+  readonly dir: string
+}
+
+/** The points of some volumes, and of those that the node has last known as a claim's. */
+export async function listNodePoints(
+  storage: Storage,
+  volumes: readonly string[],
+  _claim: string,
+): Promise<readonly NodePoint[]> {
+  const points: NodePoint[] = []
+  for (const volume of new Set(volumes)) {
+    points.push(...(await pointsOfVolume(storage, volume)).map(({ point }) => point))
+  }
+  return points
+}
+
+/** A caller's names are only compared with those on the disk, so they never become a path. */
+export async function findPoint(storage: Storage, address: PointAddress): Promise<FoundPoint> {
+  const all = await pointsOfVolume(storage, address.volume)
+  const found = all.find(({ point }) => point.kind === address.kind && point.name === address.name)
+  if (found !== undefined) return found
+  throw new Error(`the node ${storage.nodeName} no longer has this point`)
+}
+
+async function pointsOfVolume(storage: Storage, volume: string): Promise<readonly FoundPoint[]> {
+  if (!isId(volume) || (isPooled(volume) && !(await storage.pool.open()))) return []
+  const files = await presentFiles(storage, volume)
+  return [
+    ...files,
+    ...(isPooled(volume) ? await poolSnapshots(storage, volume, files.length === 0) : []),
+    ...(await filesAside(storage, volume)),
+    ...(await volumeSnapshots(storage, volume)),
+  ]
+}
+
+async function presentFiles(storage: Storage, volume: string): Promise<readonly FoundPoint[]> {
+  const facts = await storage.volumes.get(volume)
+  if (facts === undefined) return []
+  const { capacityBytes } = facts
+  const time = storage.deps.clock.wallTime()
+  const version = versionOfFacts(facts)
+  const point = { kind: 'files', volume, time, version, capacityBytes } as const
+  return [{ point, dir: storage.volumes.dataDir(volume) }]
+}
+
+async function poolSnapshots(
+  { pool }: Storage,
+  volume: string,
+  isReplica: boolean,
+): Promise<readonly FoundPoint[]> {
+  const points = pointsOf(pool, volume)
+  const newest = isReplica ? await points.newest() : undefined
+  const found: FoundPoint[] = []
+  for (const one of await points.list()) {
+    const { name, time } = one
+    const dir = points.pathOf(one)
+    const common = { volume, time, version: await points.versionOf(one) }
+    if (name === newest?.name) found.push({ point: { ...common, kind: 'replica' }, dir })
+    if (isHistory(one)) found.push({ point: { ...common, kind: 'history', name }, dir })
+  }
+  return found
+}
+
+async function filesAside({ volumes }: Storage, volume: string): Promise<readonly FoundPoint[]> {
+  const found: FoundPoint[] = []
+  for (const folder of await volumes.asideOf(volume)) {
+    // A power cut can leave the empty folder that the files were about to replace.
+    const facts = await volumes.factsIn(folder)
+    const stats = await ifExists(stat(folder))
+    if (facts === undefined || stats === undefined) continue
+    const point = {
+      kind: 'aside',
+      volume,
+      name: basename(folder),
+      // Nothing has changed the folder since its rename.
+      time: Math.floor(stats.ctimeMs),
+      version: versionOfFacts(facts),
+      capacityBytes: facts.capacityBytes,
+    } as const
+    found.push({ point, dir: join(folder, 'data') })
+  }
+  return found
+}
+
+async function volumeSnapshots(
+  { snapshots }: Storage,
+  volume: string,
+): Promise<readonly FoundPoint[]> {
+  const own = (await snapshots.list()).filter(([, { volumeId }]) => volumeId === volume)
+  return own.map(([name, { takenAt: time, sizeBytes: capacityBytes, version }]) => ({
+    point: { kind: 'volume-snapshot', volume, name, time, version, capacityBytes },
+    dir: snapshots.dataDir(name),
+  }))
+}

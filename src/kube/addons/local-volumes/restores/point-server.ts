@@ -1,0 +1,93 @@
+import { copyData } from '../copying.ts'
+import { discardStaged } from '../staging.ts'
+import { exclusively, type Storage } from '../storage.ts'
+import { readPart, walkFiles } from './confined-files.ts'
+import { fillDestination } from './destination.ts'
+import { restoredBytes } from './from-backup.ts'
+import { findPoint, listNodePoints } from './node-points.ts'
+import type { FileEntry, PointCalls, PointRequest } from './requests.ts'
+
+const PAGE_ENTRIES = 5000
+/** Shorter than the time-outs of callers and proxies. */
+const ANSWER_MS = 5000
+/** A caller whose answer was lost asks again within this time. */
+const REMEMBER_MS = 300_000
+
+/** Answers the requests about a node's points. Only a copy and a discard change anything. */
+export class PointServer {
+  readonly #storage: Storage
+  readonly #copies = new Map<string, Promise<void>>()
+
+  constructor(storage: Storage) {
+    this.#storage = storage
+  }
+
+  async answer(request: PointRequest): Promise<PointCalls[keyof PointCalls]['answer']> {
+    const storage = this.#storage
+    switch (request.type) {
+      case 'points':
+        return { points: await listNodePoints(storage, request.volumes, request.claim) }
+      case 'files':
+        return listFiles(storage, request)
+      case 'read':
+        return readPart((await findPoint(storage, request.point)).dir, request.path, request.offset)
+      case 'copy':
+        return this.#copy(request)
+      case 'progress':
+        return { bytes: restoredBytes.get(request.volume) }
+      case 'discard': {
+        const isMeant = (await storage.staged.get(request.volume))?.token === request.token
+        if (isMeant) await discardStaged(storage, request.volume)
+        return {}
+      }
+      default:
+        throw new Error('the request has no type that this agent knows')
+    }
+  }
+
+  #copy(request: PointCalls['copy']['request']): Promise<PointCalls['copy']['answer']> {
+    const { clock } = this.#storage.deps
+    let job = this.#copies.get(request.id)
+    if (job === undefined) {
+      job = copyPoint(this.#storage, request).finally(() => {
+        clock.after(REMEMBER_MS, () => this.#copies.delete(request.id))
+      })
+      this.#copies.set(request.id, job)
+    }
+    return new Promise((resolve, reject) => {
+      const timer = clock.after(ANSWER_MS, () => resolve({ isDone: false }))
+      void job.then(() => resolve({ isDone: true }), reject).finally(() => timer.cancel())
+    })
+  }
+}
+
+async function listFiles(
+  storage: Storage,
+  { point, path, after }: PointCalls['files']['request'],
+): Promise<PointCalls['files']['answer']> {
+  const entries: FileEntry[] = []
+  for await (const entry of walkFiles((await findPoint(storage, point)).dir, path, after)) {
+    if (entries.push(entry) === PAGE_ENTRIES) return { entries, hasMore: true }
+  }
+  return { entries, hasMore: false }
+}
+
+/** The point stays, so a restore can be repeated, and undone more than once. */
+async function copyPoint(
+  storage: Storage,
+  { point: address, to }: PointCalls['copy']['request'],
+): Promise<void> {
+  const { kind, volume, name } = address
+  const { version } = (await findPoint(storage, address)).point
+  const source = {
+    volumes: kind === 'files' ? [volume] : [],
+    snapshot: kind === 'volume-snapshot' ? name : undefined,
+  }
+  const isFilled = await fillDestination(storage, to, version, (dir) =>
+    // It is found again, since a replica may have dropped that snapshot for a newer one.
+    exclusively(storage, source, async () => {
+      await copyData(storage, (await findPoint(storage, address)).dir, dir)
+    }),
+  )
+  if (!isFilled) throw new Error(`the node has a volume ${to.volume} already`)
+}

@@ -1,0 +1,38 @@
+import { errorText } from '../../../../base/index.ts'
+import type { Repository } from '../backups/orders.ts'
+import { restic } from '../backups/restic.ts'
+
+/** How restic reports data that is missing from a repository, or whose bytes have changed. */
+const DAMAGE =
+  /ciphertext|not found in (repo|index)|does not exist|no such file|invalid data|too short|damaged/i
+/** restic has a line for each file that it could not restore. */
+const LINES_MAX = 3
+
+/**
+ * Restores a snapshot below `target`. Resolves with false if restic is older than 0.15, and so has
+ * written the holes of sparse files as zeros.
+ */
+export async function restoreSparsely(
+  repository: Repository,
+  snapshot: string,
+  target: string,
+  { signal, flags = [] }: { readonly signal: AbortSignal; readonly flags?: readonly string[] },
+): Promise<boolean> {
+  const args = ['--no-lock', ...flags, `--target=${target}`, '--', snapshot]
+  try {
+    await restic(repository, ['restore', '--sparse', ...args], { signal })
+    return true
+  } catch (error) {
+    if (!errorText(error).includes('unknown flag: --sparse')) throw error
+    await restic(repository, ['restore', ...args], { signal })
+    return false
+  }
+}
+
+/** A failure of restic in a few lines, with its cause first if that is the repository. */
+export function restoreFailure(cause: unknown): Error {
+  const lines = [...new Set(errorText(cause).split('\n').filter(Boolean))]
+  const text = lines.slice(0, LINES_MAX).join('; ')
+  const isDamaged = lines.some((line) => DAMAGE.test(line))
+  return new Error(isDamaged ? `the backup is damaged or partly deleted: ${text}` : text, { cause })
+}

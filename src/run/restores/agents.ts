@@ -1,0 +1,82 @@
+import { errorText } from '../../base/index.ts'
+import { POINTS_ROUTE } from '../../kube/addons/local-volumes/restores/requests.ts'
+import type { PointCalls } from '../../kube/addons/local-volumes/restores/requests.ts'
+import { Lease } from '../../kube/api/generated/coordination.ts'
+import { lastSignOf } from '../../kube/client/heartbeat.ts'
+import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
+import { realClock } from '../../os/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
+
+/** A running agent renews its Lease twice in this time. */
+const ALIVE_MS = 20_000
+
+/** Why a node cannot be asked. Only a `lost` one may be taken for dead, if the user agrees. */
+export interface Absence {
+  readonly node: string
+  readonly state: 'lost' | 'unreachable' | 'outdated'
+  readonly why: string
+}
+
+/** An agent has got a request, and says why it cannot do it. */
+export class AgentRefusal extends Error {}
+
+/** The agents of a cluster, for requests about points. */
+export class Agents {
+  readonly #client: KubeClient
+  /** A node that does not answer costs a time-out, so each is tried only once. */
+  readonly #absences = new Map<string, Promise<Absence | undefined>>()
+
+  constructor(client: KubeClient) {
+    this.#client = client
+  }
+
+  async ask<Type extends keyof PointCalls>(
+    node: string,
+    type: Type,
+    request: PointCalls[Type]['request'],
+  ): Promise<PointCalls[Type]['answer']> {
+    const body = JSON.parse(JSON.stringify({ ...request, type })) as JsonObject
+    const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/${POINTS_ROUTE}`
+    const answer = await this.#client.api.call('POST', path, body)
+    if (typeof answer['error'] === 'string') throw new AgentRefusal(answer['error'])
+    return answer as PointCalls[Type]['answer']
+  }
+
+  /** Undefined if the node answers. Rejects if the user may not ask it. */
+  absenceOf(node: string): Promise<Absence | undefined> {
+    const absence = this.#absences.get(node) ?? this.#probe(node)
+    this.#absences.set(node, absence)
+    return absence
+  }
+
+  /** Whether a node has given no sign of life for longer than a running one ever takes. */
+  async isSilent(node: string): Promise<boolean> {
+    const lease = await this.#client.get(Lease, { namespace: 'kube-node-lease', name: node })
+    const now = realClock.wallTime()
+    return !(now - lastSignOf(lease, now) < ALIVE_MS)
+  }
+
+  async #probe(node: string): Promise<Absence | undefined> {
+    const why = `it has not reported for over ${ALIVE_MS / 1000} s`
+    if (await this.isSilent(node)) return { node, state: 'lost', why }
+    try {
+      await this.ask(node, 'progress', { volume: '' })
+      return undefined
+    } catch (cause) {
+      if (hasStatus(cause, 403)) {
+        const text = "only a cluster's administrator may read or restore the files of volumes"
+        throw new Error(`${text}: ${errorText(cause)}`, { cause })
+      }
+      if (hasStatus(cause, 405)) {
+        return { node, state: 'outdated', why: 'its agent is too old, so upgrade it' }
+      }
+      if (await this.isSilent(node)) return { node, state: 'lost', why }
+      return { node, state: 'unreachable', why: errorText(cause) }
+    }
+  }
+}
+
+/** Such as `cannot call the node a: its agent is too old, so upgrade it`. */
+export function absenceText({ node, why }: Absence): string {
+  return `cannot call the node ${node}: ${why}`
+}

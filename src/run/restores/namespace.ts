@@ -1,0 +1,214 @@
+// `keelson restore namespace`: its objects go back to a backup by a rewind, and its files too.
+import { UsageError } from '../../base/index.ts'
+import { ApiPast, claimManifest, FILES_STAY, prepareRewind } from '../../insight/rewind/index.ts'
+import { reportLines, RESTORED_FROM, RestoredPast, writeSteps } from '../../insight/rewind/index.ts'
+import type { ObjectChange, Rewind, RewindOrder, RewindWrite } from '../../insight/rewind/index.ts'
+import { isPooled } from '../../kube/addons/local-volumes/names.ts'
+import { Namespace, Node, PersistentVolumeClaim, type Pod } from '../../kube/api/generated/core.ts'
+import { valueAt } from '../../kube/api/json.ts'
+import { POOLED_PREFIX } from '../../kube/api/objects/local-volumes.ts'
+import { controllerOf } from '../../kube/api/objects/owners.ts'
+import { isDeleting } from '../../kube/api/objects/resource.ts'
+import { claimNamesOf, SELECTED_NODE } from '../../kube/api/objects/volumes.ts'
+import type { View } from '../../kube/client/cache/view.ts'
+import { realClock } from '../../os/index.ts'
+import { readVolumes } from '../volumes/move.ts'
+import type { ClaimDraft } from './new-volume.ts'
+import { openInPlace, openNew, withFiles, type Restored } from './perform.ts'
+import { planClaim, planLines, type ClaimPlan } from './plan.ts'
+import { backupPoint, type Point } from './points.ts'
+import { findNamespace, type BackupChoice, type SavedNamespace } from './saved-namespace.ts'
+import type { Backups, RestoreSession } from './session.ts'
+import { boundVolume } from './survey.ts'
+
+/** These start no pod, and a claim may need them. */
+const BEFORE_CLAIMS = new Set([
+  'Namespace',
+  'ResourceQuota',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+])
+
+/** What a user asks `keelson restore namespace` for. */
+export interface NamespaceOrder extends BackupChoice {
+  readonly name: string
+  readonly as?: string | undefined
+  readonly node?: string | undefined
+  /** Lets claims whose files the backup lacks come back empty. */
+  readonly allowEmpty?: boolean | undefined
+}
+
+/** A restore that is decided, but has changed nothing. */
+export interface NamespaceRestore {
+  readonly backup: string
+  readonly order: RewindOrder
+  readonly rewind: Rewind
+  readonly plans: readonly ClaimPlan[]
+  readonly lines: readonly string[]
+}
+
+/** What a restore has changed. */
+export interface RestoredNamespace {
+  readonly changes: readonly ObjectChange[]
+  readonly claims: readonly Restored[]
+  /** The store's revision before the first change. */
+  readonly undoRevision: number | undefined
+}
+
+/** Rejects with the cause if the restore cannot work. */
+export async function prepareNamespace(
+  session: RestoreSession,
+  backups: Backups,
+  wish: NamespaceOrder,
+): Promise<NamespaceRestore> {
+  const { client } = session
+  const { name: from, as: to = from } = wish
+  if (backups.failure !== undefined) throw backups.failure
+  const live = await client.get(Namespace, { name: to })
+  // The restore would delete all that is in it. One that was interrupted can be repeated.
+  if (to !== from && live !== undefined && live.metadata.annotations?.[RESTORED_FROM] !== from) {
+    throw new UsageError(`--as: the namespace ${to} exists, and is no copy of ${from}`)
+  }
+  const saved = await findNamespace(session, backups, from, wish)
+  const points = new Map<PersistentVolumeClaim, Point>()
+  for (const claim of saved.claims) {
+    const point = pointIn(backups, saved.backup, claim)
+    if (point !== undefined) points.set(claim, point)
+  }
+  const claims = [...points.keys()].map(({ metadata }) => metadata.name)
+  const backup = new RestoredPast(saved.past, client, { from, to, claims })
+  const order = { client, clock: realClock, target: { resource: Namespace, name: to }, backup }
+  const rewind = await prepareRewind(order)
+  const { report } = rewind
+  if (report.obstacle !== undefined) throw new Error(`nothing was changed: ${report.obstacle}`)
+  if (wish.allowEmpty !== true) assertNoneEmpty(backups, saved, rewind)
+  const plans = await planClaims(session, await readVolumes(client), saved, points, wish)
+  const unsaved = saved.claims.filter((one) => !points.has(one) && isLasting(one))
+  const notes = [
+    ...report.notes.filter(({ text }) => text !== FILES_STAY),
+    ...unsaved.map(({ metadata: { name } }) => {
+      return { type: 'left', text: `the files of ${name}, which the backup lacks` } as const
+    }),
+  ]
+  const lines = [...reportLines({ ...report, notes }), ...plans.flatMap(planLines)]
+  return {
+    backup: saved.backup,
+    order,
+    rewind: { ...rewind, report: { ...report, notes } },
+    plans,
+    lines,
+  }
+}
+
+/**
+ * Claims come before all that could start a pod. The files of existing claims go back after their
+ * workloads have, so that a newer program cannot change them again. Missing objects are made last.
+ */
+export function restoreNamespace(
+  session: RestoreSession,
+  { order, rewind: { steps }, plans }: NamespaceRestore,
+): Promise<RestoredNamespace> {
+  return withFiles(session, plans, async () => {
+    const undoRevision = (await (await ApiPast.open(session.client)).mark())?.revision
+    const isEarly = ({ resource, wanted }: RewindWrite): boolean =>
+      wanted !== undefined && BEFORE_CLAIMS.has(resource.kind)
+    const early = await writeSteps(order, steps.filter(isEarly))
+    const failed = early.find(({ error }) => error !== undefined)
+    if (failed) throw new Error(`the restore has stopped at ${failed.object}: ${failed.error}`)
+    const claims: Restored[] = []
+    for (const plan of plans) if (plan.type === 'new') claims.push(await openNew(session, plan))
+    const changing = steps.filter((step) => !isEarly(step) && step.live !== undefined)
+    const changed = await writeSteps(order, changing)
+    const inPlace = plans.filter((plan) => plan.type === 'in-place')
+    claims.push(...(await openInPlace(session, inPlace)))
+    // Decided again, since the pods without a controller are gone, and the backup may have them.
+    const missing = (await prepareRewind(order)).steps.filter(({ live }) => live === undefined)
+    const shown = steps.filter((step) => !isEarly(step) && step.live === undefined)
+    const made = await writeSteps(order, [
+      ...shown,
+      ...missing.filter((one) => isStopped(one, plans)),
+    ])
+    return { changes: [...early, ...changed, ...made], claims, undoRevision }
+  })
+}
+
+function isStopped({ resource, name }: RewindWrite, plans: readonly ClaimPlan[]): boolean {
+  const pods = plans.flatMap((plan) => (plan.type === 'in-place' ? plan.pods : []))
+  return resource.kind === 'Pod' && pods.some(({ metadata }) => metadata.name === name)
+}
+
+/** A backup of Keelson 0.3 names only the volume, whose handle is its name. */
+function pointIn(
+  { saved, location }: Backups,
+  backup: string,
+  claim: PersistentVolumeClaim,
+): Point | undefined {
+  const { namespace, name } = claim.metadata
+  const found = saved.findLast((one) => {
+    const volumeName = isPooled(one.volume) ? one.volume.slice(POOLED_PREFIX.length) : one.volume
+    const isOwn = one.claim === `${namespace}/${name}` || volumeName === claim.spec.volumeName
+    return one.backup === backup && isOwn
+  })
+  return found && isLasting(claim) ? backupPoint(found, location.url) : undefined
+}
+
+/** Whether a claim had a volume that is more than the scratch space of one pod. */
+function isLasting(claim: PersistentVolumeClaim): boolean {
+  return claim.spec.volumeName !== undefined && controllerOf(claim)?.kind !== 'Pod'
+}
+
+/** A database that starts on an empty volume looks healthy, and its next backup saves nothing. */
+function assertNoneEmpty(backups: Backups, saved: SavedNamespace, { steps }: Rewind): void {
+  const empty = saved.claims.filter(isLasting).filter(({ metadata }) =>
+    steps.some(({ resource, name, live, wanted }) => {
+      const isMade = resource.kind === PersistentVolumeClaim.kind && live === undefined
+      return isMade && name === metadata.name && !valueAt(wanted ?? {}, 'spec.volumeName')
+    }),
+  )
+  const [first] = empty
+  if (first === undefined) return
+  const { namespace, name } = first.metadata
+  const other = backups.saved.findLast(({ claim }) => claim === `${namespace}/${name}`)?.backup
+  const hint = backups.repository === undefined ? 'pass --password-file, or ' : ''
+  const advice = other === undefined ? hint : `${other} has ${name}; choose it by --backup, or `
+  const names = empty.map(({ metadata }) => metadata.name).join(', ')
+  const problem = `${saved.backup} has no files of ${names}, so pods would start on empty volumes`
+  throw new Error(`nothing was changed: ${problem}; ${advice}pass --allow-empty`)
+}
+
+/** The claims that shared a node share one again. Others are spread as far as there are nodes. */
+async function planClaims(
+  session: RestoreSession,
+  view: View,
+  saved: SavedNamespace,
+  points: ReadonlyMap<PersistentVolumeClaim, Point>,
+  { name: from, as: namespace = from, node: asked }: NamespaceOrder,
+): Promise<readonly ClaimPlan[]> {
+  const atOf = ({ metadata: { name } }: PersistentVolumeClaim) => ({ namespace, name })
+  const isBound = (claim: PersistentVolumeClaim): number => Number(!!boundVolume(view, atOf(claim)))
+  const nodes = view.list(Node).map(({ metadata }) => metadata.name)
+  const chosen = new Map<string, string>()
+  const plans: ClaimPlan[] = []
+  // Those that have a volume go first, since they stay on their nodes.
+  for (const [claim, point] of [...points].toSorted(([a], [b]) => isBound(b) - isBound(a))) {
+    const uses = (pod: Pod): boolean => claimNamesOf(pod).includes(claim.metadata.name)
+    const pods = saved.pods.filter((pod) => uses(pod) && !isDeleting(pod))
+    const was = pods[0]?.spec.nodeName ?? claim.metadata.annotations?.[SELECTED_NODE] ?? ''
+    const mate = plans.find(({ at }) => pods.some((pod) => claimNamesOf(pod).includes(at.name)))
+    const unused = nodes.filter((name) => ![...chosen.values()].includes(name))
+    const plan = await planClaim(session, view, {
+      at: atOf(claim),
+      point,
+      node: mate?.finalNode ?? asked,
+      preferred: [chosen.get(was) ?? was, ...unused],
+      // The room and the affinities of the pods that run now are known without these.
+      pods: isBound(claim)
+        ? []
+        : pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, namespace } })),
+      draft: async () => claimManifest(claim) as unknown as ClaimDraft,
+    })
+    chosen.set(was, plan.finalNode)
+    plans.push(plan)
+  }
+  return plans
+}

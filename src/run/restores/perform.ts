@@ -1,0 +1,219 @@
+// Carries out the plans for claims. All files are built first, so a failure until then changes
+// nothing that a pod uses.
+import { errorText, sleep } from '../../base/index.ts'
+import { PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
+import { conditionOf } from '../../kube/api/objects/conditions.ts'
+import { CLAIM_CONDITIONS, VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
+import { keyOf } from '../../kube/api/objects/resource.ts'
+import { VolumePlacement } from '../../kube/api/objects/volume-placement.ts'
+import { isOutcomeUnknown } from '../../kube/client/kube-client.ts'
+import { realClock } from '../../os/index.ts'
+import { askToMove, awaitMoves } from '../volumes/move.ts'
+import { fillFromPoint } from './fill.ts'
+import { claimVolume, createVolume, discardVolume } from './new-volume.ts'
+import type { AsNew, ClaimPlan, InPlace } from './plan.ts'
+import { nodePoint, pointText, type Point } from './points.ts'
+import type { RestoreSession } from './session.ts'
+
+const LOOK_MS = 200
+/** For how long the control plane and the pods may take. The copy of the files does not count. */
+const PATIENCE_MS = 300_000
+/** A former primary that is not the new one sets its files aside a moment later. */
+const ASIDE_MS = 10_000
+
+/** A claim whose files are restored, and which pods may use. */
+export interface Restored {
+  readonly claim: string
+  readonly volume: string
+  readonly node: string
+  readonly point: string
+  /** The point that has the replaced files. */
+  readonly aside?: Point | undefined
+}
+
+/** Builds the files of all plans, and runs `use`. What that has not put to use is deleted again. */
+export async function withFiles<Result>(
+  session: RestoreSession,
+  plans: readonly ClaimPlan[],
+  use: () => Promise<Result>,
+): Promise<Result> {
+  const begun: ClaimPlan[] = []
+  try {
+    for (const plan of plans) {
+      begun.push(plan)
+      await fill(session, plan)
+    }
+    session.signal.throwIfAborted()
+    return await use()
+  } catch (error) {
+    for (const plan of begun) await discard(session, plan).catch(() => undefined)
+    throw error
+  }
+}
+
+/** Makes the claim and its PersistentVolume, and resolves when they are bound. */
+export async function openNew(session: RestoreSession, plan: AsNew): Promise<Restored> {
+  const { client } = session
+  const { at, volume, node } = plan
+  const made = await createVolume(client, await claimVolume(client, at, volume), volume, node)
+  const isBound = async (): Promise<boolean> => {
+    const claim = await client.get(PersistentVolumeClaim, at)
+    return claim?.status.phase === 'Bound' && claim.spec.volumeName === volume.name
+  }
+  if (!(await waitFor(session, PATIENCE_MS, isBound))) {
+    throw new Error(
+      `the files are in the volume ${volume.name}, but ${keyOf(at)} is not bound to it`,
+    )
+  }
+  await readBack(session, node, volume.handle)
+  return finish(session, plan, made)
+}
+
+/** Asks for all at once, so that no pod starts with some of its volumes still unchanged. */
+export async function openInPlace(
+  session: RestoreSession,
+  plans: readonly InPlace[],
+): Promise<readonly Restored[]> {
+  const before = await Promise.all(plans.map((plan) => filesAside(session, plan)))
+  for (const { volume, node, token, isPrimaryLost } of plans) {
+    const { name, uid } = volume.object.metadata
+    const annotations = { [VOLUME_MARKS.restore]: JSON.stringify({ node, token, isPrimaryLost }) }
+    await session.client.patch(PersistentVolume, { name }, { metadata: { uid, annotations } })
+  }
+  for (const plan of plans) await awaitOpen(session, plan)
+  const restored: Restored[] = []
+  for (const [at, plan] of plans.entries()) {
+    const aside = await newAside(session, plan, before[at] ?? [])
+    const now = await session.client.get(PersistentVolume, plan.volume.object.metadata)
+    restored.push({ ...(await finish(session, plan, now ?? plan.volume.object)), aside })
+  }
+  return restored
+}
+
+async function fill(session: RestoreSession, plan: ClaimPlan): Promise<void> {
+  const { point, node } = plan
+  const { capacityBytes } = plan.type === 'new' ? plan.volume : plan
+  const token = plan.type === 'new' ? undefined : plan.token
+  session.tell(`${labelOf(plan)}: restoring ${pointText(point)} to ${node}`)
+  const to = { volume: plan.volume.handle, capacityBytes, token }
+  await fillFromPoint(session, point, node, to).catch((cause: unknown) => {
+    throw new Error(`${labelOf(plan)} stays as it is: ${errorText(cause)}`, { cause })
+  })
+}
+
+/** Staged files stay if the control plane has been asked for them, or may have been. */
+async function discard({ client, agents }: RestoreSession, plan: ClaimPlan): Promise<void> {
+  if (plan.type === 'new') return discardVolume(client, plan.volume, plan.node)
+  const { volume, node, token } = plan
+  const { metadata } = volume.object
+  const asked = (await client.get(PersistentVolume, metadata))?.metadata.annotations
+  if (asked?.[VOLUME_MARKS.restore]?.includes(token)) return
+  if (tokenOf(await client.get(VolumePlacement, metadata)) === token) return
+  await agents.ask(node, 'discard', { volume: volume.handle, token })
+}
+
+async function awaitOpen(session: RestoreSession, plan: InPlace): Promise<void> {
+  const { client, tell } = session
+  const { at, volume, node, token } = plan
+  const { metadata } = volume.object
+  let told = 'the control plane has not begun it'
+  const isOver = async (): Promise<boolean> => {
+    const now = await client.get(PersistentVolume, metadata)
+    if (!now?.metadata.annotations?.[VOLUME_MARKS.restore]?.includes(token)) return true
+    const claim = at.name === '' ? undefined : await client.get(PersistentVolumeClaim, at)
+    const { message = told } = conditionOf(claim?.status.conditions, CLAIM_CONDITIONS.work) ?? {}
+    if (message !== told) tell(`${labelOf(plan)}: ${message}`)
+    told = message
+    return false
+  }
+  if (!(await waitFor(session, PATIENCE_MS, isOver))) {
+    const advice = `kubectl annotate pv ${metadata.name} ${VOLUME_MARKS.restore}-`
+    const state = `the restore of ${labelOf(plan)} has not finished (${told})`
+    throw new Error(`${state}; it goes on when it can, or until ${advice}`)
+  }
+  const placement = await client.get(VolumePlacement, metadata)
+  if (tokenOf(placement) !== token || placement === undefined) {
+    throw new Error(
+      `the restore of ${labelOf(plan)} was withdrawn, and its files stay as they were`,
+    )
+  }
+  await readBack(session, node, volume.handle, placement.spec.epoch)
+}
+
+/** Asks the node itself, whose disk outranks the store. */
+async function readBack(
+  { agents }: RestoreSession,
+  node: string,
+  handle: string,
+  epoch?: string,
+): Promise<void> {
+  const { points } = await agents.ask(node, 'points', { volumes: [handle], claim: '' })
+  const files = points.find(({ kind }) => kind === 'files')
+  if (files !== undefined && (epoch === undefined || files.version?.epoch === epoch)) return
+  throw new Error(`the node ${node} does not have the restored files of the volume ${handle}`)
+}
+
+async function filesAside(
+  { agents }: RestoreSession,
+  { volume, node, isPrimaryLost }: InPlace,
+): Promise<readonly Point[]> {
+  const request = { volumes: [volume.handle], claim: '' }
+  const asked = isPrimaryLost ? node : volume.node
+  const { points } = await agents.ask(asked, 'points', request)
+  return points.filter(({ kind }) => kind === 'aside').map((one) => nodePoint(one, asked, 'aside'))
+}
+
+async function newAside(
+  session: RestoreSession,
+  plan: InPlace,
+  before: readonly Point[],
+): Promise<Point | undefined> {
+  let found: Point | undefined
+  const isThere = async (): Promise<boolean> => {
+    found = (await filesAside(session, plan)).find(({ id }) => before.every((one) => one.id !== id))
+    return found !== undefined
+  }
+  const isLate = !plan.isPrimaryLost && plan.node !== plan.volume.node
+  await waitFor(session, isLate ? ASIDE_MS : 0, isThere)
+  return found
+}
+
+async function finish(
+  { client, tell }: RestoreSession,
+  plan: ClaimPlan,
+  volume: PersistentVolume,
+): Promise<Restored> {
+  const { point, node, finalNode } = plan
+  if (finalNode !== node) {
+    tell(`${labelOf(plan)}: the files are restored on ${node}, and move to ${finalNode}`)
+    await askToMove(client, [volume], finalNode)
+    await awaitMoves({ client, patienceMs: PATIENCE_MS, tell }, [volume])
+  }
+  return { claim: labelOf(plan), volume: volume.metadata.name, node: finalNode, point: point.id }
+}
+
+/** Resolves with false after the time. An API server that restarts only costs a look. */
+async function waitFor(
+  { signal }: RestoreSession,
+  patienceMs: number,
+  isDone: () => Promise<boolean>,
+): Promise<boolean> {
+  for (const end = realClock.now() + patienceMs; ; await sleep(realClock, LOOK_MS)) {
+    const isOver = await isDone().catch((error: unknown) => {
+      if (!isOutcomeUnknown(error)) throw error
+    })
+    if (isOver === true) return true
+    if (signal.aborted) throw new Error('the restore goes on without this command')
+    if (realClock.now() >= end) return false
+  }
+}
+
+function tokenOf(placement: VolumePlacement | undefined): string | undefined {
+  return (placement?.spec.origin as { token?: string } | undefined)?.token
+}
+
+function labelOf(plan: ClaimPlan): string {
+  return plan.type === 'new'
+    ? keyOf(plan.at)
+    : plan.volume.claim || plan.volume.object.metadata.name
+}

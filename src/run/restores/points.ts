@@ -1,0 +1,174 @@
+// The points of a claim: each set of its files that could be restored, and which one to take. Pure.
+import { createHash } from 'node:crypto'
+import { UsageError } from '../../base/index.ts'
+import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
+import type { NodePoint, PointAddress } from '../../kube/addons/local-volumes/restores/requests.ts'
+import { compareVersions, newestOf } from '../../kube/api/objects/volume-version.ts'
+import type { VolumeVersion } from '../../kube/api/objects/volume-version.ts'
+import { timeText } from '../../kube/api/times.ts'
+
+const ID_LENGTH = 8
+const ID_LENGTH_MIN = 4
+
+/** `retained` is the volume of a deleted claim. The store does not know of an `orphan`. */
+export type PointKind =
+  'live' | 'replica' | 'history' | 'volume-snapshot' | 'aside' | 'retained' | 'orphan' | 'backup'
+
+/** A set of a claim's files. */
+export type Point = {
+  /** The same in each listing. That of a backup is restic's. */
+  readonly id: string
+  readonly kind: PointKind
+  /** Unix milliseconds. */
+  readonly time: number
+  readonly version?: VolumeVersion | undefined
+  /** The handle of the volume whose files these are. */
+  readonly volume: string
+  readonly capacityBytes?: number | undefined
+  /** Of the backup, the VolumeSnapshot, or the folder that is set aside. */
+  readonly name?: string | undefined
+} & (
+  | { readonly saved: Saved; readonly place: string; readonly node?: undefined }
+  | { readonly address: PointAddress; readonly node: string; readonly saved?: undefined }
+)
+
+/** How a user names a point. With neither, it is the newest backup. */
+export interface PointChoice {
+  readonly point?: string | undefined
+  /** Unix milliseconds. */
+  readonly time?: number | undefined
+}
+
+export function backupPoint(saved: Saved, place: string): Point {
+  const { id, time, version, volume, capacityBytes, backup: name } = saved
+  const common = { time, version, volume, capacityBytes, name }
+  return { ...common, id: id.slice(0, ID_LENGTH), kind: 'backup', saved, place }
+}
+
+/** `filesKind` is what the store makes of the files that pods would mount on this node. */
+export function nodePoint(found: NodePoint, node: string, filesKind: PointKind): Point {
+  const { kind, volume, name, time, version, capacityBytes } = found
+  // A snapshot of the history is the same on each node that has it.
+  const identity = [kind, volume, name, kind === 'history' ? '' : node].join(' ')
+  return {
+    id: createHash('sha256').update(identity).digest('hex').slice(0, ID_LENGTH),
+    kind: kind === 'files' ? filesKind : kind,
+    time,
+    version,
+    volume,
+    capacityBytes,
+    name: kind === 'history' ? undefined : name,
+    node,
+    address: { kind, volume, name },
+  }
+}
+
+/** The newest first. Times order only those that their versions do not. */
+export function newestFirst(points: readonly Point[]): readonly Point[] {
+  // An orphan is dated by the listing, and may be of any age.
+  const isIdle = ({ kind }: Point): number => Number(kind === 'orphan')
+  const rest = points.toSorted((a, b) => isIdle(a) - isIdle(b) || b.time - a.time)
+  const sorted: Point[] = []
+  while (rest.length > 0) {
+    const at = rest.findIndex((one) => !rest.some((other) => isNewer(other, one)))
+    sorted.push(...rest.splice(Math.max(at, 0), 1))
+  }
+  return sorted
+}
+
+/** Whether a point is the first of sorted ones, or has a version than which none is newer. */
+export function isNewest(point: Point, sorted: readonly Point[]): boolean {
+  if (point === sorted[0]) return true
+  return point.version !== undefined && !sorted.some((other) => isNewer(other, point))
+}
+
+/** The point that a user means, among sorted ones. Throws if there is none, or no single one. */
+export function choosePoint(
+  sorted: readonly Point[],
+  { point: id, time }: PointChoice,
+  { claim, isPrimaryLost }: { readonly claim: string; readonly isPrimaryLost: boolean },
+): Point {
+  const advice = `keelson volume points ${claim} lists its points`
+  if (id !== undefined) {
+    const [found, other] = sorted.filter((one) => hasId(one, id))
+    if (found === undefined) throw new UsageError(`${claim} has no point ${id}; ${advice}`)
+    if (other === undefined) return found
+    throw new UsageError(`several points of ${claim} begin with ${id}; ${advice}`)
+  }
+  if (time !== undefined) {
+    // An older set can have a later time, as when it was set aside, so the clock decides here.
+    const dated = sorted.filter(hasTime)
+    const [found] = dated.filter((one) => one.time <= time).toSorted((a, b) => b.time - a.time)
+    if (found !== undefined) return found
+    throw new Error(`${claim} has no point of ${timeText(time)} or before; ${advice}`)
+  }
+  const backup = newestBackup(sorted, claim)
+  const replica = isPrimaryLost ? sorted.find(({ kind }) => kind === 'replica') : undefined
+  const chosen = replica && backup ? newerOf(replica, backup, claim) : (replica ?? backup)
+  if (chosen !== undefined) return chosen
+  throw new Error(
+    `no backup of ${claim} was found; name a place by --from, or a --point: ${advice}`,
+  )
+}
+
+/** The replica wins a tie, since it needs no download. Throws if only the user can tell. */
+export function newerOf(replica: Point, backup: Point, claim: string): Point {
+  const order = compareVersions(replica.version, backup.version)
+  if (order === 'unordered') throw questionFor([replica, backup], claim)
+  return order === 'older' ? backup : replica
+}
+
+/** Such as `the replica on node-2 of 2026-01-02T03:04:05Z`. */
+export function pointText(point: Point): string {
+  const time = timeText(point.time)
+  const { name, node } = point
+  switch (point.kind) {
+    case 'backup':
+      return `the backup ${name} of ${time}`
+    case 'replica':
+      return `the replica on ${node} of ${time}`
+    case 'history':
+      return `the snapshot on ${node} of ${time}`
+    case 'volume-snapshot':
+      return `the VolumeSnapshot ${name} on ${node} of ${time}`
+    case 'aside':
+      return `the files that were set aside on ${node} at ${time}`
+    case 'retained':
+      return `the files of the deleted claim on ${node}`
+    case 'orphan':
+      return `the files on ${node} that the store does not know`
+    case 'live':
+      return `the present files on ${node}`
+  }
+}
+
+/** Files that pods could mount are dated by the listing, whenever they were last written. */
+export function hasTime(point: Point): boolean {
+  return point.saved !== undefined || point.address.kind !== 'files'
+}
+
+/** Whether the versions say that `a` is newer than `b`. */
+export function isNewer(a: Point, b: Point): boolean {
+  return compareVersions(a.version, b.version) === 'newer'
+}
+
+/** Backups of Keelson 0.4 have no versions, and only their times. */
+function newestBackup(sorted: readonly Point[], claim: string): Point | undefined {
+  const backups = newestOf(sorted.filter(({ kind }) => kind === 'backup'))
+  const [first] = backups
+  const rival = backups.find(({ version }) => {
+    return version && first?.version && compareVersions(version, first.version) === 'unordered'
+  })
+  if (first !== undefined && rival !== undefined) throw questionFor([first, rival], claim)
+  return first
+}
+
+function hasId(point: Point, id: string): boolean {
+  return id.length >= ID_LENGTH_MIN && (point.saved?.id ?? point.id).startsWith(id)
+}
+
+function questionFor(points: readonly Point[], claim: string): Error {
+  const choices = points.map((one) => `--point ${one.id} for ${pointText(one)}`)
+  const question = `Keelson cannot tell which files of ${claim} are newer`
+  return new Error(`${question}; run keelson restore claim ${claim} with ${choices.join(', or ')}`)
+}
