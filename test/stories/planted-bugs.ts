@@ -11,9 +11,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'a copy is never promoted',
     patch: {
-      file: 'kube/addons/local-volumes/control/next-spec',
-      find: 'situation.wantsFailover &&',
-      instead: 'false &&',
+      file: 'kube/addons/local-volumes/control/succession',
+      find: 'isFenced && wantsFailover',
+      instead: 'false',
     },
     failingStep: /fails over to its copy/,
   },

@@ -9,7 +9,7 @@ import {
 } from '../../kube/addons/local-volumes/built-in.ts'
 import { FenceReporter } from '../../kube/addons/local-volumes/fence/reporter.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
-import { VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
+import { RECORDS_PLACEMENTS, VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { Labels } from '../../kube/api/objects/selectors.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
@@ -138,7 +138,7 @@ export class RealNode {
       annotations: {
         ...annotations,
         [GATEWAY_DNS]: gatewayDnsFamily(flags),
-        [VOLUME_MARKS.transfers]: 'true',
+        [VOLUME_MARKS.transfers]: RECORDS_PLACEMENTS,
       },
       keelsonVersion: KEELSON_VERSION,
       ...describeMachine(flags, ips, port),

@@ -2,11 +2,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { errorText, sleep } from '../../base/index.ts'
 import { reviveFences } from '../../kube/addons/local-volumes/fence/process-fence.ts'
-import type { Keepers } from '../../kube/addons/local-volumes/keepers.ts'
+import type { NodeVolumes } from '../../kube/addons/local-volumes/node-volumes.ts'
 import type { PoolFlags } from '../../kube/addons/local-volumes/names.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import { LOCAL_DRIVER } from '../../kube/api/objects/local-volumes.ts'
 import { isRevoked, shownCertificate } from '../../kube/api/objects/revocations.ts'
+import { isRecovering } from '../../kube/api/objects/volume-phase.ts'
 import { involves, VolumePlacement } from '../../kube/api/objects/volume-placement.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import type { KubeDeps } from '../../kube/client/cache/informers.ts'
@@ -30,7 +31,7 @@ export interface TransferSetup {
 export class VolumeTransfers {
   readonly #deps: KubeDeps
   readonly #setup: TransferSetup
-  #keepers: Promise<Keepers> | undefined
+  #volumes: Promise<NodeVolumes> | undefined
   #isShuttingDown = false
 
   constructor(deps: KubeDeps, setup: TransferSetup) {
@@ -38,40 +39,41 @@ export class VolumeTransfers {
     this.#setup = setup
     reviveFences()
     deps.informers.of(VolumePlacement).subscribe((now) => {
-      if (now !== undefined && involves(now, setup.nodeName)) this.#keepers ??= this.#load()
+      const hasPart = now !== undefined && (involves(now, setup.nodeName) || isRecovering(now))
+      if (hasPart) this.#volumes ??= this.#load()
     })
   }
 
   /** Answers `POST /volume-transfers`. */
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (this.#keepers === undefined) throw new HttpError(403, 'Forbidden')
-    await (await this.#keepers).serve(request, response)
+    if (this.#volumes === undefined) throw new HttpError(403, 'Forbidden')
+    await (await this.#volumes).serve(request, response)
   }
 
   /** Call it when the pods have ended for a shutdown. The copies then take over without a loss. */
   async onShutdown(): Promise<void> {
     this.#isShuttingDown = true
-    await this.#within(FLUSH_MS, (keepers) => keepers.flush())
+    await this.#within(FLUSH_MS, (volumes) => volumes.flush())
   }
 
   async stop(): Promise<void> {
-    await this.#within(STOP_MS, (keepers) => keepers.withdraw(this.#isShuttingDown))
-    await this.#within(0, async (keepers) => keepers.stop())
+    await this.#within(STOP_MS, (volumes) => volumes.withdraw(this.#isShuttingDown))
+    await this.#within(0, async (volumes) => volumes.stop())
   }
 
-  async #within(ms: number, work: (keepers: Keepers) => Promise<void>): Promise<void> {
-    if (this.#keepers) await Promise.race([this.#keepers.then(work), sleep(this.#deps.clock, ms)])
+  async #within(ms: number, work: (volumes: NodeVolumes) => Promise<void>): Promise<void> {
+    if (this.#volumes) await Promise.race([this.#volumes.then(work), sleep(this.#deps.clock, ms)])
   }
 
-  async #load(): Promise<Keepers> {
+  async #load(): Promise<NodeVolumes> {
     const deps = this.#deps
     const { nodeName, rootDir, flags, access } = this.#setup
     const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
     try {
       const { sharedStorage } = await import('../../kube/addons/local-volumes/storage.ts')
-      const { Keepers } = await import('../../kube/addons/local-volumes/keepers.ts')
+      const { NodeVolumes } = await import('../../kube/addons/local-volumes/node-volumes.ts')
       const revocations = deps.informers.of(REVOCATION_LIST).cache
-      return new Keepers(deps, await sharedStorage({ nodeName, dir, deps, flags }), {
+      return new NodeVolumes(deps, await sharedStorage({ nodeName, dir, deps, flags }), {
         access,
         nodeOf: (name) => deps.informers.of(Node).cache.get(name),
         isRevoked: (shown) =>

@@ -1,5 +1,6 @@
 import type { BackupOrder, Location, Origin, Survey } from '../../backup/archive/index.ts'
 import type { RestoreOptions } from '../../backup/index.ts'
+import { RESTORE_BUMP } from '../../kube/api/objects/volume-phase.ts'
 import type { Ranges } from '../machine/ranges.ts'
 import type { VolumesOrder } from './volumes/scheduled.ts'
 
@@ -10,7 +11,7 @@ export const BACKUP_JOB_COMMAND = 'backup-job'
  * The default revision bump, as in etcd's recovery guide. It exceeds the number of revisions
  * written between a backup and the loss of the cluster.
  */
-export const BUMP_REVISIONS = 1_000_000_000
+export const BUMP_REVISIONS: number = RESTORE_BUMP
 
 /** What `up` and `init` must know of a backup before they start on it. */
 export interface BackupContents {

@@ -1,42 +1,40 @@
 import type { Mutant } from './mutant.ts'
 
-const LEASE = 'keeper/lease'
-const LEAVING = 'keeper/leaving'
-const NEXT_SPEC = 'control/next-spec'
+const VOLUMES_DIR = 'kube/addons/local-volumes'
 
 function mutant(name: string, file: string, find: string, instead: string): Mutant {
-  const patch = { file: `kube/addons/local-volumes/${file}`, find, instead }
-  return { name, patch, world: { type: 'volumes' }, seedsMax: 40 }
+  const patch = { file: file.startsWith('run/') ? file : `${VOLUMES_DIR}/${file}`, find, instead }
+  return { name, patch, world: { type: 'volumes' }, seedsMax: 60 }
 }
 
 /** One or more for each rule of `keelson sim --volumes`. */
 export const VOLUMES: readonly Mutant[] = [
   // Never two writers.
+  mutant('takes a volume over before its lease ends', 'node/replica', '(1 + MARGIN.share)', '0.7'),
   mutant(
-    'takes a volume over before its lease ends',
-    'keeper/receiver',
-    '(1 + MARGIN.share)',
-    '0.7',
+    'drops the lease of a volume before the API knows',
+    'node/lease',
+    'Math.min(',
+    'Math.max(',
   ),
-  mutant('drops the lease of a volume before the API knows', LEASE, 'Math.min(', 'Math.max('),
-  // The only good copy is never deleted.
+  // The newest data is never deleted.
   mutant(
     'deletes the source of a volume before its target has it',
-    LEAVING,
-    '!isSettled(duty.placement) ||',
+    'node/leaving',
+    'isSettled(node.placement) &&',
     '',
   ),
   mutant(
     'deletes the writes that a volume lost in a failover',
-    LEAVING,
+    'node/leaving',
     "origin.cause === 'move'",
     'true',
   ),
   mutant(
     'moves a volume without its last writes',
-    'keeper/holder',
-    '!(await this.#send(epoch))',
-    'false',
+    'node/primary',
+    'send(step, primary, epoch)',
+    'primary.sealed = epoch',
   ),
   // The pod runs, and no leftovers stay.
   mutant(
@@ -47,16 +45,21 @@ export const VOLUMES: readonly Mutant[] = [
   ),
   mutant(
     'needs the API to renew the lease of a volume',
-    LEASE,
-    'const askedAt =',
-    'await this.#duty.parts.read(); const askedAt =',
+    'node/lease',
+    'receiver === undefined ||',
+    'receiver === undefined || step.node.writer.failures > 0 || step.node.writer.inFlight || (step.node.writer.isSure = false) ||',
   ),
   mutant(
     'keeps the lease of a volume when its agent stops',
-    'keeper/holder',
-    'await this.#lease?.withdraw()',
+    'node/step',
+    'node.isStopping = true',
     '',
   ),
-  mutant('leaves a volume on a dead node', NEXT_SPEC, 'situation.wantsFailover &&', 'false &&'),
-  mutant('keeps a spare copy of a volume', LEAVING, 'await files.removeCopy(); if', 'if'),
+  mutant(
+    'leaves a volume on a dead node',
+    'control/succession',
+    'isFenced && wantsFailover',
+    'false',
+  ),
+  mutant('keeps a spare copy of a volume', 'node/leaving', 'if (!leaving.isClean)', 'if (false)'),
 ]

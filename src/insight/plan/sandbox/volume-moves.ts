@@ -1,4 +1,4 @@
-import { wishOf } from '../../../kube/addons/local-volumes/control/situation.ts'
+import { moveTargetOf } from '../../../kube/addons/local-volumes/control/situation.ts'
 import { candidatesFor, moveObstacle } from '../../../kube/addons/local-volumes/control/users.ts'
 import { podsOf, usersOf, volumesOf } from '../../../kube/addons/local-volumes/control/users.ts'
 import { Node, PersistentVolume, PersistentVolumeClaim } from '../../../kube/api/generated/core.ts'
@@ -30,9 +30,10 @@ export function volumeMoves({ lost }: Scene): Controller {
       if (from === undefined) return {}
       const users = usersOf(view, volume)
       const copy = volume.metadata.annotations?.[VOLUME_MARKS.copy]
-      const wish = lost.has(from) ? copy : wishOf(users, volume)
+      const target = lost.has(from) ? copy : moveTargetOf(users, volume)
       const ahead = users.group.map(nodeOfVolume)
-      const choices = wish === ANY_NODE ? [...ahead, copy, ...candidatesFor(users, from)] : [wish]
+      const choices =
+        target === ANY_NODE ? [...ahead, copy, ...candidatesFor(users, from)] : [target]
       const to = choices.find(
         (one) => one && one !== from && !lost.has(one) && !moveObstacle(users, one),
       )

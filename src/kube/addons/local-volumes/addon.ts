@@ -29,10 +29,10 @@ export const localVolumes: Addon = {
   },
   objects: async (client) => [...(await classes(client)), placementDefinition()],
   usedBy: [inUse(PersistentVolume, (one) => !!nodeOfVolume(one)), inUse(VolumePlacement)],
-  load: async () => [
-    (await import('./control/placer.ts')).placer,
-    (await import('./control/retention.ts')).retention,
-  ],
+  load: async () => {
+    const { placer, retention } = await import('./control/index.ts')
+    return [placer, retention]
+  },
 }
 
 /** For a cluster whose nodes are all simulated, and so have no files to place. */

@@ -1,42 +1,60 @@
 import { sleep } from '../../../base/index.ts'
 import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
+import { isRecovering } from '../../api/objects/volume-phase.ts'
 import { isSettled, VolumePlacement } from '../../api/objects/volume-placement.ts'
 import { hasStatus } from '../../client/kube-client.ts'
 import { CsiError, type DriverPlace } from '../../csi-protocol/driver.ts'
 import { ProcessFence } from './fence/process-fence.ts'
 import { isPooled } from './names.ts'
 import type { MountGate } from './publishing.ts'
+import { sharedStorage } from './storage.ts'
 
-/** A new volume gets its first lease a moment after its pod gets its node. */
-const WAIT = { looks: 50, ms: 100 }
+/** A volume gets its lease, and an agent its confirmation, a moment after the pod gets its node. */
+const WAIT = { looks: 100, ms: 50 }
 
-/** Lets only the holder mount a volume, and not while the volume is about to change. */
-export function mountGate({ nodeName, deps }: DriverPlace): MountGate {
+/** Lets only the primary mount a volume, and not while the volume is about to change. */
+export function mountGate(place: DriverPlace): MountGate {
+  const { nodeName, deps } = place
+  /** Files that have had no epoch cannot have been replaced by those of another node. */
+  const isConfirmed = async (id: string): Promise<boolean> => {
+    const { confirmations, volumes } = await sharedStorage(place)
+    const isNew = (await volumes.get(id))?.epoch === undefined
+    return isNew || confirmations.get(id)?.() === true
+  }
+  const isEarly = async (id: string): Promise<boolean> =>
+    (isPooled(id) && new ProcessFence(id).deadline() === 0) || !(await isConfirmed(id))
   return {
     async wait(id) {
-      const guard = new ProcessFence(id)
-      const isEarly = (): boolean => isPooled(id) && guard.deadline() === 0
-      for (let look = 0; look < WAIT.looks && isEarly(); look++) await sleep(deps.clock, WAIT.ms)
+      for (let look = 0; look < WAIT.looks && (await isEarly(id)); look++) {
+        await sleep(deps.clock, WAIT.ms)
+      }
     },
     async check(id, path) {
       // The kubelet's layout names the PersistentVolume, whose handle may be another word.
       const name = /~csi\/([^/]+)\/mount$/.exec(path)?.[1] ?? id.replace(POOLED_PREFIX, '')
-      // Read afresh, since the keeper may have seen a newer version than the cache has.
+      // Read afresh, since the state machine may have seen a newer version than the cache has.
       const placement = await deps.client.get(VolumePlacement, { name }).catch((error: unknown) => {
         // An older API server has no placements.
         if (!hasStatus(error, 403)) throw error
       })
-      const refusal = placement ? mountRefusal(placement, nodeName) : undefined
-      if (refusal !== undefined) throw new CsiError('FailedPrecondition', refusal)
+      const refusal = placement && mountRefusal(placement, nodeName, await isConfirmed(id))
+      if (refusal) throw new CsiError('FailedPrecondition', refusal)
       if (isPooled(id)) new ProcessFence(id).assertOpen()
     },
   }
 }
 
 /** Why a node must not give a volume to a further pod. */
-export function mountRefusal(placement: VolumePlacement, nodeName: string): string | undefined {
+export function mountRefusal(
+  placement: VolumePlacement,
+  nodeName: string,
+  isConfirmed: boolean,
+): string | undefined {
   const { holder, next, origin } = placement.spec
+  if (isRecovering(placement))
+    return 'the store was restored, and the newest files are not yet found'
   if (holder !== nodeName) return `the volume is on the node ${holder}`
   const isChanging = next !== undefined || (origin !== undefined && !isSettled(placement))
-  return isChanging ? 'the volume is being moved or rewound' : undefined
+  if (isChanging) return 'the volume is being moved, rewound or restored'
+  return isConfirmed ? undefined : 'the agent has not yet confirmed that it has the newest files'
 }

@@ -1,4 +1,4 @@
-// Requests from a holder's agent to its receiver's. Both show their node's certificate.
+// Requests from a primary's agent to its replica's. Both show their node's certificate.
 import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage, ServerResponse } from 'node:http'
 import { Agent, request as httpsRequest } from 'node:https'
@@ -9,7 +9,7 @@ import type { Node } from '../../api/generated/core.ts'
 import { NODE_USER_PREFIX, NODES_GROUP } from '../../api/objects/credentials/signing-requests.ts'
 import type { VolumePlacement } from '../../api/objects/volume-placement.ts'
 import type { ApiAccess } from '../../client/access.ts'
-import { problemText } from './keeper/duty.ts'
+import { problemText } from './node/index.ts'
 import type { Peer, PeerRequest, Pipes } from './engines/volume-files.ts'
 
 const PATH = '/volume-transfers'
@@ -41,7 +41,7 @@ export function nodeOfCertificate({ subject }: Partial<PeerCertificate>): string
   return isNode ? user.slice(NODE_USER_PREFIX.length) : undefined
 }
 
-/** The receiver of a placement. Its connections end when the signal aborts. */
+/** The replica of a placement. Its connections end when the signal aborts. */
 export class HttpsPeer implements Peer {
   sentBytes = 0
   readonly #reach: PeerAccess

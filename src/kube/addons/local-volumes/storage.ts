@@ -60,6 +60,8 @@ export interface Storage extends StorageOptions {
   readonly pool: Pool
   readonly locks: KeyedLock
   readonly freezer: Freezer
+  /** For each volume with a placement, whether this agent knows it to be no older than the disks. */
+  readonly confirmations: Map<string, () => boolean>
 }
 
 /** Creates the driver's folders, and undoes what a killed process has left half done. */
@@ -82,7 +84,18 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const volumes = new FolderStore<VolumeFacts>(dir, pool, 'volumes')
   const snapshots = new FolderStore<SnapshotFacts>(dir, pool, 'snapshots')
   const staged = new FolderStore<StagedFacts>(dir, pool, 'staged')
-  return { nodeName, dir, deps, volumes, snapshots, staged, pool, locks: new KeyedLock(), freezer }
+  return {
+    nodeName,
+    dir,
+    deps,
+    volumes,
+    snapshots,
+    staged,
+    pool,
+    locks: new KeyedLock(),
+    freezer,
+    confirmations: new Map(),
+  }
 }
 
 const opened = new WeakMap<StorageOptions['deps'], Promise<Storage>>()

@@ -32,18 +32,41 @@ export const VOLUME_MARKS = {
   history: 'local.csi.keelson.io/history',
   /** On a claim, by a user: `TO,FROM`, two times. The files of now are kept under the second. */
   rewind: 'local.csi.keelson.io/rewind',
-  /** On a Node: its agent can send and receive volumes. */
+  /** On a volume, by a user: a {@link RestoreRequest}, as JSON. It is removed when that is done. */
+  restore: 'local.csi.keelson.io/restore',
+  /** On a volume, by a user: the node whose copy shall replace a lost primary, however old it is. */
+  promote: 'local.csi.keelson.io/promote',
+  /** On a volume, by a user: the epoch of the last loss of writes that the user has seen. */
+  dismiss: 'local.csi.keelson.io/dismiss',
+  /** On the volume of a deleted claim: why it is kept until a user deletes it. */
+  kept: 'local.csi.keelson.io/kept',
+  /** On a Node: its agent can send and receive volumes. See {@link RECORDS_PLACEMENTS}. */
   transfers: 'local.csi.keelson.io/transfers',
 } as const
 
 /** The reason of the Events of a pod that the fence has killed, and of its claim. */
 export const FENCED = 'VolumeFenced'
 
+/** The value of a Node's mark `transfers` if its agent keeps placements on disk, as 0.4 did not. */
+export const RECORDS_PLACEMENTS = 'recorded'
+
+/** Asks for an epoch with the files that a node has staged. */
+export interface RestoreRequest {
+  readonly node: string
+  readonly token: string
+  /** The user has said that the primary is off, so the restore does not wait for its pods. */
+  readonly isPrimaryLost?: boolean | undefined
+}
+
 /** A request to rewind files lapses after this, so that it cannot surprise a user days later. */
 export const REWIND_MS_MAX = 600_000
 
 /** The types of the conditions that the driver gives to claims. */
-export const CLAIM_CONDITIONS = { copy: 'Replicated', work: 'Changing' } as const
+export const CLAIM_CONDITIONS = {
+  copy: 'Replicated',
+  work: 'Changing',
+  loss: 'WritesLost',
+} as const
 
 /** A setting is an annotation and no parameter, so that it can change for volumes that exist. */
 export type VolumeSetting =

@@ -1,6 +1,8 @@
-// Which nodes have a local volume that moves or is replicated. The control plane writes the spec,
-// and each node its own report. All writes are compare-and-swap, so this one object orders them.
+// Which nodes have a local volume. The control plane writes the spec, and each node its own report.
+// All writes are compare-and-swap, so this one object orders them. It is the wire format, which
+// calls the primary `holder` and the replica `receiver`. `volume-phase.ts` says what it means.
 import type { KubeObject, Resource } from './resource.ts'
+import { parseVersion, type Lineage, type VolumeVersion } from './volume-version.ts'
 
 /** It has the name of its PersistentVolume. */
 export interface VolumePlacement extends KubeObject {
@@ -16,28 +18,43 @@ export const VolumePlacement: Resource<VolumePlacement> = {
   isOptional: true,
 }
 
-export interface PlacementSpec {
+/** What the control plane has decided. Nodes keep it on disk, and so outlast a restored store. */
+export interface Assignment {
+  /** The primary: the one node whose pods may use the files. */
+  readonly holder: string
+  /** The replica: the one node to which the primary may send them. It is never the primary. */
+  readonly receiver?: string | undefined
+  /** Each move, failover, rewind and restore begins one. Its primary never changes. */
+  readonly epoch: string
+  /** Read it by {@link lineageOf}, since Keelson 0.4 begins epochs without extending it. */
+  readonly past?: readonly string[] | undefined
+  /** Undefined in the first epoch. */
+  readonly origin?: Origin | undefined
+  /** The token of the last restore, so that no request is carried out twice. */
+  readonly restoredBy?: string | undefined
+  /** The failovers that may have lost writes, the oldest first, until a user dismisses them. */
+  readonly losses?: readonly Loss[] | undefined
+}
+
+export interface PlacementSpec extends Assignment {
   readonly volumeUid: string
   readonly handle: string
   readonly capacityBytes: number
   readonly claim?: Readonly<Record<'namespace' | 'name' | 'uid', string>> | undefined
   /** Set for a replicated volume. */
   readonly replication?: Replication | undefined
-  /** The one node whose pods may use the files. */
-  readonly holder: string
-  /** The one node to which the holder may send them. */
-  readonly receiver?: string | undefined
-  /** Names the holder's files. Each move, failover and rewind begins an epoch, with a new name. */
-  readonly epoch: string
-  readonly origin?: Origin | undefined
-  /** While it is set, the holder mounts the files for no further pod. */
+  /** While it is set, the primary mounts the files for no further pod. */
   readonly next?: NextEpoch | undefined
-  /** The volume is deleted, so each node erases what it has. */
+  /** A revision of the store at which the spec was known to agree with the disks. */
+  readonly revision?: number | undefined
+  /** The store was restored since then, so the spec may be older than the disks. */
+  readonly isRecovering?: boolean | undefined
+  /** The volume is deleted, so each node erases what it has. It is never unset. */
   readonly isErased?: boolean | undefined
 }
 
 export interface Replication {
-  /** For how long the receiver promises not to take over, each time that the holder asks. */
+  /** For how long the replica promises not to take over, each time that the primary asks. */
   readonly leaseMs: number
   /** An older copy does not take over by itself. */
   readonly copyAgeMsMax: number
@@ -50,58 +67,104 @@ export interface DataRewind {
   readonly from: number
 }
 
-/** A planned change: a rewind, or else a move to the receiver. */
+/** To the files that a node has staged under a token. */
+export interface DataRestore {
+  readonly node: string
+  readonly token: string
+}
+
+/** A planned change: a rewind, a restore, or else a move to the replica. */
 export interface NextEpoch {
   readonly epoch: string
   readonly rewind?: DataRewind | undefined
+  readonly restore?: DataRestore | undefined
 }
 
 /** How an epoch began. */
 export interface Origin {
-  readonly cause: 'move' | 'failover' | 'rewind'
+  readonly cause: 'move' | 'failover' | 'rewind' | 'restore'
   /** The epoch before it. */
   readonly epoch: string
   readonly rewind?: DataRewind | undefined
   /** The snapshot with which a failover went on. */
   readonly point?: string | undefined
+  /** Of a restore's staged files. */
+  readonly token?: string | undefined
+}
+
+/** The writes that a failover may have left behind. */
+export interface Loss {
+  /** The epoch that the failover ended, and its primary. */
+  readonly epoch: string
+  readonly node: string
+  /** The time that the copy showed, if it is known. */
+  readonly since?: number | undefined
+}
+
+/** What a node's disk has recorded, as the node says it after a restore of the store. */
+export interface Recall {
+  /** The placement's resourceVersion when the node said it. */
+  readonly revision: number
+  /** Undefined if the node has never had a part, or has a new disk. */
+  readonly assignment?: Assignment | undefined
 }
 
 export interface NodeReport {
   /** Differs in each write, so that a write which succeeds defeats those still in flight. */
   readonly serial?: number | undefined
-  /** The epoch that the node knows. A holder names it only when its files are of that epoch. */
+  /** The epoch that the node knows. A primary names it only when its files are of that epoch. */
   readonly epoch?: string | undefined
-  /** A copy is complete and on disk, but may be old. */
+  /** A copy is complete and on disk. A node withdraws this before it deletes either. */
   readonly has?: 'files' | 'copy' | undefined
-  /** The folders of the files that failovers have displaced. */
+  /** Of what it has. A replica gives both only while its primary is silent, which saves writes. */
+  readonly version?: string | undefined
+  readonly time?: number | undefined
+  /** The folders of the files that failovers and restores have displaced. */
   readonly aside?: readonly string[] | undefined
+  /** An epoch whose primary this node was, and of which the failover has lost no write. */
+  readonly intact?: string | undefined
+  readonly recall?: Recall | undefined
   readonly problem?: string | undefined
   /** The node's pool is nearly full. */
   readonly isShort?: boolean | undefined
 
-  /** Holder: the receiver, if the last transfer to it has succeeded. */
+  /** Primary: an epoch that cannot begin, because the disk lacks its files. */
+  readonly missing?: string | undefined
+  /** Primary: the replica, if the last transfer to it has succeeded. */
   readonly copiedTo?: string | undefined
-  /** Holder: transfers to this receiver keep failing, and none has succeeded. */
+  /** Primary: transfers to this replica keep failing, and none has succeeded. */
   readonly unreached?: string | undefined
-  /** Holder: the progress of a long transfer. */
+  /** Primary: the progress of a long transfer. */
   readonly sentBytes?: number | undefined
-  /** Holder: the time that the copy shows, once that is more than {@link FRESH_MS} ago. */
+  /** Primary: the time that the copy shows, once that is more than {@link FRESH_MS} ago. */
   readonly copiedAt?: number | undefined
-  /** Holder: its pods stop when the receiver's promises in this term run out. */
+  /** Primary: its pods stop when the replica's promises in this term run out. */
   readonly term?: string | undefined
-  /** Holder: the next epoch, when no pod has the files, and the target of a move has them all. */
+  /** Primary: the next epoch, when no pod has the files, and the target of a move has them all. */
   readonly sealed?: string | undefined
-  /** Holder: the times of the snapshots that a rewind can choose. */
+  /** Primary: the times of the snapshots that a rewind can choose. */
   readonly history?: readonly number[] | undefined
 
-  /** Receiver: a term whose promises have run out, and in which it will make none again. */
+  /** Replica: it does not hear from the primary. */
+  readonly isSuspecting?: boolean | undefined
+  /** Replica: a term whose promises have run out, and in which it will make none again. */
   readonly expired?: string | undefined
-  /** Receiver: its newest snapshot at that moment. */
+  /** Replica: its newest snapshot at that moment. */
   readonly point?: string | undefined
-  /** Receiver: its agent is about to stop, so the holder should not depend on it. */
+  /** Replica: its agent is about to stop, so the primary should not depend on it. */
   readonly isStopping?: boolean | undefined
-  /** Receiver: why it cannot take the volume. */
+  /** Replica: why it cannot take the volume. */
   readonly refusal?: string | undefined
+}
+
+/** A node with the files of a volume, or with a complete copy. */
+export interface Candidate {
+  readonly node: string
+  readonly has: 'files' | 'copy'
+  /** Undefined for a replica that follows its primary, and for an agent of Keelson 0.4. */
+  readonly version: VolumeVersion | undefined
+  /** The time that a copy shows, if it is known. */
+  readonly time: number | undefined
 }
 
 /** The age of a younger copy is not reported, which would cost a write for each transfer. */
@@ -113,7 +176,30 @@ export function reportOf({ status }: VolumePlacement, node: string | undefined):
   return (node !== undefined && Object.hasOwn(nodes, node) && nodes[node]) || {}
 }
 
-/** Whether the holder has the files of the current epoch on its disk. */
+/** The spec's epoch, and those that it is known to have replaced. */
+export function lineageOf({ epoch, past = [], origin }: Assignment): Lineage {
+  return {
+    epoch,
+    past: origin === undefined || past.includes(origin.epoch) ? past : [origin.epoch],
+  }
+}
+
+/** The part of a spec that nodes keep on disk. */
+export function assignmentOf(spec: Assignment): Assignment {
+  const { holder, receiver, origin, restoredBy, losses } = spec
+  return { holder, receiver, ...lineageOf(spec), origin, restoredBy, losses }
+}
+
+/** All nodes that have reported files or a copy, also the primary. */
+export function candidatesOf(placement: VolumePlacement): readonly Candidate[] {
+  const { copiedAt } = reportOf(placement, placement.spec.holder)
+  return Object.entries(placement.status?.nodes ?? {}).flatMap(([node, report]) => {
+    const { has, time = node === placement.spec.receiver ? copiedAt : undefined } = report
+    return has === undefined ? [] : [{ node, has, version: parseVersion(report.version), time }]
+  })
+}
+
+/** Whether the primary has the files of the current epoch on its disk. */
 export function isSettled(placement: VolumePlacement): boolean {
   const { epoch, has } = reportOf(placement, placement.spec.holder)
   return epoch === placement.spec.epoch && has === 'files'
@@ -124,13 +210,13 @@ export function involves({ spec, status }: VolumePlacement, node: string): boole
   return spec.holder === node || spec.receiver === node || Object.hasOwn(status?.nodes ?? {}, node)
 }
 
-/** A term names its receiver and its length, so it means the same after either has changed. */
+/** A term names its replica and its length, so it means the same after either has changed. */
 export function parseTerm(term = ''): { readonly node: string; readonly leaseMs: number } {
   const [node = '', leaseMs = 0] = term.split('/')
   return { node, leaseMs: Number(leaseMs) }
 }
 
-/** The receiver, if it would take over when the holder dies. */
+/** The replica, if it would take over when the primary dies. */
 export function standbyOf(placement: VolumePlacement): string | undefined {
   const { holder, receiver, epoch } = placement.spec
   const own = reportOf(placement, holder)

@@ -3,7 +3,12 @@ import { placer } from '../../../kube/addons/local-volumes/control/placer.ts'
 import { Node, PersistentVolume, PersistentVolumeClaim } from '../../../kube/api/generated/core.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
 import { affinityTo, LOCAL_DRIVER, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
-import { POOLED_PREFIX, settingKey, VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
+import {
+  POOLED_PREFIX,
+  RECORDS_PLACEMENTS,
+  settingKey,
+  VOLUME_MARKS,
+} from '../../../kube/api/objects/local-volumes.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import type { Write } from '../../../kube/client/runner/writes.ts'
@@ -33,7 +38,7 @@ export function setReady(api: SimApi, name: string, isUp: boolean): void {
   const node = api.view.get(Node, { name })
   if (node !== undefined && isReady(node) === isUp) return
   api.patch(Node, name, {
-    metadata: { name, annotations: { [VOLUME_MARKS.transfers]: 'true' } },
+    metadata: { name, annotations: { [VOLUME_MARKS.transfers]: RECORDS_PLACEMENTS } },
     spec: {},
     status: {
       conditions: [{ type: 'Ready', status: isUp ? 'True' : 'Unknown' }],

@@ -1,4 +1,5 @@
 // The rules that hold at every moment, under any faults.
+import type { PlacementRecord } from '../../../kube/addons/local-volumes/node/state.ts'
 import type { Point } from '../../../kube/addons/local-volumes/pool/points.ts'
 import type { PlacementSpec } from '../../../kube/api/objects/volume-placement.ts'
 import type { Lineage, VolumeVersion } from '../../../kube/api/objects/volume-version.ts'
@@ -21,6 +22,7 @@ export interface VolumeDisk {
   /** Ordered by serial. */
   points: readonly Snapshot[]
   aside: readonly Writes[]
+  record?: PlacementRecord | undefined
   isFull?: boolean
   /** Its node is off for good. */
   isLost?: boolean

@@ -101,6 +101,10 @@ export abstract class SimFiles {
     return this.change('removes what it has set aside', () => (this.disk.aside = []))
   }
 
+  writeRecord(record: VolumeDisk['record']): Promise<void> {
+    return this.change(`records ${record?.epoch}`, () => (this.disk.record = record))
+  }
+
   /** The volume's lock, which a mount takes too. */
   locked<Result>(work: () => Promise<Result>): Promise<Result> {
     return this.turns.hold(['volume'], work)

@@ -1,7 +1,7 @@
 import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../kube/api/generated/core.ts'
-import { hasExpired } from '../../../kube/addons/local-volumes/control/next-spec.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { isSame } from '../../../kube/api/objects/same.ts'
+import { phaseOf } from '../../../kube/api/objects/volume-phase.ts'
 import { reportOf, standbyOf, VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import type { Origin } from '../../../kube/api/objects/volume-placement.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
@@ -80,7 +80,7 @@ export class VolumeCluster implements Surroundings {
     if (open !== undefined) return `the annotation ${open} stays`
     if (placement === undefined) return undefined
     if (this.isReplicated) {
-      if (!standbyOf(placement) || hasExpired(placement)) return 'no copy stands by'
+      if (!standbyOf(placement) || phaseOf(placement).name === 'fenced') return 'no copy stands by'
       const differing =
         (holder.disk.files?.writes ?? 0n) ^ (receiver?.disk.points.at(-1)?.writes ?? 0n)
       if (differing.toString(2).replaceAll('0', '').length > BEHIND_WRITES_MAX)
@@ -95,7 +95,7 @@ export class VolumeCluster implements Surroundings {
     if (isLost) return undefined
     if (problem !== undefined) return `${node.name} reports: ${problem}`
     if (node === this.holder) return undefined
-    if (files !== undefined || node.hasGuard) return `${node.name} keeps files or a guard`
+    if (files !== undefined || node.hasFence) return `${node.name} keeps files or a fence`
     if (node === this.receiver) return undefined
     if (incoming !== undefined || points.length > 0) return `${node.name} keeps a copy`
     return serial !== undefined && aside.length === 0 ? `${node.name} keeps its report` : undefined
@@ -139,7 +139,8 @@ export class VolumeCluster implements Surroundings {
     this.#checkWriters()
     if (origin === undefined || epoch === before.spec.epoch) return
     this.causes.push(origin.cause)
-    if (origin.cause === 'failover') this.judge.onFailover(placement.spec, !hasExpired(before))
+    if (origin.cause === 'failover')
+      this.judge.onFailover(placement.spec, phaseOf(before).name !== 'fenced')
   }
 }
 

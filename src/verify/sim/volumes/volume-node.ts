@@ -1,8 +1,12 @@
-// A machine whose agent runs the product's keeper. Its guard, its mount and its pod are models.
+// A machine whose agent runs the product's state machine. Its fence, its mount and its pod are models.
 import { sleep } from '../../../base/index.ts'
 import type { Fence } from '../../../kube/addons/local-volumes/fence/fence.ts'
-import { Keeper, notNamed } from '../../../kube/addons/local-volumes/keeper/keeper.ts'
-import type { KeeperParts } from '../../../kube/addons/local-volumes/keeper/parts.ts'
+import {
+  notNamed,
+  VolumeRunner,
+  type RunnerParts,
+} from '../../../kube/addons/local-volumes/node/index.ts'
+import { hasPart } from '../../../kube/addons/local-volumes/node/step.ts'
 import type {
   Peer,
   PeerRequest,
@@ -11,7 +15,7 @@ import type {
 import { mountRefusal } from '../../../kube/addons/local-volumes/mount-gate.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
-import { involves, VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
+import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
 import type { SimHost } from '../host.ts'
 import type { SimMember } from '../members/sim-member.ts'
@@ -35,20 +39,20 @@ export interface Surroundings {
   readonly isReplicated: boolean
 }
 
-/** The disk outlives a power cut. The guard, the mount and the pod outlive the agent. */
+/** The disk outlives a power cut. The fence, the mount and the pod outlive the agent. */
 export class VolumeNode {
   readonly name: string
   readonly agent: SimMember
   readonly disk: VolumeDisk
   isPodRunning = false
   readonly #cluster: Surroundings
-  #keeper: Keeper | undefined
+  #runner: VolumeRunner | undefined
   /** The uid of the pod for which the files are mounted. */
   #mountedFor: string | undefined
-  /** Undefined while no guard runs. */
+  /** Undefined while no fence runs. */
   #deadline: number | undefined
   #bootedAt = 0
-  readonly #guard: Fence = {
+  readonly #fence: Fence = {
     now: () => this.agent.time.now() - this.#bootedAt,
     deadline: () => this.#deadline ?? 0,
     set: (deadline) => (this.#deadline = deadline),
@@ -64,16 +68,16 @@ export class VolumeNode {
     this.agent.start((host) => this.#runAgent(host))
   }
 
-  get hasGuard(): boolean {
+  get hasFence(): boolean {
     return this.#deadline !== undefined
   }
 
-  /** The pod writes before the guard looks, which is the worse order. */
+  /** The pod writes before the fence looks, which is the worse order. */
   tick(): void {
     if (!this.isPodRunning) return
     this.#cluster.judge.write(this.name, this.disk)
-    if (this.#guard.now() < (this.#deadline ?? Infinity)) return
-    this.#cluster.world.note(`the guard of ${this.name} kills the pod`)
+    if (this.#fence.now() < (this.#deadline ?? Infinity)) return
+    this.#cluster.world.note(`the fence of ${this.name} kills the pod`)
     this.isPodRunning = false
   }
 
@@ -86,7 +90,7 @@ export class VolumeNode {
   }
 
   async stopAgent(): Promise<void> {
-    await Promise.race([this.#keeper?.withdraw(), sleep(this.agent.host.clock, WITHDRAW_MS)])
+    await Promise.race([this.#runner?.withdraw(), sleep(this.agent.host.clock, WITHDRAW_MS)])
     this.agent.crash()
   }
 
@@ -94,25 +98,27 @@ export class VolumeNode {
     const { api, links, judge, isReplicated } = this.#cluster
     const place = { host, judge, disk: this.disk, isMounted: () => this.#mountedFor !== undefined }
     const files = isReplicated ? new SimSubvolume(place) : new SimFolder(place)
-    const parts: KeeperParts = {
+    const parts: RunnerParts = {
       ...host,
       signal: new AbortController().signal,
       nodeName: this.name,
       files,
-      guard: this.#guard,
+      fence: this.#fence,
+      readRecord: async () => this.disk.record,
+      writeRecord: (record) => files.writeRecord(record),
       peerOf: (placement, signal) => this.#peerOf(host, placement, signal),
       read: () => links.call(host, API, () => api.view.get(VolumePlacement, AT)),
       write: (placement) => links.call(host, API, () => api.put(VolumePlacement, placement)),
       tell: (_, { message }) => host.log.warn(message),
     }
-    this.#keeper = undefined
+    this.#runner = undefined
     let cache: View | undefined
     const follow = (view: View): void => {
       cache = view
       const placement = view.get(VolumePlacement, AT)
       if (placement === undefined) return
-      if (this.#keeper !== undefined) this.#keeper.see(placement)
-      else if (involves(placement, this.name)) this.#keeper = new Keeper(parts, placement)
+      if (this.#runner !== undefined) this.#runner.see(placement)
+      else if (hasPart(placement, this.name)) this.#runner = new VolumeRunner(parts, placement)
     }
     const keepPod = async (): Promise<never> => {
       for (; ; await sleep(host.clock, SYNC_MS)) {
@@ -144,13 +150,14 @@ export class VolumeNode {
     const { api, links } = this.#cluster
     if (this.disk.files === undefined) return
     const placement = await links.call(host, API, () => api.view.get(VolumePlacement, AT))
-    if (placement !== undefined && mountRefusal(placement, this.name) !== undefined) return
+    const isConfirmed = !this.disk.files?.lineage || this.#runner?.isConfirmed === true
+    if (placement && mountRefusal(placement, this.name, isConfirmed) !== undefined) return
     if (this.#isOpen()) this.#mountedFor = uid
   }
 
   /** As `ProcessFence.assertOpen`. */
   #isOpen(): boolean {
-    return !this.#cluster.isReplicated || this.#guard.deadline() > this.#guard.now() + 1000
+    return !this.#cluster.isReplicated || this.#fence.deadline() > this.#fence.now() + 1000
   }
 
   #peerOf(host: SimHost, { spec }: VolumePlacement, signal: AbortSignal): Peer {
@@ -174,11 +181,11 @@ export class VolumeNode {
     }
   }
 
-  async #serve(...request: Parameters<Keeper['serve']>): Promise<unknown> {
+  async #serve(...request: Parameters<VolumeRunner['serve']>): Promise<unknown> {
     if (!this.agent.running) throw new Error('the connection is refused')
     // A paused agent reads the request when it resumes.
     await sleep(this.agent.host.clock, this.agent.host.random.below(3))
-    if (this.#keeper === undefined) throw notNamed(request[0].node)
-    return this.#keeper.serve(...request)
+    if (this.#runner === undefined) throw notNamed(request[0].node)
+    return this.#runner.serve(...request)
   }
 }

@@ -18,6 +18,7 @@ import {
 } from '../../../../src/kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import { OUT_OF_SERVICE } from '../../../../src/kube/api/objects/taints.ts'
+import { RESTORE_BUMP } from '../../../../src/kube/api/objects/volume-phase.ts'
 import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { ApiRefusal } from '../../../../src/kube/client/api-client.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
@@ -70,6 +71,7 @@ function placement(a: object, b: object): KubeObject {
     holder: 'a',
     receiver: 'b',
     epoch: '1',
+    revision: 1,
   }
   const nodes = { a: { epoch: '1', has: 'files', ...a }, b: { has: 'copy', ...b } }
   const object = {
@@ -107,13 +109,25 @@ void t.test("a deleted claim's volume waits for its own users, while there is ro
   )
 
   const [expire] = writesOf(planOf(retention, [kept])) as Task[]
-  for (const status of [200, 503, 410]) {
-    let isDeleted = false
+  for (const [status, resourceVersion, outcome] of [
+    [200, '9', 'stays'],
+    [503, '9', 'stays'],
+    [410, '9', 'is deleted'],
+    [410, String(9 + RESTORE_BUMP), 'is marked'],
+  ] as const) {
+    let seen = 'stays'
     const call = async () => status === 200 || Promise.reject(new ApiRefusal('', '', status))
-    const client = { api: { call }, delete: async () => (isDeleted = true) }
+    const client = {
+      api: { call },
+      list: async () => ({ resourceVersion }),
+      delete: async () => (seen = 'is deleted'),
+      patch: async () => (seen = 'is marked'),
+    }
     await expire?.run(client as unknown as KubeClient, () => {}).catch(String)
-    t.equal(isDeleted, status === 410, `its past is answered with ${status}`)
+    t.equal(seen, outcome, `its past is answered with ${status} at revision ${resourceVersion}`)
   }
+  const marked = volume('v', 'Released', { [VOLUME_MARKS.kept]: 'a restore' })
+  t.strictSame(planOf(retention, [marked, node('a', 'DiskPressure')]), {}, 'a marked one stays')
 })
 
 void t.test('a copy takes over only if that is safe and of use, or says why not', async (t) => {

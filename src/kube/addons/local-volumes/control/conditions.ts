@@ -1,28 +1,31 @@
-// What a claim says about its copy, its move and its rewind. Pure.
+// What a claim says about its copy, its lost writes, and the change that is under way. Pure.
+import { never } from '../../../../base/index.ts'
 import { CLAIM_CONDITIONS } from '../../../api/objects/local-volumes.ts'
-import {
-  FRESH_MS,
-  isSettled,
-  reportOf,
-  standbyOf,
-  type VolumePlacement,
+import { phaseOf } from '../../../api/objects/volume-phase.ts'
+import { FRESH_MS, reportOf, standbyOf } from '../../../api/objects/volume-placement.ts'
+import type {
+  Candidate,
+  NextEpoch,
+  VolumePlacement,
 } from '../../../api/objects/volume-placement.ts'
 import { timeText } from '../../../api/times.ts'
-import { hasExpired } from './next-spec.ts'
-import type { Reading } from './situation.ts'
+import { awaitedNodes } from './recovery.ts'
+import type { ExplainedSituation } from './situation.ts'
+import { successionOf } from './succession.ts'
 
 /** A condition without its time. */
-export type Verdict = Readonly<Record<'type' | 'status' | 'reason' | 'message', string>>
+export type ConditionDraft = Readonly<Record<'type' | 'status' | 'reason' | 'message', string>>
 
 type Words = readonly [reason: string, message: string]
 
-/** True if the volume would survive its node. `isUp` tells whether that node is ready. */
+const TAINT = 'node.kubernetes.io/out-of-service'
+
+/** True if the volume would survive its node. */
 export function copyCondition(
   placement: VolumePlacement,
-  reading: Reading,
-  isUp: boolean,
-): Verdict {
-  const [reason, message] = copyWords(placement, reading, isUp)
+  situation: ExplainedSituation,
+): ConditionDraft {
+  const [reason, message] = questionWords(placement, situation) ?? copyWords(placement, situation)
   const status = reason === 'Current' || reason === 'Behind' ? 'True' : 'False'
   return { type: CLAIM_CONDITIONS.copy, status, reason, message }
 }
@@ -30,18 +33,59 @@ export function copyCondition(
 /** Undefined while nothing is under way. `refusal` is that of the last eviction. */
 export function workCondition(
   placement: VolumePlacement,
-  reading: Reading,
+  situation: ExplainedSituation,
   refusal: string | undefined,
-): Verdict | undefined {
-  const [reason, message = ''] = workWords(placement, reading, refusal) ?? []
+): ConditionDraft | undefined {
+  const [reason, message = ''] = workWords(placement, situation, refusal) ?? []
   if (reason === undefined) return undefined
   return { type: CLAIM_CONDITIONS.work, status: 'True', reason, message }
 }
 
-function copyWords(placement: VolumePlacement, reading: Reading, isUp: boolean): Words {
+/** Undefined unless a failover may have lost writes, and no user has dismissed that. */
+export function lossCondition(placement: VolumePlacement): ConditionDraft | undefined {
+  const sentences = (placement.spec.losses ?? []).map(({ node, since }) => {
+    const when = since === undefined ? 'last' : `after ${timeText(since)}`
+    const isKept = reportOf(placement, node).aside?.length
+    return isKept
+      ? `A failover has lost the writes that ${node} made ${when}, and ${node} keeps its files aside`
+      : `A failover may have lost the writes that ${node} made ${when}`
+  })
+  if (sentences.length === 0) return undefined
+  return {
+    type: CLAIM_CONDITIONS.loss,
+    status: 'True',
+    reason: 'FailedOver',
+    message: sentences.join('. '),
+  }
+}
+
+/** The primary is lost, and only a user can say how the volume goes on. */
+function questionWords(
+  placement: VolumePlacement,
+  situation: ExplainedSituation,
+): Words | undefined {
+  const succession = successionOf(placement, situation)
+  if (succession.type !== 'backupIsNewer' && succession.type !== 'nodeIsAway') return undefined
+  const claim = claimOf(placement)
+  const { candidate } = succession
+  const promote = `run keelson volume promote ${claim} to go on with the copy on ${candidate.node}`
+  if (succession.type === 'nodeIsAway') {
+    const { node } = succession.newer
+    const facts = `${copyText(candidate)}, and ${node}, which is not ready, may have a newer one`
+    return ['NewerCopyIsAway', `${facts}. Bring ${node} back, or ${promote}`]
+  }
+  const facts = `${copyText(candidate)}, and a newer backup is from ${timeText(succession.saved.time)}`
+  return [
+    'BackupIsNewer',
+    `${facts}. Run keelson restore claim ${claim} to go on with the backup, or ${promote}`,
+  ]
+}
+
+function copyWords(placement: VolumePlacement, situation: ExplainedSituation): Words {
   const { holder, receiver } = placement.spec
   const { copiedAt } = reportOf(placement, holder)
-  const { failoverObstacle } = reading
+  const { time = copiedAt } = reportOf(placement, receiver)
+  const { failoverObstacle, nodes } = situation
   const trouble = troubleOf(placement)
   const because = trouble === undefined ? '' : `: ${trouble}`
   if (receiver === undefined) return ['NoNode', 'No other node can take a copy']
@@ -49,33 +93,89 @@ function copyWords(placement: VolumePlacement, reading: Reading, isUp: boolean):
     return ['NoCopy', `The copy on ${receiver} is not complete${progressOf(placement)}${because}`]
   }
   const copy = `The copy on ${receiver}`
-  const age = copiedAt === undefined ? 'may be old' : `is from ${timeText(copiedAt)}`
+  const age = time === undefined ? 'may be old' : `is from ${timeText(time)}`
   if (standbyOf(placement) === undefined) {
-    const advice = `; if ${holder} is off for good, taint it node.kubernetes.io/out-of-service`
-    return ['Stale', `${copy} ${age}, and does not take over by itself${isUp ? because : advice}`]
+    const way = nodes.has(holder)
+      ? `taint it ${TAINT}`
+      : `run keelson volume promote ${claimOf(placement)}`
+    const advice =
+      nodes.get(holder)?.state === 'ready' ? because : `; if ${holder} is off for good, ${way}`
+    return ['Stale', `${copy} ${age}, and does not take over by itself${advice}`]
   }
   if (failoverObstacle) return ['Unusable', `${copy} cannot take over: ${failoverObstacle}`]
-  if (hasExpired(placement)) return ['HolderLost', `${copy} takes over when a pod can use it`]
+  if (phaseOf(placement).name === 'fenced')
+    return ['HolderLost', `${copy} takes over when a pod can use it`]
   if (copiedAt !== undefined) return ['Behind', `${copy} ${age}${because}`]
   return ['Current', `${copy} is less than ${FRESH_MS / 1000} s old`]
 }
 
 function workWords(
   placement: VolumePlacement,
-  { wish, obstacle }: Reading,
+  situation: ExplainedSituation,
   refusal: string | undefined,
 ): Words | undefined {
-  const { holder, receiver, next } = placement.spec
-  if (!isSettled(placement)) {
-    const { problem } = reportOf(placement, holder)
-    if (problem !== undefined) return ['Waiting', `${holder} cannot open the files: ${problem}`]
-    return ['Opening', `Waiting for the agent of ${holder} to open the files`]
+  const { holder, receiver, origin } = placement.spec
+  const { problem } = reportOf(placement, holder)
+  const phase = phaseOf(placement)
+  switch (phase.name) {
+    case 'erasing':
+      return undefined
+    case 'recovering':
+      return ['Recovering', recoveryText(awaitedNodes(placement, situation))]
+    case 'opening':
+    case 'missing':
+      if (problem !== undefined) return ['Waiting', `${holder} cannot open the files: ${problem}`]
+      // No pod waits for the first epoch of a volume.
+      if (origin === undefined && !situation.target) return undefined
+      return ['Opening', `Waiting for the agent of ${holder} to open the files`]
+    case 'stopping':
+    case 'sealed':
+      return (
+        obstacleWords(placement, situation, refusal) ?? ['Stopping', stopText(phase.next, receiver)]
+      )
+    case 'fenced':
+    case 'serving': {
+      const copying: Words = ['Copying', `Copying to ${receiver}${progressOf(placement)}`]
+      return (
+        obstacleWords(placement, situation, refusal) ?? (situation.target ? copying : undefined)
+      )
+    }
+    default:
+      return never(phase)
   }
-  const why = obstacle ?? refusal ?? (wish && troubleOf(placement))
-  if (why) return ['Waiting', `The ${wish ? 'move' : 'rewind'} waits: ${why}`]
-  if (next?.rewind !== undefined) return ['Stopping', 'Stopping the pods to put the files back']
-  if (next !== undefined) return ['Stopping', `Stopping the pods to copy the rest to ${receiver}`]
-  return wish ? ['Copying', `Copying to ${receiver}${progressOf(placement)}`] : undefined
+}
+
+function obstacleWords(
+  placement: VolumePlacement,
+  { target, obstacle, restore, nodes }: ExplainedSituation,
+  refusal: string | undefined,
+): Words | undefined {
+  const { holder } = placement.spec
+  const isDown = (target ?? restore) && nodes.get(holder)?.state !== 'ready'
+  const outage = isDown ? `the node ${holder} is not ready` : undefined
+  const why = obstacle ?? refusal ?? outage ?? (target && troubleOf(placement))
+  const change = restore ? 'restore' : target ? 'move' : 'rewind'
+  return why ? ['Waiting', `The ${change} waits: ${why}`] : undefined
+}
+
+function stopText({ rewind, restore }: NextEpoch, replica: string | undefined): string {
+  const purpose = rewind || restore ? 'put the files back' : `copy the rest to ${replica}`
+  return `Stopping the pods to ${purpose}`
+}
+
+function recoveryText(awaited: readonly string[]): string {
+  const cause = 'The store was restored, so the volume may have newer files than it knows of'
+  if (awaited.length === 0) return cause
+  const way = `If a node is off for good, taint it ${TAINT} or remove it`
+  return `${cause}. Waiting for the agent of ${awaited.join(' and ')}. ${way}`
+}
+
+function copyText({ node, time }: Candidate): string {
+  return `The copy on ${node} is ${time === undefined ? 'of an unknown time' : `from ${timeText(time)}`}`
+}
+
+function claimOf({ spec: { claim }, metadata }: VolumePlacement): string {
+  return claim ? `${claim.namespace}/${claim.name}` : metadata.name
 }
 
 function troubleOf(placement: VolumePlacement): string | undefined {

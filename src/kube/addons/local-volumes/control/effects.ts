@@ -1,33 +1,37 @@
 // Makes a volume, its claim and its pods agree with its placement. Pure.
-import { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/generated/core.ts'
+import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/generated/core.ts'
 import { withCondition, withoutCondition } from '../../../api/objects/conditions.ts'
 import { affinityTo, CLAIM_CONDITIONS, nodeOfVolume } from '../../../api/objects/local-volumes.ts'
-import { ANY_NODE, VOLUME_MARKS } from '../../../api/objects/local-volumes.ts'
-import { isReady } from '../../../api/objects/pods.ts'
+import { ANY_NODE, isDiscarded, VOLUME_MARKS } from '../../../api/objects/local-volumes.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
+import { phaseOf } from '../../../api/objects/volume-phase.ts'
 import { isSettled, reportOf, standbyOf } from '../../../api/objects/volume-placement.ts'
-import type { VolumePlacement } from '../../../api/objects/volume-placement.ts'
+import type { NextEpoch, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import { evictPod } from '../../../client/drain.ts'
 import type { Context, Plan } from '../../../client/runner/controller.ts'
 import { patch, remove, task, update, type Write } from '../../../client/runner/writes.ts'
-import { copyCondition, workCondition } from './conditions.ts'
+import { copyCondition, lossCondition, workCondition } from './conditions.ts'
+import { KEPT_AFTER_RESTORE } from './retention.ts'
 import { replicationOf } from './settings.ts'
-import { askedRewind, type Reading } from './situation.ts'
+import { askedRewind, type ExplainedSituation } from './situation.ts'
 import { claimOf, classOf, podsOf } from './users.ts'
 
 const MOVING = 'is being moved'
+const RECOVERING = 'waits for its nodes after a restore of the store'
 
 export function followPlacement(
   context: Context<unknown>,
   volume: PersistentVolume,
   placement: VolumePlacement,
-  reading: Reading,
+  situation: ExplainedSituation,
 ): Plan<never, never> {
-  const { holder, next } = placement.spec
+  const { holder, next, losses } = placement.spec
   const { [VOLUME_MARKS.moveTo]: asked, [VOLUME_MARKS.held]: held } =
     volume.metadata.annotations ?? {}
-  if (nodeOfVolume(volume) !== holder) {
+  const phase = phaseOf(placement)
+  const isRecovering = phase.name === 'recovering'
+  if (nodeOfVolume(volume) !== holder && !isRecovering) {
     const annotations = {
       [VOLUME_MARKS.held]: MOVING,
       [VOLUME_MARKS.copy]: null,
@@ -36,39 +40,52 @@ export function followPlacement(
     const changes = { metadata: { annotations }, spec: { nodeAffinity: affinityTo(holder) } }
     return { writes: [patch(PersistentVolume, volume, changes)] }
   }
-  const isDone = next === undefined && isSettled(placement)
+  const isDone = next === undefined && isSettled(placement) && !isRecovering
   const placed = podsOf(context, volume).filter(({ spec }) => spec.nodeName !== undefined)
   // Their node may never confirm their end, but it has stopped them. This is done only once,
   // since a pod that names its node would come back there.
   const strays = isDone && held ? placed.filter(({ spec }) => spec.nodeName !== holder) : []
   const evicted = next === undefined ? [] : placed.filter((pod) => !isDeleting(pod))
-  const why = next && (next.rewind === undefined ? MOVING : 'is being rewound')
+  const why = isRecovering ? RECOVERING : next && heldText(next)
+  const isPrimaryWell = phase.name === 'serving' && situation.nodes.get(holder)?.state === 'ready'
   const marks = {
     [VOLUME_MARKS.held]: isDone ? undefined : (why ?? held),
     [VOLUME_MARKS.moveTo]: isDone && asked === holder ? undefined : asked,
-    [VOLUME_MARKS.copy]: reading.failoverObstacle ? undefined : standbyOf(placement),
+    [VOLUME_MARKS.copy]: situation.failoverObstacle ? undefined : standbyOf(placement),
+    // A request that is done goes, so that it cannot answer a later question.
+    ...(isDone && !situation.restore && { [VOLUME_MARKS.restore]: undefined }),
+    ...(isPrimaryWell && { [VOLUME_MARKS.promote]: undefined }),
+    ...(!losses?.some(({ epoch }) => epoch === situation.dismissed) && {
+      [VOLUME_MARKS.dismiss]: undefined,
+    }),
+    ...(isRecovering && isDiscarded(volume) && { [VOLUME_MARKS.kept]: KEPT_AFTER_RESTORE }),
   }
   return {
     writes: [
       ...strays.map((pod) => remove(Pod, pod, { gracePeriodSeconds: 0 })),
       ...annotate(PersistentVolume, volume, marks),
-      ...claimWrites(context, volume, placement, reading),
+      ...claimWrites(context, volume, placement, situation),
       ...evicted.map((pod) => task(`evict ${pod.metadata.name}`, (api) => evictPod(api, pod))),
     ],
   }
+}
+
+function heldText({ rewind, restore }: NextEpoch): string {
+  if (restore !== undefined) return 'is being restored'
+  return rewind === undefined ? MOVING : 'is being rewound'
 }
 
 function claimWrites(
   context: Context<unknown>,
   volume: PersistentVolume,
   placement: VolumePlacement,
-  reading: Reading,
+  situation: ExplainedSituation,
 ): readonly Write[] {
   const claim = claimOf(context, volume)
   if (claim === undefined) return []
   const { holder, replication } = placement.spec
   const { history: times } = reportOf(placement, holder)
-  // A holder that has just begun a duty has not listed its snapshots yet.
+  // A primary that has just begun its role has not listed its snapshots yet.
   if (replication !== undefined && times !== undefined && isSettled(placement)) {
     const writes = annotate(PersistentVolumeClaim, claim, {
       [VOLUME_MARKS.history]: JSON.stringify({ everyMs: replication.snapshotMs, times }),
@@ -79,17 +96,16 @@ function claimWrites(
     if (writes.length > 0) return writes
   }
   const { failed, now } = context
-  const node = context.get(Node, { name: holder })
-  const isUp = node !== undefined && isReady(node)
   const refusal = placement.spec.next && failed?.write.verb === 'task' ? failed.message : undefined
-  const outage = reading.wish && !isUp ? `the node ${holder} is not ready` : undefined
-  const work = workCondition(placement, reading, refusal ?? outage)
   let { conditions } = claim.status
-  conditions = work
-    ? withCondition(conditions, work, now)
-    : withoutCondition(conditions, CLAIM_CONDITIONS.work)
+  for (const [type, draft] of [
+    [CLAIM_CONDITIONS.work, workCondition(placement, situation, refusal)],
+    [CLAIM_CONDITIONS.loss, lossCondition(placement)],
+  ] as const) {
+    conditions = draft ? withCondition(conditions, draft, now) : withoutCondition(conditions, type)
+  }
   if (replication !== undefined) {
-    const copy = copyCondition(placement, reading, isUp)
+    const copy = copyCondition(placement, situation)
     const { problems } = replicationOf(volume, classOf(context, volume))
     const message = [copy.message, ...problems].join('; ')
     conditions = withCondition(conditions, { ...copy, message }, now)

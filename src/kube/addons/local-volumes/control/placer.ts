@@ -4,6 +4,7 @@ import { isReplicated, nodeOfVolume, VOLUME_MARKS } from '../../../api/objects/l
 import { isReady } from '../../../api/objects/pods.ts'
 import { isDeleting, keysOf } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
+import { RESTORE_BUMP } from '../../../api/objects/volume-phase.ts'
 import {
   reportOf,
   VolumePlacement,
@@ -16,9 +17,9 @@ import type { Context, Controller, Plan } from '../../../client/runner/controlle
 import { create, patch, remove, update } from '../../../client/runner/writes.ts'
 import { storageBytes } from '../../../csi-protocol/capabilities.ts'
 import { followPlacement } from './effects.ts'
-import { nextSpec } from './next-spec.ts'
 import { replicationOf } from './settings.ts'
-import { isOutOfService, readSituation, wishOf, type Reading } from './situation.ts'
+import { isOutOfService, readSituation, type ExplainedSituation } from './situation.ts'
+import { stepPlacement } from './step.ts'
 import { claimOf, classOf, usersOf, volumesOf } from './users.ts'
 
 /** A copy outlasts a reboot of its node, since another would have to be sent whole. */
@@ -26,14 +27,14 @@ const PATIENCE_MS = { withCopy: 180_000, unreached: 15_000 }
 /** An obstacle may be any pod of another node, and those wake no volume. */
 const LOOK_MS = 5000
 
-/** Since when another node would be a better receiver. */
-interface Doubt {
+/** Since when another node would be a better replica. */
+interface ReplicaGrace {
   readonly receiver: string
   readonly since: number
 }
 
 /** Decides where each local volume and its copy are, and has its objects and pods follow. */
-export const placer: Controller = defineController<PersistentVolume, Doubt>({
+export const placer: Controller = defineController<PersistentVolume, ReplicaGrace>({
   name: 'volume-placer',
   for: PersistentVolume,
   watches: [
@@ -59,10 +60,13 @@ export const placer: Controller = defineController<PersistentVolume, Doubt>({
   },
 })
 
-function planVolume(volume: PersistentVolume, context: Context<Doubt>): Plan<Doubt, never> {
+function planVolume(
+  volume: PersistentVolume,
+  context: Context<ReplicaGrace>,
+): Plan<ReplicaGrace, never> {
   const holder = nodeOfVolume(volume)
   if (holder === undefined) return {}
-  const { name, uid, annotations } = volume.metadata
+  const { name, uid, resourceVersion, annotations } = volume.metadata
   const users = usersOf(context, volume)
   const placement = context.get(VolumePlacement, { name })
   const described = describe(context, volume)
@@ -71,42 +75,43 @@ function planVolume(volume: PersistentVolume, context: Context<Doubt>): Plan<Dou
       const metadata = { annotations: { [VOLUME_MARKS.moveTo]: null, [VOLUME_MARKS.held]: null } }
       return { writes: [patch(PersistentVolume, volume, { metadata })] }
     }
-    const isNeeded = isReplicated(volume) || wishOf(users, volume) !== undefined
-    if (!isNeeded || (isDeleting(volume) && !described.claim)) return {}
-    const spec = { ...described, holder, epoch: `${uid}/${volume.metadata.resourceVersion}` }
+    if (isDeleting(volume) && !described.claim) return {}
+    // A placement that is made again begins before all epochs that the disks may have.
+    const spec = { ...described, holder, epoch: `${uid}/0`, revision: Number(resourceVersion) }
     return { writes: [create(VolumePlacement, { metadata: { name }, spec })] }
   }
-  // A restore from a backup replaces the PersistentVolume, and then that names the holder.
+  // A PersistentVolume that was made again names the primary itself.
   if (placement.spec.volumeUid !== uid) return { writes: [remove(VolumePlacement, placement)] }
   if (placement.spec.isErased === true) return {}
-  const reading = readSituation(users, volume, placement, context.now)
-  const memory = users.group[0] === volume ? doubtOf(context, placement, reading) : undefined
-  const { receiver } = memory ?? reading
+  const situation = readSituation(users, volume, placement, context.now)
+  const memory = users.group[0] === volume ? graceOf(context, placement, situation) : undefined
+  const { receiver } = memory ?? situation
   const spec = {
-    ...nextSpec(placement, { ...reading, receiver, moves: reading.moves && !memory }),
+    ...stepPlacement(placement, { ...situation, receiver, moves: situation.moves && !memory }),
     ...described,
   }
   if (isSame(spec, placement.spec)) {
-    const isWaiting = memory ?? reading.obstacle ?? reading.failoverObstacle ?? spec.next
+    const isWaiting = memory ?? situation.obstacle ?? situation.failoverObstacle ?? spec.next
     const wakeAt = isWaiting === undefined ? undefined : context.now + LOOK_MS
-    return { ...followPlacement(context, volume, placement, reading), memory, wakeAt }
+    return { ...followPlacement(context, volume, placement, situation), memory, wakeAt }
   }
   const event = eventOf(placement.spec, spec)
   const onSuccess = event && (() => ({ ...event, about: claimOf(context, volume) }))
   return { writes: [update(VolumePlacement, { ...placement, spec }, { onSuccess })] }
 }
 
-/** Defined while a receiver that would be replaced still gets time to recover. */
-function doubtOf(
-  context: Context<Doubt>,
+/** Defined while a replica that would be replaced still gets time to recover. */
+function graceOf(
+  context: Context<ReplicaGrace>,
   placement: VolumePlacement,
-  reading: Reading,
-): Doubt | undefined {
+  situation: ExplainedSituation,
+): ReplicaGrace | undefined {
   const { memory, monotonic = context.now } = context
   const { holder, receiver = '' } = placement.spec
   const node = context.get(Node, { name: receiver })
-  if (node === undefined || isOutOfService(node) || receiver === reading.receiver) return undefined
-  const hasCopy = !reading.wish && reportOf(placement, receiver).has !== undefined
+  if (node === undefined || isOutOfService(node) || receiver === situation.receiver)
+    return undefined
+  const hasCopy = !situation.target && reportOf(placement, receiver).has !== undefined
   if (!hasCopy && reportOf(placement, holder).unreached !== receiver) return undefined
   const since = memory?.receiver === receiver ? memory.since : monotonic
   return monotonic - since < PATIENCE_MS[hasCopy ? 'withCopy' : 'unreached']
@@ -129,7 +134,16 @@ function describe(view: View, volume: PersistentVolume): Omit<PlacementSpec, 'ho
 
 function eventOf(before: PlacementSpec, now: PlacementSpec): EventDraft | undefined {
   if (now.epoch === before.epoch) return undefined
+  if (now.isRecovering === true) {
+    return normal(
+      'VolumeRecovered',
+      `The disks have a later state than the restored store, on ${now.holder}`,
+    )
+  }
   if (now.origin?.cause === 'rewind') return normal('VolumeRewound', 'The files are put back')
+  if (now.origin?.cause === 'restore') {
+    return normal('VolumeRestored', `The files are restored on ${now.holder}`)
+  }
   const way = `from ${before.holder} to ${now.holder}`
   if (now.origin?.cause === 'move') return normal('VolumeMoved', `The volume has moved ${way}`)
   return warning(
@@ -151,6 +165,10 @@ function allKeys(view: View): readonly string[] {
 }
 
 function factsOf(node: Node | undefined): unknown {
-  const { name, labels, annotations } = node?.metadata ?? {}
-  return node && [name, labels, annotations?.[VOLUME_MARKS.transfers], node.spec, isReady(node)]
+  const { name, labels, annotations, resourceVersion } = node?.metadata ?? {}
+  // It changes with the first write after a restore of the store.
+  const era = Math.floor(Number(resourceVersion) / RESTORE_BUMP) || 0
+  return (
+    node && [name, labels, annotations?.[VOLUME_MARKS.transfers], node.spec, isReady(node), era]
+  )
 }

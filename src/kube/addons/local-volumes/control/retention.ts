@@ -7,19 +7,24 @@ import {
   isReplicated,
   nodeOfVolume,
   outlivesClaim,
+  VOLUME_MARKS,
 } from '../../../api/objects/local-volumes.ts'
 import { isDeleting, keysOf } from '../../../api/objects/resource.ts'
+import { RESTORE_BUMP } from '../../../api/objects/volume-phase.ts'
 import { reportOf, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { warning } from '../../../client/events.ts'
 import { collectionPath, hasStatus, selectionByName } from '../../../client/kube-client.ts'
 import type { KubeClient } from '../../../client/kube-client.ts'
 import { defineController, watch, type Controller } from '../../../client/runner/controller.ts'
-import { remove, task, update } from '../../../client/runner/writes.ts'
+import { task, update } from '../../../client/runner/writes.ts'
 import { classOf } from './users.ts'
 
 /** Nothing announces a compaction. */
 const LOOK_MS = 60_000
+
+/** A restore compacts the history, and the claim may have come back after the backup. */
+export const KEPT_AFTER_RESTORE = 'the store was restored, so these files may be in use since'
 
 /**
  * Keeps the volume of a deleted claim while a rewind could bring that claim back. It ends the wait
@@ -37,26 +42,33 @@ export const retention: Controller = defineController({
   ],
   plan(volume, context) {
     const { metadata, spec } = volume
-    const { name, resourceVersion } = metadata
+    const { name } = metadata
     const node = nodeOfVolume(volume)
     if (node === undefined || !isDiscarded(volume) || isDeleting(volume)) return {}
-    const preconditions = { resourceVersion }
     if (!outlivesClaim(volume, classOf(context, volume))) return {}
     const uid = restoredClaim(context, volume)?.metadata.uid
     if (uid !== undefined) {
       const claimRef = { ...spec.claimRef, uid, resourceVersion: undefined }
-      const rebound = { ...volume, spec: { ...spec, claimRef } }
+      const { [VOLUME_MARKS.kept]: _, ...annotations } = metadata.annotations ?? {}
+      const rebound = {
+        ...volume,
+        metadata: { ...metadata, annotations },
+        spec: { ...spec, claimRef },
+      }
       return uid === spec.claimRef?.uid ? {} : { writes: [update(PersistentVolume, rebound)] }
     }
+    if (metadata.annotations?.[VOLUME_MARKS.kept] !== undefined) return {}
     const placement = context.get(VolumePlacement, { name })
     const isPoolShort = placement !== undefined && reportOf(placement, node).isShort
     if (isReplicated(volume) ? isPoolShort : isShort(context.get(Node, { name: node }))) {
-      const onSuccess = () => warning('VolumeErased', 'The disk is short, so the files go early')
-      return { writes: [remove(PersistentVolume, volume, { preconditions, onSuccess })] }
+      const erase = task(`delete ${name} early`, async (client, report) => {
+        if (!(await deleteUnlessRestored(client, volume))) return
+        report(warning('VolumeErased', 'The disk is short, so the files go early'))
+      })
+      return { writes: [erase] }
     }
     const expire = task(`expire ${name}`, async (client) => {
-      if (await isInHistory(client, volume)) return
-      await client.delete(PersistentVolume, metadata, { preconditions })
+      if (!(await isInHistory(client, volume))) await deleteUnlessRestored(client, volume)
     })
     return { writes: [expire], wakeAt: context.now + LOOK_MS }
   },
@@ -86,6 +98,21 @@ async function isInHistory({ api }: KubeClient, { metadata }: PersistentVolume):
     if (hasStatus(error, 410)) return false
     throw error
   }
+}
+
+/** Resolves with whether it has deleted the volume. One from before a restore is marked instead. */
+async function deleteUnlessRestored(
+  client: KubeClient,
+  { metadata }: PersistentVolume,
+): Promise<boolean> {
+  const { resourceVersion } = metadata
+  const now = await client.list(PersistentVolume, selectionByName(metadata))
+  const isRestored = Number(now.resourceVersion) - Number(resourceVersion) >= RESTORE_BUMP
+  if (isRestored) {
+    const annotations = { [VOLUME_MARKS.kept]: KEPT_AFTER_RESTORE }
+    await client.patch(PersistentVolume, metadata, { metadata: { annotations } })
+  } else await client.delete(PersistentVolume, metadata, { preconditions: { resourceVersion } })
+  return !isRestored
 }
 
 function isShort(node: Node | undefined): boolean {

@@ -1,32 +1,36 @@
 // Reads what users and nodes ask of a volume. Pure.
+import { parseRecord } from '../../../../base/index.ts'
 import { Node, type PersistentVolume } from '../../../api/generated/core.ts'
 import { conditionOf } from '../../../api/objects/conditions.ts'
 import { ANY_NODE, isReplicated, nodeOfVolume } from '../../../api/objects/local-volumes.ts'
 import { REWIND_MS_MAX, VOLUME_MARKS, volumeSetting } from '../../../api/objects/local-volumes.ts'
+import { RECORDS_PLACEMENTS, type RestoreRequest } from '../../../api/objects/local-volumes.ts'
 import { controllerOf } from '../../../api/objects/owners.ts'
 import { isReady } from '../../../api/objects/pods.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
 import { OUT_OF_SERVICE } from '../../../api/objects/taints.ts'
+import { savedOf } from '../../../api/objects/volume-backup.ts'
+import { phaseOf } from '../../../api/objects/volume-phase.ts'
 import { parseTerm, reportOf, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import type { DataRewind } from '../../../api/objects/volume-placement.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { hasExpired, type Situation } from './next-spec.ts'
+import type { NodeFacts, Situation } from './situation-type.ts'
 import { candidatesFor, claimOf, classOf, copyObstacle, moveObstacle } from './users.ts'
 import type { Users } from './users.ts'
 
 /** A situation, with the words for its user. */
-export interface Reading extends Situation {
+export interface ExplainedSituation extends Situation {
   /** The node that a move is asked for, or {@link ANY_NODE}. */
-  readonly wish: string | undefined
-  /** Why the move or the rewind that is asked for cannot go on. */
+  readonly target: string | undefined
+  /** Why the move, the rewind or the restore that is asked for cannot go on. */
   readonly obstacle: string | undefined
   /** Why the copy would not take over. */
   readonly failoverObstacle: string | undefined
 }
 
 /** Where a volume is asked to go, by a user or by a drain. */
-export function wishOf(users: Users, volume: PersistentVolume): string | undefined {
+export function moveTargetOf(users: Users, volume: PersistentVolume): string | undefined {
   const asked = volume.metadata.annotations?.[VOLUME_MARKS.moveTo]
   if (asked !== undefined) return asked === nodeOfVolume(volume) ? undefined : asked
   return isDrained(users, volume) ? ANY_NODE : undefined
@@ -44,39 +48,64 @@ export function readSituation(
   volume: PersistentVolume,
   placement: VolumePlacement,
   now: number,
-): Reading {
+): ExplainedSituation {
   const { view, pods } = users
   const { holder } = placement.spec
-  // The volume's marks are those of the last move until the volume names the holder.
-  const wish = nodeOfVolume(volume) === holder ? wishOf(users, volume) : undefined
-  const target = wish === ANY_NODE ? chooseNode(users, placement, true) : wish
-  const unfit = wish && (target ? moveObstacle(users, target) : 'no other node can run its pods')
+  const { annotations = {} } = volume.metadata
+  // The volume's marks are those of the last move until the volume names the primary.
+  const target = nodeOfVolume(volume) === holder ? moveTargetOf(users, volume) : undefined
+  const node = target === ANY_NODE ? chooseNode(users, placement, true) : target
+  const unfit = target && (node ? moveObstacle(users, node) : 'no other node can run its pods')
   const bound = lastStandby(view.get(Node, { name: holder }), placement)
   const standby = placement.spec.replication && chooseNode(users, placement, false)
   const rewind = askedRewind(view, volume, placement, now)
-  const obstacle = unfit ?? (wish || rewind ? stopObstacle(users, target) : undefined)
+  const restore = askedRestore(volume, placement)
+  const obstacle = unfit ?? (target || rewind || restore ? stopObstacle(users, node) : undefined)
+  const canStop = stopObstacle(users, undefined) === undefined
   const failoverObstacle = failoverObstacleOf(users, placement.spec.receiver)
   const haveAllStopped = placementsOf(users).every(
-    (one) => one.spec.holder === placement.spec.receiver || hasExpired(one),
+    (one) => one.spec.holder === placement.spec.receiver || phaseOf(one).name === 'fenced',
   )
-  const running = view.list(Node).filter((one) => isReady(one) && !isOutOfService(one))
-  const own = view.get(Node, { name: holder })
-  const { has, problem } = reportOf(placement, holder)
-  const isEmpty = has === undefined && problem !== undefined
+  const nodes = view.list(Node)
   return {
-    wish,
+    target,
     obstacle,
     failoverObstacle,
-    receiver: bound ?? (wish && !unfit ? target : standby),
-    moves: wish !== undefined && obstacle === undefined && (bound ?? target) === target,
-    rewind: stopObstacle(users, undefined) === undefined ? rewind : undefined,
+    receiver: bound ?? (target && !unfit ? node : standby),
+    moves: target !== undefined && obstacle === undefined && (bound ?? node) === node,
+    rewind: canStop ? rewind : undefined,
+    restore,
+    canStop,
     wantsFailover: pods.length > 0 && failoverObstacle === undefined && haveAllStopped,
-    heirs:
-      isEmpty || (own && isOutOfService(own)) ? running.map(({ metadata }) => metadata.name) : [],
+    chosen: annotations[VOLUME_MARKS.promote],
+    dismissed: annotations[VOLUME_MARKS.dismiss],
+    saved: savedOf(volume),
+    nodes: new Map(nodes.map((one) => [one.metadata.name, factsOf(one)])),
+    revision: Math.max(0, ...nodes.map(({ metadata }) => Number(metadata.resourceVersion) || 0)),
   }
 }
 
-/** The only node that can take over from a silent holder, also if a move has replaced it since. */
+function factsOf(node: Node): NodeFacts {
+  return {
+    state: isReady(node) ? 'ready' : isOutOfService(node) ? 'off' : 'notReady',
+    canRecall: node.metadata.annotations?.[VOLUME_MARKS.transfers] === RECORDS_PLACEMENTS,
+  }
+}
+
+/** The restore that the volume asks for, unless it is malformed or has begun. */
+function askedRestore(
+  { metadata }: PersistentVolume,
+  { spec }: VolumePlacement,
+): RestoreRequest | undefined {
+  const request = parseRecord(metadata.annotations?.[VOLUME_MARKS.restore] ?? '') ?? {}
+  const { node, token, isPrimaryLost } = request
+  if (typeof node !== 'string' || typeof token !== 'string' || !node || !token) return undefined
+  return token === spec.restoredBy
+    ? undefined
+    : { node, token, isPrimaryLost: isPrimaryLost === true }
+}
+
+/** The only node that can take over from a silent primary, also if a move has replaced it since. */
 function lastStandby(holder: Node | undefined, placement: VolumePlacement): string | undefined {
   const isSilent = conditionOf(holder?.status.conditions, 'Ready')?.status === 'Unknown'
   const { node } = parseTerm(reportOf(placement, placement.spec.holder).term)
@@ -100,7 +129,7 @@ export function askedRewind(
     : undefined
 }
 
-/** The first volume of a group chooses for all. It keeps its receiver while that is good enough. */
+/** The first volume of a group chooses for all. It keeps its replica while that is good enough. */
 function chooseNode(users: Users, own: VolumePlacement, isMove: boolean): string | undefined {
   const { holder } = own.spec
   const all = placementsOf(users)
@@ -116,7 +145,7 @@ function chooseNode(users: Users, own: VolumePlacement, isMove: boolean): string
   const ranked = [...(isUp ? (isUnreached ? later : [receiver]) : []), ...candidates]
   const best = ranked.find((name) => fits(name) && accepts(name))
   if (isMove) return best ?? ranked.find(fits)
-  // A holder that is down could not fill another node.
+  // A primary that is down could not fill another node.
   if (copyObstacle(users, holder) !== undefined) return own.spec.receiver
   const isKnown = users.view.get(Node, { name: receiver ?? '' }) !== undefined
   return best ?? ranked.find(accepts) ?? (isKnown ? receiver : ranked[0])
@@ -132,7 +161,7 @@ function stopObstacle(
     const placement = view.get(VolumePlacement, one.metadata)
     if (group.length === 1 || (placement?.spec.holder ?? nodeOfVolume(one)) === target) return false
     const isCopied = placement && reportOf(placement, placement.spec.holder).copiedTo === target
-    return !isCopied || wishOf({ view, pods, group }, one) === undefined
+    return !isCopied || moveTargetOf({ view, pods, group }, one) === undefined
   })
   if (target === undefined || late === undefined) return undefined
   return `the claims of a pod move together, and ${late.spec.claimRef?.name} is not yet copied`

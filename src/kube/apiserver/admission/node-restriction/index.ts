@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { isSameJson, partOf, textIn, valueAt, withFields } from '../../../api/json.ts'
 import { withMetadata } from '../../../api/metadata.ts'
+import { isRecovering } from '../../../api/objects/volume-phase.ts'
 import { involves, type VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import { parseCertificateRequest } from '../../../pki/certificate-request.ts'
 import { SIGNERS } from '../../../api/objects/credentials/signing-requests.ts'
@@ -62,7 +63,9 @@ const checkSigningRequest: Check = (_, { operation, object, user }) => {
 
 /** Another node's report could make this one take over, or make a third delete its files. */
 const checkPlacement: Check = (node, { subresource, object, oldObject }) => {
-  if (subresource !== 'status' || !involves(oldObject as unknown as VolumePlacement, node)) {
+  const placement = oldObject as unknown as VolumePlacement
+  // A restored store may not know the node that has the files by now.
+  if (subresource !== 'status' || !(involves(placement, node) || isRecovering(placement))) {
     return 'can only report on a volume placement that names it'
   }
   const others = (one: JsonObject = {}): JsonObject =>

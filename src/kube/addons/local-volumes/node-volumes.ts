@@ -3,7 +3,7 @@ import type { TLSSocket } from 'node:tls'
 import { errorText, sleep } from '../../../base/index.ts'
 import { PersistentVolumeClaim } from '../../api/generated/core.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
-import { involves, VolumePlacement } from '../../api/objects/volume-placement.ts'
+import { VolumePlacement } from '../../api/objects/volume-placement.ts'
 import type { KubeDeps } from '../../client/cache/informers.ts'
 import { EventRecorder } from '../../client/events.ts'
 import { historyStart } from '../../client/read-mark.ts'
@@ -11,20 +11,24 @@ import { BtrfsFiles } from './engines/btrfs-files.ts'
 import { FolderFiles } from './engines/folder-files.ts'
 import { isPooled } from './names.ts'
 import { ProcessFence } from './fence/process-fence.ts'
-import { Keeper, notNamed } from './keeper/keeper.ts'
-import type { KeeperParts } from './keeper/parts.ts'
+import { notNamed, VolumeRunner, type RunnerParts } from './node/index.ts'
+import { readRecord, writeRecord } from './node/placement-record.ts'
+import { hasPart } from './node/step.ts'
 import { answerPeer, HttpsPeer, nodeOfCertificate, type PeerAccess } from './peers.ts'
 import type { Storage } from './storage.ts'
 
 const TEND_MS = 300_000
 
-/** The keepers of all volumes in which a node has a part, on its real disk and network. */
-export class Keepers {
+/** Runs the state machine of each volume in which a node has a part, on its real disk and network. */
+export class NodeVolumes {
   readonly #deps: KubeDeps
   readonly #storage: Storage
   readonly #reach: PeerAccess
   readonly #events: EventRecorder
-  readonly #all = new Map<string, { readonly keeper: Keeper; readonly ending: AbortController }>()
+  readonly #all = new Map<
+    string,
+    { readonly runner: VolumeRunner; readonly ending: AbortController }
+  >()
   #historyStart = 0
 
   constructor(deps: KubeDeps, storage: Storage, reach: PeerAccess) {
@@ -47,46 +51,53 @@ export class Keepers {
     return answerPeer(request, response, async (order, pipes) => {
       const found = this.#all.get(order.volume)
       if (found === undefined) throw notNamed(node)
-      return found.keeper.serve({ node, epoch: order.epoch }, order, pipes)
+      return found.runner.serve({ node, epoch: order.epoch }, order, pipes)
     })
   }
 
   /** Sends the last writes of pods that have ended. */
   async flush(): Promise<void> {
-    await Promise.allSettled([...this.#all.values()].map(async (one) => one.keeper.holder?.flush()))
+    await Promise.allSettled([...this.#all.values()].map((one) => one.runner.flush()))
   }
 
   async withdraw(isShutdown: boolean): Promise<void> {
-    await Promise.all([...this.#all.values()].map((one) => one.keeper.withdraw(isShutdown)))
+    await Promise.all([...this.#all.values()].map((one) => one.runner.withdraw(isShutdown)))
   }
 
-  /** The keepers outlive the agent's signal, so that they can withdraw. */
+  /** The runners outlive the agent's signal, so that they can withdraw. */
   stop(): void {
     for (const { ending } of this.#all.values()) ending.abort()
   }
 
   #follow(placement: VolumePlacement): void {
     const { name } = placement.metadata
+    const { handle, isErased } = placement.spec
+    const storage = this.#storage
+    const isInvolved = hasPart(placement, storage.nodeName)
+    // The record of a part that this node has given up earlier.
+    if (isErased && !isInvolved) writeRecord(storage, handle, undefined).catch(() => undefined)
     const known = this.#all.get(name)
-    if (known !== undefined) return known.keeper.see(placement)
-    if (!involves(placement, this.#storage.nodeName)) return
+    if (known !== undefined) return known.runner.see(placement)
+    if (!isInvolved) return
     const ending = new AbortController()
-    const keeper = new Keeper(this.#partsFor(placement, ending.signal), placement)
-    this.#all.set(name, { keeper, ending })
+    const runner = new VolumeRunner(this.#partsFor(placement, ending.signal), placement)
+    this.#all.set(name, { runner, ending })
+    storage.confirmations.set(handle, () => runner.isConfirmed)
+    ending.signal.addEventListener('abort', () => storage.confirmations.delete(handle))
   }
 
   /** A placement of the same name may follow at once. */
   #drop(name: string): void {
     const known = this.#all.get(name)
     known?.ending.abort()
-    void known?.keeper.ended.then(() => {
+    void known?.runner.ended().then(() => {
       if (this.#all.get(name) === known) this.#all.delete(name)
       const next = this.#deps.informers.of(VolumePlacement).cache.get(name)
       if (next !== undefined) this.#follow(next)
     })
   }
 
-  #partsFor({ metadata, spec: { handle } }: VolumePlacement, signal: AbortSignal): KeeperParts {
+  #partsFor({ metadata, spec: { handle } }: VolumePlacement, signal: AbortSignal): RunnerParts {
     const { client, clock, random, log } = this.#deps
     const storage = this.#storage
     const { apiVersion, kind } = PersistentVolumeClaim
@@ -99,7 +110,9 @@ export class Keepers {
       files: isPooled(handle)
         ? new BtrfsFiles(storage, handle, () => this.#historyStart)
         : new FolderFiles(storage, handle),
-      guard: new ProcessFence(handle),
+      fence: new ProcessFence(handle),
+      readRecord: () => readRecord(storage, handle),
+      writeRecord: (record) => writeRecord(storage, handle, record),
       peerOf: (placement, ending) => new HttpsPeer(this.#reach, placement, ending),
       read: () => client.get(VolumePlacement, metadata),
       write: (placement) => client.update(VolumePlacement, placement, 'status'),

@@ -1,0 +1,73 @@
+// After a restore of the store, the spec catches up with what the nodes have recorded. Each epoch
+// began with the knowledge of the primary or the replica before it, so their records lead from the
+// restored epoch to the newest one. Pure.
+import { recallOf } from '../../../api/objects/volume-phase.ts'
+import { assignmentOf, isSettled, lineageOf } from '../../../api/objects/volume-placement.ts'
+import { reportOf, type Assignment } from '../../../api/objects/volume-placement.ts'
+import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
+import { compareLineages, LIVE, newestOf } from '../../../api/objects/volume-version.ts'
+import type { Situation } from './situation-type.ts'
+
+/** The nodes that may know of a later epoch than the spec's, and have not said so yet. */
+export function awaitedNodes(placement: VolumePlacement, situation: Situation): readonly string[] {
+  const { holder, receiver } = placement.spec
+  const { nodes, chosen } = situation
+  const isAwaited = (name: string): boolean => {
+    const node = nodes.get(name)
+    // The primary may have joined after the backup, and then has no Node yet.
+    const mayAnswer = node ? node.canRecall && node.state !== 'off' : name === holder && !chosen
+    return mayAnswer && recallOf(placement, name) === undefined
+  }
+  const recall = recallOf(placement, holder)
+  const { has, version } = reportOf(placement, holder)
+  // A user has restored the files onto a new disk.
+  if (recall && !recall.assignment && has === 'files' && version === undefined) return []
+  return [holder, ...(receiver === undefined ? [] : [receiver])].filter(isAwaited)
+}
+
+/** The spec with the newest assignment that a node has recorded. */
+export function recalledSpec(placement: VolumePlacement, situation: Situation): PlacementSpec {
+  const { spec } = placement
+  const recalls = trustedRecalls(placement, situation).map(({ node, assignment }) => {
+    return { node, assignment, version: { ...lineageOf(assignment), position: LIVE } }
+  })
+  const newest = newestOf(recalls)
+  const orderOf = ({ version }: (typeof recalls)[number]) =>
+    compareLineages(version, lineageOf(spec))
+  const isPrimary = ({ node, assignment }: (typeof recalls)[number]) => node === assignment.holder
+  const pick = (some: typeof newest) => (some.find(isPrimary) ?? some[0])?.assignment
+  const later = pick(newest.filter((one) => orderOf(one) === 'newer'))
+  if (later !== undefined) return { ...spec, ...later }
+  // Only the primary knows for sure which replica may have taken over from it.
+  const own = recalls.find((one) => orderOf(one) === 'same' && isPrimary(one))?.assignment
+  if (own !== undefined) return { ...spec, ...own }
+  // The restored store has begun an epoch on old reports. It is undone if no node has opened it.
+  const isUnopened =
+    !isSettled(placement) && recallOf(placement, spec.holder)?.assignment !== undefined
+  const isKnown = newest.some((one) => orderOf(one) === 'same')
+  return isUnopened && !isKnown ? { ...spec, ...pick(newest) } : spec
+}
+
+/** A node that the spec does not name counts only while the primary cannot speak for itself. */
+function trustedRecalls(
+  placement: VolumePlacement,
+  { nodes }: Situation,
+): readonly { readonly node: string; readonly assignment: Assignment }[] {
+  const { holder, receiver } = placement.spec
+  const recall = recallOf(placement, holder)
+  const isPrimaryGone = recall ? !recall.assignment : nodes.get(holder)?.state !== 'ready'
+  return Object.keys(placement.status?.nodes ?? {}).flatMap((node) => {
+    const { assignment } = recallOf(placement, node) ?? {}
+    const isTrusted = node === holder || node === receiver || isPrimaryGone
+    return isTrusted && isAssignment(assignment)
+      ? [{ node, assignment: assignmentOf(assignment) }]
+      : []
+  })
+}
+
+/** Nodes write their reports, and nothing has checked them. */
+function isAssignment(value: Assignment | undefined): value is Assignment {
+  const { holder, receiver, epoch, past = [], losses = [] } = value ?? {}
+  if (!Array.isArray(past) || !Array.isArray(losses) || holder === receiver) return false
+  return [holder, receiver ?? '', epoch, ...past].every((one) => typeof one === 'string')
+}

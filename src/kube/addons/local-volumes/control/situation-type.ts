@@ -1,0 +1,35 @@
+import type { RestoreRequest } from '../../../api/objects/local-volumes.ts'
+import type { VolumeBackup } from '../../../api/objects/volume-backup.ts'
+import type { DataRewind } from '../../../api/objects/volume-placement.ts'
+
+/** What the rest of the cluster means for a placement. */
+export interface Situation {
+  /** The node that should be the replica. */
+  readonly receiver: string | undefined
+  /** Whether the volume shall move to that node, and its pods may be stopped for that. */
+  readonly moves: boolean
+  readonly rewind: DataRewind | undefined
+  /** It has not begun yet. */
+  readonly restore: RestoreRequest | undefined
+  /** Whether the pods would start again after an eviction. */
+  readonly canStop: boolean
+  /** Whether a pod needs the volume, and could run on the placement's replica. */
+  readonly wantsFailover: boolean
+  /** The node that a user has chosen to replace a lost primary. */
+  readonly chosen: string | undefined
+  /** The epoch of the last loss of writes that a user has seen. */
+  readonly dismissed: string | undefined
+  /** The newest backup. */
+  readonly saved: VolumeBackup | undefined
+  /** By name. A node whose Node is deleted is not in it. */
+  readonly nodes: ReadonlyMap<string, NodeFacts>
+  /** The newest revision of the store that any Node shows. */
+  readonly revision: number
+}
+
+export interface NodeFacts {
+  /** Only of a node that is `off` has an operator promised that no pod runs there. */
+  readonly state: 'ready' | 'notReady' | 'off'
+  /** Whether its agent keeps placements on disk. */
+  readonly canRecall: boolean
+}

@@ -1,0 +1,188 @@
+// Every decision that changes which node has a volume, by the phase of its placement. Pure.
+import { assert, never } from '../../../../base/index.ts'
+import { isSame } from '../../../api/objects/same.ts'
+import { isRestoredAt, phaseOf, recallOf } from '../../../api/objects/volume-phase.ts'
+import { versionOf, type VolumePhase } from '../../../api/objects/volume-phase.ts'
+import { isSettled, lineageOf, reportOf } from '../../../api/objects/volume-placement.ts'
+import type { Candidate, DataRestore, NextEpoch } from '../../../api/objects/volume-placement.ts'
+import type {
+  Origin,
+  PlacementSpec,
+  VolumePlacement,
+} from '../../../api/objects/volume-placement.ts'
+import { revisionOf, succeeding } from '../../../api/objects/volume-version.ts'
+import { awaitedNodes, recalledSpec } from './recovery.ts'
+import type { Situation } from './situation-type.ts'
+import { successionOf } from './succession.ts'
+
+/** A user needs to know that writes were lost, and of how many failovers only roughly. */
+const LOSSES_MAX = 5
+
+/** The spec after one step. It equals the placement's if there is nothing to do. */
+export function stepPlacement(placement: VolumePlacement, situation: Situation): PlacementSpec {
+  const spec = stepPhase(placement, phaseOf(placement), situation)
+  assert(spec.holder !== spec.receiver, 'the replica is never the primary')
+  assert(
+    spec.holder === placement.spec.holder ||
+      spec.epoch !== placement.spec.epoch ||
+      !!spec.isRecovering,
+    'an epoch keeps its primary',
+  )
+  return spec
+}
+
+function stepPhase(
+  placement: VolumePlacement,
+  phase: VolumePhase,
+  situation: Situation,
+): PlacementSpec {
+  const { spec } = placement
+  if (phase.name === 'erasing') return spec
+  // Keelson 0.4 has made the spec. It may be older than the disks if its epoch is.
+  if (spec.revision === undefined) return { ...spec, revision: revisionOf(spec.epoch) }
+  const isDoubted = phase.name === 'recovering' || isRestoredAt(placement, situation.revision)
+  if (isDoubted && spec.isRecovering !== true)
+    return { ...spec, isRecovering: true, next: undefined }
+  const restore = dueRestore(placement, phase, situation)
+  if (restore !== undefined) return restored(placement, newEpoch(placement), restore)
+  const succession = successionOf(placement, situation)
+  if (succession.type === 'promote') return promoted(placement, succession.candidate)
+  switch (phase.name) {
+    case 'recovering':
+      return stepRecovering(placement, situation)
+    case 'opening':
+    case 'missing':
+      return spec
+    case 'fenced':
+      // A primary that is silent cannot make another copy, so the one that could take over stays.
+      return { ...withLosses(placement, situation), next: undefined }
+    case 'serving':
+      return stepServing(placement, situation)
+    case 'stopping':
+    case 'sealed':
+      if (!isWanted(placement, phase.next, situation)) return { ...spec, next: undefined }
+      return phase.name === 'sealed' ? begun(placement, phase.next) : spec
+    default:
+      return never(phase)
+  }
+}
+
+function stepRecovering(placement: VolumePlacement, situation: Situation): PlacementSpec {
+  const recalled = recalledSpec(placement, situation)
+  if (!isSame(recalled, placement.spec) || awaitedNodes(placement, situation).length > 0) {
+    return recalled
+  }
+  return confirmed(placement, recalled)
+}
+
+function stepServing(placement: VolumePlacement, situation: Situation): PlacementSpec {
+  const spec = withLosses(placement, situation)
+  const { receiver, rewind } = situation
+  if (spec.receiver !== receiver) return { ...spec, receiver }
+  const epoch = newEpoch(placement)
+  const restore = plannedRestore(situation)
+  if (restore !== undefined) return { ...spec, next: { epoch, restore } }
+  if (rewind !== undefined) return { ...spec, next: { epoch, rewind } }
+  return canMove(placement, situation) ? { ...spec, next: { epoch } } : spec
+}
+
+function isWanted(placement: VolumePlacement, next: NextEpoch, situation: Situation): boolean {
+  if (next.restore !== undefined) return isSame(next.restore, plannedRestore(situation))
+  if (next.rewind !== undefined) return isSame(next.rewind, situation.rewind)
+  return canMove(placement, situation)
+}
+
+function canMove(placement: VolumePlacement, situation: Situation): boolean {
+  const { holder, receiver } = placement.spec
+  const isCopied = receiver !== undefined && reportOf(placement, holder).copiedTo === receiver
+  return situation.moves && isCopied && receiver === situation.receiver
+}
+
+/** The restore that is asked for, if the pods may be stopped for it. */
+function plannedRestore({ restore, canStop }: Situation): DataRestore | undefined {
+  return restore && canStop ? { node: restore.node, token: restore.token } : undefined
+}
+
+/** The restore that is asked for, if no pod can have the files. */
+function dueRestore(
+  placement: VolumePlacement,
+  phase: VolumePhase,
+  { restore, nodes }: Situation,
+): DataRestore | undefined {
+  const { holder } = placement.spec
+  if (restore === undefined) return undefined
+  const state = nodes.get(holder)?.state
+  const recall = recallOf(placement, holder)
+  const hasNewDisk = !!recall && !recall.assignment && !reportOf(placement, holder).has
+  const isOff = state === 'off' || (restore.isPrimaryLost === true && state !== 'ready')
+  return isOff || hasNewDisk || phase.name === 'missing' || phase.name === 'fenced'
+    ? restore
+    : undefined
+}
+
+/** The spec of a planned change whose primary has sealed the epoch before it. */
+function begun(placement: VolumePlacement, { epoch, rewind, restore }: NextEpoch): PlacementSpec {
+  const { holder, receiver = holder } = placement.spec
+  if (restore !== undefined) return restored(placement, epoch, restore)
+  if (rewind !== undefined) return withEpoch(placement, epoch, holder, { cause: 'rewind', rewind })
+  return withEpoch(placement, epoch, receiver, { cause: 'move' })
+}
+
+function restored(
+  placement: VolumePlacement,
+  epoch: string,
+  { node, token }: DataRestore,
+): PlacementSpec {
+  return { ...withEpoch(placement, epoch, node, { cause: 'restore', token }), restoredBy: token }
+}
+
+function promoted(placement: VolumePlacement, { node, has, time }: Candidate): PlacementSpec {
+  const { holder, epoch, losses = [] } = placement.spec
+  const own = reportOf(placement, node)
+  const isExpired = own.expired !== undefined && own.expired === reportOf(placement, holder).term
+  const point = isExpired ? own.point : undefined
+  const spec = withEpoch(placement, newEpoch(placement), node, { cause: 'failover', point })
+  // The files of the epoch before have all writes if this one was never opened.
+  if (has === 'files' && !isSettled(placement)) return spec
+  return { ...spec, losses: [...losses, { epoch, node: holder, since: time }].slice(-LOSSES_MAX) }
+}
+
+function withEpoch(
+  placement: VolumePlacement,
+  epoch: string,
+  primary: string,
+  origin: Omit<Origin, 'epoch'>,
+): PlacementSpec {
+  const { spec } = placement
+  // The former primary has the snapshots, so it needs only the changes.
+  const receiver = primary === spec.holder ? spec.receiver : spec.replication && spec.holder
+  const next = {
+    ...spec,
+    ...succeeding(epoch, lineageOf(spec)),
+    holder: primary,
+    receiver,
+    origin: { ...origin, epoch: spec.epoch },
+    next: undefined,
+  }
+  return spec.isRecovering === true ? confirmed(placement, next) : next
+}
+
+/** Ends a recovery. */
+function confirmed(placement: VolumePlacement, spec: PlacementSpec): PlacementSpec {
+  return { ...spec, isRecovering: undefined, revision: versionOf(placement) }
+}
+
+/** Without the losses that a user has seen, and those that the former primary has ruled out. */
+function withLosses(placement: VolumePlacement, { dismissed }: Situation): PlacementSpec {
+  const { spec } = placement
+  const all = spec.losses ?? []
+  const losses = all
+    .slice(all.findIndex(({ epoch }) => epoch === dismissed) + 1)
+    .filter(({ epoch, node }) => reportOf(placement, node).intact !== epoch)
+  return { ...spec, losses: losses.length > 0 ? losses : undefined }
+}
+
+/** Only one write of this version can succeed, so no two epochs get this name. */
+function newEpoch({ metadata }: VolumePlacement): string {
+  return `${metadata.uid}/${metadata.resourceVersion}`
+}

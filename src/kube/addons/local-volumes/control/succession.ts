@@ -1,0 +1,67 @@
+// Which node goes on when a primary is lost. Pure.
+import type { VolumeBackup } from '../../../api/objects/volume-backup.ts'
+import { phaseOf } from '../../../api/objects/volume-phase.ts'
+import { candidatesOf, isSettled } from '../../../api/objects/volume-placement.ts'
+import type { Candidate, VolumePlacement } from '../../../api/objects/volume-placement.ts'
+import { compareVersions, newestOf } from '../../../api/objects/volume-version.ts'
+import type { Situation } from './situation-type.ts'
+
+export type Succession =
+  /** The primary may still write, or no other node has the volume. */
+  | { readonly type: 'none' }
+  | { readonly type: 'promote'; readonly candidate: Candidate }
+  /** The best candidate would pass over newer data, so only a user may promote it. */
+  | { readonly type: 'backupIsNewer'; readonly candidate: Candidate; readonly saved: VolumeBackup }
+  | { readonly type: 'nodeIsAway'; readonly candidate: Candidate; readonly newer: Candidate }
+
+const NONE: Succession = { type: 'none' }
+
+export function successionOf(placement: VolumePlacement, situation: Situation): Succession {
+  const { nodes, chosen, saved, wantsFailover } = situation
+  const { holder, receiver } = placement.spec
+  const phase = phaseOf(placement)
+  const state = nodes.get(holder)?.state
+  if (phase.name === 'erasing' || phase.name === 'recovering') return NONE
+  const isLost = state === 'off' || phase.name === 'missing'
+  // A primary that lacks the files of a restore or a rewind may still have those from before.
+  const hasOwn = phase.name === 'missing' && !isSettled(placement)
+  const all = candidatesOf(placement).filter(({ node }) => {
+    return (node !== holder || hasOwn) && nodes.has(node) && nodes.get(node)?.state !== 'off'
+  })
+  const isReady = ({ node }: Candidate): boolean => nodes.get(node)?.state === 'ready'
+  const choice = all.find((one) => one.node === chosen && isReady(one))
+  const isFenced = phase.name === 'fenced'
+  // A deleted Node may still run. A user who chooses another says that it does not.
+  if (choice && (isLost || isFenced || state === undefined))
+    return { type: 'promote', candidate: choice }
+  if (!isLost && !(isFenced && wantsFailover)) return NONE
+  const pool = isLost ? all : all.filter(({ node }) => node === receiver)
+  const candidate = bestOf(isLost ? pool.filter(isReady) : pool, receiver)
+  if (candidate === undefined) return NONE
+  if (saved !== undefined && isNewer(saved, candidate))
+    return { type: 'backupIsNewer', candidate, saved }
+  const newer = bestOf(pool, receiver)
+  const isAway =
+    newer && newer !== candidate && compareVersions(newer.version, candidate.version) !== 'same'
+  return isAway ? { type: 'nodeIsAway', candidate, newer } : { type: 'promote', candidate }
+}
+
+/** Where versions do not decide, files go before copies, and the replica before former ones. */
+function bestOf(
+  candidates: readonly Candidate[],
+  replica: string | undefined,
+): Candidate | undefined {
+  const newest = newestOf(candidates)
+  return (
+    newest.find(({ has }) => has === 'files') ??
+    newest.find(({ node }) => node === replica) ??
+    newest[0]
+  )
+}
+
+/** Backups and copies of Keelson 0.4 have no versions, so their times decide whether to ask. */
+function isNewer(saved: VolumeBackup, { version, time = Infinity }: Candidate): boolean {
+  const order = compareVersions(saved.version, version)
+  if (order !== 'unordered') return order === 'newer'
+  return (saved.version !== undefined && version !== undefined) || saved.time > time
+}

@@ -1,0 +1,79 @@
+// The phases in which a node gives up what it has. It reports each loss before it deletes, so that
+// the control plane cannot turn to it meanwhile.
+import { isSettled, reportOf, standbyOf } from '../../../api/objects/volume-placement.ts'
+import type { NodeReport } from '../../../api/objects/volume-placement.ts'
+import { warning } from '../../../client/events.ts'
+import type { DiskState, Displaced } from '../engines/volume-files.ts'
+import { newReplica } from './replica.ts'
+import type { Leaving, NodeState, Retiring, Step } from './state.ts'
+import { ASIDE_SURVEY_MS, dismissFence, isAhead, isDue, isPaused, isUnused } from './tasks.ts'
+import { mayChangeDisk, setFence, start, survey } from './tasks.ts'
+
+/** For this long a refusal stays in the placement, so that other nodes are asked first. */
+const REFUSAL_MS = 60_000
+
+/** Takes the files of an earlier epoch out of use, once the new primary has its own on disk. */
+export function stepRetiring(step: Step, retiring: Retiring, disk: DiskState): void {
+  const { node } = step
+  const { epoch, origin, replication, receiver } = node.placement.spec
+  if (disk.has !== 'files') {
+    dismissFence(step)
+    node.phase = receiver === node.name ? newReplica(step) : newLeaving(step)
+    node.surveyAt = 0
+    return
+  }
+  if (replication !== undefined && !isAhead(node)) setFence(step, 0)
+  if (!mayChangeDisk(node)) return
+  retiring.isGivingUp ||= isSettled(node.placement) && isUnused(step, epoch)
+  if (!retiring.isGivingUp || !hasGivenUp(node)) return
+  const isLast = origin !== undefined && disk.version?.epoch === origin.epoch
+  if (isLast && origin.cause === 'move') start(step, { type: 'removeFiles' })
+  else start(step, { type: 'setAside', point: isLast ? origin.point : undefined })
+}
+
+/** `displaced` is undefined if the files have been deleted, because the new primary had them all. */
+export function onSetAside({ node, actions }: Step, displaced: Displaced | undefined): void {
+  if (displaced === undefined) {
+    node.intact = node.placement.spec.origin?.epoch
+    return
+  }
+  const { path, seconds } = displaced
+  const what = seconds === undefined ? 'files' : `${seconds} s of writes`
+  const message = `${node.name} has ${what} that the volume lacks, and keeps them in ${path}`
+  actions.push({ type: 'tell', event: warning('VolumeSetAside', message) })
+}
+
+export function stepLeaving(step: Step, leaving: Leaving, disk: DiskState): void {
+  const { node } = step
+  const { placement } = node
+  if (!mayChangeDisk(node)) return
+  if (!leaving.isClean) {
+    const isSpare = placement.spec.replication ? !!standbyOf(placement) : isSettled(placement)
+    leaving.isGivingUp ||= disk.has === undefined || isSpare
+    if (leaving.isGivingUp && hasGivenUp(node)) start(step, { type: 'removeCopy' })
+  } else if (disk.aside?.length) survey(step, ASIDE_SURVEY_MS)
+  else if (isDue(step, leaving.refusal?.until ?? 0) && !isPaused(node)) {
+    node.phase = { name: 'resigning' }
+  }
+}
+
+export function leavingReport(step: Step, { refusal }: Leaving): NodeReport {
+  // No other node may be left to take a copy, and then this one must be asked again.
+  const isRefusing = refusal !== undefined && !isDue(step, refusal.until)
+  return { epoch: step.node.placement.spec.epoch, refusal: isRefusing ? refusal.text : undefined }
+}
+
+export function stepErasing(step: Step): void {
+  if (isUnused(step, step.node.placement.spec.epoch)) start(step, { type: 'erase' })
+}
+
+function newLeaving({ node, now }: Step): Leaving {
+  const { refusal: text } = reportOf(node.placement, node.name)
+  const refusal = text === undefined ? undefined : { text, until: now + REFUSAL_MS }
+  return { name: 'leaving', refusal, isGivingUp: false, isClean: false }
+}
+
+/** Whether the API says, and will go on saying, that this node has nothing. */
+function hasGivenUp({ writer, placement, name }: NodeState): boolean {
+  return writer.isSure && reportOf(placement, name).has === undefined
+}

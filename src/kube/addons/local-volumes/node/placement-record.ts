@@ -1,0 +1,45 @@
+// The last placement of each volume in which this node has had a part, on its disk. After a restore
+// of the store, these records lead from the node that the store names to the one with the files.
+import { readdir, readFile, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { encodeJson, parseRecord } from '../../../../base/index.ts'
+import { ifExists, makeFolder, replaceFile } from '../../../../os/index.ts'
+import { isId } from '../folder-store.ts'
+import type { Storage } from '../storage.ts'
+import type { PlacementRecord } from './state.ts'
+
+export type { PlacementRecord } from './state.ts'
+
+const FOLDER = 'placements'
+
+export async function readRecord(
+  storage: Storage,
+  id: string,
+): Promise<PlacementRecord | undefined> {
+  const record = parseRecord((await ifExists(readFile(fileOf(storage, id), 'utf8'))) ?? '')
+  return record as PlacementRecord | undefined
+}
+
+/** Undefined removes the record. */
+export async function writeRecord(
+  storage: Storage,
+  id: string,
+  record: PlacementRecord | undefined,
+): Promise<void> {
+  const file = fileOf(storage, id)
+  if (record === undefined) return rm(file, { force: true })
+  await makeFolder(dirname(file))
+  await replaceFile(file, encodeJson(record))
+}
+
+/** Also those of volumes that this node has given up, or that the store no longer knows. */
+export async function listRecords(storage: Storage): Promise<readonly PlacementRecord[]> {
+  const names = (await ifExists(readdir(join(storage.dir, FOLDER)))) ?? []
+  const records = await Promise.all(names.filter(isId).map((id) => readRecord(storage, id)))
+  return records.filter((one) => one !== undefined)
+}
+
+function fileOf({ dir }: Storage, id: string): string {
+  if (!isId(id)) throw new Error(`${JSON.stringify(id)} is not a valid id`)
+  return join(dir, FOLDER, id)
+}

@@ -1,0 +1,110 @@
+// A node's report follows from its state, and is written whenever the API may have another.
+import { backoffMs, type Backoff } from '../../../../base/index.ts'
+import { isSame } from '../../../api/objects/same.ts'
+import { isRecovering, recallOf, versionOf } from '../../../api/objects/volume-phase.ts'
+import { assignmentOf, involves, reportOf } from '../../../api/objects/volume-placement.ts'
+import type { NodeReport, Recall } from '../../../api/objects/volume-placement.ts'
+import { versionText } from '../../../api/objects/volume-version.ts'
+import type { DiskState } from '../engines/volume-files.ts'
+import { allowTerm, armFence, settleTerm } from './lease.ts'
+import { leavingReport } from './leaving.ts'
+import { primaryReport, sourceOf } from './primary.ts'
+import { isSuspecting, replicaReport } from './replica.ts'
+import type { NodeState, Step, Write } from './state.ts'
+import { isAhead, isDue } from './tasks.ts'
+
+/** A lease may depend on the next write. */
+const RETRY: Backoff = { firstMs: 200, maxMs: 1500 }
+
+/** Sets the fence, and then writes the report unless the API is known to have it. */
+export function stepReport(step: Step): void {
+  const { node } = step
+  const { name, phase, placement, writer } = node
+  const report = wantedReport(step)
+  const { serial = 0, ...stored } = reportOf(placement, name)
+  const hasReport = Object.hasOwn(placement.status?.nodes ?? {}, name)
+  const isCurrent = report === undefined ? !hasReport : writer.isSure && isSame(report, stored)
+  // The first report of a role waits for the disk, so that it also confirms what is there.
+  const isReady = node.disk !== undefined || node.lanes.disk.problem !== undefined
+  const isWriting = !isCurrent && isReady && !writer.inFlight && isDue(step, writer.restsUntil)
+  if (phase.name === 'primary' && phase.lease !== undefined) {
+    if (writer.isSure) settleTerm(phase.lease, stored.term)
+    if (isWriting) allowTerm(phase.lease, report?.term)
+    armFence(step, phase.lease)
+  }
+  if (!isWriting) return
+  const { [name]: _, ...others } = placement.status?.nodes ?? {}
+  const nodes = { ...others, ...(report && { [name]: { ...report, serial: serial + 1 } }) }
+  writer.isSure = false
+  writer.inFlight = { id: ++writer.count, version: versionOf(placement), report }
+  step.actions.push({
+    type: 'write',
+    id: writer.count,
+    placement: { ...placement, status: { nodes } },
+  })
+}
+
+export function onStored(step: Step, { report }: Write): void {
+  const { phase, writer } = step.node
+  writer.isSure = writer.isConfirmed = true
+  writer.failures = 0
+  if (phase.name === 'replica' && report?.isSuspecting && isSuspecting(step, phase)) {
+    phase.suspectedAt ??= step.now
+  }
+}
+
+export function onUnanswered({ node: { writer }, now }: Step): void {
+  writer.restsUntil = now + backoffMs(RETRY, ++writer.failures)
+}
+
+/** Undefined if the node shall have no report. */
+function wantedReport(step: Step): NodeReport | undefined {
+  const { node } = step
+  const { name, phase, placement, disk, lanes, intact } = node
+  if (phase.name === 'idle' || phase.name === 'resigning') return undefined
+  const problem = Object.values(lanes).find((lane) => lane.problem !== undefined)?.problem
+  const { epoch, term, has, version, time, aside, refusal } = reportOf(placement, name)
+  // Until the node knows better, its last report stands. A term that stays lets the replica take over.
+  const standing: NodeReport = { refusal, ...(epoch === placement.spec.epoch && { epoch, term }) }
+  if (disk === undefined) {
+    return involves(placement, name)
+      ? { ...standing, has, version, time, aside, problem }
+      : undefined
+  }
+  const isGivingUp = 'isGivingUp' in phase && phase.isGivingUp
+  const own = ofPhase(step, disk) ?? standing
+  return {
+    ...(!isGivingUp && ofDisk(disk)),
+    aside: disk.aside,
+    isShort: disk.isShort,
+    intact,
+    recall: recallFor(node, disk),
+    ...own,
+    problem: problem ?? own.problem,
+  }
+}
+
+function ofDisk({ has, version, time }: DiskState): NodeReport {
+  return { has, version: version && versionText(version), time: has === 'copy' ? time : undefined }
+}
+
+function ofPhase(step: Step, disk: DiskState): NodeReport | undefined {
+  const { phase, placement } = step.node
+  if (phase.name === 'primary') return primaryReport(step, phase)
+  if (phase.name === 'replica') return replicaReport(step, phase)
+  if (phase.name === 'leaving') return leavingReport(step, phase)
+  if (phase.name !== 'opening' || sourceOf(placement.spec, disk) !== undefined) return undefined
+  return { missing: placement.spec.epoch, problem: 'its disk does not have them' }
+}
+
+/** What the disk has recorded, for as long as the store may be older. */
+function recallFor(node: NodeState, disk: DiskState): Recall | undefined {
+  const { name, placement, record } = node
+  if (!isRecovering(placement) && !isAhead(node)) return undefined
+  // An agent of Keelson 0.4 has left no record, but its files name their epoch.
+  const ofFiles =
+    disk.has === 'files' && disk.version ? { ...disk.version, holder: name } : undefined
+  const known = record ?? ofFiles
+  const revision = recallOf(placement, name)?.revision ?? versionOf(placement)
+  return { revision, assignment: known && assignmentOf(known) }
+}

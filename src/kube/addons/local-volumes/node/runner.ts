@@ -1,0 +1,298 @@
+// Carries out the actions of one volume's state machine, and feeds their outcomes back.
+import { errorText, KeelsonError, KeyedLock, never, sleep } from '../../../../base/index.ts'
+import type { Timer } from '../../../../base/index.ts'
+import { versionOf } from '../../../api/objects/volume-phase.ts'
+import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
+import type { ClientDeps } from '../../../client/deps.ts'
+import type { EventDraft } from '../../../client/events.ts'
+import { hasStatus } from '../../../client/kube-client.ts'
+import type { Peer, PeerRequest, Pipes, VolumeFiles } from '../engines/volume-files.ts'
+import type { Fence } from '../fence/fence.ts'
+import { isFlushed } from './primary.ts'
+import { promise, transferRefusal } from './replica.ts'
+import type { Action, LaneName, NodeEvent, NodeState, Outcome } from './state.ts'
+import type { PlacementRecord, Task } from './state.ts'
+import { hasWithdrawn, newNode, stepNode } from './step.ts'
+import { isPaused, onFenceFailed } from './tasks.ts'
+
+/** A write to a server that has died must not hold up the next, on which a lease may depend. */
+const WRITE_MS = 3000
+/** An agent that stops has no watches any more. */
+const STOPPING_LOOK_MS = 100
+/** Timers have a limit, and stand still while the machine sleeps. */
+const WAKE_MS_MAX = 600_000
+const PROBLEM_CHARS_MAX = 600
+const TURN = ['the copy']
+
+/** The placement does not name the caller as the primary, and this node as its replica. */
+export class NotNamedError extends KeelsonError<'notNamed'> {}
+
+/** What the runner of one volume works with. */
+export interface RunnerParts extends Omit<ClientDeps, 'client'> {
+  readonly nodeName: string
+  readonly files: VolumeFiles
+  readonly fence: Fence
+  readonly readRecord: () => Promise<PlacementRecord | undefined>
+  /** Durable when it resolves. Undefined removes the record. */
+  readonly writeRecord: (record: PlacementRecord | undefined) => Promise<void>
+  readonly peerOf: (placement: VolumePlacement, signal: AbortSignal) => Peer
+  readonly read: () => Promise<VolumePlacement | undefined>
+  /** Stores the status, unless the object has changed. */
+  readonly write: (placement: VolumePlacement) => Promise<VolumePlacement>
+  /** Records an Event on the claim. */
+  readonly tell: (spec: PlacementSpec, event: EventDraft) => void
+}
+
+/** Runs one node's part in one volume, until the signal of its parts aborts. */
+export class VolumeRunner {
+  readonly #parts: RunnerParts
+  readonly #node: NodeState
+  /** Aborts when the role ends. */
+  #role = new AbortController()
+  #peer: Peer | undefined
+  #sentBefore = 0
+  /** The transfer that the replica serves. */
+  #serving = new AbortController()
+  readonly #turns = new KeyedLock()
+  readonly #tasks = new Set<Promise<void>>()
+  #timer: Timer | undefined
+  #watched: number
+
+  constructor(parts: RunnerParts, placement: VolumePlacement) {
+    const { nodeName: name, random, fence, signal } = parts
+    const incarnation = random.next().toString(36).slice(2)
+    this.#parts = parts
+    this.#node = newNode({ name, incarnation, deadline: fence.deadline() }, placement)
+    this.#watched = versionOf(placement)
+    signal.addEventListener('abort', () => {
+      this.#timer?.cancel()
+      this.#endRole()
+    })
+    this.#step({ type: 'tick' })
+  }
+
+  /** Whether this agent knows that the placement is no older than any disk. Mounts wait for that. */
+  get isConfirmed(): boolean {
+    return !isPaused(this.#node)
+  }
+
+  /** Takes what a watch has delivered. */
+  see(placement: VolumePlacement): void {
+    const hasGoneBack = versionOf(placement) < this.#watched
+    this.#watched = versionOf(placement)
+    this.#step(hasGoneBack ? { type: 'watchWentBack' } : { type: 'seen', placement })
+  }
+
+  /** Answers another node, whose name its certificate has proven. */
+  async serve(
+    caller: { readonly node: string; readonly epoch: string },
+    request: PeerRequest,
+    pipes?: Pipes,
+  ): Promise<unknown> {
+    const { files, fence, signal } = this.#parts
+    const { phase, placement } = this.#node
+    const isPrimary = caller.node === placement.spec.holder && caller.epoch === placement.spec.epoch
+    if (!isPrimary || phase.name !== 'replica' || signal.aborted) throw notNamed(caller.node)
+    if (request.verb === 'renew') {
+      const term = promise(this.#node, phase, fence.now())
+      this.#step({ type: 'tick' })
+      return term
+    }
+    const refusal = transferRefusal(this.#node, phase)
+    if (refusal !== undefined) throw new Error(refusal)
+    // The primary makes one request at a time, so it has given up any that still runs.
+    this.#serving.abort()
+    const ending = (this.#serving = new AbortController()).signal
+    const answer = await this.#turns.hold(TURN, () => {
+      ending.throwIfAborted()
+      return files.serve(request, ending, pipes)
+    })
+    if (pipes !== undefined) this.#step({ type: 'received' })
+    return answer
+  }
+
+  /** Resolves when the replica has all that was written before this call, or a transfer has failed. */
+  async flush(): Promise<void> {
+    const { clock, fence, signal } = this.#parts
+    for (const since = fence.now(); !isFlushed(this.#node, since);) {
+      this.#step({ type: 'flush' })
+      await sleep(clock, STOPPING_LOOK_MS, signal)
+    }
+  }
+
+  /** Lets the volume's pods run on without this agent, unless they have ended with its machine. */
+  async withdraw(isShutdown = false): Promise<void> {
+    const { clock, read, signal } = this.#parts
+    if (isShutdown && this.#node.phase.name === 'primary') return
+    this.#step({ type: 'stop' })
+    while (!hasWithdrawn(this.#node) && !signal.aborted) {
+      // If the API does not answer, the lease just runs out.
+      const placement = await read().catch(() => undefined)
+      if (placement !== undefined) this.#step({ type: 'seen', placement })
+      if (!hasWithdrawn(this.#node)) await sleep(clock, STOPPING_LOOK_MS)
+    }
+  }
+
+  /** After the signal has aborted, resolves when nothing touches the disk any more. */
+  async ended(): Promise<void> {
+    await Promise.all([...this.#tasks, this.#turns.hold(TURN, async () => {})])
+  }
+
+  #step(event: NodeEvent): void {
+    const { clock, fence, signal } = this.#parts
+    if (signal.aborted) return
+    const now = fence.now()
+    const { actions, wakeAt } = stepNode(this.#node, event, { now, wallTime: clock.wallTime() })
+    this.#timer?.cancel()
+    const waitMs = Math.min(Math.ceil(wakeAt - now), WAKE_MS_MAX)
+    this.#timer =
+      wakeAt === Infinity ? undefined : clock.after(waitMs, () => this.#step({ type: 'tick' }))
+    let isFenced = true
+    for (const action of actions) {
+      // A term must not reach the API unless the fence would enforce it.
+      if (action.type === 'write' && !isFenced) this.#later({ type: 'unanswered', id: action.id })
+      else if (action.type === 'setFence') isFenced = this.#setFence(action.deadline)
+      else this.#act(action)
+    }
+  }
+
+  /** Returns whether it has succeeded. */
+  #setFence(deadline: number): boolean {
+    try {
+      this.#parts.fence.set(deadline)
+      return true
+    } catch (error) {
+      this.#parts.log.warn('cannot set the fence of a volume', { error: errorText(error) })
+      onFenceFailed(this.#node)
+      return false
+    }
+  }
+
+  #later(event: NodeEvent): void {
+    queueMicrotask(() => this.#step(event))
+  }
+
+  #act(action: Exclude<Action, { type: 'setFence' }>): void {
+    const { fence, tell } = this.#parts
+    switch (action.type) {
+      case 'endRole':
+        return this.#endRole()
+      case 'start':
+        return this.#start(action.lane, action.task)
+      case 'dismissFence':
+        return fence.dismiss()
+      case 'write':
+        return this.#write(action.id, action.placement)
+      case 'renew':
+        return this.#renew(action.askedAt, action.timeoutMs)
+      case 'tell':
+        return tell(this.#node.placement.spec, action.event)
+      default:
+        return never(action)
+    }
+  }
+
+  #endRole(): void {
+    this.#role.abort()
+    this.#serving.abort()
+    this.#role = new AbortController()
+    this.#peer = undefined
+  }
+
+  #replica(): Peer {
+    return (this.#peer ??= this.#parts.peerOf(this.#node.placement, this.#role.signal))
+  }
+
+  #renew(askedAt: number, timeoutMs: number): void {
+    const { role } = this.#node
+    const onAnswer = (term: unknown): void => {
+      if (typeof term === 'string') this.#step({ type: 'promised', role, term, askedAt })
+    }
+    this.#replica()
+      .call({ verb: 'renew' }, timeoutMs)
+      .then(onAnswer, () => undefined)
+  }
+
+  #write(id: number, placement: VolumePlacement): void {
+    const { clock, read, write } = this.#parts
+    const timer = clock.after(WRITE_MS, () => this.#step({ type: 'unanswered', id }))
+    const attempt = async (): Promise<NodeEvent> => {
+      try {
+        return { type: 'stored', id, placement: await write(placement) }
+      } catch (error) {
+        const current = hasStatus(error, 409) ? await read().catch(() => undefined) : undefined
+        return current ? { type: 'conflict', id, placement: current } : { type: 'unanswered', id }
+      }
+    }
+    void attempt().then((event) => {
+      timer.cancel()
+      this.#step(event)
+    })
+  }
+
+  #start(lane: LaneName, task: Task): void {
+    const ended = this.#perform(lane, task).then((outcome) => {
+      this.#tasks.delete(ended)
+      this.#step({ type: 'done', lane, outcome })
+    })
+    this.#tasks.add(ended)
+  }
+
+  async #perform(lane: LaneName, task: Task): Promise<Outcome> {
+    const failure = (error: unknown): Outcome => ({ problem: problemText(error) })
+    const outcome = (await this.#work(task).catch(failure)) ?? {}
+    if (lane !== 'disk') return outcome
+    const sentBytes = (this.#peer?.sentBytes ?? 0) - this.#sentBefore
+    const found = await this.#parts.files.survey().then((disk) => ({ disk, sentBytes }), failure)
+    return { ...found, ...outcome }
+  }
+
+  async #work(task: Task): Promise<Outcome | void> {
+    const { files, readRecord, writeRecord } = this.#parts
+    const { capacityBytes } = this.#node.placement.spec
+    switch (task.type) {
+      case 'survey':
+        // A transfer that the last role has served may still write.
+        await this.#turns.hold(TURN, async () => {})
+        return { record: await readRecord() }
+      case 'record':
+        return writeRecord(task.record)
+      case 'open':
+        return files.open(task.source, task.lineage, capacityBytes)
+      case 'prune':
+        return files.forget?.(task.pinned)
+      case 'prepare':
+        return { refusal: await files.prepare(capacityBytes).then(() => undefined, problemText) }
+      case 'removeFiles':
+        return files.removeFiles()
+      case 'setAside':
+        return { displaced: await files.setAside(task.point) }
+      case 'removeCopy':
+        return files.removeCopy()
+      case 'erase':
+        await files.removeFiles()
+        await files.removeAside()
+        await files.removeCopy()
+        return writeRecord(undefined)
+      case 'checkMounts':
+        return { isUnused: await files.isUnused() }
+      case 'send':
+        this.#sentBefore = this.#replica().sentBytes
+        return files.send(this.#replica(), task.finalFor, this.#role.signal)
+      case 'snapshot':
+        return files.remember?.(task.time)
+      default:
+        return never(task)
+    }
+  }
+}
+
+/** The refusal of a caller. It is the same for a volume that does not exist. */
+export function notNamed(caller: string): NotNamedError {
+  return new NotNamedError('notNamed', `it was not told to receive this volume from ${caller}`)
+}
+
+/** An error as a report has it. */
+export function problemText(error: unknown): string {
+  return errorText(error).replaceAll('\n', '; ').slice(0, PROBLEM_CHARS_MAX)
+}

@@ -1,0 +1,97 @@
+// What the steps of all phases share.
+import { assert } from '../../../../base/index.ts'
+import { isSame } from '../../../api/objects/same.ts'
+import { isRecovering } from '../../../api/objects/volume-phase.ts'
+import { assignmentOf, lineageOf } from '../../../api/objects/volume-placement.ts'
+import type { PlacementSpec } from '../../../api/objects/volume-placement.ts'
+import { compareLineages } from '../../../api/objects/volume-version.ts'
+import type { LaneName, NodeState, PlacementRecord, Step, Task } from './state.ts'
+
+/** How often a node reads its disk while it sends, receives, or waits for files. */
+export const SURVEY_MS = 3000
+/** Only so that the report follows when a user deletes files that were set aside. */
+export const ASIDE_SURVEY_MS = 30_000
+
+/** The tasks that leave the volume's files, copy and record as they are. */
+const READING: readonly Task['type'][] = ['survey', 'checkMounts']
+
+/** Starts a task, unless its lane is busy or rests. Returns whether it did. */
+export function start(step: Step, task: Task): boolean {
+  const { node } = step
+  const name = laneOf(task)
+  const lane = node.lanes[name]
+  if (lane.running !== undefined || !isDue(step, lane.restsUntil)) return false
+  const isAllowed = task.type === 'record' ? !isPaused(node) : mayChangeDisk(node)
+  assert(
+    isAllowed || READING.includes(task.type) || node.phase.name === 'erasing',
+    'a node changes its disk only under an assignment that is confirmed and recorded',
+  )
+  lane.running = { task, role: node.role }
+  step.actions.push({ type: 'start', lane: name, task })
+  return true
+}
+
+/** Whether a time has come. If not, the node is woken then. */
+export function isDue(step: Step, time: number): boolean {
+  if (time > step.now) step.wakeAt = Math.min(step.wakeAt, time)
+  return time <= step.now
+}
+
+/** Starts a task that reads the disk, if that is due. The next one is due after `everyMs`. */
+export function survey(step: Step, everyMs: number, task: Task = { type: 'survey' }): void {
+  if (isDue(step, step.node.surveyAt) && start(step, task)) step.node.surveyAt = step.now + everyMs
+}
+
+/** Whether no pod has the files, and the mount gate admits none. It finds out if it cannot say. */
+export function isUnused(step: Step, epoch: string): boolean {
+  if (step.node.unusedFor !== epoch) start(step, { type: 'checkMounts', epoch })
+  return step.node.unusedFor === epoch
+}
+
+export function setFence(step: Step, deadline: number): void {
+  if (step.node.deadline === deadline) return
+  step.node.deadline = deadline
+  step.actions.push({ type: 'setFence', deadline })
+}
+
+/** The next step tries again, and the primary reports no term meanwhile. */
+export function onFenceFailed(node: NodeState): void {
+  node.deadline = undefined
+}
+
+export function dismissFence(step: Step): void {
+  step.node.deadline = 0
+  step.actions.push({ type: 'dismissFence' })
+}
+
+/** Whether the disk has recorded a later epoch than the store has. */
+export function isAhead({ record, placement }: NodeState): boolean {
+  return (
+    record !== undefined &&
+    compareLineages(lineageOf(record), lineageOf(placement.spec)) === 'newer'
+  )
+}
+
+/** Whether the spec may be older than some disk. */
+export function isPaused(node: NodeState): boolean {
+  const isKnown = node.writer.isConfirmed && node.disk !== undefined
+  return !isKnown || isRecovering(node.placement) || isAhead(node)
+}
+
+export function mayChangeDisk(node: NodeState): boolean {
+  const { record, placement } = node
+  const essence = (one: PlacementRecord | undefined) => [one?.epoch, one?.holder, one?.receiver]
+  return !isPaused(node) && isSame(essence(record), essence(placement.spec))
+}
+
+export function recordOf(spec: PlacementSpec): PlacementRecord {
+  const { volumeUid, handle, capacityBytes, claim } = spec
+  return { volumeUid, handle, capacityBytes, claim, ...assignmentOf(spec) }
+}
+
+function laneOf({ type }: Task): LaneName {
+  if (type === 'checkMounts') return 'mounts'
+  if (type === 'record') return 'record'
+  if (type === 'send') return 'transfer'
+  return type === 'snapshot' ? 'history' : 'disk'
+}
