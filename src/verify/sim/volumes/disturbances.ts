@@ -38,16 +38,11 @@ export const PROCESS_FAULTS: Disturbances = {
     hit.agent.restart()
   },
   async declareOutOfService(cluster, hit) {
-    const { api, world } = cluster
-    hit.cutPower()
-    api.patch(Node, hit.name, { spec: { taints: [{ key: OUT_OF_SERVICE, effect: 'NoExecute' }] } })
-    hit.disk.isLost = isDispensable(cluster, hit) && chance(world.random, 0.5)
+    const bringBack = declareOff(cluster, hit)
+    hit.disk.isLost = isDispensable(cluster, hit) && chance(cluster.world.random, 0.5)
     if (hit.disk.isLost) return annotate(cluster, PersistentVolume, VOLUME_MARKS.moveTo, null)
     await aWhile(cluster)
-    api.patch(Node, hit.name, { spec: { taints: null } })
-    // The taint promises that the node is off, so it stays off while the placer may act on that.
-    await sleep(world.clock, 2 * LATE_MS_MAX)
-    hit.agent.restart()
+    await bringBack()
   },
 }
 
@@ -85,6 +80,7 @@ export const REQUESTS: Disturbances = {
   cancel(cluster) {
     annotate(cluster, PersistentVolume, VOLUME_MARKS.moveTo, null)
     annotate(cluster, PersistentVolumeClaim, VOLUME_MARKS.rewind, null)
+    annotate(cluster, PersistentVolume, VOLUME_MARKS.restore, null)
   },
   rewind(cluster) {
     const { clock, random } = cluster.world
@@ -94,7 +90,25 @@ export const REQUESTS: Disturbances = {
     const request = `${pick(random, times)},${clock.wallTime()}`
     annotate(cluster, PersistentVolumeClaim, VOLUME_MARKS.rewind, request)
   },
+  backUp: ({ backups, holder }) => backups.take(holder),
+  restoreVolume: ({ backups, holder }) => backups.restore(holder, 'any'),
+  restoreStore(cluster) {
+    const { stores } = cluster.backups
+    if (stores.length > 0) cluster.restoreStore(pick(cluster.world.random, stores))
+  },
   deletePod: ({ api }) => evict(api, api.view.get(Pod, AT)),
+}
+
+/** Cuts a node's power, and taints it. The returned function undoes both. */
+export function declareOff({ api, world }: VolumeCluster, hit: VolumeNode): () => Promise<void> {
+  hit.cutPower()
+  api.patch(Node, hit.name, { spec: { taints: [{ key: OUT_OF_SERVICE, effect: 'NoExecute' }] } })
+  return async () => {
+    api.patch(Node, hit.name, { spec: { taints: null } })
+    // The taint promises that the node is off, so it stays off while the placer may act on that.
+    await sleep(world.clock, 2 * LATE_MS_MAX)
+    hit.agent.restart()
+  }
 }
 
 /** Asks for a move to a node that has no copy, if there is one. */

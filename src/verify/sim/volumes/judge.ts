@@ -1,7 +1,6 @@
 // The rules that hold at every moment, under any faults.
 import type { PlacementRecord } from '../../../kube/addons/local-volumes/node/state.ts'
 import type { Point } from '../../../kube/addons/local-volumes/pool/points.ts'
-import type { PlacementSpec } from '../../../kube/api/objects/volume-placement.ts'
 import type { Lineage, VolumeVersion } from '../../../kube/api/objects/volume-version.ts'
 
 /** The content of a volume. Bit n is set if it has write n. */
@@ -15,12 +14,14 @@ export interface Snapshot extends Omit<Point, 'kind'> {
 
 /** What a node has of the volume. */
 export interface VolumeDisk {
-  files?: { writes: Writes; lineage?: Lineage | undefined } | undefined
+  files?: { writes: Writes; lineage?: Lineage | undefined; position?: number } | undefined
   staged?: { writes: Writes; token: string; version: VolumeVersion | undefined } | undefined
   /** The target's folder in the move of a plain volume. A power cut leaves only `synced`. */
   incoming?: { writes: Writes; synced: Writes; sealed?: string | undefined } | undefined
   /** Ordered by serial. */
   points: readonly Snapshot[]
+  /** The snapshots whose deletion is not synced yet, so that a power cut brings them back. */
+  dropped: readonly Snapshot[]
   aside: readonly Writes[]
   record?: PlacementRecord | undefined
   isFull?: boolean
@@ -29,11 +30,13 @@ export interface VolumeDisk {
 }
 
 const ONE_WRITER = 'never two writers'
-const ONLY_COPY = 'the only good copy is never deleted'
+const NOT_DELETED = 'the newest data is never deleted'
+const NOT_PASSED_OVER = 'the newest data is never passed over without a question'
+const RESTORABLE = 'what is called saved can be restored'
 
-/** Sees every write of a pod, every change of a disk, and every epoch. */
+/** Sees every write of a pod, every change of a disk, every epoch and every backup. */
 export class Judge {
-  /** The first broken rule. It is not thrown, since the keeper would catch that and try again. */
+  /** The first broken rule. It is not thrown, since the runner would catch that and try again. */
   problem: string | undefined
   readonly #disks: VolumeDisk[] = []
   #nextWrite: Writes = 1n
@@ -41,25 +44,30 @@ export class Judge {
   #owed: Writes = 0n
   /** The writes that the next pod must find. */
   #expected: Writes = 0n
-  /** The content of the last transfer that has succeeded, by receiver. */
-  readonly #copied = new Map<string | undefined, Writes>()
+  /** For each epoch that a failover has begun, the writes that it must keep. */
+  readonly #floors = new Map<string, Writes>()
 
   addDisk(): VolumeDisk {
-    const disk = { points: [], aside: [] }
+    const disk = { points: [], dropped: [], aside: [] }
     this.#disks.push(disk)
     return disk
   }
 
-  /** The holder may start a pod at any moment, so a pod on any other node is a second writer. */
-  checkWriter(node: string, holder: string): void {
-    if (node !== holder)
-      this.#fail(ONE_WRITER, `a pod runs on ${node}, and ${holder} is the holder`)
+  /** The primary may start a pod at any moment, so a pod on any other node is a second writer. */
+  checkWriters(nodes: readonly string[], primary: string | undefined): void {
+    const [first, second] = nodes
+    if (second !== undefined) this.#fail(ONE_WRITER, `pods run on ${first} and ${second}`)
+    if (first !== undefined && first !== (primary ?? first)) {
+      this.#fail(ONE_WRITER, `a pod runs on ${first}, and ${primary} is the primary`)
+    }
   }
 
   /** Makes a durable write of a pod, and acknowledges it. */
-  write(node: string, { files }: VolumeDisk): void {
-    if (files === undefined) return this.#fail(ONLY_COPY, `the pod on ${node} has no files`)
-    if (this.#expected & ~files.writes) this.#fail(ONLY_COPY, `the pod on ${node} misses writes`)
+  write(node: string, { files, isFull }: VolumeDisk): void {
+    if (files === undefined) return this.#fail(NOT_DELETED, `the pod on ${node} has no files`)
+    if (this.#expected & ~files.writes)
+      this.#fail(NOT_PASSED_OVER, `the pod on ${node} misses writes`)
+    if (isFull) return
     files.writes |= this.#nextWrite
     this.#nextWrite <<= 1n
     this.#expected = files.writes
@@ -69,29 +77,42 @@ export class Judge {
   checkDisks(change: string): void {
     let kept = 0n
     let isUsable = false
-    for (const { files, points, aside, isLost } of this.#disks) {
+    for (const { files, points, staged, aside, isLost } of this.#disks) {
       for (const writes of aside) kept |= writes
       for (const { writes } of points) kept |= writes
-      kept |= files?.writes ?? 0n
-      isUsable ||= !isLost && (files !== undefined || points.length > 0)
+      kept |= (files?.writes ?? 0n) | (staged?.writes ?? 0n)
+      isUsable ||= !isLost && (files !== undefined || staged !== undefined || points.length > 0)
     }
-    if (this.#owed & ~kept) this.#fail(ONLY_COPY, `${change}, and acknowledged writes are gone`)
-    if (!isUsable) this.#fail(ONLY_COPY, `${change}, and no node can go on`)
+    if (this.#owed & ~kept) this.#fail(NOT_DELETED, `${change}, and acknowledged writes are gone`)
+    if (!isUsable) this.#fail(NOT_DELETED, `${change}, and no node can go on`)
   }
 
-  onCopied(receiver: string | undefined, writes: Writes): void {
-    this.#copied.set(receiver, writes)
+  /** `restored` is what a restore would bring, and `saved` what the backup that is named had. */
+  checkSaved(backup: string, saved: Writes, restored: Writes | undefined): void {
+    if (restored === undefined || saved & this.#expected & ~restored) {
+      this.#fail(RESTORABLE, `the volume names ${backup}, and no backup has its writes`)
+    }
   }
 
-  /** A failover may lack what was not copied. One that an operator forces takes any copy. */
-  onFailover({ holder }: PlacementSpec, isForced: boolean): void {
-    this.#expected &= isForced ? 0n : (this.#copied.get(holder) ?? this.#expected)
+  /** `floor` has the writes of all copies and backups that the failover could have gone on with. */
+  onFailover(epoch: string, floor: Writes): void {
+    if (!this.#floors.has(epoch)) this.#floors.set(epoch, floor)
+  }
+
+  /** A failover counts only when a node opens its epoch, since a recovery may undo it before. */
+  onOpened({ epoch }: Lineage): void {
+    this.#expected &= this.#floors.get(epoch) ?? this.#expected
   }
 
   /** The displaced writes are history now, which a new copy does not get. */
   onRewound(to: Writes, displaced: Writes): void {
     this.#expected &= to
     this.#owed &= ~displaced | to
+  }
+
+  /** The displaced writes are still owed, since they are set aside. */
+  onRestored(to: Writes): void {
+    this.#expected = to
   }
 
   #fail(rule: string, what: string): void {

@@ -2,9 +2,15 @@
 import { chance, errorText, pick } from '../../../base/index.ts'
 import type { SeedResult } from '../model-command.ts'
 import { createWorld } from '../world.ts'
-import { askForThirdNode, OTHER_FAULTS, PROCESS_FAULTS, REQUESTS } from './disturbances.ts'
+import {
+  askForThirdNode,
+  declareOff,
+  OTHER_FAULTS,
+  PROCESS_FAULTS,
+  REQUESTS,
+} from './disturbances.ts'
 import { API, LATE_MS_MAX } from './sim-api.ts'
-import { VolumeCluster } from './volume-cluster.ts'
+import { PLACER, VolumeCluster } from './volume-cluster.ts'
 import type { VolumeNode } from './volume-node.ts'
 
 const STORMS_PER_SEED = 2
@@ -61,6 +67,33 @@ const SCENES = {
     if (!holder.isPodRunning) throw new Error('a graceful stop of the agent has stopped the pod')
     holder.agent.restart()
   },
+  /** All links are cut and come back together, as when a switch restarts. */
+  async stopSwitch(cluster) {
+    const epoch = cluster.placement?.spec.epoch
+    const end = cluster.links.disturb('cut', (from, to) => from !== PLACER && to !== PLACER)
+    await cluster.run(OUTAGE_MS)
+    end()
+    await cluster.run(OUTAGE_MS)
+    if (cluster.placement?.spec.epoch !== epoch)
+      throw new Error('the volume has failed over needlessly')
+  },
+  /** The copy falls behind, a backup is taken, and the primary dies. */
+  async outdateCopy(cluster) {
+    const { holder, links, backups, world } = cluster
+    const end = links.disturb('cut', (from, to) => from === holder.name && to !== API)
+    await cluster.run(OUTAGE_MS)
+    await world.settle(backups.take(holder))
+    await cluster.run(OUTAGE_MS)
+    const bringBack = declareOff(cluster, holder)
+    end()
+    await cluster.run(LATE_FAILOVER_MS)
+    await world.settle(bringBack())
+  },
+  /** The store goes back to before all that the storms have done. */
+  async restoreFirstStore(cluster) {
+    const [first] = cluster.backups.stores
+    if (first !== undefined) cluster.restoreStore(first)
+  },
   killHolder: (cluster) => killHolder(cluster, FAILOVER_MS),
   async moveFromDead(cluster) {
     askForThirdNode(cluster)
@@ -78,12 +111,14 @@ export async function runVolumeSeed(seed: number): Promise<VolumeResult> {
   const world = createWorld(seed)
   const cluster = new VolumeCluster(world, 3 + world.random.below(2), seed % 4 !== 0)
   const storms = Array.from({ length: STORMS_PER_SEED }, () => 'storm' as const)
-  const last = pick(world.random, ['stopApi', 'stopAgent', 'killHolder'] as const)
+  const last = pick(world.random, ['stopApi', 'stopAgent', 'stopSwitch', 'killHolder'] as const)
+  const worst = pick(world.random, ['outdateCopy', 'restoreFirstStore'] as const)
   let problem: string | undefined
   let kind = 'start'
   try {
     await recover(cluster)
-    for (const scene of [...storms, last, 'moveFromDead' as const]) {
+    await world.settle(cluster.backups.take(cluster.holder))
+    for (const scene of [...storms, last, 'moveFromDead' as const, worst]) {
       world.note((kind = scene))
       await SCENES[scene](cluster)
       await recover(cluster)

@@ -1,6 +1,7 @@
 // A compare-and-swap store of objects, and the network over which agents reach it and each other.
 import { chance, deferred, sleep } from '../../../base/index.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
 import { mergePatch } from '../../../kube/apiserver/merge/patch/merge-patch.ts'
 import { ApiRefusal } from '../../../kube/client/api-client.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
@@ -22,10 +23,17 @@ export interface LinkFault {
   readonly matches: (from: string, to: string) => boolean
 }
 
+/** The objects of a store, and its revision. */
+export interface StoreBackup {
+  readonly objects: readonly KubeObject[]
+  readonly revision: number
+}
+
 /** Carries requests and their answers, each as one message. */
 export class SimLinks {
   readonly #world: World
   readonly #faults = new Set<LinkFault>()
+  #apiServers = 0
 
   constructor(world: World) {
     this.#world = world
@@ -36,6 +44,11 @@ export class SimLinks {
     const fault = { type, matches }
     this.#faults.add(fault)
     return () => this.#faults.delete(fault)
+  }
+
+  /** The API server ends, and with it all requests and answers that are under way. */
+  replaceApi(): void {
+    this.#apiServers += 1
   }
 
   has(type: LinkFault['type'], from: string, to: string): boolean {
@@ -69,7 +82,10 @@ export class SimLinks {
     const { clock, random } = this.#world
     const isUnsteady = this.has('unsteady', from, to)
     if (this.has('cut', from, to) || (isUnsteady && chance(random, 0.1))) return
-    clock.after(isUnsteady ? LATE_MS_MAX * random.next() ** 4 : 1 + random.below(10), onArrival)
+    const server = this.#apiServers
+    clock.after(isUnsteady ? LATE_MS_MAX * random.next() ** 4 : 1 + random.below(10), () => {
+      if (server === this.#apiServers || (from !== API && to !== API)) onArrival()
+    })
   }
 }
 
@@ -111,6 +127,17 @@ export class SimApi {
 
   remove({ metadata: { uid } }: KubeObject): void {
     this.#commit(this.#objects.filter(({ metadata }) => metadata.uid !== uid))
+  }
+
+  backUp(): StoreBackup {
+    return { objects: this.#objects, revision: this.#version }
+  }
+
+  /** `others` stands for the writes to all other objects, which differ after each restore. */
+  restore({ objects, revision }: StoreBackup, others: number): void {
+    this.#links.replaceApi()
+    this.#version = revision + RESTORE_BUMP + others
+    this.#commit(objects)
   }
 
   /** Shows `see` each new state, as late as the link makes it, and again if it rejects or waits. */

@@ -58,16 +58,18 @@ export abstract class SimFiles {
   }
 
   open(source: FileSource, lineage: Lineage): Promise<void> {
+    this.place.judge.onOpened(lineage)
     if (source.type === 'staged') return this.#adoptStaged(source.token, lineage)
     if (source.type !== 'files') return this.adopt(source, lineage)
     return this.changeFiles(`goes on with its files as ${lineage.epoch}`, () => ({
+      ...this.disk.files,
       writes: this.content(),
       lineage: succeeding(lineage.epoch, lineage, this.disk.files?.lineage),
     }))
   }
 
   async prepare(): Promise<void> {
-    if (this.disk.isFull) throw new Error('the disk is full')
+    this.assertRoom()
   }
 
   removeFiles(): Promise<void> {
@@ -92,7 +94,7 @@ export abstract class SimFiles {
 
   removeCopy(): Promise<void> {
     return this.change('removes its copy', () => {
-      this.disk.points = []
+      this.disk.points = this.disk.dropped = []
       this.disk.incoming = undefined
     })
   }
@@ -102,7 +104,10 @@ export abstract class SimFiles {
   }
 
   writeRecord(record: VolumeDisk['record']): Promise<void> {
-    return this.change(`records ${record?.epoch}`, () => (this.disk.record = record))
+    return this.change(`records ${record?.epoch}`, () => {
+      if (record !== undefined) this.assertRoom()
+      this.disk.record = record
+    })
   }
 
   /** The volume's lock, which a mount takes too. */
@@ -118,9 +123,14 @@ export abstract class SimFiles {
     if (files !== undefined) await this.setAside(undefined)
     await this.changeFiles(`adopts the staged files as ${lineage.epoch}`, () => {
       this.disk.staged = undefined
+      this.place.judge.onRestored(staged.writes)
       const all = succeeding(lineage.epoch, lineage, staged.version, files?.lineage)
       return { writes: staged.writes, lineage: all }
     })
+  }
+
+  protected assertRoom(): void {
+    if (this.disk.isFull) throw new Error('the disk is full')
   }
 
   protected content(): Writes {
@@ -169,6 +179,7 @@ export class SimFolder extends SimFiles implements VolumeFiles {
     incoming.sealed = undefined
     await this.change('receives files', () => {
       signal.throwIfAborted()
+      this.assertRoom()
       incoming.writes = args?.['writes'] as Writes
     })
   }
@@ -231,7 +242,6 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
       return this.change(`receives ${point.name}`, () => {
         signal.throwIfAborted()
         this.#add(point)
-        this.place.judge.onCopied(this.place.host.name, newestPoint(this.disk)?.writes ?? 0n)
       })
     }
     const kept = args?.['kept'] as readonly string[]
@@ -252,14 +262,17 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
     const serial = (this.disk.points.at(-1)?.serial ?? 0) + 1
     const name = `${serial}-${this.place.host.random.below(1e6)}-${isHistory ? time : 'transfer'}`
     return this.change(`takes ${name}`, () => {
-      this.#taken = this.content()
+      const writes = this.content()
       const { lineage } = this.disk.files ?? {}
       const version = lineage && { ...lineage, position: serial }
-      this.#add({ name, serial, time, isHistory, version, writes: this.#taken })
+      this.#add({ name, serial, time, isHistory, version, writes })
+      this.#taken = writes
     })
   }
 
   #add(point: Snapshot): void {
+    this.assertRoom()
+    this.disk.dropped = []
     if (this.disk.points.includes(point)) throw new Error('the snapshot exists')
     this.disk.points = [...this.disk.points, point].toSorted((a, b) => a.serial - b.serial)
   }
@@ -273,6 +286,7 @@ export class SimSubvolume extends SimFiles implements VolumeFiles {
   async #drop(points: readonly Snapshot[]): Promise<void> {
     if (points.length === 0) return
     await this.change(`drops ${points.map(({ name }) => name).join(' ')}`, () => {
+      this.disk.dropped = [...this.disk.dropped, ...points]
       this.disk.points = this.disk.points.filter((one) => !points.includes(one))
     })
   }

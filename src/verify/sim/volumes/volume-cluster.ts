@@ -1,20 +1,39 @@
-import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../kube/api/generated/core.ts'
-import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
+import { chance } from '../../../base/index.ts'
+import {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../kube/api/generated/core.ts'
+import { conditionOf } from '../../../kube/api/objects/conditions.ts'
+import { CLAIM_CONDITIONS, VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { isSame } from '../../../kube/api/objects/same.ts'
 import { phaseOf } from '../../../kube/api/objects/volume-phase.ts'
-import { reportOf, standbyOf, VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
+import {
+  candidatesOf,
+  reportOf,
+  standbyOf,
+  VolumePlacement,
+} from '../../../kube/api/objects/volume-placement.ts'
 import type { Origin } from '../../../kube/api/objects/volume-placement.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
+import type { SimMember } from '../members/sim-member.ts'
 import type { World } from '../world.ts'
+import { SimBackups } from './backups.ts'
 import { keepPod, provision, runPlacer, setReady } from './control-plane.ts'
-import { Judge } from './judge.ts'
-import { API, AT, SimApi, SimLinks } from './sim-api.ts'
+import { Judge, type Writes } from './judge.ts'
+import { API, AT, SimApi, SimLinks, type StoreBackup } from './sim-api.ts'
+import { newestPoint } from './sim-files.ts'
 import { VolumeNode, type Surroundings } from './volume-node.ts'
 
 /** The placer's name in the network. */
 export const PLACER = 'placer'
 const TICK_MS = 500
 const NOT_READY_MS = 25_000
+/** How long a user takes on average to answer a question. */
+const THINK_MS = 20_000
+/** Within this time after a restore, each Node is written. */
+const HEARTBEAT_MS = 10_000
 /** A current copy lacks no more than the writes of ten seconds. */
 const BEHIND_WRITES_MAX = 10_000 / TICK_MS
 
@@ -28,6 +47,10 @@ export class VolumeCluster implements Surroundings {
   readonly nodes: readonly VolumeNode[]
   /** How each epoch after the first began. */
   readonly causes: Origin['cause'][] = []
+  readonly backups: SimBackups = new SimBackups(this)
+  readonly #placer: SimMember
+  /** The placement may be older than the disks until a recovery has passed this revision. */
+  #restoredAt = 0
   readonly #silentMs = new Map<string, number>()
 
   constructor(world: World, size: number, isReplicated: boolean) {
@@ -42,11 +65,11 @@ export class VolumeCluster implements Surroundings {
     this.nodes = Array.from({ length: size }, (_, at) => new VolumeNode(this, `node-${at + 1}`))
     this.holder.disk.files = { writes: 0n }
     provision(this.api, this.holder.name, isReplicated)
-    world.addMember(PLACER).start((host) => runPlacer(host, this.api, this.links))
+    this.#placer = world.addMember(PLACER)
+    this.#placer.start((host) => runPlacer(host, this.api, this.links))
     this.#tick()
   }
 
-  /** A plain volume has none before its first move. */
   get placement(): VolumePlacement | undefined {
     return this.api.view.get(VolumePlacement, AT)
   }
@@ -57,6 +80,28 @@ export class VolumeCluster implements Surroundings {
 
   get receiver(): VolumeNode | undefined {
     return this.#node(this.placement?.spec.receiver)
+  }
+
+  /** Why the claim waits for a user, if it does. */
+  get question(): string | undefined {
+    const { conditions } = this.api.view.get(PersistentVolumeClaim, AT)?.status ?? {}
+    const { reason = '' } = conditionOf(conditions, CLAIM_CONDITIONS.copy) ?? {}
+    return ['BackupIsNewer', 'NewerCopyIsAway'].includes(reason) ? reason : undefined
+  }
+
+  /** Replaces the control plane. The operator taints the nodes that are off again. */
+  restoreStore(backup: StoreBackup): void {
+    const { api, world } = this
+    const tainted = api.view.list(Node).filter(({ spec }) => spec.taints)
+    this.#placer.crash()
+    this.#restoredAt = Infinity
+    api.restore(backup, 1000 * world.random.below(1000))
+    this.#restoredAt = api.backUp().revision
+    for (const { metadata, spec } of tainted) api.patch(Node, metadata.name, { spec })
+    for (const { name } of this.nodes) {
+      world.clock.after(world.random.below(HEARTBEAT_MS), () => api.patch(Node, name, {}))
+    }
+    this.#placer.restart()
   }
 
   /** Lets time pass, but no longer than until `isDone`. Throws when a rule is broken. */
@@ -74,15 +119,14 @@ export class VolumeCluster implements Surroundings {
       ...this.api.view.get(PersistentVolume, AT)?.metadata.annotations,
       ...this.api.view.get(PersistentVolumeClaim, AT)?.metadata.annotations,
     }
-    const { moveTo, rewind, held } = VOLUME_MARKS
-    const open = [moveTo, rewind, held].find((mark) => mark in marks)
+    const { moveTo, rewind, restore, promote, held } = VOLUME_MARKS
+    const open = [moveTo, rewind, restore, promote, held].find((mark) => mark in marks)
     if (!holder.isPodRunning) return 'the pod does not run'
     if (open !== undefined) return `the annotation ${open} stays`
     if (placement === undefined) return undefined
     if (this.isReplicated) {
       if (!standbyOf(placement) || phaseOf(placement).name === 'fenced') return 'no copy stands by'
-      const differing =
-        (holder.disk.files?.writes ?? 0n) ^ (receiver?.disk.points.at(-1)?.writes ?? 0n)
+      const differing = (holder.disk.files?.writes ?? 0n) ^ (receiver ? contentOf(receiver) : 0n)
       if (differing.toString(2).replaceAll('0', '').length > BEHIND_WRITES_MAX)
         return 'the copy is old'
     } else if (receiver !== undefined) return 'a plain volume keeps a receiver'
@@ -109,6 +153,8 @@ export class VolumeCluster implements Surroundings {
     this.world.clock.after(TICK_MS, () => this.#tick())
     this.#checkWriters()
     for (const node of this.nodes) node.tick()
+    this.backups.check()
+    if (this.question && chance(this.world.random, TICK_MS / THINK_MS)) this.#answer()
     if (this.links.has('cut', PLACER, API)) return
     for (const { name, agent } of this.nodes) {
       const isHeard = agent.running && !agent.paused && !this.links.has('cut', name, API)
@@ -120,9 +166,36 @@ export class VolumeCluster implements Surroundings {
   }
 
   #checkWriters(): void {
-    for (const { name, isPodRunning } of this.nodes) {
-      if (isPodRunning) this.judge.checkWriter(name, this.holder.name)
-    }
+    const writers = this.nodes.filter(({ isPodRunning }) => isPodRunning).map(({ name }) => name)
+    const { revision = 0, isRecovering } = this.placement?.spec ?? {}
+    const isCurrent = revision >= this.#restoredAt && !isRecovering
+    this.judge.checkWriters(writers, isCurrent ? this.holder.name : undefined)
+  }
+
+  /** The user goes on with the backup or with a copy. */
+  #answer(): void {
+    const { placement, world, api } = this
+    const others = placement ? candidatesOf(placement).map(({ node }) => this.#node(node)) : []
+    const node = others.find((one) => one !== this.holder && one?.agent.running)
+    if (node === undefined) return
+    if (chance(world.random, 0.5)) return this.backups.restore(node, 'newest')
+    world.note(`the user promotes ${node.name}`)
+    api.patch(PersistentVolume, AT.name, {
+      metadata: { annotations: { [VOLUME_MARKS.promote]: node.name } },
+    })
+  }
+
+  /** The writes that a failover must keep, unless a user has chosen its node. */
+  #floorOf(before: VolumePlacement, primary: string): Writes {
+    const { view } = this.api
+    if (view.get(PersistentVolume, AT)?.metadata.annotations?.[VOLUME_MARKS.promote] === primary)
+      return 0n
+    const copies = candidatesOf(before)
+      .filter(
+        ({ node }) => node !== before.spec.holder && !view.get(Node, { name: node })?.spec.taints,
+      )
+      .map(({ node }) => contentOf(this.#node(node) as VolumeNode))
+    return copies.reduce((all, one) => all | one, this.backups.knownWrites)
   }
 
   #onChange(before: VolumePlacement | undefined): void {
@@ -134,14 +207,17 @@ export class VolumeCluster implements Surroundings {
       if (isNew) world.note(`${name} reports ${JSON.stringify(report)}`)
     }
     if (isSame(placement.spec, before.spec)) return
-    const { holder, receiver, epoch, origin, next } = placement.spec
-    world.note(`spec ${JSON.stringify({ holder, receiver, epoch, origin, next })}`)
+    const { holder, receiver, epoch, origin, next, isRecovering } = placement.spec
+    world.note(`spec ${JSON.stringify({ holder, receiver, epoch, origin, next, isRecovering })}`)
     this.#checkWriters()
-    if (origin === undefined || epoch === before.spec.epoch) return
+    if (origin?.epoch !== before.spec.epoch || isRecovering) return
     this.causes.push(origin.cause)
-    if (origin.cause === 'failover')
-      this.judge.onFailover(placement.spec, phaseOf(before).name !== 'fenced')
+    if (origin.cause === 'failover') this.judge.onFailover(epoch, this.#floorOf(before, holder))
   }
+}
+
+function contentOf({ disk }: VolumeNode): Writes {
+  return disk.files?.writes ?? newestPoint(disk)?.writes ?? 0n
 }
 
 function podText(view: View): string {

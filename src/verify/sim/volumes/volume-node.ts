@@ -16,11 +16,12 @@ import { mountRefusal } from '../../../kube/addons/local-volumes/mount-gate.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
+import type { VolumeVersion } from '../../../kube/api/objects/volume-version.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
 import type { SimHost } from '../host.ts'
 import type { SimMember } from '../members/sim-member.ts'
 import type { World } from '../world.ts'
-import type { Judge, VolumeDisk } from './judge.ts'
+import type { Judge, VolumeDisk, Writes } from './judge.ts'
 import { API, AT, type SimApi, type SimLinks } from './sim-api.ts'
 import { SimFolder, SimSubvolume, type SimFiles } from './sim-files.ts'
 
@@ -86,7 +87,23 @@ export class VolumeNode {
     this.isPodRunning = false
     this.#mountedFor = this.#deadline = undefined
     this.#bootedAt = this.agent.time.now()
-    if (this.disk.incoming) this.disk.incoming.writes = this.disk.incoming.synced
+    const { disk } = this
+    if (disk.incoming) disk.incoming.writes = disk.incoming.synced
+    disk.points = [...disk.points, ...disk.dropped].toSorted((a, b) => a.serial - b.serial)
+    disk.dropped = []
+  }
+
+  /** What a backup would save now, with the version that `versionForCopy` gives it. */
+  copyForBackup():
+    { readonly writes: Writes; readonly version: VolumeVersion | undefined } | undefined {
+    const { files, points, isFull } = this.disk
+    if (files === undefined || isFull || !this.agent.running || this.agent.paused) return undefined
+    const last = points.at(-1)
+    files.position = this.#cluster.isReplicated
+      ? (last?.serial ?? 0) + (last?.writes === files.writes ? 0 : 1)
+      : (files.position ?? 0) + 1
+    const { writes, lineage, position } = files
+    return { writes, version: lineage && { ...lineage, position } }
   }
 
   async stopAgent(): Promise<void> {

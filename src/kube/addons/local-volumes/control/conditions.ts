@@ -121,7 +121,7 @@ function workWords(
     case 'erasing':
       return undefined
     case 'recovering':
-      return ['Recovering', recoveryText(awaitedNodes(placement, situation))]
+      return ['Recovering', recoveryText(placement, situation)]
     case 'opening':
     case 'missing':
       if (problem !== undefined) return ['Waiting', `${holder} cannot open the files: ${problem}`]
@@ -163,10 +163,13 @@ function stopText({ rewind, restore }: NextEpoch, replica: string | undefined): 
   return `Stopping the pods to ${purpose}`
 }
 
-function recoveryText(awaited: readonly string[]): string {
+function recoveryText(placement: VolumePlacement, situation: ExplainedSituation): string {
+  const awaited = awaitedNodes(placement, situation)
   const cause = 'The store was restored, so the volume may have newer files than it knows of'
   if (awaited.length === 0) return cause
-  const way = `If a node is off for good, taint it ${TAINT} or remove it`
+  const isOff = awaited.every((name) => situation.nodes.get(name)?.state === 'off')
+  const restore = `run keelson restore claim ${claimOf(placement)} if no node has the files`
+  const way = `If that node is lost, ${isOff ? '' : `taint it ${TAINT}, and `}${restore}`
   return `${cause}. Waiting for the agent of ${awaited.join(' and ')}. ${way}`
 }
 

@@ -22,7 +22,12 @@ export function awaitedNodes(placement: VolumePlacement, situation: Situation): 
   const { has, version } = reportOf(placement, holder)
   // A user has restored the files onto a new disk.
   if (recall && !recall.assignment && has === 'files' && version === undefined) return []
-  return [holder, ...(receiver === undefined ? [] : [receiver])].filter(isAwaited)
+  const awaited = [holder, ...(receiver === undefined ? [] : [receiver])].filter(isAwaited)
+  // If neither can speak, the files may be on any node that is still to come back.
+  const wouldRecall = [holder, receiver].every((name) => nodes.get(name ?? '')?.canRecall !== false)
+  const isUnheard =
+    !recall && !chosen && wouldRecall && trustedRecalls(placement, situation).length === 0
+  return awaited.length === 0 && isUnheard ? [holder] : awaited
 }
 
 /** The spec with the newest assignment that a node has recorded. */

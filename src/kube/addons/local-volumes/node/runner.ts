@@ -80,7 +80,7 @@ export class VolumeRunner {
   see(placement: VolumePlacement): void {
     const hasGoneBack = versionOf(placement) < this.#watched
     this.#watched = versionOf(placement)
-    this.#step(hasGoneBack ? { type: 'watchWentBack' } : { type: 'seen', placement })
+    this.#step({ type: hasGoneBack ? 'watchWentBack' : 'seen', placement })
   }
 
   /** Answers another node, whose name its certificate has proven. */

@@ -13,7 +13,7 @@ export interface NodeState {
   readonly name: string
   /** Differs for each start of an agent, so that no term is given out twice. */
   readonly incarnation: string
-  /** The newest version seen. It goes back only if the API itself answers with an older one. */
+  /** The newest version seen. If it goes back, the writer is no longer confirmed. */
   placement: VolumePlacement
   /** Counts the roles. A role lasts while the epoch, the primary and the replica stay the same. */
   role: number
@@ -182,7 +182,7 @@ export type NodeEvent =
   | { readonly type: 'tick' }
   | { readonly type: 'seen'; readonly placement: VolumePlacement }
   /** A watch has gone back to an older version, so the store may have been restored. */
-  | { readonly type: 'watchWentBack' }
+  | { readonly type: 'watchWentBack'; readonly placement: VolumePlacement }
   | { readonly type: 'stored'; readonly id: number; readonly placement: VolumePlacement }
   | { readonly type: 'conflict'; readonly id: number; readonly placement: VolumePlacement }
   | { readonly type: 'unanswered'; readonly id: number }

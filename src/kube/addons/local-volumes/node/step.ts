@@ -84,8 +84,9 @@ function apply(step: Step, event: NodeEvent): void {
     case 'seen':
       return see(step, event.placement)
     case 'watchWentBack':
+      // The next write finds out. A node that makes none has no role to lose by believing the watch.
       writer.isSure = false
-      return
+      return hasReport(node) ? undefined : goBack(step, event.placement)
     case 'stored':
     case 'conflict':
     case 'unanswered':
@@ -195,8 +196,17 @@ function onAnswer(step: Step, event: Extract<NodeEvent, { id: number }>): void {
     return see(step, event.placement)
   }
   // The API has answered with an older version than it once had, so its store was restored.
-  writer.isConfirmed = false
-  follow(step, event.placement)
+  goBack(step, event.placement)
+}
+
+function goBack(step: Step, placement: VolumePlacement): void {
+  step.node.writer.isConfirmed = false
+  follow(step, placement)
+}
+
+/** Whether the node keeps a report in the placement, and so has a write to make. */
+function hasReport({ name, phase, placement }: NodeState): boolean {
+  return phase.name !== 'resigning' && involves(placement, name)
 }
 
 function onEnded(step: Step, name: LaneName, outcome: Outcome): void {

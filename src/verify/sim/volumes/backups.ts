@@ -1,0 +1,100 @@
+// A repository of backups, with the product's retention and marks, and the restores from it.
+import { chance, pick, sleep } from '../../../base/index.ts'
+import { newestComplete, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
+import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
+import { savedOf, savedText } from '../../../kube/api/objects/volume-backup.ts'
+import { expiredSnapshots, nextSaved } from '../../../run/backups/volumes/retention.ts'
+import type { Writes } from './judge.ts'
+import { AT, LATE_MS_MAX, type StoreBackup } from './sim-api.ts'
+import type { Surroundings, VolumeNode } from './volume-node.ts'
+
+const CLUSTER_ID = '0123456789abcdef'
+const PLACE = 'the repository'
+const KEEP = 2
+const UPLOAD_MS_MAX = 8000
+
+type SavedFiles = Saved & { readonly writes: Writes }
+
+export class SimBackups {
+  /** The oldest first. None is pruned, so that a restore can go far back. */
+  readonly stores: StoreBackup[] = []
+  readonly #cluster: Surroundings
+  #names: readonly string[] = []
+  #saved: readonly SavedFiles[] = []
+  /** Also those that are pruned. */
+  readonly #writes = new Map<string, Writes>()
+  #marked: { readonly backup: string; readonly since: number } | undefined
+  #count = 0
+
+  constructor(cluster: Surroundings) {
+    this.#cluster = cluster
+  }
+
+  /** What a restore would take. */
+  get newest(): SavedFiles | undefined {
+    return newestComplete(this.#saved).get(AT.name) as SavedFiles | undefined
+  }
+
+  /** The content of the backup that the volume has named for long enough to reach the placer. */
+  get knownWrites(): Writes {
+    const { backup = '', since = Infinity } = this.#marked ?? {}
+    const isKnown = this.#cluster.world.clock.now() - since > 2 * LATE_MS_MAX
+    return (isKnown && this.#writes.get(backup)) || 0n
+  }
+
+  /** Saves the store, and the volume if its node answers. Then it marks and prunes. */
+  async take(primary: VolumeNode): Promise<void> {
+    const { api, world } = this.#cluster
+    const backup = `keelson-${CLUSTER_ID}-20260101T000000Z-r${++this.#count}.db`
+    // The taint is an operator's promise about the present, which a restore must not repeat.
+    if (api.view.list(Node).every(({ spec }) => !spec.taints)) this.stores.push(api.backUp())
+    this.#names = [...this.#names, backup].slice(-KEEP)
+    const copy = primary.copyForBackup()
+    const time = primary.agent.time.wallTime()
+    await sleep(world.clock, world.random.below(UPLOAD_MS_MAX))
+    if (copy !== undefined && primary.agent.running) {
+      const saved = { id: backup, backup, volume: AT.name, claim: '', group: [], time, ...copy }
+      this.#saved = [...this.#saved, saved].toSorted((a, b) => a.time - b.time)
+      this.#writes.set(backup, copy.writes)
+    }
+    // The member that takes the backup may die before either step.
+    if (chance(world.random, 0.9)) this.#mark()
+    const rules = { clusterId: CLUSTER_ID, backups: this.#names, volumes: [AT.name] }
+    const expired = expiredSnapshots(this.#saved, rules)
+    this.#saved = this.#saved.filter((one) => !expired.includes(one))
+  }
+
+  /** Stages a backup on a node and asks for the restore, unless another is under way. */
+  restore(node: VolumeNode, which: 'newest' | 'any'): void {
+    const { api, world } = this.#cluster
+    const isBusy = api.view.get(PersistentVolume, AT)?.metadata.annotations?.[VOLUME_MARKS.restore]
+    if (isBusy || this.#saved.length === 0 || !node.agent.running || node.disk.isFull) return
+    const { writes, version } =
+      (which === 'newest' && this.newest) || pick(world.random, this.#saved)
+    const token = `restore-${++this.#count}`
+    node.disk.staged = { writes, version, token }
+    annotate(this.#cluster, VOLUME_MARKS.restore, JSON.stringify({ node: node.name, token }))
+  }
+
+  /** Judges what the volume says of its backups. */
+  check(): void {
+    const { api, judge, world } = this.#cluster
+    const volume = api.view.get(PersistentVolume, AT)
+    const backup = volume && savedOf(volume)?.backup
+    if (backup !== this.#marked?.backup) {
+      this.#marked = backup === undefined ? undefined : { backup, since: world.clock.now() }
+    }
+    if (backup) judge.checkSaved(backup, this.#writes.get(backup) ?? 0n, this.newest?.writes)
+  }
+
+  #mark(): void {
+    const volume = this.#cluster.api.view.get(PersistentVolume, AT) as PersistentVolume
+    const next = nextSaved(AT.name, savedOf(volume), { place: PLACE, saved: this.#saved })
+    annotate(this.#cluster, VOLUME_MARKS.saved, next ? savedText(next) : null)
+  }
+}
+
+function annotate({ api }: Surroundings, key: string, value: string | null): void {
+  api.patch(PersistentVolume, AT.name, { metadata: { annotations: { [key]: value } } })
+}
