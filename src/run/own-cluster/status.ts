@@ -21,6 +21,7 @@ import type { BackupFact, MemberFact, NodeFact } from './health.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 import { judgePaths } from '../doctor/agent.ts'
 import { checkStore } from './store-health.ts'
+import { checkFailovers } from './volume-failovers.ts'
 import { readSurvival, type Survival } from '../../insight/plan/survival/index.ts'
 
 /** One broken node shows on all of its peers. */
@@ -122,6 +123,7 @@ async function checkNodes(
         ...checkPaths(items, nodes),
         ...checkSettings(items),
         ...(await checkVolumes(cluster, client)),
+        ...(cluster.kind === 'node' ? [] : await checkFailovers(client)),
       ],
       nodes,
       survives: survival?.survives,

@@ -4,6 +4,7 @@ import {
   CLAIM_CONDITIONS,
   isDiscarded,
   nodeOfVolume,
+  VOLUME_MARKS,
 } from '../../kube/api/objects/local-volumes.ts'
 import { compareText, isDeleting } from '../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../kube/api/objects/volume-placement.ts'
@@ -44,8 +45,11 @@ function rowOf(
   const { metadata, spec, status } = volume
   const fate = isDeleting(volume) ? 'erasing' : 'deleted'
   const state = isDiscarded(volume) ? fate : (status.phase ?? '').toLowerCase()
-  const kept = `Kept for a rewind since ${status.lastPhaseTransitionTime}`
-  const said = [CLAIM_CONDITIONS.work, CLAIM_CONDITIONS.copy].flatMap(
+  const why = metadata.annotations?.[VOLUME_MARKS.kept]
+  const kept = why
+    ? `Kept, because ${why}`
+    : `Kept for a rewind since ${status.lastPhaseTransitionTime}`
+  const said = [CLAIM_CONDITIONS.work, CLAIM_CONDITIONS.copy, CLAIM_CONDITIONS.loss].flatMap(
     (type) => conditionOf(claim?.status.conditions, type)?.message ?? [],
   )
   const displaced = Object.entries(placement?.status?.nodes ?? {}).flatMap(

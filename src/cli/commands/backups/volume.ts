@@ -8,6 +8,7 @@ import { withMachineDir } from '../../flags/machine-dir.ts'
 import { duration } from '../../flags/read-argument.ts'
 import { show, type Output } from '../../printer.ts'
 import { extractCommand, pointsCommand } from './restore-files.ts'
+import { dismissCommand, promoteCommand } from './volume-failover.ts'
 
 type Moves = ReadonlyMap<string, string>
 type Flags = VolumeFlags & Output & { readonly backup?: string; readonly move?: Moves }
@@ -28,6 +29,8 @@ export function volumeCommand(): Command {
     .description('list, move, back up and restore local volumes')
     .addCommand(listCommand())
     .addCommand(moveCommand())
+    .addCommand(promoteCommand())
+    .addCommand(dismissCommand())
     .addCommand(backup)
     .addCommand(restoreVolumesCommand('restore'))
     .addCommand(pointsCommand())

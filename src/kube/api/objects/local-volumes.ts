@@ -26,8 +26,6 @@ export const VOLUME_MARKS = {
   copy: 'local.csi.keelson.io/copy',
   /** On a volume: the backup that a restore would take, as JSON. See `savedOf`. */
   saved: 'local.csi.keelson.io/saved',
-  /** On a volume, by a user: the staged files that shall replace its own, as JSON. */
-  restore: 'local.csi.keelson.io/restore',
   /** On a claim: its {@link VolumeHistory}, as JSON. */
   history: 'local.csi.keelson.io/history',
   /** On a claim, by a user: `TO,FROM`, two times. The files of now are kept under the second. */

@@ -24,7 +24,7 @@ import { classOf } from './users.ts'
 const LOOK_MS = 60_000
 
 /** A restore compacts the history, and the claim may have come back after the backup. */
-export const KEPT_AFTER_RESTORE = 'the store was restored, so these files may be in use since'
+export const KEPT_AFTER_RESTORE = 'the store was restored, and the files may be newer'
 
 /**
  * Keeps the volume of a deleted claim while a rewind could bring that claim back. It ends the wait
