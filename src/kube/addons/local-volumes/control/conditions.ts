@@ -44,11 +44,14 @@ export function workCondition(
 /** Undefined unless a failover may have lost writes, and no user has dismissed that. */
 export function lossCondition(placement: VolumePlacement): ConditionDraft | undefined {
   const sentences = (placement.spec.losses ?? []).map(({ node, since }) => {
-    const when = since === undefined ? 'last' : `after ${timeText(since)}`
+    const writes =
+      since === undefined
+        ? `the last writes on ${node}`
+        : `the writes on ${node} after ${timeText(since)}`
     const isKept = reportOf(placement, node).aside?.length
     return isKept
-      ? `A failover has lost the writes that ${node} made ${when}, and ${node} keeps its files aside`
-      : `A failover may have lost the writes that ${node} made ${when}`
+      ? `A failover has lost ${writes}, and ${node} keeps its files aside`
+      : `A failover may have lost ${writes}`
   })
   if (sentences.length === 0) return undefined
   return {
@@ -169,7 +172,7 @@ function recoveryText(placement: VolumePlacement, situation: ExplainedSituation)
   if (awaited.length === 0) return cause
   const isOff = awaited.every((name) => situation.nodes.get(name)?.state === 'off')
   const restore = `run keelson restore claim ${claimOf(placement)} if no node has the files`
-  const way = `If that node is lost, ${isOff ? '' : `taint it ${TAINT}, and `}${restore}`
+  const way = `If a node is lost, ${isOff ? '' : `taint it ${TAINT}, and `}${restore}`
   return `${cause}. Waiting for the agent of ${awaited.join(' and ')}. ${way}`
 }
 

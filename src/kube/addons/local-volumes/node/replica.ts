@@ -71,6 +71,9 @@ export function isSuspecting(step: Step, replica: Replica): boolean {
 
 export function replicaReport(step: Step, replica: Replica): NodeReport {
   const { placement, isStopping } = step.node
+  const { term } = reportOf(placement, placement.spec.holder)
+  const mayTakeOver =
+    isSuspecting(step, replica) || (term !== undefined && replica.expired?.term === term)
   return {
     epoch: placement.spec.epoch,
     // Until it has tried, an earlier refusal stands.
@@ -80,8 +83,6 @@ export function replicaReport(step: Step, replica: Replica): NodeReport {
     point: replica.expired?.point,
     isStopping: isStopping || undefined,
     // The version changes with each transfer, and matters only when the primary may be gone.
-    ...(isSuspecting(step, replica)
-      ? { isSuspecting: true }
-      : { version: undefined, time: undefined }),
+    ...(mayTakeOver ? { isSuspecting: true } : { version: undefined, time: undefined }),
   }
 }
