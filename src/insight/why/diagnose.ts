@@ -91,7 +91,7 @@ export function readyPodsOf(object: KubeObject, evidence: Evidence): readonly Po
 
 /** Each pod of a StatefulSet has claims of its own, so all are checked. */
 function volumeFinding(object: KubeObject, evidence: Evidence): Finding | undefined {
-  if (isOf(PersistentVolumeClaim, object)) return volumeTrouble(object)
+  if (isOf(PersistentVolumeClaim, object)) return volumeTrouble(object, evidence)
   return evidence.ifAllowed(() => {
     const pods = ownChecksOf(object)?.podsOf(object, evidence).filter(isActive) ?? []
     return worstOf(pods, (pod) => inClaims(pod, evidence, volumeTrouble))

@@ -44,6 +44,19 @@ export interface BuiltInDriver {
   readonly assertUsable?: (volumeHandle: string) => void
 }
 
+/** What a mounted volume of the built-in driver takes from the disk of its node. */
+export interface LocalVolumeUse {
+  /** Of the PersistentVolume. */
+  readonly name: string
+  readonly podUids: readonly string[]
+  /** False in the pool, whose room is set aside. Both amounts are then 0. */
+  readonly isOnNodeDisk: boolean
+  /** What it holds beyond its claim. */
+  readonly excessBytes: number
+  /** By how much it has grown in the last minutes. */
+  readonly grownBytes: number
+}
+
 /** After these, the driver may still be at work, or may have done the work. */
 const UNSETTLED: readonly StatusName[] = ['Canceled', 'DeadlineExceeded', 'Unavailable', 'Aborted']
 

@@ -19,6 +19,8 @@ export interface Health {
   readonly sandboxProblem?: string | undefined
   /** The paths to other nodes that fail. The node stays Ready, since the fault may be theirs. */
   readonly pathProblem?: string | undefined
+  /** Names the pod that is filling the disk. */
+  readonly diskFilling?: string | undefined
   readonly pressures?: readonly Pressure[] | undefined
   readonly devices?: DeviceCounts | undefined
   readonly images?: readonly ContainerImage[] | undefined

@@ -3,7 +3,7 @@ import { Node, Pod } from '../api/generated/core.ts'
 import { isReady, isTerminal, podIpsOf } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
-import { EventRecorder } from '../client/events.ts'
+import { EventRecorder, type EventDraft } from '../client/events.ts'
 import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
 import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
 import type { ClientDeps } from '../client/deps.ts'
@@ -103,6 +103,11 @@ export class NodePods {
   /** Reports the uid of each pod whose state in the runtime may have changed. */
   subscribe(onChange: (podUid: string) => void): void {
     this.#subscribers.push(onChange)
+  }
+
+  /** Gives a pod an Event. */
+  report(pod: Pod, event: EventDraft): void {
+    this.#host.report(pod, event)
   }
 
   /** Kills a pod's containers and fails it. */

@@ -1,5 +1,6 @@
 import type { Node, NodeCondition, NodeStatus, Taint } from '../api/generated/core.ts'
 import { conditionOf, withCondition } from '../api/objects/conditions.ts'
+import { DISK_FILLING } from '../api/objects/reports/disk-space.ts'
 import type { Draft } from '../api/objects/resource.ts'
 import type { Labels } from '../api/objects/selectors.ts'
 import { formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
@@ -8,6 +9,8 @@ import type { Health, NodeHealth } from './node-health.ts'
 import { POD_NETWORK_DEGRADED } from '../api/objects/pod-network.ts'
 
 const KUBELET_PORT = 10_250
+/** Keelson's own conditions, which a node without that problem does not have. */
+const ONLY_IF_TRUE = [POD_NETWORK_DEGRADED, DISK_FILLING]
 
 type Quantities = Readonly<Record<string, string>>
 
@@ -48,10 +51,11 @@ export function nodeStatus(
 ): Draft<NodeStatus> {
   const { name, capacity, nodeInfo, machine, health, features, runtimeHandlers } = profile
   const ips = machine?.ips ?? profile.hostIps
+  const own = conditionsOf(health?.current ?? {})
   const stored: readonly NodeCondition[] = (status?.conditions ?? []).filter(
-    ({ type }) => type !== POD_NETWORK_DEGRADED || health?.current.pathProblem !== undefined,
+    ({ type }) => !ONLY_IF_TRUE.includes(type) || conditionOf(own, type) !== undefined,
   )
-  const conditions = conditionsOf(health?.current ?? {}).reduce((all, next) => {
+  const conditions = own.reduce((all, next) => {
     const old = conditionOf(all, next.type)
     if (old?.status === next.status && old.message === next.message) return all
     return withCondition(all, { ...next, lastHeartbeatTime: timeText(now) }, now)
@@ -89,7 +93,7 @@ export function nodeStatus(
 }
 
 function conditionsOf(health: Health): readonly NodeCondition[] {
-  const { runtimeProblem, networkProblem, pathProblem, pressures = [] } = health
+  const { runtimeProblem, networkProblem, pathProblem, diskFilling, pressures = [] } = health
   const problem = health.isShuttingDown
     ? 'node is shutting down'
     : (runtimeProblem ?? health.sandboxProblem ?? networkProblem)
@@ -115,6 +119,7 @@ function conditionsOf(health: Health): readonly NodeCondition[] {
       ? ['Ready', 'True', 'KubeletReady', 'kubelet is posting ready status']
       : ['Ready', 'False', 'KubeletNotReady', problem],
     ...(pathProblem ? [[POD_NETWORK_DEGRADED, 'True', 'ProbesUnanswered', pathProblem]] : []),
+    ...(diskFilling ? [[DISK_FILLING, 'True', 'PodFillsDisk', diskFilling]] : []),
   ]
   return rows.map(([type = '', status = '', reason, message]) => ({
     type,

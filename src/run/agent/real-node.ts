@@ -5,7 +5,7 @@ import { LOCAL_DRIVER, OWED_HOOKS_FILE } from '../../kube/addons/local-volumes/n
 import {
   hasUnusedVolume,
   localDriver,
-  watchSizes,
+  VolumeSizes,
 } from '../../kube/addons/local-volumes/built-in.ts'
 import { FenceReporter } from '../../kube/addons/local-volumes/fence/reporter.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
@@ -87,6 +87,7 @@ export class RealNode {
   readonly #sources: PodSources
   readonly #csi: NodeCsi
   readonly #volumes: PodVolumes
+  readonly #sizes: VolumeSizes
   readonly #devices: NodeDevices
   readonly #health: NodeHealth
   readonly #listeners = new Set<(podUid: string) => void>()
@@ -115,6 +116,7 @@ export class RealNode {
       { ...deps, podTokens: setup.podTokens },
       { ...place, sources: this.#sources, csi: this.#csi },
     )
+    this.#sizes = new VolumeSizes(deps, nodeName, flags)
     this.#devices = new NodeDevices(deps, {
       nodeName: setup.name,
       rootDir,
@@ -154,8 +156,7 @@ export class RealNode {
         this.#csi.start(this.#devices.kinds)
         serveShutdown(this.#deps.log, () => this.#shutDown(pods))
         void this.#upkeep(runtime, pods).run()
-        const place = { deps: this.#deps, nodeName: name, rootDir: flags.rootDir }
-        void watchSizes(place, () => pods.pods(), flags)
+        void this.#sizes.watch(pods)
         const fence = new FenceReporter(this.#deps, name, () => pods.pods())
         pods.subscribe(() => fence.check())
         fence.check()
@@ -331,6 +332,7 @@ export class RealNode {
       cri: this.#cri,
       runtime,
       volumes: this.#volumes,
+      quotaAt: (path: string) => this.#sizes.quotaAt(path),
       pods,
       capacity: () => amountsOf(this.#pods?.node.status.capacity),
       rootDir: flags.rootDir,
@@ -362,6 +364,8 @@ export class RealNode {
         podGraceSecondsMax: flags.evictionMaxPodGracePeriod,
       },
       transitionMs: flags.evictionPressureTransitionPeriod,
+      localVolumes: () => this.#sizes.uses(),
+      report: (pod, event) => pods.report(pod, event),
       hasErasable: () => hasUnusedVolume(flags.rootDir),
       imagePolicy: { high: flags.imageGcHighThreshold, low: flags.imageGcLowThreshold },
     })

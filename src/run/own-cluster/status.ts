@@ -20,6 +20,7 @@ import { isSilent, judgeBackups, judgeNodes, judgeSurvival } from './health.ts'
 import type { BackupFact, MemberFact, NodeFact } from './health.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 import { judgePaths } from '../doctor/agent.ts'
+import { checkSpace } from './space.ts'
 import { checkStore } from './store-health.ts'
 import { checkFailovers } from './volume-failovers.ts'
 import { readSurvival, type Survival } from '../../insight/plan/survival/index.ts'
@@ -122,6 +123,7 @@ async function checkNodes(
         ...(survival?.findings ?? []),
         ...checkPaths(items, nodes),
         ...checkSettings(items),
+        ...(await checkSpace(items, cluster.kind === 'node' ? undefined : client)),
         ...(await checkVolumes(cluster, client)),
         ...(cluster.kind === 'node' ? [] : await checkFailovers(client)),
       ],

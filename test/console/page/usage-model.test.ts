@@ -6,7 +6,7 @@ import {
   usageOf,
 } from '../../../src/console/page/cluster/model/usage.ts'
 import type { NodeMetrics } from '../../../src/kube/api/autoscaling/resource-metrics.ts'
-import type { PodStats } from '../../../src/kube/api/objects/stats-summary.ts'
+import type { PodStats } from '../../../src/kube/api/objects/reports/stats-summary.ts'
 
 function nodes(count: number): readonly NodeMetrics[] {
   const usage = { cpu: '250000000n', memory: '2Gi' }

@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
+import type { LocalVolumeUse } from '../../../src/kube/csi-protocol/driver.ts'
 import { NodeHealth } from '../../../src/kube/node/node-health.ts'
 import { nodeStatus } from '../../../src/kube/node/node-status.ts'
 import { rejectionOf } from '../../../src/kube/node/pods/admission.ts'
@@ -82,6 +83,7 @@ function rig(
     calls.push(method),
     answers[method]?.(request) ?? {}
   )
+  const claims: LocalVolumeUse[] = []
   const upkeep = new Upkeep({
     clock,
     log: SILENT_LOG,
@@ -103,6 +105,7 @@ function rig(
     health,
     rootDir: dir,
     podDir: (uid) => join(dir, uid),
+    localVolumes: async () => claims,
     declaredMemory: undefined,
     thresholds,
     soft,
@@ -120,7 +123,7 @@ function rig(
     )
     if (!lingers) released.add(uid)
   }
-  return { dir, answers, calls, evicted, health, thresholds, images, logPathOf, round, end }
+  return { dir, claims, answers, calls, evicted, health, thresholds, images, logPathOf, round, end }
 }
 
 void t.test("thresholds have the kubelet's syntax", async (t) => {
@@ -259,6 +262,32 @@ void t.test('disk pressure removes unneeded images before any pod', async (t) =>
   t.match(health.current, { pressures: ['DiskPressure'], images: { length: 3 } })
   await round()
   t.match(evicted, [/^b: The node was low on resource: ephemeral-storage/])
+})
+
+void t.test('the pods that fill the disk go first, and pods of local volumes stay', async (t) => {
+  const pods = ['pooled', 'plain', 'web'].map((name) => podOf(name))
+  const important = ['greedy', 'growing'].map((name) => podOf(name, { priority: 5 }))
+  const { claims, evicted, health, images, round, end } = rig(
+    t,
+    [...pods, ...important],
+    'nodefs.available<1Ei',
+  )
+  images.delete('spare')
+  const quiet = { isOnNodeDisk: true, excessBytes: 0, grownBytes: 0 }
+  claims.push(
+    { ...quiet, name: 'a', podUids: ['pooled'], isOnNodeDisk: false },
+    { ...quiet, name: 'b', podUids: ['plain'] },
+    { ...quiet, name: 'c', podUids: ['greedy'], excessBytes: 2048 * MIB },
+    { ...quiet, name: 'd', podUids: ['growing'], grownBytes: 1024 * MIB },
+  )
+  await round()
+  t.match(health.current.diskFilling, /greedy has taken 2 GiB, most of it by its volume c$/)
+  for (let more = 0; more < 5; more++) {
+    end(evicted.at(-1)?.split(':')[0] ?? '')
+    await round()
+  }
+  t.match(evicted, [/^greedy: .* Volume c was 2Gi larger than its claim/, /^growing: /, /^web: /])
+  t.equal(evicted.length, 3)
 })
 
 void t.test(

@@ -1,7 +1,7 @@
 import { NodeMetrics, PodMetrics } from '../../../kube/api/autoscaling/resource-metrics.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../kube/api/objects/simulated.ts'
-import type { StatsSummary } from '../../../kube/api/objects/stats-summary.ts'
+import type { StatsSummary } from '../../../kube/api/objects/reports/stats-summary.ts'
 import { failureOf } from '../connection/failure.ts'
 import type { Source } from '../connection/follow.ts'
 import { whileVisible } from '../connection/while-visible.ts'

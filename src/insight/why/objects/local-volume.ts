@@ -1,14 +1,22 @@
-// What Keelson's own volumes report: kills by the fence, and a claim's conditions.
+// What Keelson's own volumes report: kills by the fence, a claim's conditions, and full volumes.
 import {
+  Node,
+  PersistentVolume,
   PersistentVolumeClaim,
   type ContainerStateTerminated,
   type Event,
   type Pod,
 } from '../../../kube/api/generated/core.ts'
-import { FENCED } from '../../../kube/api/objects/local-volumes.ts'
+import {
+  fullnessCode,
+  fullnessText,
+  fullVolumesOf,
+  roomierSize,
+} from '../../../kube/api/objects/reports/disk-space.ts'
+import { FENCED, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
-import { on } from '../commands.ts'
+import { on, patch } from '../commands.ts'
 import { eventsOf, timeOf, type Evidence } from '../evidence.ts'
 import { nameOf, via, worstOf, type Finding } from '../finding.ts'
 
@@ -54,9 +62,16 @@ export function holdFinding(claim: Claim): Finding | undefined {
 }
 
 /** What is wrong with a volume that pods can use. */
-export function volumeTrouble(claim: Claim): Finding | undefined {
+export function volumeTrouble(claim: Claim, evidence: Evidence): Finding | undefined {
   const lost = claim.status.conditions?.find(({ type }) => type === 'WritesLost')
-  return lost?.status === 'True' ? conditionFinding(claim, 'WritesLost', lost) : undefined
+  if (lost?.status === 'True') return conditionFinding(claim, 'WritesLost', lost)
+  return fullnessFinding(claim, evidence)
+}
+
+/** A volume that takes no more writes, which explains a pod that fails. */
+export function fullFinding(claim: Claim, evidence: Evidence): Finding | undefined {
+  const finding = fullnessFinding(claim, evidence)
+  return finding?.code === 'VolumeFull' ? finding : undefined
 }
 
 /** The first finding among the claims of a pod. */
@@ -70,6 +85,24 @@ export function inClaims(
     const claim = evidence.ifAllowed(() => evidence.get(PersistentVolumeClaim, { namespace, name }))
     return claim && via(`${nameOf(pod)} uses ${nameOf(claim)}`, check(claim, evidence))
   })
+}
+
+/** A user who may not read Nodes learns of it by the Events of the pods. */
+function fullnessFinding(claim: Claim, evidence: Evidence): Finding | undefined {
+  const { volumeName } = claim.spec
+  if (!volumeName) return undefined
+  const fullness = evidence.ifAllowed(() => {
+    const volume = evidence.get(PersistentVolume, { name: volumeName })
+    const name = volume && nodeOfVolume(volume)
+    const node = name === undefined ? undefined : evidence.get(Node, { name })
+    return node && fullVolumesOf(node).get(volumeName)
+  })
+  if (fullness === undefined) return undefined
+  return {
+    code: fullnessCode(fullness),
+    cause: `The volume of the claim ${claim.metadata.name} ${fullnessText(fullness)}.`,
+    fix: patch(claim, { spec: { resources: { requests: { storage: roomierSize(fullness) } } } }),
+  }
 }
 
 function killsOf(object: KubeObject, evidence: Evidence): readonly Event[] {

@@ -1,6 +1,7 @@
 import { Event, Node, Pod } from '../../../kube/api/generated/core.ts'
 import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
 import { conditionOf } from '../../../kube/api/objects/conditions.ts'
+import { DISK_FILLING } from '../../../kube/api/objects/reports/disk-space.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
@@ -11,6 +12,7 @@ import { POD_NETWORK_DEGRADED } from '../../../kube/api/objects/pod-network.ts'
 
 const TROUBLES = [
   'MemoryPressure',
+  DISK_FILLING,
   'DiskPressure',
   'PIDPressure',
   'NetworkUnavailable',
@@ -83,10 +85,12 @@ export function troubleOf(node: Node): Finding | undefined {
   const found = node.status.conditions?.find(({ type, status }) => {
     return status === 'True' && TROUBLES.includes(type)
   })
+  const filling = conditionOf(node.status.conditions, DISK_FILLING)?.message
+  const detail = (found?.type === 'DiskPressure' && filling) || (found?.message ?? found?.reason)
   return (
     found && {
       code: found.type,
-      cause: `The node ${node.metadata.name} has ${found.type}: ${found.message ?? found.reason}`,
+      cause: `The node ${node.metadata.name} has ${found.type}: ${detail}`,
       look: on(node, 'describe'),
       since: found.lastTransitionTime,
     }

@@ -9,7 +9,7 @@ import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from '../finding.ts'
 import { errorLines, excerpt, keyLine } from '../key-line.ts'
 import { containerFinding, isFlapping } from './container.ts'
 import { deletionFinding } from './deletion.ts'
-import { holdFinding, inClaims } from './local-volume.ts'
+import { fullFinding, holdFinding, inClaims } from './local-volume.ts'
 import { outageOf } from './node.ts'
 import { changeSpec, originOf, type Origin } from './origin.ts'
 import { schedulingFinding } from './scheduling.ts'
@@ -32,6 +32,7 @@ export function podFinding(pod: Pod, evidence: Evidence): Finding | undefined {
     () => rejection(pod),
     () => (pod.spec.nodeName ? undefined : schedulingFinding(pod, origin, evidence)),
     () => (phase === 'Failed' || flaps ? undefined : nodeOutage(pod, origin, evidence)),
+    () => (phase === 'Running' ? inClaims(pod, evidence, fullFinding) : undefined),
     () => containersFinding(pod, origin, evidence),
     () => setUpFinding(pod, origin, evidence),
     () => gateFinding(pod),

@@ -1,11 +1,12 @@
 // What every agent loads of the driver.
 import { existsSync, readdirSync } from 'node:fs'
+import { realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText, sleep, type Clock } from '../../../base/index.ts'
 import { readMountTable } from '../../../os/index.ts'
-import type { Pod } from '../../api/generated/core.ts'
-import { EventRecorder } from '../../client/events.ts'
-import type { BuiltInDriver, DriverPlace } from '../../csi-protocol/driver.ts'
+import type { Node, Pod } from '../../api/generated/core.ts'
+import type { ClientDeps } from '../../client/deps.ts'
+import type { BuiltInDriver, DriverPlace, LocalVolumeUse } from '../../csi-protocol/driver.ts'
 import { ProcessFence } from './fence/process-fence.ts'
 import {
   FROZEN_FILE,
@@ -15,11 +16,11 @@ import {
   nodeInfoOf,
   type PoolFlags,
 } from './names.ts'
+import type { Quota } from './pool/subvolumes.ts'
+import type { VolumeSpace } from './space.ts'
+import type { Storage } from './storage.ts'
 
-/** No file system announces the size of a folder, so it is measured again after this time. */
-const MEASURE_MS = 30_000
-/** The pause is at least this many times as long as the measurement, which reads every inode. */
-const REST_FACTOR = 100
+const REPORT_MS = 10_000
 
 /** The driver on local folders, for an agent. */
 export function localDriver(flags: PoolFlags): BuiltInDriver {
@@ -48,28 +49,58 @@ export function hasUnusedVolume(rootDir: string): boolean {
   return existsSync(dir) && readdirSync(dir).some(isUnused)
 }
 
-/** Reports volumes that outgrow their capacity, until the signal aborts. */
-export async function watchSizes(
-  { nodeName, deps, rootDir }: Omit<DriverPlace, 'dir'> & { readonly rootDir: string },
-  pods: () => readonly Pod[],
-  flags: PoolFlags,
-): Promise<void> {
-  const { clock, log, signal } = deps
-  const dir = join(rootDir, 'plugins', LOCAL_DRIVER)
-  const events = new EventRecorder(deps, { component: 'kubelet', host: nodeName })
-  for (let tookMs = 0; ;) {
-    await sleep(clock, Math.max(MEASURE_MS, REST_FACTOR * tookMs), signal).catch(() => undefined)
-    if (signal.aborted) return
-    if (!existsSync(dir)) continue
-    const startedAt = clock.now()
-    try {
-      const { sharedStorage } = await import('./storage.ts')
-      const storage = await sharedStorage({ nodeName, dir, deps, flags })
-      await (await import('./overruns.ts')).reportOverruns(storage, pods(), events)
-    } catch (error) {
-      log.warn('cannot measure the local volumes', { error: errorText(error) })
+/** The sizes of a node's local volumes. The code is loaded when the node has its first volume. */
+export class VolumeSizes {
+  readonly #place: DriverPlace
+  readonly #flags: PoolFlags
+  #space: VolumeSpace | undefined
+
+  constructor(deps: ClientDeps, nodeName: string, flags: PoolFlags & { readonly rootDir: string }) {
+    this.#place = { deps, nodeName, dir: join(flags.rootDir, 'plugins', LOCAL_DRIVER) }
+    this.#flags = flags
+  }
+
+  /** Reports the volumes that are filling up, until the signal aborts. */
+  async watch(node: { readonly node: Node; pods(): readonly Pod[] }): Promise<void> {
+    const { clock, log, signal } = this.#place.deps
+    for (let lastProblem = ''; ;) {
+      await sleep(clock, REPORT_MS, signal).catch(() => undefined)
+      if (signal.aborted) return
+      try {
+        await (await this.#open())?.report(node.node, node.pods())
+        lastProblem = ''
+      } catch (error) {
+        if (errorText(error) === lastProblem) continue
+        lastProblem = errorText(error)
+        log.warn('cannot report the sizes of the local volumes', { error: lastProblem })
+      }
     }
-    tookMs = clock.now() - startedAt
+  }
+
+  async uses(): Promise<readonly LocalVolumeUse[]> {
+    return (await this.#open())?.uses() ?? []
+  }
+
+  /** The figures of a replicated volume that is mounted at this path, which `statfs` lacks. */
+  async quotaAt(path: string): Promise<Quota | undefined> {
+    const point = await realpath(path)
+    const { root = '' } = readMountTable().findLast((mount) => mount.point === point) ?? {}
+    const id = /\/volumes\/([^/]+)\/data$/.exec(root)?.[1]
+    if (id === undefined || !isPooled(id)) return undefined
+    const { pool, volumes } = await this.#storage()
+    return pool.usageOf(volumes.dataDir(id))
+  }
+
+  async #open(): Promise<VolumeSpace | undefined> {
+    if (!existsSync(this.#place.dir)) return undefined
+    const storage = await this.#storage()
+    const { VolumeSpace } = await import('./space.ts')
+    return (this.#space ??= new VolumeSpace(this.#place.deps, storage))
+  }
+
+  async #storage(): Promise<Storage> {
+    const { sharedStorage } = await import('./storage.ts')
+    return sharedStorage({ ...this.#place, flags: this.#flags })
   }
 }
 

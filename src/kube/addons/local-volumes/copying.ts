@@ -6,7 +6,8 @@ import { CsiError } from '../../csi-protocol/driver.ts'
 import { isWithin, readMountTable, runProgram } from '../../../os/index.ts'
 import { removeFolders } from './folder-store.ts'
 import { mountsOf, podOf } from './mounts.ts'
-import { assertFlat, btrfs } from './pool/subvolumes.ts'
+import { hasInner, snapshotWithInner } from './pool/inner.ts'
+import { btrfs } from './pool/subvolumes.ts'
 import { roomForCopy } from './room.ts'
 import type { Storage } from './storage.ts'
 import { copyLive } from './trees/live-copy.ts'
@@ -61,15 +62,15 @@ export async function beginCopies(
     const { from, to } = copy
     const finish = begun.get(copy)
     if (finish !== undefined) return finish()
-    if (isSnapshot(copy)) return btrfs('subvolume', 'snapshot', from, to)
+    if (isSnapshot(copy)) return snapshotWithInner(from, to)
     if (isInPool(to)) await btrfs('subvolume', 'create', to)
     // No pod can swap a folder for a link under `cp` now.
     return runProgram(['cp', '-aT', `--reflink=${reflink}`, '--', from, to])
   }
   return async () => {
-    for (const { from } of copies.filter(isSnapshot)) await assertFlat(from)
-    // One snapshot shows one instant by itself.
-    const isAtomic = copies.length === 1 && copies.every(isSnapshot)
+    // One snapshot shows one instant by itself, unless a pod has made subvolumes in it.
+    const isSingle = copies.length === 1 && copies.every(isSnapshot)
+    const isAtomic = isSingle && !(await hasInner(sources[0] ?? ''))
     const pods = isAtomic ? [] : [...new Set(sources.flatMap(writersOf))]
     return storage.freezer.whileFrozen(pods, async () => {
       const startedAt = clock.now()

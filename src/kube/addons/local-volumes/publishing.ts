@@ -5,6 +5,7 @@ import type * as csi from '../../csi-protocol/generated/messages.ts'
 import { ifExists, readMountTable, runProgram, type MountEntry } from '../../../os/index.ts'
 import { required, unsupported } from './checks.ts'
 import { mountHolding, mountsOf } from './mounts.ts'
+import { isPooled } from './names.ts'
 import { exclusively, existingVolume, type Storage } from './storage.ts'
 
 /** A remount drops these unless it repeats them, and in a user namespace it then fails. */
@@ -65,7 +66,7 @@ export async function unpublishVolume(
   return {}
 }
 
-/** The figures of the file system that holds the volume, since nothing else limits it. */
+/** The figures of a replicated volume's quota. Only its file system limits any other. */
 export async function volumeStats(
   storage: Storage,
   request: csi.NodeGetVolumeStatsRequest,
@@ -79,7 +80,11 @@ export async function volumeStats(
     throw new CsiError('NotFound', `the volume "${id}" is not mounted at ${path}`)
   }
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(dir)
-  const bytes = { total: blocks * bsize, used: (blocks - bfree) * bsize, available: bavail * bsize }
+  if (isPooled(id)) await storage.pool.commit()
+  const quota = isPooled(id) ? await storage.pool.usageOf(dir) : undefined
+  const total = quota?.limitBytes ?? blocks * bsize
+  const used = quota?.usedBytes ?? (blocks - bfree) * bsize
+  const bytes = { total, used, available: Math.max(0, Math.min(total - used, bavail * bsize)) }
   const inodes = { total: files, used: files - ffree, available: ffree }
   return {
     usage: [

@@ -56,6 +56,7 @@ export async function existingSnapshot(storage: Storage, id: string): Promise<Sn
 
 async function take(storage: Storage, id: string, volumeId: string): Promise<SnapshotFacts> {
   const { capacityBytes: sizeBytes } = await existingVolume(storage, volumeId)
+  if (isPooled(id)) await storage.pool.reserveSnapshotOf(storage.volumes.dataDir(volumeId))
   return storage.snapshots.create(id, async (dir) => {
     const version = await versionForCopy(storage, volumeId)
     const takenAt = await copyData(storage, storage.volumes.dataDir(volumeId), dir)

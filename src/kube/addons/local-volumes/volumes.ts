@@ -6,7 +6,7 @@ import { copyData } from './copying.ts'
 import { idOf, makeEmptyData } from './folder-store.ts'
 import { mountsOf } from './mounts.ts'
 import { isPooled, NODE_KEY } from './names.ts'
-import { limitSubvolume } from './pool/subvolumes.ts'
+import { limitSubvolume, quotaOf } from './pool/subvolumes.ts'
 import { existingSnapshot } from './snapshots.ts'
 import { exclusively, existingVolume, type Storage, type VolumeFacts } from './storage.ts'
 
@@ -69,7 +69,11 @@ export async function expandVolume(
     if (capacityBytes > facts.capacityBytes) {
       if (isPooled(id)) {
         await storage.pool.reserve(id, capacityBytes)
-        await limitSubvolume(storage.volumes.dataDir(id), capacityBytes)
+        const dir = storage.volumes.dataDir(id)
+        // A failover may have left a higher limit.
+        const { limitBytes } = await quotaOf(dir)
+        if (limitBytes < capacityBytes || limitBytes === Infinity)
+          await limitSubvolume(dir, capacityBytes)
         await runProgram(['sync', '-f', storage.pool.dir])
       }
       await storage.volumes.update(id, { ...facts, capacityBytes })

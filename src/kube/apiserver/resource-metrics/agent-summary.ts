@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { parseJson } from '../../api/nesting.ts'
-import type { StatsSummary } from '../../api/objects/stats-summary.ts'
+import type { StatsSummary } from '../../api/objects/reports/stats-summary.ts'
 import { openRequest } from '../connect/dialer.ts'
 import { agentOf } from '../connect/nodes.ts'
 import type { ApiContext } from '../context.ts'

@@ -2,7 +2,7 @@ import { durationText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { KindFacts } from '../../api/kinds.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
-import type { CgroupStats, StatsSummary } from '../../api/objects/stats-summary.ts'
+import type { CgroupStats, StatsSummary } from '../../api/objects/reports/stats-summary.ts'
 import { formatQuantity, NANO } from '../../api/quantity.ts'
 import { timeText } from '../../api/times.ts'
 

@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Pod, Volume } from '../../api/generated/core.ts'
-import type { FsStats, VolumeStats } from '../../api/objects/stats-summary.ts'
+import type { FsStats, VolumeStats } from '../../api/objects/reports/stats-summary.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
 import { timeText } from '../../api/times.ts'
 import type { FilesystemUsage } from '../cri/generated/messages.ts'
@@ -77,17 +77,27 @@ export class Disks {
     this.#staleAt = clock.now() + FRESH_MS
   }
 
-  /** As with the kubelet, a claim shows the whole file system that it is on. */
   async #volume(pod: Pod, volume: Volume): Promise<readonly VolumeStats[]> {
     const { name, emptyDir } = volume
     const { uid, namespace } = pod.metadata
     const claim = claimNameOf(pod, volume)
     if (emptyDir === undefined && claim === undefined) return []
     const path = await this.#parts.volumes.pathOf(uid, name)
-    // With `/.` a block device fails, rather than show the file system of its device file.
-    const stats = await (emptyDir ? this.#directory(path) : this.#fileSystem(path && `${path}/.`))
+    const stats = await (emptyDir ? this.#directory(path) : this.#claim(path))
     const pvcRef = claim === undefined ? undefined : { name: claim, namespace }
     return stats === undefined ? [] : [{ ...stats, name, pvcRef }]
+  }
+
+  /** As with the kubelet, a claim without a quota shows the whole file system that it is on. */
+  async #claim(path: string | undefined): Promise<FsStats | undefined> {
+    // With `/.` a block device fails, rather than show the file system of its device file.
+    const whole = await this.#fileSystem(path && `${path}/.`)
+    if (path === undefined || whole === undefined) return undefined
+    const quota = await this.#parts.quotaAt?.(path).catch(() => undefined)
+    if (quota === undefined) return whole
+    const { usedBytes, limitBytes: capacityBytes } = quota
+    const left = Math.min(capacityBytes - usedBytes, whole.availableBytes ?? Infinity)
+    return { ...whole, usedBytes, capacityBytes, availableBytes: Math.max(0, left) }
   }
 
   async #directory(path: string | undefined): Promise<FsStats | undefined> {

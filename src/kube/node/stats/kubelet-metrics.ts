@@ -1,5 +1,5 @@
 // The kubelet's `/metrics/resource` and `/metrics`, under its names.
-import type { FsStats } from '../../api/objects/stats-summary.ts'
+import type { FsStats } from '../../api/objects/reports/stats-summary.ts'
 import type { Metric, Series } from '../../api/prometheus.ts'
 import { KUBERNETES_VERSION } from '../../api/version.ts'
 import type { DiskFigures } from './disks.ts'

@@ -12,6 +12,10 @@ export interface StatsParts {
   readonly cri: Pick<CriClient, 'call'>
   readonly runtime: Pick<CriRuntime, 'podState' | 'logPathOf' | 'cgroupOf' | 'probeCounts'>
   readonly volumes: Pick<PodVolumes, 'pathOf'>
+  /** For a volume whose size a quota limits, and not its file system. */
+  readonly quotaAt?: (
+    path: string,
+  ) => Promise<{ readonly usedBytes: number; readonly limitBytes: number } | undefined>
   readonly pods: () => readonly Pod[]
   readonly capacity: () => Amounts
   readonly rootDir: string

@@ -1,5 +1,5 @@
 import { sleep } from '../../../base/index.ts'
-import type { StatsSummary } from '../../api/objects/stats-summary.ts'
+import type { StatsSummary } from '../../api/objects/reports/stats-summary.ts'
 import { METRICS_TYPE, metricsText, type Metric } from '../../api/prometheus.ts'
 import { processMetrics } from '../../client/process-metrics.ts'
 import { HttpError, type StatsReader } from '../streams/agent-api.ts'

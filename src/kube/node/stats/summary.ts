@@ -4,7 +4,7 @@ import type {
   NetworkStats,
   PodStats,
   StatsSummary,
-} from '../../api/objects/stats-summary.ts'
+} from '../../api/objects/reports/stats-summary.ts'
 import { timeText } from '../../api/times.ts'
 import type { CpuRates } from './cpu-rates.ts'
 import type { DiskFigures } from './disks.ts'

@@ -55,7 +55,7 @@ export class Evictor {
   }
 
   /** Evicts the pods above their storage limits, or else one pod to relieve the shortage. */
-  async evict(shortage: Shortage | undefined): Promise<void> {
+  async evict(shortage: Shortage | undefined): Promise<readonly Victim[]> {
     const { clock, log, pods } = this.#parts
     const live = pods.pods().filter((pod) => !isTerminal(pod))
     for (const uid of this.#evictedAt.keys()) {
@@ -64,12 +64,14 @@ export class Evictor {
       if (pods.isReleased(uid) && !looksLive) this.#evictedAt.delete(uid)
     }
     const candidates = live.filter((pod) => !isCritical(pod) && !this.#evictedAt.has(uidOf(pod)))
-    for (const { pod, cause } of await this.#victims(candidates, shortage)) {
+    const victims = await this.#victims(candidates, shortage)
+    for (const { pod, cause } of victims) {
       const { namespace, name, uid } = pod.metadata
       log.warn('evicting a pod', { namespace, pod: name, cause: cause.message })
       this.#evictedAt.set(uid, clock.now())
       pods.evict(uid, cause)
     }
+    return victims
   }
 
   async #victims(pods: readonly Pod[], shortage: Shortage | undefined): Promise<readonly Victim[]> {

@@ -1,4 +1,7 @@
+import type { Pod } from '../../api/generated/core.ts'
 import type { ClientDeps } from '../../client/deps.ts'
+import type { EventDraft } from '../../client/events.ts'
+import type { LocalVolumeUse } from '../../csi-protocol/driver.ts'
 import type { CriClient } from '../cri/client.ts'
 import type { NodeHealth } from '../node-health.ts'
 import type { NodePods } from '../node-pods.ts'
@@ -28,6 +31,10 @@ export interface UpkeepParts extends Pick<ClientDeps, 'clock' | 'log' | 'signal'
   /** How long a pressure condition outlasts its cause, so that it does not flap. */
   readonly transitionMs: number
   readonly imagePolicy: ImagePolicy
+  /** Measures the mounted volumes of the built-in driver. */
+  readonly localVolumes?: () => Promise<readonly LocalVolumeUse[]>
+  /** Gives a pod an Event. */
+  readonly report?: (pod: Pod, event: EventDraft) => void
   /** Whether the control plane may erase something here when it sees the disk's pressure. */
   readonly hasErasable?: () => boolean
 }

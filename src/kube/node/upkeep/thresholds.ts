@@ -42,9 +42,8 @@ export interface SoftEviction {
 }
 
 /** A signal that is below its threshold. */
-export interface Shortage {
+export interface Shortage extends Level {
   readonly signal: Signal
-  readonly available: number
   readonly least: number
   /** Set if the threshold is soft. */
   readonly graceSecondsMax?: number | undefined
@@ -92,7 +91,7 @@ export function shortagesOf(
   return SIGNALS.flatMap((signal) => {
     const { available, capacity } = levels[signal]
     const least = leastOf(thresholds.get(signal), capacity)
-    return capacity > 0 && available < least ? [{ signal, available, least }] : []
+    return capacity > 0 && available < least ? [{ signal, available, capacity, least }] : []
   })
 }
 

@@ -1,16 +1,20 @@
-import { errorText, sleep } from '../../../base/index.ts'
+import { errorText, sleep, unlessThrown } from '../../../base/index.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
+import { DiskWatch, type DiskRoom } from './disk-watch.ts'
 import { Evictor, pressureOf } from './evictor.ts'
 import { bytesToFree } from './image-choice.ts'
 import { ImageKeeper } from './image-keeper.ts'
 import { rotateLog } from './log-rotation.ts'
 import { diskLevels, memoryLeftIn, memoryLevel } from './machine.ts'
 import type { UpkeepParts } from './parts.ts'
-import { shortagesOf } from './thresholds.ts'
+import { leastOf, shortagesOf, type Signal } from './thresholds.ts'
 
 /** The kubelet's intervals. */
 const INTERVAL_MS = 10_000
 const IMAGE_INTERVAL_MS = 300_000
+/** Between rounds, the disk is looked at before a writer of this speed could fill it. */
+const FAST_BYTES_PER_MS = 1e6
+const LOOK_MS_MIN = 1000
 
 /**
  * The tasks of a real node that no event announces: eviction, image collection and log rotation.
@@ -20,6 +24,7 @@ export class Upkeep {
   readonly #parts: UpkeepParts
   readonly #images: ImageKeeper
   readonly #evictor: Evictor
+  readonly #diskWatch: DiskWatch
   /** The tasks whose last round failed, which has been logged. */
   readonly #failing = new Set<string>()
   #imagesDueAt = -Infinity
@@ -30,14 +35,14 @@ export class Upkeep {
     this.#parts = parts
     this.#images = new ImageKeeper(parts)
     this.#evictor = new Evictor(parts)
+    this.#diskWatch = new DiskWatch(parts)
   }
 
   /** Runs until the signal aborts. */
   async run(): Promise<void> {
-    const { clock, signal } = this.#parts
-    while (!signal.aborted) {
+    while (!this.#parts.signal.aborted) {
       await this.round()
-      await sleep(clock, INTERVAL_MS, signal).catch(() => undefined)
+      await this.#pause().catch(() => undefined)
     }
   }
 
@@ -46,6 +51,36 @@ export class Upkeep {
     await this.#attempt('rotate logs', () => this.#rotateLogs())
     await this.#attempt('collect images', () => this.#keepImages())
     await this.#attempt('check for eviction', () => this.#relieve())
+    await this.#attempt('find what fills the disk', () => this.#diskWatch.check(this.#diskRoom()))
+  }
+
+  /** Ends early if the disk fills fast. A whole interval could cost the store its last room. */
+  async #pause(): Promise<void> {
+    const { clock, signal } = this.#parts
+    const end = clock.now() + INTERVAL_MS
+    const room = (): DiskRoom | undefined => unlessThrown(() => this.#diskRoom())
+    const { headroom = Infinity, available = 0 } = room() ?? {}
+    const allowed = Math.max(headroom / 3, available / 20)
+    for (let lost = 0; clock.now() < end && lost <= allowed;) {
+      const safeMs = Math.max(LOOK_MS_MIN, (headroom - lost) / FAST_BYTES_PER_MS)
+      await sleep(clock, Math.min(safeMs, end - clock.now()), signal)
+      lost = available - (room()?.available ?? available)
+    }
+  }
+
+  #diskRoom(): DiskRoom {
+    const { rootDir, thresholds } = this.#parts
+    const roomOf = (dir: string, signal: Signal): DiskRoom => {
+      const { available, capacity } = diskLevels(dir).bytes
+      return {
+        available,
+        capacity,
+        headroom: available - leastOf(thresholds.get(signal), capacity),
+      }
+    }
+    const nodeFs = roomOf(rootDir, 'nodefs.available')
+    const imageFs = roomOf(this.#images.dir, 'imagefs.available')
+    return nodeFs.headroom < imageFs.headroom ? nodeFs : imageFs
   }
 
   async #attempt(task: string, work: () => Promise<void>): Promise<void> {
@@ -112,6 +147,9 @@ export class Upkeep {
     // So do the volumes of deleted claims.
     const mayBeFreed = isDisk && !this.#wasDiskShort && this.#parts.hasErasable?.()
     this.#wasDiskShort = isDisk
-    await this.#evictor.evict(hasFreed || mayBeFreed || awaitsRelief ? undefined : first)
+    const shortage = hasFreed || mayBeFreed || awaitsRelief ? undefined : first
+    for (const { asCulprit } of await this.#evictor.evict(shortage)) {
+      if (asCulprit !== undefined) this.#diskWatch.name(asCulprit)
+    }
   }
 }

@@ -9,28 +9,31 @@ import type { PodUsage, Usage } from './victims.ts'
 
 /** Measures pods. Walking their directories is slow, so it is done only `withDisk`. */
 export async function measurePods(
-  parts: Pick<UpkeepParts, 'cri' | 'runtime' | 'podDir'>,
+  parts: Pick<UpkeepParts, 'cri' | 'runtime' | 'podDir' | 'localVolumes'>,
   pods: readonly Pod[],
   withDisk: boolean,
 ): Promise<readonly PodUsage[]> {
   const { cri, runtime, podDir } = parts
   const statsById = await containerStats(cri)
+  const local = (withDisk && (await parts.localVolumes?.().catch(() => []))) || []
   const usages: PodUsage[] = []
   for (const pod of pods) {
     const { uid } = pod.metadata
     const containers = new Map<string, Usage>()
     const volumes = new Map<string, Usage>()
     for (const { id, name, state } of (await runtime.podState(uid)).runs) {
-      if (state !== 'running') continue
-      const logPath = withDisk ? runtime.logPathOf(id) : undefined
-      const logs = logPath ? await measureTree(dirname(logPath)) : undefined
-      containers.set(name, containerUsage(statsById.get(bareId(id)), logs))
+      if (state !== 'running' && !withDisk) continue
+      // A run that has ended keeps its writable layer. All runs have their logs in one folder.
+      const logPath = withDisk && !containers.has(name) ? runtime.logPathOf(id) : undefined
+      const earlier = logPath ? await measureTree(dirname(logPath)) : containers.get(name)
+      containers.set(name, plusRun(earlier, statsById.get(bareId(id))))
     }
     for (const { name, emptyDir } of pod.spec.volumes ?? []) {
       if (!withDisk || emptyDir === undefined || emptyDir.medium) continue
       volumes.set(name, await measureTree(volumePath(podDir(uid), 'emptyDir', name)))
     }
-    usages.push({ pod, containers, volumes })
+    const claims = local.filter(({ podUids }) => podUids.includes(uid))
+    usages.push({ pod, containers, volumes, claims })
   }
   return usages
 }
@@ -66,11 +69,11 @@ export async function measureTree(root: string): Promise<Usage> {
   return total
 }
 
-function containerUsage(stats: ContainerStats | undefined, logs: Usage | undefined): Usage {
+function plusRun(earlier: Usage | undefined, stats: ContainerStats | undefined): Usage {
   const layer = stats?.writableLayer
   return {
-    memory: stats?.memory?.workingSetBytes?.value ?? 0,
-    disk: (layer?.usedBytes?.value ?? 0) + (logs?.disk ?? 0),
-    inodes: (layer?.inodesUsed?.value ?? 0) + (logs?.inodes ?? 0),
+    memory: (earlier?.memory ?? 0) + (stats?.memory?.workingSetBytes?.value ?? 0),
+    disk: (earlier?.disk ?? 0) + (layer?.usedBytes?.value ?? 0),
+    inodes: (earlier?.inodes ?? 0) + (layer?.inodesUsed?.value ?? 0),
   }
 }

@@ -1,13 +1,15 @@
-// Which pods are evicted, and why, in the kubelet's order and words.
+// Which pods are evicted, and why. The words are the kubelet's, and so is the order for memory.
 import type { Pod } from '../../api/generated/core.ts'
 import { amountsOf, podRequests } from '../../api/objects/requests.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import { formatQuantity, NANO } from '../../api/quantity.ts'
+import type { LocalVolumeUse } from '../../csi-protocol/driver.ts'
 import { EVICTED } from '../pods/ending.ts'
 import type { Eviction } from '../pods/model.ts'
 import type { Shortage } from './thresholds.ts'
 
 const STORAGE = 'ephemeral-storage'
+const MEBIBYTE = 2 ** 20
 
 /** What a container or a volume uses. A container's disk is its writable layer and its logs. */
 export interface Usage {
@@ -21,28 +23,50 @@ export interface PodUsage {
   readonly pod: Pod
   readonly containers: ReadonlyMap<string, Usage>
   readonly volumes: ReadonlyMap<string, Usage>
+  /** Its local volumes, which bind it to this node. */
+  readonly claims: readonly LocalVolumeUse[]
 }
 
 /** A pod to evict. */
 export interface Victim {
   readonly pod: Pod
   readonly cause: Eviction
+  /** Set if it is evicted for what it has taken of the disk. */
+  readonly asCulprit?: PodUsage | undefined
 }
 
-/** The first victim: pods above their request, then the lowest priority, then the most excess. */
+/** Below this, a pod uses nearly none of a disk of this size. */
+export function negligibleBytes(capacity: number): number {
+  return Math.min(capacity / 100, 256 * MEBIBYTE)
+}
+
+/** What a pod takes of the disk beyond its request, with what its local volumes add. */
+export function diskExcessOf(usage: PodUsage): number {
+  const added = usage.claims.map(({ excessBytes, grownBytes }) => Math.max(excessBytes, grownBytes))
+  return added.reduce((sum, bytes) => sum + bytes, Math.max(0, excessOf(usage, 'disk')))
+}
+
+/**
+ * The first victim: pods above their request, then the lowest priority, then the most excess. Every
+ * pod has a log, and most request no disk, so those that have taken a real part of it go first.
+ */
 export function victimOf(shortage: Shortage, usages: readonly PodUsage[]): Victim | undefined {
   const { signal } = shortage
   const measure =
     signal === 'memory.available' ? 'memory' : signal.endsWith('inodesFree') ? 'inodes' : 'disk'
   const resource = measure === 'disk' ? STORAGE : measure
   const [first] = usages
+    .filter((usage) => measure === 'memory' || !isSpared(usage, shortage, measure))
     .map((usage) => {
-      const excess = totalOf(usage, measure) - (podRequests(usage.pod.spec).get(resource) ?? 0)
-      return { usage, excess, priority: usage.pod.spec.priority ?? 0 }
+      const taken = measure === 'disk' ? diskExcessOf(usage) : 0
+      const isCulprit = taken > negligibleBytes(shortage.capacity)
+      const excess = taken || excessOf(usage, measure)
+      return { usage, isCulprit, excess, priority: usage.pod.spec.priority ?? 0 }
     })
     .toSorted((a, b) => {
+      const byGuilt = Number(b.isCulprit) - Number(a.isCulprit)
       const byRequest = Number(b.excess > 0) - Number(a.excess > 0)
-      return byRequest || a.priority - b.priority || b.excess - a.excess
+      return byGuilt || byRequest || a.priority - b.priority || b.excess - a.excess
     })
   if (first === undefined) return undefined
   const { pod, containers } = first.usage
@@ -52,9 +76,37 @@ export function victimOf(shortage: Shortage, usages: readonly PodUsage[]): Victi
     if (measure === 'inodes' || used <= (amountsOf(requests).get(resource) ?? 0)) return []
     return `Container ${name} was using ${amountText(used)}, request is ${requests?.[resource] ?? 0}, has larger consumption of ${resource}. `
   })
-  const message = `The node was low on resource: ${resource}. ${amounts}. ${culprits.join('')}`
+  const volumes = first.usage.claims.flatMap(({ name, excessBytes, grownBytes }) => {
+    if (measure !== 'disk' || excessBytes + grownBytes === 0) return []
+    return excessBytes > 0
+      ? `Volume ${name} was ${amountText(excessBytes)} larger than its claim. `
+      : `Volume ${name} had grown by ${amountText(grownBytes)} in ten minutes. `
+  })
+  const message = `The node was low on resource: ${resource}. ${amounts}. ${[...culprits, ...volumes].join('')}`
   const { graceSecondsMax } = shortage
-  return { pod, cause: { reason: EVICTED, message, ...(graceSecondsMax && { graceSecondsMax }) } }
+  const cause = { reason: EVICTED, message, ...(graceSecondsMax && { graceSecondsMax }) }
+  return { pod, cause, asCulprit: first.isCulprit ? first.usage : undefined }
+}
+
+/**
+ * A pod with a local volume could start on no other node. So it stays unless its eviction would
+ * free a real part of the disk, or stop a volume that would fill the rest within about two hours.
+ */
+function isSpared(usage: PodUsage, shortage: Shortage, measure: 'disk' | 'inodes'): boolean {
+  const { claims } = usage
+  const { capacity, available } = shortage
+  if (claims.length === 0) return false
+  if (measure === 'inodes') {
+    // The inodes of a volume are not counted.
+    return claims.every((one) => !one.isOnNodeDisk) && totalOf(usage, measure) < capacity / 100
+  }
+  const grows = claims.some(({ grownBytes }) => grownBytes > Math.max(MEBIBYTE, available / 10))
+  return !grows && diskExcessOf(usage) <= negligibleBytes(capacity)
+}
+
+function excessOf(usage: PodUsage, measure: keyof Usage): number {
+  const request = podRequests(usage.pod.spec).get(measure === 'disk' ? STORAGE : measure) ?? 0
+  return totalOf(usage, measure) - request
 }
 
 /** Whether a pod limits the size of an emptyDir on disk, or the storage of a container. */

@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { SILENT_LOG } from '../../../../src/base/index.ts'
 import {
   idOf,
   listSaved,
@@ -13,39 +12,12 @@ import {
   type Host,
 } from '../../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { restoreVolume } from '../../../../src/kube/addons/local-volumes/restores/from-backup.ts'
-import { openLocalDriver } from '../../../../src/kube/addons/local-volumes/driver.ts'
 import { BtrfsFiles } from '../../../../src/kube/addons/local-volumes/engines/btrfs-files.ts'
-import { openStorage } from '../../../../src/kube/addons/local-volumes/storage.ts'
-import { inProcess } from '../../../../src/kube/csi-protocol/driver.ts'
-import { findProgram, realClock, runProgram } from '../../../../src/os/index.ts'
+import { findProgram, runProgram } from '../../../../src/os/index.ts'
 import { inMountNamespace, scratchDir } from '../../node/volumes/volume-rig.ts'
+import { MIB, open, sh } from './pool-rig.ts'
 
-const MIB = 1 << 20
-const volumeCapabilities = [{ mount: {}, accessMode: { mode: 'SINGLE_NODE_WRITER' as const } }]
 const skip = ['btrfs', 'restic'].some((one) => !findProgram(one)) && 'needs btrfs and restic'
-const sh = (cwd: string, script: string) => runProgram(['sh', '-ec', script], { cwd })
-
-async function open(dir: string, volumePool?: string, cgroups = true) {
-  const flags = { volumePool, cgroups }
-  const options = { nodeName: 'a', dir, deps: { clock: realClock, log: SILENT_LOG }, flags }
-  const storage = await openStorage(options)
-  const csi = inProcess(await openLocalDriver(options, async () => storage))
-  const create = async (name: string, more: object = {}, requiredBytes = 8 * MIB) => {
-    const usual = { name, volumeCapabilities, parameters: { replicated: 'true' } }
-    const made = await csi.call('CreateVolume', {
-      ...usual,
-      capacityRange: { requiredBytes },
-      ...more,
-    })
-    const id = made.volume?.volumeId ?? ''
-    return {
-      id,
-      data: storage.volumes.dataDir(id),
-      file: join(storage.volumes.dataDir(id), 'file'),
-    }
-  }
-  return { storage, csi, create }
-}
 
 function isLimited(t: Test, data: string) {
   return t.rejects(sh(data, 'trap "rm -f big" EXIT; fallocate -l 9M big'), /quota exceeded/)
@@ -128,11 +100,10 @@ inMountNamespace(() => {
     for (const { file } of [own, again, back]) t.equal(readFileSync(file, 'utf8'), 'rows')
     for (const { data } of [own, again]) await isLimited(t, data)
 
-    await sh(own.data, 'btrfs subvolume create inner')
-    await t.rejects(
-      csi.call('CreateSnapshot', { name: 't', sourceVolumeId: own.id }),
-      /inner is a subvolume/,
-    )
+    await sh(own.data, 'btrfs subvolume create inner; echo deep >inner/file')
+    const whole = await csi.call('CreateSnapshot', { name: 't', sourceVolumeId: own.id })
+    const { data } = await create('whole', { volumeContentSource: whole })
+    t.equal(await sh(data, 'cat inner/file'), 'deep\n', "a pod's own subvolume is a part of it")
     await t.resolves(csi.call('DeleteVolume', { volumeId: own.id }))
   })
 

@@ -1,6 +1,6 @@
 // What nodes and pods use, as the points of charts.
 import type { NodeMetrics, PodMetrics } from '../../../../kube/api/autoscaling/resource-metrics.ts'
-import type { NetworkStats, PodStats } from '../../../../kube/api/objects/stats-summary.ts'
+import type { NetworkStats, PodStats } from '../../../../kube/api/objects/reports/stats-summary.ts'
 import { NANO, nanoOf } from '../../../../kube/api/quantity.ts'
 import { LINES_MAX, type Point } from '../../kit/chart-data.ts'
 

@@ -2,24 +2,25 @@
 import { KeyedLock } from '../../../../base/index.ts'
 import { runProgram } from '../../../../os/index.ts'
 import { parseVersion, versionText, type Lineage } from '../../../api/objects/volume-version.ts'
+import { writersOf } from '../copying.ts'
+import { limitAfterCopy } from '../pool/budget.ts'
+import { hasInner, snapshotWithInner } from '../pool/inner.ts'
 import { isHistory, parsePoint, pointsOf, type Point } from '../pool/points.ts'
-import {
-  assertFlat,
-  btrfs,
-  changedIn,
-  takenIn,
-  isSubvolume,
-  limitSubvolume,
-} from '../pool/subvolumes.ts'
+import { btrfs, changedIn, takenIn, limitSubvolume, quotaOf } from '../pool/subvolumes.ts'
 import type { Storage } from '../storage.ts'
 import { factsFor, versionOfFacts } from '../versions.ts'
-import { receiveBy, sendBy } from './copier.ts'
+import { sendBy } from './copier.ts'
+import { receiveSnapshot } from './receive.ts'
 import { StoredFiles } from './stored-files.ts'
 import type { DiskState, Displaced, FileSource, Peer } from './volume-files.ts'
 import type { PeerRequest, Pipes, VolumeFiles } from './volume-files.ts'
 
 /** Each snapshot slows btrfs's accounting of sizes down. */
 const HISTORY_MAX = 120
+/** A replica that has been away for this long may lose the base of its next transfer. */
+const AWAY_MS = 30_000
+/** Less is not worth a transfer of the whole volume. */
+const BASE_BYTES_MIN = 16 << 20
 const LAST_CHANGE = `find "$0" -printf '%C@\\n' | awk '$1 > most { most = $1 } END { print most }'`
 
 /** A volume of the class `replicated`. Its copy is its newest snapshot. */
@@ -32,6 +33,10 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
   #unchanged: { readonly files: number; readonly pool?: string } | undefined
   /** The snapshots that the present or the next transfer needs. */
   #needed: readonly (Point | undefined)[] = []
+  /** The time of the snapshot that a rewind has chosen. */
+  #pinned: number | undefined
+  /** When the replica last took a transfer. Infinity while one is under way. */
+  #sentAt = this.storage.deps.clock.now()
 
   constructor(storage: Storage, id: string, historyStart: () => number) {
     super(storage, id)
@@ -74,10 +79,12 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     this.#unchanged = undefined
     this.#needed = [source]
     const sources = [await this.#points.versionOf(source), versionOfFacts(present)]
+    const room = rewind === undefined ? await this.#points.primaryRoom() : undefined
+    const { usedBytes } = await quotaOf(this.#points.pathOf(source))
     await this.locked(() =>
       volumes.create(this.id, async (dir) => {
         await btrfs('subvolume', 'snapshot', this.#points.pathOf(source), dir)
-        await limitSubvolume(dir, capacityBytes)
+        await limitSubvolume(dir, limitAfterCopy(capacityBytes, usedBytes, room))
         return factsFor(lineage, capacityBytes, ...sources)
       }),
     )
@@ -86,25 +93,45 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
   async send(peer: Peer, finalFor: string | undefined, signal: AbortSignal): Promise<void> {
     // First, so that a receiver which is away costs no snapshots.
     const theirs = await compare(peer, await this.#points.list())
+    const before = this.#sentAt
+    this.#sentAt = Infinity
+    try {
+      await this.#send(peer, theirs, finalFor !== undefined, signal)
+      this.#sentAt = this.storage.deps.clock.now()
+    } catch (error) {
+      this.#sentAt = before
+      throw error
+    }
+  }
+
+  async #send(
+    peer: Peer,
+    theirs: readonly unknown[],
+    isFinal: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const [base, ...chain] = await this.#inTurn(async () => {
-      const isNeeded = finalFor !== undefined || (await this.#hasChanged())
-      if (isNeeded) await assertFlat(this.dataDir)
+      const isNeeded = isFinal || (await this.#hasChanged())
+      this.#needed = transfersFor(await this.#points.list(), theirs).slice(0, 1)
+      if (isNeeded && !isFinal) await this.#makeRoom()
       if (isNeeded) await this.#take(this.storage.deps.clock.wallTime(), 'transfer')
       this.#needed = transfersFor(await this.#points.list(), theirs)
       await this.#dropTransfers()
       return this.#needed
     })
+    if (chain.length === 0) return
+    const { usedBytes, limitBytes } = await this.storage.pool.usageOf(this.dataDir)
+    const room = Math.max(0, limitBytes - usedBytes)
     let parent = base
     for (const point of chain as readonly Point[]) {
       const from = parent === undefined ? [] : ['-p', this.#points.pathOf(parent)]
       const version = await this.#points.versionOf(point)
-      const args = { name: point.name, version: version && versionText(version) }
+      const args = { name: point.name, version: version && versionText(version), room }
       const request = { verb: 'receive', args }
       const command = ['btrfs', '-q', 'send', ...from, this.#points.pathOf(point)]
       await sendBy(command, { peer, request }, signal)
       parent = point
     }
-    if (parent === base) return
     this.#needed = [parent]
     await this.#inTurn(() => this.#dropTransfers())
     const sent = (await this.#points.list()).filter(({ serial }) => serial <= (parent?.serial ?? 0))
@@ -125,26 +152,29 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
     }
     this.#needed = [own.findLast(({ name }) => kept.includes(name))]
     if (await this.storage.pool.isShort()) await this.forget(undefined)
+    else await this.#inTurn(() => this.#makeRoom())
     return (await this.#points.list()).map(({ name }) => name)
   }
 
   remember(time: number): Promise<void> {
     return this.#inTurn(async () => {
       const isKept = isHistory((await this.#points.list()).at(-1))
-      if (!isKept || (await this.#hasChanged())) await this.#take(time, 'history')
+      const isNeeded = !isKept || (await this.#hasChanged())
+      if (isNeeded && (await this.#makeRoom())) await this.#take(time, 'history')
     })
   }
 
   forget(pinned: number | undefined): Promise<void> {
+    this.#pinned = pinned
     return this.#inTurn(async () => {
+      if (!(await this.#makeRoom())) await this.#giveUpBase()
       const all = await this.#points.list()
       const history = all.filter(isHistory)
       const isCrowded = history.length > HISTORY_MAX || (await this.storage.pool.isShort())
       const doomed = history.find((one, at) => {
-        if (one === all.at(-1) || one.time === pinned || this.#isNeeded(one)) return false
         // A snapshot stands for all the time until the next.
         const isPast = (history[at + 1]?.time ?? Infinity) <= this.#historyStart()
-        return isPast || (isCrowded && one.kind !== 'undo')
+        return this.#isSpare(one, all) && (isPast || (isCrowded && one.kind !== 'undo'))
       })
       if (doomed === undefined) return
       await this.#points.drop([doomed])
@@ -176,19 +206,60 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
   async #receive(args: PeerRequest['args'], pipes: Pipes, signal: AbortSignal): Promise<void> {
     const point = parsePoint(args?.['name'])
     if (point === undefined) throw new Error('the request names no snapshot')
-    const { filesDir } = this.#points
+    const target = { id: this.id, path: this.#points.pathOf(point) }
     await this.#points.add(point, parseVersion(args?.['version']), async () => {
-      // The stream can name any path, and clone from any subvolume that it can reach.
-      await receiveBy(['btrfs', '-q', 'receive', '-e', '--chroot', filesDir], pipes, signal)
-      if (!(await isSubvolume(this.#points.pathOf(point)))) throw new Error('the stream is empty')
-      await runProgram(['sync', '-f', filesDir])
+      await receiveSnapshot(this.storage, target, pipes, signal)
+      await this.#points.setPrimaryRoom(args?.['room'])
     })
+  }
+
+  /**
+   * Drops history, the oldest first, until each volume of the pool can be written up to its size.
+   * Resolves with whether they can. Each new snapshot may come to hold all that is overwritten
+   * after it, so this runs before one is taken.
+   */
+  async #makeRoom(): Promise<boolean> {
+    const { pool } = this.storage
+    while ((await pool.lackedBytes()) > 0) {
+      const all = await this.#points.list()
+      const doomed = all.find((one) => one.kind === 'history' && this.#isSpare(one, all))
+      if (doomed === undefined) return pool.growFor(this.id)
+      await this.#points.drop([doomed])
+    }
+    return true
+  }
+
+  /** A replica that is away pins the last snapshot that it got. It will get the whole volume. */
+  async #giveUpBase(): Promise<void> {
+    const { clock, log } = this.storage.deps
+    const isPrimary = (await this.storage.volumes.get(this.id)) !== undefined
+    if (!isPrimary || clock.now() - this.#sentAt < AWAY_MS) return
+    const all = await this.#points.list()
+    const doomed = all.filter(({ kind, time }) => kind !== 'undo' && time !== this.#pinned)
+    let bytes = 0
+    for (const one of doomed) bytes += (await quotaOf(this.#points.pathOf(one))).ownBytes
+    if (bytes < BASE_BYTES_MIN) return
+    log.warn('the pool lacks room, so a replica will get its whole volume', { volume: this.id })
+    // The newest snapshot carries the volume's position on.
+    await this.#take(clock.wallTime(), 'transfer')
+    this.#needed = []
+    await this.#points.drop(doomed)
   }
 
   async #take(time: number, kind: Point['kind']): Promise<void> {
     const lineage = versionOfFacts(await this.storage.volumes.get(this.id))
-    const point = await this.#points.take(this.dataDir, { time, kind }, lineage)
+    const point = await this.#points.take({ time, kind }, lineage, (path) => this.#snapshot(path))
     this.#unchanged = { files: await takenIn(this.#points.pathOf(point)) }
+  }
+
+  async #snapshot(path: string): Promise<unknown> {
+    const { dataDir } = this
+    if (!(await hasInner(dataDir))) return btrfs('subvolume', 'snapshot', '-r', dataDir, path)
+    await this.storage.freezer.whileFrozen(writersOf(dataDir), () =>
+      snapshotWithInner(dataDir, path),
+    )
+    await btrfs('property', 'set', '-ts', path, 'ro', 'true')
+    return btrfs('filesystem', 'sync', path)
   }
 
   async #hasChanged(): Promise<boolean> {
@@ -204,6 +275,10 @@ export class BtrfsFiles extends StoredFiles implements VolumeFiles {
   async #dropTransfers(): Promise<void> {
     const older = (await this.#points.list()).slice(0, -1)
     await this.#points.drop(older.filter((one) => !isHistory(one) && !this.#isNeeded(one)))
+  }
+
+  #isSpare(point: Point, all: readonly Point[]): boolean {
+    return point !== all.at(-1) && point.time !== this.#pinned && !this.#isNeeded(point)
   }
 
   #isNeeded({ name }: Point): boolean {

@@ -7,10 +7,8 @@ import { findProgram, ifExists, readMountTable } from '../../../../os/index.ts'
 import { runProgram, syncFolder, syncPath, textOrEmpty } from '../../../../os/index.ts'
 import { CsiError } from '../../../csi-protocol/driver.ts'
 import { megabytes, roomForCopy } from '../room.ts'
+import { BASE_BYTES } from './budget.ts'
 import { btrfs, isSubvolume } from './subvolumes.ts'
-
-/** The size of an image without volumes, which btrfs needs for itself. */
-export const BASE_BYTES: number = 384 << 20
 
 const BTRFS_MAGIC = 0x9123683e
 const ALL_USERS = '4294967295'
@@ -55,14 +53,43 @@ async function makeImage(path: string): Promise<void> {
 }
 
 export async function mountBacking(path: string, dir: string): Promise<void> {
-  if (readMountTable().some(({ point }) => point === dir)) return
+  if (readMountTable().some(({ point }) => point === dir)) return assertMounted(path, dir)
   await mkdir(dir, { recursive: true })
-  // A discard would punch holes into an image, and the host could give that room away.
-  const image = isImage(path) ? ',loop,nodiscard' : ''
+  if (isImage(path)) return mountImage(path, dir)
   const type = (await isSubvolume(path)) ? ['--bind'] : ['-t', 'btrfs']
-  await runProgram(['mount', '-n', ...type, '-o', `noatime${image}`, path, dir])
-  // Without it, each page is cached twice. Some file systems cannot do it.
-  if (image) await runProgram(['losetup', '--direct-io=on', await deviceOf(dir)]).catch(() => '')
+  await runProgram(['mount', '-n', ...type, '-o', 'noatime', path, dir])
+}
+
+/** `mount -o loop` may take the device of a deleted file that had the same path. */
+async function mountImage(path: string, dir: string): Promise<void> {
+  const known = await loopDeviceOf(path)
+  const device = known ?? (await runProgram(['losetup', '--find', '--show', path])).trim()
+  try {
+    // Without it, each page is cached twice. Some file systems cannot do it.
+    await runProgram(['losetup', '--direct-io=on', device]).catch(() => '')
+    // A discard would punch holes into an image, and the host could give that room away.
+    await runProgram(['mount', '-n', '-t', 'btrfs', '-o', 'noatime,nodiscard', device, dir])
+  } finally {
+    // A device that is in use is only marked, and goes with its last mount.
+    await runProgram(['losetup', '--detach', device]).catch(() => '')
+  }
+}
+
+/** By the file's device and inode. Two devices for one image would let two mounts destroy it. */
+async function loopDeviceOf(path: string): Promise<string | undefined> {
+  const { dev, ino } = await stat(path, { bigint: true })
+  const number = Number(dev)
+  const majorMinor = `${(number >>> 8) & 0xfff}:${(number & 0xff) | ((number >>> 12) & 0xfff00)}`
+  const table = await runProgram(['losetup', '--list', '-nO', 'NAME,BACK-MAJ:MIN,BACK-INO'])
+  const rows = table.split('\n').map((line) => line.trim().split(/\s+/))
+  return rows.find((row) => row[1] === majorMinor && row[2] === String(ino))?.[0]
+}
+
+/** The volumes of an image that was deleted while it was mounted would be gone after a boot. */
+async function assertMounted(path: string, dir: string): Promise<void> {
+  if (!isImage(path) || !existsSync(path)) return
+  if ((await loopDeviceOf(path)) === (await deviceOf(dir))) return
+  throw new Error(`another file system than that in ${path} is mounted at ${dir}; unmount it`)
 }
 
 export function isImage(path: string): boolean {
@@ -118,7 +145,9 @@ async function formatDevice(path: string): Promise<void> {
 /** Each fsync rewrites whole nodes of a tree, so the smallest ones halve what a database writes. */
 async function format(path: string, ...flags: readonly string[]): Promise<void> {
   const pageBytes = (await runProgram(['getconf', 'PAGESIZE'])).trim()
-  await runProgram(['mkfs.btrfs', '-q', `--nodesize=${pageBytes}`, ...flags, '-L', LABEL, path])
+  // The default is the size of a page. A stream's clones would not fit a pool with larger sectors.
+  const sizes = [`--nodesize=${pageBytes}`, '--sectorsize=4096']
+  await runProgram(['mkfs.btrfs', '-q', ...sizes, ...flags, '-L', LABEL, path])
 }
 
 async function isOwn(path: string): Promise<boolean> {

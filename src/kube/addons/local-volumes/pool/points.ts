@@ -7,8 +7,9 @@ import { newestOf, parseVersion, versionText } from '../../../api/objects/volume
 import type { Lineage, VolumeVersion } from '../../../api/objects/volume-version.ts'
 import { removeFolders } from '../folder-store.ts'
 import { clear, type Pool } from './pool.ts'
-import { btrfs, deleteSubvolumes } from './subvolumes.ts'
+import { deleteSubvolumes } from './subvolumes.ts'
 
+const ROOM_LINK = 'room'
 const NAME = /^(\d{1,15})-(\d{1,15})-[0-9a-f]{8}-(history|undo|transfer)$/
 
 /** A read-only snapshot. It has the same name on each node. */
@@ -91,17 +92,15 @@ export class Points {
 
   /** The snapshot's serial is its position in the lineage. */
   async take(
-    source: string,
     { time, kind }: Pick<Point, 'time' | 'kind'>,
     lineage: Lineage | undefined,
+    make: (path: string) => Promise<unknown>,
   ): Promise<Point> {
     const serial = ((await this.list()).at(-1)?.serial ?? 0) + 1
     const name = `${serial}-${Math.round(time)}-${randomBytes(4).toString('hex')}-${kind}`
     const point = { name, serial, time, kind }
     const version = lineage && { ...lineage, position: serial }
-    await this.add(point, version, () =>
-      btrfs('subvolume', 'snapshot', '-r', source, this.pathOf(point)),
-    )
+    await this.add(point, version, () => make(this.pathOf(point)))
     return point
   }
 
@@ -127,6 +126,17 @@ export class Points {
     await make()
     await mkdir(join(this.#marksDir, name))
     await syncFolder(this.#marksDir)
+  }
+
+  /** The room that the primary had left at the last transfer. Keelson 0.4 does not tell it. */
+  async primaryRoom(): Promise<number | undefined> {
+    const text = await ifExists(readlink(join(this.#dir, ROOM_LINK)))
+    return text === undefined ? undefined : Number(text)
+  }
+
+  async setPrimaryRoom(bytes: unknown): Promise<void> {
+    await rm(join(this.#dir, ROOM_LINK), { force: true })
+    if (Number.isSafeInteger(bytes)) await symlink(String(bytes), join(this.#dir, ROOM_LINK))
   }
 
   async drop(points: readonly Point[]): Promise<void> {

@@ -1,19 +1,22 @@
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, readdir, rm, statfs } from 'node:fs/promises'
+import { chmod, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { errorText, KeyedLock } from '../../../../base/index.ts'
-import { replaceFile, runProgram, textOrEmpty } from '../../../../os/index.ts'
+import { errorText, KeyedLock, sleep } from '../../../../base/index.ts'
+import { ifExists, realClock, replaceFile, runProgram, textOrEmpty } from '../../../../os/index.ts'
 import { NEEDS_CGROUPS, POOL_DIR, POOL_SOURCE_FILE, type PoolFlags } from '../names.ts'
 import { megabytes } from '../room.ts'
-import { allocate, BASE_BYTES, chooseBacking, growImage, isImage } from './backing.ts'
+import { allocate, chooseBacking, growImage, isImage } from './backing.ts'
 import { makeBacking, mountBacking, shrinkImage, unfit } from './backing.ts'
-import { btrfs, deleteSubvolumes } from './subvolumes.ts'
+import { grownImageBytes, imageBytes, neededBytes, SHORT_SHARE, unpromisedBytes } from './budget.ts'
+import type { Commitments } from './budget.ts'
+import { chargeInner } from './inner.ts'
+import { btrfs, deleteSubvolumes, quotaOf, type Quota } from './subvolumes.ts'
 
-/** An image has as much room for snapshots as for its volumes. */
-const IMAGE_FACTOR = 2
-const MEBIBYTE = 1 << 20
-const SHORT_SHARE = 0.2
-const FOLDERS = ['volumes', 'snapshots', 'scratch', 'points', 'reserved']
+/** For the other volumes to drop their history, before an image grows. */
+const PATIENCE_MS = 15_000
+/** For the kernel to free what deleted snapshots held. */
+const CLEANING = { looks: 100, ms: 50 }
+const FOLDERS = ['volumes', 'snapshots', 'staged', 'scratch', 'points', 'reserved']
 
 /** The btrfs of a node's replicated volumes. It is made for the first, and mounted on first use. */
 export class Pool {
@@ -24,6 +27,11 @@ export class Pool {
   readonly #turns = new KeyedLock()
   /** Its folder in /sys/fs/btrfs, once it is mounted. */
   #sysfs: string | undefined
+  /** The generation whose writes the quotas have counted. */
+  #committed = ''
+  /** Since when the pool has lacked room without a break. */
+  #lacksSince: number | undefined
+  #unclaimed: ReadonlySet<string> = new Set()
 
   constructor(driverDir: string, flags: PoolFlags = {}) {
     this.dir = join(driverDir, POOL_DIR)
@@ -43,15 +51,72 @@ export class Pool {
   async reserve(id: string, bytes: number): Promise<void> {
     if (this.#flags.cgroups === false) throw unfit(NEEDS_CGROUPS)
     const file = join(this.dir, 'reserved', id)
-    if ((await this.open()) && Number(textOrEmpty(file)) >= bytes) return
+    if ((await this.open()) && this.promisedTo(id) >= bytes) return
     await this.#turns.hold([''], async () => {
       if (!existsSync(this.#sourceFile)) await this.#make()
-      const added = bytes - Number(textOrEmpty(file))
-      const total = (await this.#reservedBytes()) + added
-      if (isImage(this.#source)) await growImage(this.#source, this.dir, imageBytes(total))
-      else await this.#assertRoom(total, added)
+      await this.#admit({ promisedBytes: bytes - this.promisedTo(id), heldBytes: 0 })
       await replaceFile(file, Buffer.from(String(bytes)))
     })
+  }
+
+  /** Makes room for a snapshot of a volume that only a user deletes. Rejects like `reserve`. */
+  async reserveSnapshotOf(dir: string): Promise<void> {
+    await this.commit()
+    const { usedBytes } = await this.usageOf(dir)
+    await this.#turns.hold([''], () => this.#admit({ promisedBytes: 0, heldBytes: usedBytes }))
+  }
+
+  promisedTo(id: string): number {
+    return Number(textOrEmpty(join(this.dir, 'reserved', id)))
+  }
+
+  /** The volumes of deleted claims keep only the room that their files take. */
+  setUnclaimed(ids: ReadonlySet<string>): void {
+    this.#unclaimed = ids
+  }
+
+  /** Has the quotas count all that is written. It costs nothing in an idle pool. */
+  async commit(): Promise<void> {
+    const generation = this.generation()
+    if (this.#sysfs === undefined || (generation !== '' && generation === this.#committed)) return
+    await btrfs('filesystem', 'sync', this.dir)
+    this.#committed = generation
+  }
+
+  /** Of a volume's folder, as of the last commit. */
+  usageOf(dir: string): Promise<Quota> {
+    return chargeInner(dir)
+  }
+
+  /** The room that snapshots have taken from the volumes, once the deleted ones are gone. */
+  async lackedBytes(): Promise<number> {
+    let lacked = await this.#lackedNow()
+    if (lacked > 0) {
+      await this.#awaitCleaning()
+      lacked = await this.#lackedNow()
+    }
+    this.#lacksSince = lacked > 0 ? (this.#lacksSince ?? realClock.now()) : undefined
+    return lacked
+  }
+
+  /**
+   * Grows an image by what it lacks, for a volume that has no history left to drop. Resolves with
+   * whether that has helped. The history of the other volumes goes first.
+   */
+  async growFor(id: string): Promise<boolean> {
+    if (!isImage(this.#source)) return false
+    const others = (await readdir(join(this.dir, 'points'))).filter((one) => one !== id)
+    const marks = await Promise.all(others.map((one) => this.#marksOf(one)))
+    const isPatient = realClock.now() - (this.#lacksSince ?? Infinity) < PATIENCE_MS
+    if (isPatient && marks.some(({ length }) => length > 2)) return false
+    await this.#turns.hold([''], async () => {
+      const lacked = await this.#lackedNow()
+      const { size } = await stat(this.#source)
+      const bytes = grownImageBytes(await this.#commitments(), size, lacked)
+      // The host's disk may have no room to spare.
+      if (lacked > 0 && bytes > size) await growImage(this.#source, this.dir, bytes).catch(() => {})
+    })
+    return (await this.lackedBytes()) === 0
   }
 
   async release(id: string): Promise<void> {
@@ -83,7 +148,10 @@ export class Pool {
     if (!isImage(this.#source)) return
     await this.#turns.hold([''], async () => {
       await allocate(this.#source)
-      await shrinkImage(this.#source, this.dir, imageBytes(await this.#reservedBytes()))
+      const bytes = imageBytes(await this.#commitments())
+      // Files were set aside, or a deleted claim has come back.
+      if (bytes > (await stat(this.#source)).size) await growImage(this.#source, this.dir, bytes)
+      else await shrinkImage(this.#source, this.dir, bytes)
     })
   }
 
@@ -97,9 +165,67 @@ export class Pool {
     return textOrEmpty(this.#sourceFile).replace(/^\./, this.dir + '.')
   }
 
-  async #reservedBytes(): Promise<number> {
-    const dir = join(this.dir, 'reserved')
-    return (await readdir(dir)).reduce((sum, id) => sum + Number(textOrEmpty(join(dir, id))), 0)
+  /** Read from the disk, since a user deletes what is set aside by hand. */
+  async #commitments(): Promise<Commitments> {
+    const namesIn = (folder: string): Promise<string[]> => readdir(join(this.dir, folder))
+    const aside = (await namesIn('volumes')).filter((name) => name.includes('.'))
+    const held = [
+      ...(await namesIn('snapshots')).map((name) => join('snapshots', name, 'data')),
+      ...aside.map((name) => join('volumes', name, 'data')),
+    ]
+    let promisedBytes = 0
+    let heldBytes = 0
+    for (const path of held) heldBytes += await this.#bytesAt(path)
+    for (const id of await namesIn('reserved')) {
+      if (this.#unclaimed.has(id)) heldBytes += await this.#bytesOf(id)
+      else promisedBytes += this.promisedTo(id)
+    }
+    return { promisedBytes, heldBytes }
+  }
+
+  async #lackedNow(): Promise<number> {
+    const all = await readdir(join(this.dir, 'reserved'))
+    const ids = all.filter((id) => !this.#unclaimed.has(id))
+    const tenants = ids.map((id) => ({ promisedBytes: this.promisedTo(id), usedBytes: 0 }))
+    const freeBytes = async (): Promise<number> => {
+      const { bavail, bsize } = await statfs(this.dir)
+      return bavail * bsize
+    }
+    // No volume needs more than an empty one, and that is known without a process.
+    if ((await freeBytes()) >= neededBytes(tenants)) return 0
+    await this.commit()
+    for (const [at, tenant] of tenants.entries())
+      tenant.usedBytes = await this.#bytesOf(ids[at] ?? '')
+    return Math.max(0, neededBytes(tenants) - (await freeBytes()))
+  }
+
+  /** Of the files that a reservation is for: the volume's, the staged ones, or the replica's. */
+  async #bytesOf(id: string): Promise<number> {
+    const [name = '', folder = 'volumes'] = id.split('.')
+    const path = join(folder, name, 'data')
+    if (existsSync(join(this.dir, path))) return this.#bytesAt(path)
+    const newest = (await this.#marksOf(id)).toSorted((a, b) => parseInt(a) - parseInt(b)).at(-1)
+    return newest === undefined ? 0 : this.#bytesAt(join('points', id, 'files', newest))
+  }
+
+  /** The subvolume may be deleted at any time. */
+  async #bytesAt(path: string): Promise<number> {
+    return (await quotaOf(join(this.dir, path)).catch(() => undefined))?.usedBytes ?? 0
+  }
+
+  async #marksOf(id: string): Promise<readonly string[]> {
+    return (await ifExists(readdir(join(this.dir, 'points', id, 'complete')))) ?? []
+  }
+
+  /** A sync wakes the kernel's cleaner, and the next one makes the room available. */
+  async #awaitCleaning(): Promise<void> {
+    const isCleaning = async (): Promise<boolean> =>
+      (await btrfs('subvolume', 'list', '-d', this.dir)) !== ''
+    await btrfs('filesystem', 'sync', this.dir)
+    for (let look = 0; look < CLEANING.looks && (await isCleaning()); look++) {
+      await sleep(realClock, CLEANING.ms)
+      await btrfs('filesystem', 'sync', this.dir)
+    }
   }
 
   async #make(): Promise<void> {
@@ -124,17 +250,20 @@ export class Pool {
     this.#sysfs = `/sys/fs/btrfs/${/uuid: (\S+)/.exec(shown)?.[1]}`
   }
 
-  async #assertRoom(totalBytes: number, addedBytes: number): Promise<void> {
+  /** Grows an image for further commitments, or checks that a pool of a fixed size has the room. */
+  async #admit(added: Commitments): Promise<void> {
+    const owed = await this.#commitments()
+    if (isImage(this.#source)) {
+      const promisedBytes = owed.promisedBytes + added.promisedBytes
+      const heldBytes = owed.heldBytes + added.heldBytes
+      return growImage(this.#source, this.dir, imageBytes({ promisedBytes, heldBytes }))
+    }
     const { bavail, blocks, bsize } = await statfs(this.dir)
-    const unreserved = (1 - SHORT_SHARE) * blocks * bsize - (totalBytes - addedBytes)
-    const room = Math.max(0, Math.min(unreserved, bavail * bsize))
-    if (addedBytes <= room) return
-    throw unfit(`the volume needs ${megabytes(addedBytes)}, and the pool has ${megabytes(room)}`)
+    const room = Math.max(0, Math.min(unpromisedBytes(owed, blocks * bsize), bavail * bsize))
+    const bytes = added.promisedBytes + added.heldBytes
+    if (bytes > room)
+      throw unfit(`it needs ${megabytes(bytes)}, and the pool has ${megabytes(room)}`)
   }
-}
-
-function imageBytes(reservedBytes: number): number {
-  return BASE_BYTES + Math.ceil((IMAGE_FACTOR * reservedBytes) / MEBIBYTE) * MEBIBYTE
 }
 
 /** Empties a folder of a pool. */

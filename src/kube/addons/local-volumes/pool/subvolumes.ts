@@ -1,5 +1,6 @@
 // Calls of btrfs-progs.
 import { lstat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ifExists, runProgram } from '../../../../os/index.ts'
 
 const ROOT_INODE = 256
@@ -16,9 +17,18 @@ export async function isSubvolume(path: string): Promise<boolean> {
   return stats?.isDirectory() === true && stats.ino === ROOT_INODE
 }
 
-/** Commits the file system, and resolves with the last transaction that changed a subvolume. */
+/**
+ * Commits the file system, and resolves with the last transaction that changed a subvolume, or one
+ * inside it.
+ */
 export async function changedIn(path: string): Promise<number> {
-  return Number(/\d+/.exec(await btrfs('subvolume', 'find-new', path, NEVER))?.[0] ?? Infinity)
+  const inner = [...(await innerSubvolumes(path)).values()]
+  let last = 0
+  for (const one of ['', ...inner]) {
+    const found = await btrfs('subvolume', 'find-new', join(path, one), NEVER)
+    last = Math.max(last, Number(/\d+/.exec(found)?.[0] ?? Infinity))
+  }
+  return last
 }
 
 /** The transaction that made a snapshot. The snapshot has all of its changes. */
@@ -38,8 +48,37 @@ export async function deleteSubvolumes(paths: readonly string[]): Promise<void> 
   if (found.length > 0) await btrfs('subvolume', 'delete', ...found)
 }
 
-/** Rejects if a pod has made a subvolume in its volume, which a snapshot shows as empty. */
-export async function assertFlat(path: string): Promise<void> {
-  const [, inner] = /\/data\/(.*)/.exec(await btrfs('subvolume', 'list', '-o', path)) ?? []
-  if (inner !== undefined) throw new Error(`its folder ${inner} is a subvolume, which no copy has`)
+/** What a subvolume holds as of the last commit, and what it may hold. */
+export interface Quota {
+  readonly usedBytes: number
+  /** Infinity if it has no limit. */
+  readonly limitBytes: number
+}
+
+/** `ownBytes` is what its deletion would free. */
+export async function quotaOf(path: string): Promise<Quota & { readonly ownBytes: number }> {
+  const shown = await btrfs('qgroup', 'show', '--raw', '-r', '-f', path)
+  const [, used, own, limit] = /^0\/\d+ +(\d+) +(\d+) +(\w+)/m.exec(shown) ?? []
+  if (used === undefined) throw new Error(`btrfs has no quota group for ${path}`)
+  return { usedBytes: Number(used), ownBytes: Number(own), limitBytes: Number(limit) || Infinity }
+}
+
+/**
+ * The relative paths of the subvolumes inside one, at any depth, by their ids. A pod chooses their
+ * names, which can look like lines of a list, so each id is looked up.
+ */
+export async function innerSubvolumes(dir: string): Promise<ReadonlyMap<string, string>> {
+  if ((await btrfs('subvolume', 'list', '-o', dir)) === '') return new Map()
+  const pathOf = async (id: string): Promise<string> =>
+    (await btrfs('inspect-internal', 'subvolid-resolve', id, dir).catch(() => '')).slice(0, -1)
+  const root = `${await pathOf((await btrfs('inspect-internal', 'rootid', dir)).trim())}/`
+  const lines = (await btrfs('subvolume', 'list', '-a', dir)).split('\n')
+  const tail = root.split('/').slice(-3).join('/')
+  const ids = lines.flatMap((line) => (line.includes(tail) && /^ID (\d+) /.exec(line)?.[1]) || [])
+  const found = new Map<string, string>()
+  for (const id of new Set(ids)) {
+    const path = await pathOf(id)
+    if (path.startsWith(root)) found.set(id, path.slice(root.length))
+  }
+  return found
 }

@@ -1,0 +1,52 @@
+// What a Node says about disks and volumes that are filling up.
+import { unlessThrown } from '../../../../base/index.ts'
+import type { Node } from '../../generated/core.ts'
+
+/** The condition of a Node whose disk a pod is filling. Its message names the pod. */
+export const DISK_FILLING = 'DiskFilling'
+
+/** A Node's annotation: JSON with a {@link Fullness} by the name of each PersistentVolume. */
+export const FULL_VOLUMES = 'local.csi.keelson.io/full-volumes'
+
+/** From here on, a volume whose size is enforced is reported. */
+export const NEARLY_FULL_PERCENT = 85
+/** btrfs refuses writes a little below the limit, since it sets room aside for metadata. */
+const FULL_PERCENT = 97
+
+/** A local volume that is nearly full, or has outgrown its claim. */
+export interface Fullness {
+  readonly percent: number
+  readonly capacityBytes: number
+  /** Otherwise it can take more than its capacity from the node's disk. */
+  readonly isEnforced: boolean
+}
+
+export function fullVolumesOf({ metadata }: Node): ReadonlyMap<string, Fullness> {
+  const text = metadata.annotations?.[FULL_VOLUMES] ?? '{}'
+  const entries = unlessThrown(() => Object.entries(JSON.parse(text) as Record<string, Fullness>))
+  return new Map(entries?.filter(([, one]) => one?.percent > 0 && one.capacityBytes > 0))
+}
+
+/** The reason of its Events, and the code of its finding. */
+export function fullnessCode({ percent, isEnforced }: Fullness): string {
+  if (!isEnforced) return 'VolumeOverCapacity'
+  return percent >= FULL_PERCENT ? 'VolumeFull' : 'VolumeNearlyFull'
+}
+
+/** The end of a sentence about the volume. */
+export function fullnessText({ percent, capacityBytes, isEnforced }: Fullness): string {
+  const share = `${percent} % of its ${bytesText(capacityBytes)}`
+  if (!isEnforced) return `holds ${share}, and takes the excess from its node's disk`
+  return percent >= FULL_PERCENT ? `is full: it holds ${share}, and writes fail` : `holds ${share}`
+}
+
+/** A size for the claim at which the volume would be half full. */
+export function roomierSize({ percent, capacityBytes }: Fullness): string {
+  return `${Math.ceil((2 * capacityBytes * Math.max(1, percent / 100)) / 2 ** 20)}Mi`
+}
+
+/** With three digits at most, such as `1.5 GiB`. */
+export function bytesText(bytes: number): string {
+  const [unit, size] = bytes < 1000 * 2 ** 20 ? ['MiB', 2 ** 20] : ['GiB', 2 ** 30]
+  return `${Number((bytes / size).toPrecision(3))} ${unit}`
+}
