@@ -58,14 +58,14 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     await statusShows(/^ok +survives +the loss of any one machine$/m)
     await run('kubectl create deployment web --image=web')
     await statusShows(
-      /^warning +survives +not sim-.: it has every ready pod of deployment default.web$/m,
+      /^ok +survives +sim-., after an outage .* every ready pod of deployment default.web$/m,
     )
     const { survives } = JSON.parse((await run('status -o json')).out)
     t.match(survives, { anyOneMachine: false, needed: { length: 1 } })
     const plan = await run(`plan --lose=${survives.needed[0].name} -o json`)
     t.match(JSON.parse(plan.out).outages, [{ kind: 'Deployment', name: 'web' }])
     await run('kubectl scale deployment/web --replicas=4')
-    await statusShows(/^ok +survives/m)
+    await statusShows(/^ok +survives +the loss of any/m)
   })
 
   const needsRoot = { skip: process.geteuid?.() === 0 ? false : 'only root gives a folder away' }

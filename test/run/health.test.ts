@@ -29,7 +29,8 @@ void t.test('neither a learner nor a member that is cut off is a spare vote', as
 })
 
 void t.test('a replica on a node that is down is no spare', async (t) => {
-  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  const conditions = [{ type: 'Ready', status: 'True' }]
+  const status = { phase: 'Running', conditions, allocatable: { pods: '9' } }
   const object = (kind: string, name: string, spec = {}, more = {}) => {
     const metadata = { name, uid: name, resourceVersion: '1', creationTimestamp: '', ...more }
     return { apiVersion: 'v1', kind, metadata, spec, status }
@@ -48,8 +49,27 @@ void t.test('a replica on a node that is down is no spare', async (t) => {
   t.same(lines(), ['ok: the loss of any one machine'])
   t.match(lines('b'), [
     /b is down, so its pods \(1\)/,
-    /not a: it has every ready pod .* shop.web$/,
+    /^warning: not a: it has every ready pod .* shop.web; .* it may run on no other node$/,
   ])
+  const lone = (...names: string[]) => {
+    const holder = { ...object('Node', 'a'), status: { ...status, images: [{ names }] } }
+    const pod = object(
+      'Pod',
+      'web-a',
+      { nodeName: 'a', containers: [{ image: 'web:1', resources: {} }] },
+      owned,
+    )
+    const all = [
+      object(owner.kind, 'web', {}, { namespace: 'shop' }),
+      holder,
+      object('Node', 'b'),
+      pod,
+    ]
+    return judgeSurvival(survivalOf(all, { votes: [] }), false).map(said)
+  }
+  const tag = 'docker.io/library/web:1'
+  t.match(lone('docker.io/library/web@sha256:0', tag), [/^ok: a, after an outage/])
+  t.match(lone(tag), [/^warning: not a: .*the image web:1 is only on a, and was not pulled$/])
 })
 
 void t.test('an alarm is a failure', async (t) => {

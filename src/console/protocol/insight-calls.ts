@@ -118,7 +118,11 @@ export interface InsightCalls {
   /** The machines whose loss the cluster would not survive now. */
   'kube.survival': {
     params: { readonly votes: readonly MemberVote[] }
-    item: readonly { readonly name: string; readonly reasons: readonly string[] }[]
+    item: readonly {
+      readonly name: string
+      readonly reasons: readonly string[]
+      readonly isLasting: boolean
+    }[]
   }
   'kube.rewindDiff': { params: Version; item: RewindDiff }
   /** Writes nothing unless the diff is still the same. */

@@ -105,15 +105,19 @@ export function judgeSurvival({ needed, down }: Survival, hasOneMember: boolean)
       ),
     )
   if (needed.length === 0) return [...lost, ok('the loss of any one machine')]
-  const lines = needed
-    .slice(0, NAMES_MAX)
-    .map(({ name, reasons }) => `not ${name}: ${reasons.join('; ')}`)
-  if (needed.length > NAMES_MAX)
-    lines.push(`nor ${needed.length - NAMES_MAX} more; --output json names them`)
-  return [
-    ...lost,
-    ...lines.map((line): Finding => ({ ...ok(line), level: hasOneMember ? 'ok' : 'warning' })),
-  ]
+  const sorted = needed.toSorted((a, b) => Number(b.isLasting) - Number(a.isLasting))
+  const judged = (line: string, isLasting = false): Finding => {
+    return { ...ok(line), level: isLasting && !hasOneMember ? 'warning' : 'ok' }
+  }
+  const lines = sorted.slice(0, NAMES_MAX).map(({ name, reasons, isLasting }) => {
+    const verdict = isLasting ? `not ${name}` : `${name}, after an outage until its pods have moved`
+    return judged(`${verdict}: ${reasons.join('; ')}`, isLasting)
+  })
+  if (needed.length > NAMES_MAX) {
+    const rest = `${needed.length - NAMES_MAX} more are needed; --output json names them`
+    lines.push(judged(rest, sorted[NAMES_MAX]?.isLasting))
+  }
+  return [...lost, ...lines]
 }
 
 export function judgeNodes(nodes: readonly NodeFact[], now: number): Finding {

@@ -44,9 +44,12 @@ export function SurvivalCard(): VNode | null {
   return (
     <Card title="What the cluster would survive" actions={more}>
       {needed.length === 0 && <p>The loss of any one machine.</p>}
-      {shown.map(({ name, reasons }) => (
+      {shown.map(({ name, reasons, isLasting }) => (
         <p key={name}>
-          <strong>Not the loss of {name}:</strong> {reasons.join('; ')}.
+          <strong>
+            {isLasting ? `Not the loss of ${name}:` : `The loss of ${name}, after an outage:`}
+          </strong>{' '}
+          {reasons.join('; ')}.
         </p>
       ))}
       {!knowsStore && <p class="muted">This session cannot check the quorum of the store.</p>}

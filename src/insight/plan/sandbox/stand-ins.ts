@@ -29,6 +29,7 @@ import {
   type Plan,
 } from '../../../kube/client/runner/controller.ts'
 import { create, patch, remove, task, type Write } from '../../../kube/client/runner/writes.ts'
+import { lackOfImage } from '../images.ts'
 import { lackOf, needsOf } from '../needs.ts'
 
 /** What the stand-ins know beside the objects. */
@@ -44,7 +45,7 @@ export interface Scene {
   readonly delays: Map<string, number>
 }
 
-/** The reason of the `Ready` condition of a pod that lacks a ConfigMap or a Secret. */
+/** The reason of the `Ready` condition of a pod that lacks a ConfigMap, a Secret or an image. */
 export const UNSTARTABLE = 'Unstartable'
 
 /** Starting takes longer than stopping, so the lowest number of ready pods errs low. */
@@ -86,10 +87,11 @@ export function nodeAgents(scene: Scene): Controller {
         return later('stop', STOP_MS, remove(Pod, pod, { gracePeriodSeconds: 0 }))
       }
       if (scene.placed.has(metadata.uid) || pod.status.phase !== 'Pending') return {}
-      const problem = needsOf(pod)
+      const node = view.get(Node, { name: spec.nodeName })
+      const lacks = needsOf(pod)
         .filter(({ kind }) => scene.isListed(kind === Secret.kind ? Secret : ConfigMap))
         .map((need) => lackOf(need, view))
-        .find(Boolean)
+      const problem = lacks.find(Boolean) ?? (node && lackOfImage(pod, node, view.list(Node)))
       if (problem === undefined) return later('start', START_MS, report(pod, view.now))
       if (conditionOf(pod.status.conditions, 'Ready')?.message === problem) return {}
       return { writes: [report(pod, view.now, problem)] }

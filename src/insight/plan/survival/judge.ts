@@ -4,13 +4,14 @@ import { Node, PersistentVolume, Pod, Service } from '../../../kube/api/generate
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
 import { isActive, isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
-import type { KubeObject } from '../../../kube/api/objects/resource.ts'
+import { keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { hasLabels, nodeSelectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { refText } from '../model/index.ts'
-import { allOf, type Course, type Moment } from '../report/course.ts'
+import { allOf, workloadOf, type Course, type Moment } from '../report/course.ts'
 import { strandedClaims } from '../report/losses.ts'
 import { outagesOf, workloadEffects } from '../report/pods.ts'
 import { listText } from '../report/unknowns.ts'
+import { obstacleToRestart, type Running } from './restart.ts'
 
 /** A voting member of the store. It is on the machine of the Node that has its name. */
 export interface Vote {
@@ -26,11 +27,19 @@ export interface Machines {
   readonly silent?: readonly string[]
 }
 
+/** A machine whose loss would stop something. */
+export interface Needed {
+  readonly name: string
+  readonly reasons: readonly string[]
+  /** False if the outage would end by itself, once its pods have started on other nodes. */
+  readonly isLasting: boolean
+}
+
 /** What the cluster would survive now. It is plain JSON. */
 export interface Survival {
   readonly anyOneMachine: boolean
   /** The running machines that it cannot lose, each with sentences that say why. */
-  readonly needed: readonly { readonly name: string; readonly reasons: readonly string[] }[]
+  readonly needed: readonly Needed[]
   /** The nodes that are down already. Their pods count as lost, whatever their status says. */
   readonly down: readonly { readonly name: string; readonly pods: number }[]
 }
@@ -50,10 +59,18 @@ export function survivalOf(
   const serving = nodes
     .flatMap((node) => podsOn.get(nameOf(node)) ?? [])
     .filter((pod) => isActive(pod) && isReady(pod))
-  const finders = [quorumNeeds(votes), onlyCopies(all, nodes), onlyPods(all, serving)]
+  const finders = [
+    quorumNeeds(votes),
+    onlyCopies(all, nodes),
+    onlyPods(all, serving, { nodes, podsOn }),
+  ]
   const needed = [...new Set([...nodes.map(nameOf), ...votes.map(({ name }) => name)])]
     .toSorted()
-    .map((name) => ({ name, reasons: finders.flatMap((find) => find(name) ?? []) }))
+    .map((name): Needed => {
+      const found = finders.flatMap((find) => find(name) ?? [])
+      const isLasting = found.some((one) => one.isLasting)
+      return { name, reasons: found.map(({ text }) => text), isLasting }
+    })
     .filter(({ reasons }) => reasons.length > 0)
   const down = allOf(all, Node)
     .filter((node) => !isUp(node))
@@ -62,14 +79,14 @@ export function survivalOf(
 }
 
 /** One kind of reason why the machine of a name is needed. */
-type Finder = (name: string) => string | undefined
+type Finder = (name: string) => { readonly text: string; readonly isLasting: boolean } | undefined
 
 function quorumNeeds(votes: readonly Vote[]): Finder {
   const up = votes.filter(({ isUp }) => isUp).map(({ name }) => name)
   const hasSpare = up.length - 1 > votes.length / 2
-  const reason =
+  const text =
     votes.length === 1 ? 'it is the only member of the store' : 'the store would lose its quorum'
-  return (name) => (!hasSpare && up.includes(name) ? reason : undefined)
+  return (name) => (!hasSpare && up.includes(name) ? { text, isLasting: true } : undefined)
 }
 
 function onlyCopies(all: Moment, nodes: readonly Node[]): Finder {
@@ -84,12 +101,13 @@ function onlyCopies(all: Moment, nodes: readonly Node[]): Finder {
     const volumes = volumesOn.get(name)
     const claims = volumes ? strandedClaims(lossOf(name, [...nodes, ...volumes])) : []
     const names = claims.map((claim) => `${claim.namespace}/${claim.name}`)
-    return names.length > 0 ? `it has the only copy of ${listText(names)}` : undefined
+    if (names.length === 0) return undefined
+    return { text: `it has the only copy of ${listText(names)}`, isLasting: true }
   }
 }
 
 /** Only a pod without a twin elsewhere can be missed, so most nodes need no report. */
-function onlyPods(all: Moment, serving: readonly Pod[]): Finder {
+function onlyPods(all: Moment, serving: readonly Pod[], running: Running): Finder {
   const twins = groupBy(serving, (pod) =>
     JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, pod.metadata.labels]),
   )
@@ -108,7 +126,16 @@ function onlyPods(all: Moment, serving: readonly Pod[]): Finder {
       [...namespaces].flatMap((one) => inNamespace.get(one) ?? []).filter(matters),
     )
     const out = outagesOf(course, workloadEffects(course)).map(refText)
-    return out.length > 0 ? `it has every ready pod of ${listText(out)}` : undefined
+    if (out.length === 0) return undefined
+    const text = `it has every ready pod of ${listText(out)}`
+    const isMissed = (pod: Pod): boolean => out.includes(refText(workloadOf(pod, all.objects)))
+    // Only a Service is out if the pods belong to a workload of a custom kind.
+    for (const pod of lone.some(isMissed) ? lone.filter(isMissed) : lone) {
+      const why = obstacleToRestart(all, running, pod)
+      if (why === undefined) continue
+      return { text: `${text}; ${keyOf(pod.metadata)} would stay down: ${why}`, isLasting: true }
+    }
+    return { text, isLasting: false }
   }
 }
 
