@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
-import { errorText, UsageError } from '../../base/index.ts'
+import { errorText, printable, UsageError } from '../../base/index.ts'
 import { splitToken } from '../../kube/api/objects/credentials/bootstrap-token.ts'
-import { CONFIG_FILE } from '../../run/machine/machine.ts'
+import { CONFIG_FILE, type Machine } from '../../run/machine/machine.ts'
 import type { Prepared } from '../../run/machine/prepare.ts'
 import {
   CONFIG_KEYS,
@@ -48,11 +49,11 @@ export function initCommand(): Command {
   const command = new Command('init').description(
     'run the first machine of a cluster: a member, an API server and a node',
   )
-  return withSettings(command, INIT_SETTINGS, init)
+  return withSettings(command, INIT_SETTINGS, (line) => init(line))
 }
 
 /** Runs or installs the first machine, with the flags of a command line. */
-export async function init(line: MachineSettings): Promise<void> {
+export async function init(line: MachineSettings, wantsVolumes = false): Promise<void> {
   const given = await withConfig(line, line.given)
   const stray = Object.keys(given).find((name) => !(name in INIT_SETTINGS))
   if (stray !== undefined) {
@@ -61,9 +62,23 @@ export async function init(line: MachineSettings): Promise<void> {
     throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
   }
   const { prepareInit } = await import('../../run/machine/init.ts')
-  await launch('init', line, (typed) =>
-    prepareInit({ ...readSettings(INIT_SETTINGS, given), typed }),
-  )
+  const flags = readSettings(INIT_SETTINGS, given)
+  const prepare = (typed: readonly string[]): Promise<Prepared> => prepareInit({ ...flags, typed })
+  if (flags.restore === undefined) return launch('init', line, prepare)
+  const { finishRestore } = await import('../../run/machine/life/finish-restore.ts')
+  const finish = {
+    // A running member is in its own directory.
+    flags: {
+      ...flags,
+      backupPasswordFile: flags.backupPasswordFile && resolve(flags.backupPasswordFile),
+    },
+    wantsVolumes,
+    startedAt: Date.now(),
+    tell: (text: string) => console.error(printable(text)),
+  }
+  await launch('init', line, prepare, async (machine) => {
+    return { volumes: await finishRestore(machine, finish) }
+  })
 }
 
 /** `keelson join`: makes this machine a node of a cluster, and perhaps a member. */
@@ -110,21 +125,27 @@ async function withConfig({ config, install }: MachineSettings, given: Given): P
   return { ...(await readMachineConfig(path, CONFIG_KEYS)), ...given }
 }
 
+/** `finish` runs once the machine has been started, and adds to the JSON. */
 async function launch(
   command: 'init' | 'join',
   { install: isInstall, config, output, given }: MachineSettings,
   prepareWith: (typed: readonly string[]) => Promise<Prepared>,
+  finish?: (machine: Machine) => Promise<object>,
 ): Promise<void> {
   if (!isInstall) {
     const { runMachine } = await import('../../run/machine/run-machine.ts')
-    return runMachine(await prepareWith([]))
+    const prepared = await prepareWith([])
+    finish?.(prepared.machine).catch((error: unknown) => console.error(printable(errorText(error))))
+    return runMachine(prepared)
   }
   const { install } = await import('../../run/machine/life/install.ts')
-  const prepare = (): Promise<Prepared> => prepareWith(Object.keys(given))
+  let prepared: Prepared | undefined
+  const prepare = async (): Promise<Prepared> => (prepared = await prepareWith(Object.keys(given)))
   // The Nodes of a backup are Ready for a while, although their machines may be gone.
   const triesPods = !('restore' in given)
   const done = await install({ command, config, given, prepare, triesPods, tell: console.error })
-  if (output === 'json') return console.log(JSON.stringify(done))
+  const more = prepared && (await finish?.(prepared.machine))
+  if (output === 'json') return console.log(JSON.stringify({ ...done, ...more }))
   if (done.voteOnly) console.log(`the member ${done.node} votes`)
   else if (done.podsTried) console.log(`the node ${done.node} is ready`)
   else console.log(`the node ${done.node} is installed, but no pod was tried`)

@@ -13,10 +13,14 @@ export function upCommand(): Command {
 }
 
 /** `--output json` prints what `--json` prints, but keeps the usual ports. */
-export async function up(settings: UpSettings, { output }: Output): Promise<void> {
+export async function up(
+  settings: UpSettings,
+  { output }: Output,
+  wantsVolumes = false,
+): Promise<void> {
   // Imported late, because every command loads this file.
   const { runUp } = await import('../../run/up/run-up.ts')
   const { UpScreen } = await import('../up-screen.ts')
   const screen = new UpScreen(resolve(settings.dataDir), settings.json || output === 'json')
-  process.exitCode = await runUp(settings, screen)
+  process.exitCode = await runUp(settings, screen, wantsVolumes)
 }

@@ -9,6 +9,7 @@ import type { BackupContents } from './jobs.ts'
 const OBJECTS = '/registry/'
 const NODES = `${OBJECTS}minions/`
 const RANGES_KEY = `${OBJECTS}configmaps/${RANGES.namespace}/${RANGES.name}`
+const CA_KEY = `${OBJECTS}configmaps/kube-system/kube-root-ca.crt`
 
 /** Checks a snapshot file, and reads what its newest revision has of Kubernetes. */
 export async function inspect(path: string): Promise<BackupContents> {
@@ -26,7 +27,10 @@ function contentsOf(backup: EtcdBackup): BackupContents {
   const nodes = new Set<string>()
   let hasObjects = false
   let ranges: Ranges | undefined
-  for (const { kv } of backup.writes()) {
+  let ca: string | undefined
+  let revision = 0
+  for (const { kv, main } of backup.writes()) {
+    revision = main
     const key = bytesToLatin1(kv.key)
     if (!key.startsWith(OBJECTS)) continue
     hasObjects = true
@@ -34,6 +38,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     const isEncrypted = bytesToLatin1(kv.value.subarray(0, ENCRYPTED.length)) === ENCRYPTED
     encrypted[isEncrypted ? 'add' : 'delete'](key)
     if (key === RANGES_KEY) ranges = rangesIn(kv.value)
+    if (key === CA_KEY) ca = dataIn(kv.value)['ca.crt']
     if (!key.startsWith(NODES)) continue
     const isOwn = isEncrypted || Buffer.from(kv.value).includes(`"${OWN_LABEL}"`)
     nodes[isOwn ? 'add' : 'delete'](key.slice(NODES.length))
@@ -49,11 +54,18 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     simulatedNodes: highest(SIMULATED_NODE_PREFIX),
     ranges,
     hasEncryptedRanges: encrypted.has(RANGES_KEY),
+    revision,
+    ca,
   }
 }
 
+/** The data of a stored ConfigMap. Empty if it is encrypted or deleted. */
+function dataIn(value: Uint8Array): Partial<Record<string, string>> {
+  const stored = unlessThrown(() => decodeJson(value) as { readonly data?: Record<string, string> })
+  return stored?.data ?? {}
+}
+
 function rangesIn(value: Uint8Array): Ranges | undefined {
-  const stored = unlessThrown(() => decodeJson(value) as { readonly data?: Partial<Ranges> })
-  const { pods, services } = stored?.data ?? {}
+  const { pods, services } = dataIn(value)
   return pods === undefined || services === undefined ? undefined : { pods, services }
 }

@@ -24,6 +24,10 @@ export interface BackupContents {
   /** The address ranges, if a cluster of `init` has published them without encryption. */
   readonly ranges?: Ranges | undefined
   readonly hasEncryptedRanges: boolean
+  /** The revision of its last write. */
+  readonly revision: number
+  /** The CAs of its cluster as PEM, unless they are encrypted or not published yet. */
+  readonly ca?: string | undefined
 }
 
 /** The input and the result of each job. `take` also reads a snapshot from its standard input. */

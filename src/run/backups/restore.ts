@@ -31,10 +31,12 @@ export interface RestoreOrder {
 /** A backup that is whole. Nothing of it is in place yet. */
 export interface OpenBackup {
   readonly contents: BackupContents
+  /** The name of its file. */
+  readonly name: string
   /** Writes the keys that lie beside the backup. Resolves with false if there are none. */
   restoreKeys(dir: string): Promise<boolean>
   /** Writes the data directories of a new cluster of these members. */
-  restoreMembers(members: readonly NewMember[]): Promise<void>
+  restoreMembers(members: readonly NewMember[], bumpRevision?: number): Promise<void>
 }
 
 interface NewMember {
@@ -71,16 +73,17 @@ export async function openBackup(order: RestoreOrder): Promise<OpenBackup> {
   }
   return {
     contents,
+    name,
     async restoreKeys(dir) {
       if (keys) await unpackKeys(keys, dir)
       return Boolean(keys)
     },
-    async restoreMembers(members) {
+    async restoreMembers(members, bumpRevision = BUMP_REVISIONS) {
       const shared = {
         file,
         walDir: '',
         skipHashCheck: false,
-        bumpRevision: BUMP_REVISIONS,
+        bumpRevision,
         initialCluster: members.map((one) => `${one.name}=${one.peer}`).join(),
         initialClusterToken: 'etcd-cluster',
       }

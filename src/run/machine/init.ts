@@ -6,7 +6,7 @@ import { isWithin, replaceFile } from '../../os/index.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { CLUSTER_SETTINGS, type InitSettings } from '../settings/machine.ts'
 import { flagsOf, type Given } from '../settings/setting.ts'
-import { FILES } from './machine-dir.ts'
+import { FILES, readUnfinishedRestore } from './machine-dir.ts'
 import type { Machine } from './machine.ts'
 import { memberGivenOf, rangesOf } from './member-flags.ts'
 import { apiAddressOf, checkNewMember, claimNewMachine, prepare } from './prepare.ts'
@@ -29,16 +29,23 @@ const NO_BACKUP_SETTINGS: Values = Object.fromEntries(
 )
 
 /** Resolves with the first machine of a cluster. */
-export function prepareInit(flags: Order<InitSettings>): Promise<Prepared> {
+export async function prepareInit(flags: Order<InitSettings>): Promise<Prepared> {
   if (flags.restore !== undefined && existsSync(join(flags.dataDir, FILES.member))) {
-    const advice = isWithin(resolve(flags.restore), resolve(flags.dataDir))
-      ? 'keelson reset deletes that backup, so copy it elsewhere, then reset and restore the copy'
-      : 'start it without --restore, or run keelson reset first'
-    throw new Error(
-      `${flags.dataDir} holds a member, and a restore never overwrites data; ${advice}`,
-    )
+    await assertUnfinished(flags.restore, flags.dataDir)
+    console.error('the store is restored already, so this goes on with the rest')
   }
   return prepare(flags, undefined, (machine) => createCluster(machine, flags))
+}
+
+/** Rejects unless a restore from this backup has made the member, and has not ended. */
+async function assertUnfinished(restore: string, dir: string): Promise<void> {
+  const from = (await readUnfinishedRestore(dir))?.from
+  if (from === restore || from === resolve(restore)) return
+  const other = isWithin(resolve(restore), resolve(dir))
+    ? 'keelson reset deletes the volumes and that backup, so copy it elsewhere first'
+    : 'keelson reset deletes the volumes too'
+  const advice = `keelson restore machine --keep-volumes sets its store aside, while ${other}`
+  throw new Error(`${dir} holds a member, and a restore never overwrites data; ${advice}`)
 }
 
 /** Creates the keys of a new cluster. */

@@ -30,6 +30,9 @@ export const FILES = {
   containerd: 'node-runtime',
   backups: 'backups',
   restoring: 'restoring',
+  unfinishedRestore: 'unfinished-restore.json',
+  nextStore: 'next-store',
+  formerStores: 'former-stores',
   upgrades: 'upgrades',
   issuedUsers: ISSUED_USERS_FILE,
   ...MEMBER_FILES,
@@ -81,6 +84,22 @@ export function readMemberRecord(dir: string): Promise<MemberRecord | undefined>
 /** Undefined if the machine has not started since Keelson 0.2. */
 export function readNodeRecord(dir: string): Promise<NodeRecord | undefined> {
   return parseFile(join(dir, FILES.node), (text) => JSON.parse(text) as NodeRecord)
+}
+
+/** The restore that has made a member, and has not ended. */
+export interface UnfinishedRestore {
+  /** The absolute path or the URL that the user has named. */
+  readonly from: string
+  readonly isFile: boolean
+}
+
+export function readUnfinishedRestore(dir: string): Promise<UnfinishedRestore | undefined> {
+  const file = join(dir, FILES.unfinishedRestore)
+  return parseFile(file, (text) => JSON.parse(text) as UnfinishedRestore)
+}
+
+export function writeUnfinishedRestore(dir: string, restore: UnfinishedRestore): Promise<void> {
+  return writeJson(join(dir, FILES.unfinishedRestore), restore)
 }
 
 /** Stores a machine durably. Its member goes last, since that file makes the machine a member. */

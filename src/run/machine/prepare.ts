@@ -1,6 +1,7 @@
 // The steps that `init` and `join` share. Both end with a machine whose directory has all that it
 // needs to start. The member and the X.509 library are imported late: a node that resumes needs
 // neither.
+import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -125,6 +126,10 @@ export async function claimNewMachine(machine: Machine): Promise<void> {
 
 async function resumeMember(opened: Machine, record: MemberRecord, flags: Order): Promise<Machine> {
   const { dir, ip } = opened
+  // Without its store, the first member would begin an empty cluster.
+  if (existsSync(join(dir, FILES.nextStore)) && !existsSync(join(dir, FILES.store))) {
+    throw new Error(`keelson restore has not finished in ${dir}; run the same command again`)
+  }
   if (ip !== record.ip) console.error(`the member moves from ${record.ip} to ${ip}`)
   const isSame = (flags.apiAddress ?? record.apiAddress) === record.apiAddress && ip === record.ip
   const apiAddress = isSame

@@ -37,6 +37,8 @@ interface Plan {
   readonly objects: UpKube | undefined
   readonly settings: UpSettings
   readonly screen: UpDisplay
+  /** Whether the volumes of a restored backup come back before the cluster counts as ready. */
+  readonly restoresVolumes: boolean
   /** Resolves with the first signal that asks the process to stop. */
   readonly signalled: Promise<NodeJS.Signals>
 }
@@ -48,7 +50,11 @@ interface Parts {
 }
 
 /** Runs a cluster on this machine until a signal stops it. Resolves with the exit status. */
-export async function runUp(settings: UpSettings, screen: UpDisplay): Promise<number> {
+export async function runUp(
+  settings: UpSettings,
+  screen: UpDisplay,
+  wantsVolumes = false,
+): Promise<number> {
   if (!settings.objects && (settings.nodes ?? 0) > 0) {
     throw new UsageError('--nodes needs the Kubernetes API: remove --no-objects')
   }
@@ -58,7 +64,9 @@ export async function runUp(settings: UpSettings, screen: UpDisplay): Promise<nu
     for (const signal of ENDING_SIGNALS) process.on(signal, resolve)
   })
   tuneEngineForUp()
-  const plan = { ...(await planCluster(settings, screen, signalled)), settings, screen, signalled }
+  const restoresVolumes = wantsVolumes && settings.backupPasswordFile !== ''
+  const planned = await planCluster(settings, screen, signalled)
+  const plan = { ...planned, settings, screen, signalled, restoresVolumes }
   // Any exit stops the members too, such as the one after stdout was closed.
   process.once('exit', () => void plan.cluster.stop(STOP_GRACE_MS))
   const supervisor = new Supervisor(stderrLog('keelson up'))
@@ -175,7 +183,7 @@ async function startComponents(
 }
 
 async function showStatus(
-  { cluster, objects, settings, screen, signalled }: Plan,
+  { cluster, objects, settings, screen, signalled, restoresVolumes }: Plan,
   { watcher, web }: Parts,
   { views: firstViews, report }: Started,
 ): Promise<NodeJS.Signals> {
@@ -189,6 +197,13 @@ async function showStatus(
   }
   await update(firstViews)
   void objects?.nodes.startOnceUsed(firstViews.map(({ client }) => client))
+  if (objects !== undefined && restoresVolumes) {
+    const { restoreUpVolumes } = await import('./restore/up-volumes.ts')
+    const stopping = new AbortController()
+    void signalled.then(() => stopping.abort())
+    await restoreUpVolumes(settings, objects, (text) => screen.warn(text), stopping.signal)
+    if (stopping.signal.aborted) return signalled
+  }
   const kubernetes = objects && {
     kubeconfig: objects.kubeconfig,
     nodes: objects.plan.names,

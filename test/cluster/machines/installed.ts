@@ -75,11 +75,13 @@ export async function startHosts(
     })
     const { machine } = host
     const kubeconfig = '--kubeconfig=/var/lib/keelson/machine/admin.kubeconfig'
+    const cache = `--cache-dir=${temporaryDir(t)}`
     return {
       lan,
       machine,
       bin: join(machine.dir, 'bin'),
-      kubectl: kubectlWith(t, [kubeconfig], machine.enter()),
+      // Each boot has other namespaces.
+      kubectl: (line, input) => kubectlWith(t, [kubeconfig, cache], machine.enter())(line, input),
       keelson: (...args) => host.keelson(args),
       keelsonOf: (main, ...args) => host.keelson(args, main),
       keelsonOutput: (...args) => host.shell('"$@" || :', process.execPath, MAIN, ...args),

@@ -26,12 +26,14 @@ export interface RestoreChoice {
   readonly backup: string | undefined
   /** The new node for the volumes of each lost one. */
   readonly moves: ReadonlyMap<string, string>
+  /** The names of the PersistentVolumes to restore. Without it, all are. */
+  readonly only?: ReadonlySet<string>
 }
 
 /** Brings back each local volume that its node lacks. It deletes none, so it can be repeated. */
 export async function restoreVolumes(
   session: Session,
-  { backup, moves }: RestoreChoice,
+  { backup, moves, only }: RestoreChoice,
 ): Promise<readonly Report[]> {
   const { client, repository, signal, tell } = session
   const all = await listSaved(repository, signal)
@@ -46,6 +48,7 @@ export async function restoreVolumes(
   const reports: Report[] = []
   for (const volume of await localVolumes(client)) {
     const { object, handle } = volume
+    if (only?.has(object.metadata.name) === false) continue
     const node = moves.get(volume.node) ?? volume.node
     const owners = await nodesWithData(client, object)
     const copy = owners.find((one) => one !== volume.node)

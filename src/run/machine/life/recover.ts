@@ -6,18 +6,24 @@ import { readMemberRecord, writeMemberRecord } from '../machine-dir.ts'
 import { PORTS } from '../machine.ts'
 import { cloneCause } from '../clones/stand-back.ts'
 
+/** Another member of a store. */
+export interface Peer {
+  readonly name: string
+  readonly host: string
+}
+
 /** Makes the machine's member the only one, and resolves with what the operator does next. */
 export async function recoverMachine({ dir, survivor }: Candidate): Promise<readonly string[]> {
   const clone = cloneCause(dir)
   if (clone !== undefined) throw clone
   const record = await readMemberRecord(dir)
-  const others = survivor.members
-    .filter(({ ID }) => ID !== survivor.memberId)
-    .map(({ name, peerURLs: [url = ''] }) => ({
-      name: name || hostOfUrl(url),
-      host: hostOfUrl(url),
-    }))
-  await Promise.all(others.map(assertStopped))
+  const others = otherMembers(survivor)
+  const running = await findRunning(others)
+  if (running !== undefined) {
+    const problem = `the member ${running.name} still runs at ${running.host}`
+    const advice = 'if the quorum is lost for good, stop Keelson there first'
+    throw new Error(`nothing was changed: ${problem}; ${advice}`)
+  }
   await continueAlone(dir)
   // It would wait for ever for the lost members to promote it.
   if (record?.isLearner) await writeMemberRecord(dir, { ...record, isLearner: false })
@@ -34,10 +40,20 @@ export async function recoverMachine({ dir, survivor }: Candidate): Promise<read
   ]
 }
 
-/** The others may still have a quorum, and the cluster would split. */
-async function assertStopped({ name, host }: Record<'name' | 'host', string>): Promise<void> {
-  const { outcome } = await reach({ what: 'store peer', host, port: PORTS.peer })
-  if (outcome !== 'open') return
-  const advice = 'if the quorum is lost for good, stop Keelson there first'
-  throw new Error(`nothing was changed: the member ${name} still runs at ${host}; ${advice}`)
+/** The other members that a stopped member's store names. */
+export function otherMembers({ members, memberId }: Candidate['survivor']): readonly Peer[] {
+  return members
+    .filter(({ ID }) => ID !== memberId)
+    .map(({ name, peerURLs: [url = ''] }) => ({
+      name: name || hostOfUrl(url),
+      host: hostOfUrl(url),
+    }))
+}
+
+/** Members that run may still have a quorum, and the cluster would split. */
+export async function findRunning(peers: readonly Peer[]): Promise<Peer | undefined> {
+  const facts = await Promise.all(
+    peers.map(({ host }) => reach({ what: 'store peer', host, port: PORTS.peer })),
+  )
+  return peers.find((_, at) => facts[at]?.outcome === 'open')
 }

@@ -8,7 +8,7 @@ import type { BackupContents } from '../../backups/jobs.ts'
 import { NEW_KEYS, openBackup, restoreLocation } from '../../backups/restore.ts'
 import type { InitSettings } from '../../settings/machine.ts'
 import type { Given } from '../../settings/setting.ts'
-import { FILES } from '../machine-dir.ts'
+import { FILES, writeUnfinishedRestore } from '../machine-dir.ts'
 import { urlOf, type Machine } from '../machine.ts'
 import { givenRanges } from '../ranges.ts'
 
@@ -65,12 +65,9 @@ export async function openRestore(
     async restoreStore() {
       await rm(dataDir, { recursive: true, force: true })
       await backup.restoreMembers([{ name, dataDir, peer: urlOf(ip, 'peer') }])
-      tell(
-        'volumes and images are not restored yet: if they were saved, ' +
-          'run keelson restore volumes with --move OLD=NEW, ' +
-          'and only then keelson machine remove for each lost machine',
-      )
-      tell('--api-address and the settings of backups are not restored; give them again')
+      const isFile = from.url.endsWith(`/${backup.name}`)
+      await writeUnfinishedRestore(dir, { from: from.url, isFile })
+      tell('images, --api-address and the settings of backups are not restored; give them again')
     },
   }
 }

@@ -11,6 +11,7 @@ import { CONFIG_KEYS, JOIN_SETTINGS } from '../../settings/machine.ts'
 import { readSettings } from '../../settings/setting.ts'
 import { KEELSON_VERSION } from '../../version.ts'
 import { prepareInit } from '../init.ts'
+import { installedDir } from '../installed-dir.ts'
 import { prepareJoin } from '../join.ts'
 import { FILES, readMemberRecord } from '../machine-dir.ts'
 import { urlOf } from '../machine.ts'
@@ -38,17 +39,21 @@ export async function upgrade(isForced: boolean, tell: (text: string) => void): 
     const advice = 'if init or join runs here, stop it, and run the same line with --install'
     throw new Error(`--install has not set this machine up; ${advice}`)
   }
+  const backup = isForced ? null : await saveStore(await installedDir(), tell)
+  return { ...(await reinstall(config, tell)), version: KEELSON_VERSION, backup }
+}
+
+/** Starts or restarts the service as its config file says, and resolves when it is ready. */
+export async function reinstall(config: string, tell: (text: string) => void): Promise<Installed> {
   adoptServicePath()
   const given = (await readMachineConfig(config, CONFIG_KEYS)) ?? {}
   const flags = readSettings(JOIN_SETTINGS, given)
-  const backup = isForced ? null : await saveStore(flags.dataDir, tell)
   const { server } = flags
   const prepare = () => {
     return server ? prepareJoin(server, flags) : prepareInit({ ...flags, restore: undefined })
   }
   const command = server ? 'join' : 'init'
-  const done = await install({ command, config, given: {}, prepare, tell })
-  return { ...done, version: KEELSON_VERSION, backup }
+  return install({ command, config, given: {}, prepare, tell })
 }
 
 /** Rejects if another member is down, since the restart could then cost the majority. */

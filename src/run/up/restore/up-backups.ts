@@ -98,6 +98,6 @@ function losses({ hasObjects, realNodes }: BackupContents, dir: string): readonl
   return [
     ...keys,
     `a backup has no files of nodes: ${volumes}${images}`,
-    'keelson volume restore brings back the local volumes that were saved',
+    'restore local with a password, or keelson restore volumes, brings back the saved volumes',
   ]
 }

@@ -1,0 +1,71 @@
+// `keelson restore machine --keep-volumes` and `keelson restore member`.
+import { resolve } from 'node:path'
+import { printable, UsageError } from '../base/index.ts'
+import { textOrEmpty } from '../os/index.ts'
+import { installedDir } from '../run/machine/installed-dir.ts'
+import { replaceWithBackup, replaceWithPeer } from '../run/machine/life/replace-store.ts'
+import type { ReplacedStore } from '../run/machine/life/replace-store.ts'
+import { configOf, UNIT_FILE } from '../run/machine/life/unit.ts'
+import { reinstall } from '../run/machine/life/upgrade.ts'
+import { INIT_SETTINGS } from '../run/settings/machine.ts'
+import { readSettings, type Given } from '../run/settings/setting.ts'
+import { show, type Output, type OutputForm } from './printer.ts'
+
+/** The machine keeps its keys, so it needs no password. That flag is let pass like `--install`. */
+const IN_PLACE = [
+  'restore',
+  'data-dir',
+  'install',
+  'backup-password-file',
+  'backup-s3-endpoint',
+  'backup-s3-region',
+]
+
+/** Gives this member the store of a backup. */
+export async function restoreInPlace(given: Given, output: OutputForm): Promise<void> {
+  const stray = Object.keys(given).find((name) => !IN_PLACE.includes(name))
+  if (stray !== undefined) {
+    throw new UsageError(`--${stray} has no effect with --keep-volumes, which keeps all settings`)
+  }
+  const {
+    restore = '',
+    dataDir,
+    backupS3Endpoint,
+    backupS3Region,
+  } = readSettings(INIT_SETTINGS, given)
+  const dir = resolve('data-dir' in given ? dataDir : await installedDir())
+  const settings = {
+    ...(backupS3Endpoint && { backupS3Endpoint }),
+    ...(backupS3Region && { backupS3Region }),
+  }
+  await start(dir, await replaceWithBackup(dir, { from: restore, settings }, tell), output)
+}
+
+/** Makes this member a new one of the store at an address. */
+export async function rejoin(
+  ip: string,
+  { dataDir, output }: Output & { readonly dataDir: string },
+): Promise<void> {
+  await start(resolve(dataDir), await replaceWithPeer(resolve(dataDir), ip), output)
+}
+
+async function start(dir: string, replaced: ReplacedStore, output: OutputForm): Promise<void> {
+  const { member, address, setAside, others } = replaced
+  if (setAside !== null) tell(`the former store is in ${setAside}, until you delete it`)
+  const config = configOf(textOrEmpty(UNIT_FILE))
+  const isInstalled = config !== undefined && resolve(await installedDir()) === dir
+  if (isInstalled) await reinstall(config, tell)
+  if (others.length > 0) {
+    tell(`now run keelson restore member ${address} on ${others.join(', ')}`)
+    tell('never start those with their former store: together they would be a second cluster')
+  }
+  const done = isInstalled
+    ? `the member ${member} runs with the restored store`
+    : `the member ${member} is ready for the restored store; start it as before`
+  const json = { ...replaced, isStarted: isInstalled }
+  await show({ json, head: ['done'], rows: [[done]] }, output)
+}
+
+function tell(text: string): void {
+  console.error(printable(text))
+}
