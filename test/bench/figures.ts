@@ -34,6 +34,9 @@ export const METRICS = {
   share: { title: 'share of the rate', digits: 2, moreIsBetter: true },
   lostRows: { title: 'rows lost', digits: 0, moreIsBetter: false },
   lostSeconds: { title: 'seconds lost', digits: 1, moreIsBetter: false },
+  frozen: { title: 'seconds frozen', digits: 2, moreIsBetter: false },
+  took: { title: 'seconds', digits: 1, moreIsBetter: false },
+  times: { title: 'times as long', digits: 2, moreIsBetter: false },
   cpuSeconds: { title: 'CPU seconds', digits: 2, moreIsBetter: false },
   growth: { title: 'CPU per put, times', digits: 2, moreIsBetter: false },
 } as const satisfies Readonly<Record<string, Metric>>

@@ -28,6 +28,10 @@ const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[]
     help: 'measure PostgreSQL through moves and failovers instead; needs root',
     refuses: ['peerBin'],
   },
+  backups: {
+    help: 'measure the backup and the restore of a volume instead; needs root and restic',
+    refuses: ['peerBin'],
+  },
   move: {
     help: 'measure the pause of a live move from etcd instead, under the Kubernetes on PATH',
   },
@@ -57,6 +61,7 @@ export interface Flags {
   readonly calm?: true
   readonly slow?: true
   readonly volumes?: true
+  readonly backups?: true
   readonly move?: true
   readonly plan?: true
   readonly authorization?: true

@@ -18,6 +18,7 @@ import { PLAN } from './cluster/plan.ts'
 import { SLOW } from './cluster/slow-machines.ts'
 import { TAKEOVER } from './cluster/takeover.ts'
 import { measureUnder, UNDER_CASES, UNDER_METHOD } from './cluster/under-kubernetes.ts'
+import { volumeBackups } from './cluster/volume-backups.ts'
 import { VOLUMES } from './cluster/volumes.ts'
 import { compare, type BenchResult } from './compare.ts'
 import { etcd, keelson, withNodeFlags, type Contender } from '../harness/store/contender.ts'
@@ -73,6 +74,7 @@ async function main(): Promise<void> {
   if (flags.takeover === true) return benchAlone(TAKEOVER, FAULT_ROUNDS)
   if (flags.failover === true) return benchCluster(FAILOVER, other, roundsOr(FAULT_ROUNDS))
   if (flags.volumes === true) return benchAlone(VOLUMES, POWER_CUTS)
+  if (flags.backups === true) return benchAlone(volumeBackups(flags.quick === true), 1)
   if (flags.calm === true) return benchAlone(CALM, CALM_MINUTES)
   if (flags.slow === true) return benchCluster(SLOW, other, roundsOr(SLOW_MINUTES))
   if (flags.move === true) {

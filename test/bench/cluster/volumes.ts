@@ -1,13 +1,11 @@
-import { readFileSync, realpathSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
-import { Service } from '../../../src/kube/api/generated/core.ts'
-import { findProgram, runProgram } from '../../../src/os/index.ts'
-import { DISK_MOUNT, type Host } from '../../../src/verify/chaos/machines/host.ts'
+import { DISK_MOUNT } from '../../../src/verify/chaos/machines/host.ts'
 import { Site } from '../../../src/verify/chaos/machines/site.ts'
-import { POSTGRES, postgresImage } from '../../cluster/addons/volumes/postgres-image.ts'
+import { postgresImage } from '../../cluster/addons/volumes/postgres-image.ts'
 import { loggedAt } from '../../cluster/machines/shop.ts'
-import { eventually, Store } from '../../cluster/machines/volumes/store.ts'
+import { Database } from '../../cluster/machines/volumes/database.ts'
+import { eventually } from '../../cluster/machines/volumes/store.ts'
 import type { Progress } from '../compare.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
@@ -16,16 +14,9 @@ import type { ClusterBench } from './compare.ts'
 
 const RATE_S = 20
 const RATE_ROUNDS = 3
+const FAULT_RATE = 100
 /** pgbench's scales. With its WAL, the larger makes a volume of 1 GB. */
 const SCALE = { usual: 10, large: 40 }
-const CONTAINER = {
-  image: 'postgres:18',
-  env: [{ name: 'POSTGRES_PASSWORD', value: 'bench' }],
-  readinessProbe: { tcpSocket: { port: 5432 }, periodSeconds: 1 },
-  // The usual image has this as its stop signal.
-  lifecycle: { preStop: { exec: { command: ['sh', '-c', 'kill -INT 1'] } } },
-  volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }],
-}
 const LOSSLESS = { available: atMost(15), lostRows: atMost(0) }
 
 /** `npm run bench -- --volumes`. */
@@ -58,9 +49,10 @@ export const VOLUMES: ClusterBench = {
         tell: progress,
       })
       const client = await site.api()
-      const plain = new Database(site, client, 'standard')
-      const copied = new Database(site, client, 'replicated')
-      for (const database of [plain, copied]) await database.start()
+      const plain = new Measured(site, client, 'standard')
+      const copied = new Measured(site, client, 'replicated')
+      for (const database of [plain, copied])
+        await database.start(database.name, '2Gi', SCALE.usual)
       return [
         ...(await compareRates(plain, copied, progress)),
         await cutPower(copied, rounds, progress),
@@ -72,7 +64,7 @@ export const VOLUMES: ClusterBench = {
   },
 }
 
-async function compareRates(plain: Database, copied: Database, tell: Progress): Promise<Figures[]> {
+async function compareRates(plain: Measured, copied: Measured, tell: Progress): Promise<Figures[]> {
   const usual: Figures[] = []
   const own: Figures[] = []
   await copied.standby()
@@ -86,7 +78,7 @@ async function compareRates(plain: Database, copied: Database, tell: Progress): 
   return [usual, own].map(medians)
 }
 
-async function cutPower(database: Database, rounds: number, tell: Progress): Promise<Figures> {
+async function cutPower(database: Measured, rounds: number, tell: Progress): Promise<Figures> {
   const all: Figures[] = []
   while (all.length < rounds) {
     const host = await database.host()
@@ -101,7 +93,7 @@ async function cutPower(database: Database, rounds: number, tell: Progress): Pro
   return { ...medians(all), worst: Math.max(...all.map(({ available = 0 }) => available)) }
 }
 
-async function moveAround(database: Database, tell: Progress): Promise<Figures[]> {
+async function moveAround(database: Measured, tell: Progress): Promise<Figures[]> {
   const door = (database.door = await database.host())
   await database.run('pgbench', '-i', '-s', `${SCALE.large}`)
   await database.sql('checkpoint')
@@ -119,39 +111,7 @@ async function moveAround(database: Database, tell: Progress): Promise<Figures[]
   return all
 }
 
-/** It has the name of its class. */
-class Database extends Store {
-  /** The machine whose node port the clients call. */
-  door = this.site.hosts[0] as Host
-  #port = 0
-
-  async start(): Promise<void> {
-    const { name } = this
-    await this.create(name, '2Gi', CONTAINER)
-    const { spec } = await this.client.apply(
-      Service,
-      {
-        metadata: { namespace: name, name },
-        spec: { type: 'NodePort', selector: { app: name }, ports: [{ port: 5432 }] },
-      },
-      'user',
-    )
-    this.#port = spec.ports?.[0]?.nodePort ?? 0
-    await eventually('it answers', () => this.sql('create table marks (at bigint primary key)'))
-    await this.run('pgbench', '-i', '-s', `${SCALE.usual}`)
-  }
-
-  run(program: string, ...args: readonly string[]): Promise<string> {
-    const path = join(dirname(realpathSync(findProgram(POSTGRES) ?? POSTGRES)), program)
-    const url = `postgres://postgres:bench@${this.door.machine.ip}:${this.#port}/postgres`
-    const limits = 'connect_timeout=2&tcp_user_timeout=2000&keepalives_idle=1&keepalives_interval=1'
-    return runProgram([...this.site.lan.enter, path, ...args, `${url}?${limits}`])
-  }
-
-  sql(text: string): Promise<string> {
-    return this.run('psql', '-Atc', text)
-  }
-
+class Measured extends Database {
   async rate(): Promise<Figures> {
     const before = await this.#costs()
     const output = await this.run('pgbench', '-n', '-c4', `-T${RATE_S}`)
@@ -164,26 +124,14 @@ class Database extends Store {
 
   /** What a client that inserts rows sees of an action, until the database answers again. */
   async through(action: () => Promise<unknown>): Promise<Figures> {
-    const acknowledged: number[] = []
-    const ending = new AbortController()
-    const repeat = async (work: () => Promise<unknown>): Promise<void> => {
-      while (!ending.signal.aborted) await Promise.allSettled([work(), wait(250)])
-    }
-    const insert = async (at = Date.now()): Promise<void> => {
-      await this.sql(`insert into marks values (${at})`)
-      acknowledged.push(at)
-    }
-    const answers = (since = Date.now()) =>
-      eventually('it answers', async () => (acknowledged.at(-1) ?? 0) > since)
-    const loads = [repeat(insert), repeat(() => this.run('pgbench', '-n', '-c2', '-R100', '-T5'))]
-    await answers()
+    const load = this.load(FAULT_RATE)
+    await load
+      .answers()
       .then(action)
-      .then(() => answers())
-      .finally(() => ending.abort())
-    await Promise.all(loads)
-    await this.run('pg_amcheck', '--install-missing', '--heapallindexed')
-    const stored = new Set((await this.sql('select at from marks')).split('\n').map(Number))
-    const lost = acknowledged.filter((at) => !stored.has(at))
+      .then(() => load.answers())
+      .finally(() => load.stop())
+    const acknowledged = load.marks.map(({ at }) => at)
+    const lost = (await this.lostOf(load.marks)).map(({ at }) => at)
     const lastKept = acknowledged.findLast((at) => at < (lost[0] ?? 0)) ?? lost[0] ?? 0
     const gaps = acknowledged.map((at, index) => at - (acknowledged[index - 1] ?? at))
     const lostSeconds = ((lost.at(-1) ?? 0) - lastKept) / 1000

@@ -33,8 +33,8 @@ const PROGRAMS = ['arping', 'busybox', 'fallocate', 'flock', 'losetup', 'mkfs.ex
 /** With the default failover time, no fault would last long enough to move a pod. */
 const SHORT_FAILOVER = '--node-failover-time=20s'
 
-const NODE_FLAGS = [
-  '--install',
+/** What a node of a site needs. */
+export const NODE_FLAGS: readonly string[] = [
   `--sandbox-image=${SANDBOX_IMAGE}`,
   `--registry-mirror=*=http://${GATEWAY_IP}:${MIRROR_PORT}`,
   // A run would otherwise wait five minutes after each full disk.
@@ -110,13 +110,13 @@ export class Site {
     const [first, ...others] = this.hosts as [Host, ...Host[]]
     tell(`keelson init on ${first.name}`)
     const clusterFlags = [`--api-address=${API_ADDRESS}`, ...(hasBudgets ? [] : [SHORT_FAILOVER])]
-    await first.keelson(['init', ...clusterFlags, ...NODE_FLAGS, ...memberFlags])
+    await first.keelson(['init', '--install', ...clusterFlags, ...NODE_FLAGS, ...memberFlags])
     for (const host of others) {
       tell(`keelson join on ${host.name}`)
       const isMember = this.members.includes(host)
       const role = isMember ? ['--control-plane'] : []
       const [, ...line] = (await first.keelson(['token', 'create', ...role])).split(' ')
-      await host.keelson([...line, ...NODE_FLAGS, ...(isMember ? memberFlags : [])])
+      await host.keelson([...line, '--install', ...NODE_FLAGS, ...(isMember ? memberFlags : [])])
     }
   }
 
