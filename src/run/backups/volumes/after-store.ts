@@ -19,6 +19,7 @@ import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
 import { reasonsToLeave, type LostVolume } from './after-store-plan.ts'
 import { localVolumes, type LocalVolume, type Report, type Session } from './cluster.ts'
+import { markOrigin } from './move-on.ts'
 import { restoreVolumes } from './restore.ts'
 
 const LOOK_MS = 500
@@ -79,6 +80,7 @@ export async function restoreAfterStore(
   const lost = taken.map(({ node }) => node).filter((node) => !own.includes(node))
   const moves = new Map(lost.map((node) => [node, target]))
   const only = new Set(taken.map(({ name }) => name))
+  for (const { name, node } of taken) if (moves.has(node)) await markOrigin(client, name, node)
   const reports = await restoreVolumes(session, { backup, moves, only })
   const done = reports.filter(({ outcome }) => outcome !== 'failed')
   await patiently(session, 'a restored volume is not bound to its claim', () => {

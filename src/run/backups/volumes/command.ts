@@ -9,6 +9,7 @@ import { adoptKeys, serviceVariablesIfInstalled } from '../../machine/life/servi
 import { findOwnCluster } from '../../own-cluster/index.ts'
 import { locationOf } from '../backup-plan.ts'
 import { localVolumes, type Report, type Session } from './cluster.ts'
+import { moveOn } from './move-on.ts'
 import { repositoryAt } from './repository.ts'
 import { restoreVolumes, type RestoreChoice } from './restore.ts'
 import { saveVolumes } from './save.ts'
@@ -36,7 +37,8 @@ export async function restore(
   flags: VolumeFlags,
   choice: RestoreChoice,
 ): Promise<readonly Report[]> {
-  return restoreVolumes(await open(place, flags), choice)
+  const session = await open(place, flags)
+  return moveOn(session, choice.moves, await restoreVolumes(session, choice))
 }
 
 /** The saved volumes at a place. It needs no cluster. */
