@@ -22,7 +22,7 @@ export async function answerPoints(parts: PointParts, request: IncomingMessage):
   const message = (await readMessage(request)) as PointRequest
   const dir = join(parts.flags.rootDir, 'plugins', LOCAL_DRIVER)
   const storage = await sharedStorage({ ...parts, dir })
-  const server = servers.get(storage) ?? new PointServer(storage)
+  const server = servers.get(storage) ?? new PointServer(storage, parts.deps.signal)
   servers.set(storage, server)
   return server.answer(message).catch((error: unknown) => ({ error: errorText(error) }))
 }

@@ -1,7 +1,7 @@
 // `keelson volume extract`. Names and links come from a pod, so none of them is trusted. The files
 // are gathered in a private folder, and then moved to their places without replacing anything.
 import { constants, lchown, link, lstat, lutimes, mkdir, mkdtemp, open } from 'node:fs/promises'
-import { chmod, rename, symlink } from 'node:fs/promises'
+import { chmod, readdir, rename, symlink } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { removeFolders } from '../../kube/addons/local-volumes/folder-store.ts'
@@ -58,7 +58,11 @@ export async function extractFiles(
   try {
     const root = await files.fetch(paths, scratch)
     await disarm(root)
-    for (const entry of tops) await place(root, into, entry)
+    // restic lists a name that is no UTF-8 with other bytes than it has.
+    const fetched = paths.includes('')
+      ? await readdir(root, 'latin1')
+      : tops.map(({ path }) => path)
+    for (const path of fetched) await place(root, into, path)
   } finally {
     await runProgram(['chmod', '-R', 'u+rwX', scratch]).catch(() => '')
     await removeFolders([scratch])
@@ -129,12 +133,12 @@ async function assertFree(into: string, path: string): Promise<void> {
 }
 
 /** Each of the calls fails if its target exists, but for the rename onto the new, empty folder. */
-async function place(root: string, into: string, { path, type }: FileEntry): Promise<void> {
+async function place(root: string, into: string, path: string): Promise<void> {
   const from = below(root, path)
   const to = below(into, path)
   await assertFree(into, path)
   await mkdir(below(into, stepsOf(path).slice(0, -1).join('/')), { recursive: true })
-  if (type !== 'folder') return link(from, to)
+  if (!(await lstat(from)).isDirectory()) return link(from, to)
   await mkdir(to)
   await rename(from, to)
 }

@@ -1,12 +1,13 @@
 // Carries out the plans for claims. All files are built first, so a failure until then changes
 // nothing that a pod uses.
 import { errorText, sleep } from '../../base/index.ts'
-import { PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
+import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'
 import { conditionOf } from '../../kube/api/objects/conditions.ts'
 import { CLAIM_CONDITIONS, VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
+import { controllerOf } from '../../kube/api/objects/owners.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../kube/api/objects/volume-placement.ts'
-import { isOutcomeUnknown } from '../../kube/client/kube-client.ts'
+import { hasStatus, isOutcomeUnknown } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
 import { askToMove, awaitMoves } from '../volumes/move.ts'
 import { fillFromPoint } from './fill.ts'
@@ -75,10 +76,18 @@ export async function openInPlace(
   plans: readonly InPlace[],
 ): Promise<readonly Restored[]> {
   const before = await Promise.all(plans.map((plan) => filesAside(session, plan)))
+  for (const plan of plans) await getReady(session, plan)
   for (const { volume, node, token, isPrimaryLost } of plans) {
     const { name, uid } = volume.object.metadata
     const annotations = { [VOLUME_MARKS.restore]: JSON.stringify({ node, token, isPrimaryLost }) }
     await session.client.patch(PersistentVolume, { name }, { metadata: { uid, annotations } })
+  }
+  // The control plane evicts only pods that would start again. The user has agreed to the others.
+  for (const pod of plans.flatMap(({ pods }) => pods).filter((one) => !controllerOf(one))) {
+    const preconditions = { uid: pod.metadata.uid }
+    await session.client.delete(Pod, pod.metadata, { preconditions }).catch((error: unknown) => {
+      if (!hasStatus(error, 404, 409)) throw error
+    })
   }
   for (const plan of plans) await awaitOpen(session, plan)
   const restored: Restored[] = []
@@ -108,8 +117,22 @@ async function discard({ client, agents }: RestoreSession, plan: ClaimPlan): Pro
   const { metadata } = volume.object
   const asked = (await client.get(PersistentVolume, metadata))?.metadata.annotations
   if (asked?.[VOLUME_MARKS.restore]?.includes(token)) return
-  if (tokenOf(await client.get(VolumePlacement, metadata)) === token) return
+  if ((await client.get(VolumePlacement, metadata))?.spec.restoredBy === token) return
   await agents.ask(node, 'discard', { volume: volume.handle, token })
+}
+
+/** A failover since the plan has given pods files that the user was not asked about. */
+async function getReady({ client, agents }: RestoreSession, plan: InPlace): Promise<void> {
+  const { volume, replica, capacityBytes } = plan
+  const primary = (await client.get(VolumePlacement, volume.object.metadata))?.spec.holder
+  if (primary !== undefined && primary !== volume.node) {
+    throw new Error(`${labelOf(plan)} stays as it is: it has gone to ${primary} meanwhile`)
+  }
+  if ((await agents.ask(plan.node, 'progress', { volume: volume.handle })).token !== plan.token) {
+    throw new Error(`${labelOf(plan)} stays as it is: another restore of it has begun meanwhile`)
+  }
+  if (replica?.node === undefined) return
+  await agents.ask(replica.node, 'keepReplica', { volume: volume.handle, capacityBytes })
 }
 
 async function awaitOpen(session: RestoreSession, plan: InPlace): Promise<void> {
@@ -132,12 +155,17 @@ async function awaitOpen(session: RestoreSession, plan: InPlace): Promise<void> 
     throw new Error(`${state}; it goes on when it can, or until ${advice}`)
   }
   const placement = await client.get(VolumePlacement, metadata)
-  if (tokenOf(placement) !== token || placement === undefined) {
+  if (placement?.spec.restoredBy !== token) {
     throw new Error(
       `the restore of ${labelOf(plan)} was withdrawn, and its files stay as they were`,
     )
   }
-  await readBack(session, node, volume.handle, placement.spec.epoch)
+  const { holder, epoch, origin } = placement.spec
+  // A node that has lost the staged files goes on with those that it had.
+  if (holder !== node || origin?.token !== token) {
+    throw new Error(`${labelOf(plan)} has gone on with other files on ${holder}; restore it again`)
+  }
+  await readBack(session, node, volume.handle, epoch)
 }
 
 /** Asks the node itself, whose disk outranks the store. */
@@ -155,10 +183,10 @@ async function readBack(
 
 async function filesAside(
   { agents }: RestoreSession,
-  { volume, node, isPrimaryLost }: InPlace,
+  { volume, node, hasFiles, replica }: InPlace,
 ): Promise<readonly Point[]> {
   const request = { volumes: [volume.handle], claim: '' }
-  const asked = isPrimaryLost ? node : volume.node
+  const asked = hasFiles ? volume.node : (replica?.node ?? node)
   const { points } = await agents.ask(asked, 'points', request)
   return points.filter(({ kind }) => kind === 'aside').map((one) => nodePoint(one, asked, 'aside'))
 }
@@ -173,7 +201,7 @@ async function newAside(
     found = (await filesAside(session, plan)).find(({ id }) => before.every((one) => one.id !== id))
     return found !== undefined
   }
-  const isLate = !plan.isPrimaryLost && plan.node !== plan.volume.node
+  const isLate = plan.hasFiles && plan.node !== plan.volume.node
   await waitFor(session, isLate ? ASIDE_MS : 0, isThere)
   return found
 }
@@ -206,10 +234,6 @@ async function waitFor(
     if (signal.aborted) throw new Error('the restore goes on without this command')
     if (realClock.now() >= end) return false
   }
-}
-
-function tokenOf(placement: VolumePlacement | undefined): string | undefined {
-  return (placement?.spec.origin as { token?: string } | undefined)?.token
 }
 
 function labelOf(plan: ClaimPlan): string {

@@ -18,9 +18,9 @@ import type { LocalVolume } from '../backups/volumes/cluster.ts'
 import { claimText } from '../volumes/move.ts'
 import { absenceText } from './agents.ts'
 import { newVolumeFor, type ClaimDraft, type NewVolume } from './new-volume.ts'
-import { pointText, type Point } from './points.ts'
+import { isNewer, pointText, type Point } from './points.ts'
 import type { RestoreSession } from './session.ts'
-import { boundVolume, type ClaimName } from './survey.ts'
+import { boundVolume, surveyVolume, type ClaimName, type Survey } from './survey.ts'
 
 interface Placed {
   readonly at: ClaimName
@@ -38,6 +38,10 @@ export interface InPlace extends Placed {
   readonly token: string
   readonly capacityBytes: number
   readonly isPrimaryLost: boolean
+  /** Whether the primary answers, and has files to set aside. */
+  readonly hasFiles: boolean
+  /** Without those, the replica that is set aside instead. */
+  readonly replica: Point | undefined
   /** The pods that are stopped. */
   readonly pods: readonly Pod[]
 }
@@ -91,22 +95,39 @@ export async function planClaim(
   const absence = await session.agents.absenceOf(volume.node)
   if (absence !== undefined && absence.state !== 'lost') throw new Error(absenceText(absence))
   const finalNode = await chooseNode(session, users, wish, volume)
-  const plan = inPlace(volume, { at, point, node: point.node ?? finalNode, finalNode }, !!absence)
+  const placed = { at, point, node: point.node ?? finalNode, finalNode }
+  const plan = inPlace(volume, placed, await surveyVolume(session, view, volume))
+  // No pod can have mounted files that the node lacks.
+  if (!plan.hasFiles && !plan.isPrimaryLost && plan.node === volume.node) return plan
   const running = pods.filter((pod) => pod.spec.nodeName !== undefined && !isDeleting(pod))
-  if (absence === undefined) await assertStoppable(session, running)
+  if (plan.hasFiles) await assertStoppable(session, running)
   return { ...plan, pods: running }
 }
 
-/** Throws if another restore of the volume is under way. */
-export function inPlace(volume: LocalVolume, placed: Placed, isPrimaryLost: boolean): InPlace {
+/** Takes the survey of the volume. Throws if another restore of it is under way. */
+export function inPlace(volume: LocalVolume, placed: Placed, { points, unasked }: Survey): InPlace {
   const { metadata, spec } = volume.object
   if (metadata.annotations?.[VOLUME_MARKS.restore] !== undefined) {
     const advice = `kubectl annotate pv ${metadata.name} ${VOLUME_MARKS.restore}- withdraws it`
     throw new Error(`another restore of ${volume.claim || metadata.name} is under way; ${advice}`)
   }
-  const capacityBytes = storageBytes(spec.capacity)
-  const token = randomUUID()
-  return { ...placed, type: 'in-place', volume, token, capacityBytes, isPrimaryLost, pods: [] }
+  const hasFiles = points.some(({ kind }) => kind === 'live')
+  const replica = hasFiles ? undefined : points.find(({ kind }) => kind === 'replica')
+  return {
+    ...placed,
+    type: 'in-place',
+    volume,
+    token: randomUUID(),
+    capacityBytes: storageBytes(spec.capacity),
+    isPrimaryLost: unasked.some(({ node, state }) => node === volume.node && state === 'lost'),
+    hasFiles,
+    // A newer point has all that the replica has.
+    replica:
+      replica && replica.id !== placed.point.id && !isNewer(placed.point, replica)
+        ? replica
+        : undefined,
+    pods: [],
+  }
 }
 
 /** What the user is shown before the question. */
@@ -130,15 +151,18 @@ function newLines({ volume }: AsNew): readonly string[] {
   ]
 }
 
-function inPlaceLines({ volume, isPrimaryLost, pods }: InPlace): readonly string[] {
+function inPlaceLines(plan: InPlace): readonly string[] {
+  const { volume, isPrimaryLost, hasFiles, replica, pods } = plan
   const lost = [
     `Its node ${volume.node} does not report. Go on only if that machine is off, or two pods may write.`,
     `If ${volume.node} returns, it sets its files aside.`,
   ]
+  const present = hasFiles
+    ? `This replaces its files on ${volume.node}, which are kept aside.`
+    : `Its node ${volume.node} has none of its files.`
   return [
-    ...(isPrimaryLost
-      ? lost
-      : [`This replaces its files on ${volume.node}, which are kept aside.`]),
+    ...(isPrimaryLost ? lost : [present]),
+    ...(replica ? [`This replaces ${pointText(replica)}, which is kept aside.`] : []),
     ...pods.map((pod) => {
       const fate = controllerOf(pod)
         ? 'restarts'

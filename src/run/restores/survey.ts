@@ -1,6 +1,7 @@
 // Finds the points of a claim, in the cluster and in the backups.
 import { errorText } from '../../base/index.ts'
 import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
+import type { PointCalls } from '../../kube/addons/local-volumes/restores/requests.ts'
 import { VolumeSnapshot, VolumeSnapshotContent } from '../../kube/addons/snapshots/resources.ts'
 import { Node, PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
@@ -51,7 +52,7 @@ export function backupPoints(
 
 /** Asks all nodes, since the store may have forgotten where the files are. */
 export async function surveyClaim(
-  { client, agents }: RestoreSession,
+  session: RestoreSession,
   view: View,
   at: ClaimName,
   backups: SavedAt | undefined,
@@ -61,41 +62,63 @@ export async function surveyClaim(
   const own = all.filter((one) => one.claim === claim)
   const handles = own.map(({ handle }) => handle)
   const saved = backupPoints(backups, at, handles)
-  const snapshots = await snapshotsOf(client, at)
+  const snapshots = await snapshotsOf(session.client, at)
   const volumes = [...new Set([...handles, ...[...saved, ...snapshots].map((one) => one.volume)])]
-  const bound = boundVolume(view, at)
-  const kindOf = (handle: string, node: string): PointKind => {
-    const known = own.find((one) => one.handle === handle && one.node === node)
-    if (known === undefined) return 'orphan'
-    return known.object === bound?.object ? 'live' : 'retained'
-  }
+  const known = { own, live: boundVolume(view, at) }
+  const { points, unasked } = await askNodes(session, view, { volumes, claim }, known)
   // An administrator may have given an earlier volume of this claim to another.
-  const isForeign = (handle: string): boolean =>
-    all.some((one) => one.handle === handle && one.claim !== '' && one.claim !== claim)
+  const foreign = all.filter((one) => one.claim !== '' && one.claim !== claim)
+  const named = points
+    .filter(({ volume }) => foreign.every(({ handle }) => handle !== volume))
+    .map((one) => {
+      return { ...one, name: snapshots.find(({ handle }) => handle === one.name)?.name ?? one.name }
+    })
+  return { points: newestFirst([...named, ...saved]), unasked }
+}
+
+/** The points of one volume on the nodes. */
+export async function surveyVolume(
+  session: RestoreSession,
+  view: View,
+  volume: LocalVolume,
+): Promise<Survey> {
+  const request = { volumes: [volume.handle], claim: '' }
+  const { points, unasked } = await askNodes(session, view, request, {
+    own: [volume],
+    live: volume,
+  })
+  return { points: newestFirst(points), unasked }
+}
+
+/** `own` are the volumes that the store knows, and `live` is the one that pods use. */
+async function askNodes(
+  { agents }: RestoreSession,
+  view: View,
+  request: PointCalls['points']['request'],
+  { own, live }: { readonly own: readonly LocalVolume[]; readonly live: LocalVolume | undefined },
+): Promise<Survey> {
+  const kindOf = (handle: string, node: string): PointKind => {
+    if (!own.some((one) => one.handle === handle && one.node === node)) return 'orphan'
+    return handle === live?.handle ? 'live' : 'retained'
+  }
   const real = view.list(Node).filter((one) => !isSimulated(one))
   const nodes = new Set([...own.map(({ node }) => node), ...real.map((one) => one.metadata.name)])
   const answers = [...nodes].map(async (node): Promise<Survey> => {
     const absence = await agents.absenceOf(node)
     if (absence !== undefined) return { points: [], unasked: [absence] }
     try {
-      const found = (await agents.ask(node, 'points', { volumes, claim })).points
-      const points = found
-        .filter(({ volume }) => !isForeign(volume))
-        .map((one) => nodePoint(one, node, kindOf(one.volume, node)))
+      const found = (await agents.ask(node, 'points', request)).points
+      const points = found.map((one) => nodePoint(one, node, kindOf(one.volume, node)))
       return { points, unasked: [] }
     } catch (error) {
       return { points: [], unasked: [{ node, state: 'unreachable', why: errorText(error) }] }
     }
   })
   const surveys = await Promise.all(answers)
-  // The primary was asked first, so a snapshot that its replica has too is taken from there.
-  const byId = new Map<string, Point>()
-  for (const point of surveys.flatMap(({ points }) => points)) {
-    const name = snapshots.find(({ handle }) => handle === point.name)?.name ?? point.name
-    if (!byId.has(point.id)) byId.set(point.id, { ...point, name })
-  }
-  const unasked = surveys.flatMap((one) => one.unasked)
-  return { points: newestFirst([...byId.values(), ...saved]), unasked }
+  // The primary comes first, so a snapshot that its replica has too is taken from there.
+  const reversed = surveys.flatMap(({ points }) => points).toReversed()
+  const points = [...new Map(reversed.map((one) => [one.id, one])).values()]
+  return { points, unasked: surveys.flatMap(({ unasked }) => unasked) }
 }
 
 /** A claim's VolumeSnapshots, which outlive it, with the driver's names for them. */

@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
+import { quote } from '../../../src/base/index.ts'
 import { IMAGE, PATIENCE_MS, writeImage } from '../../promises/contents.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../machines/installed.ts'
-import { temporaryDir, until } from '../processes.ts'
+import { MAIN, temporaryDir, until } from '../processes.ts'
 
 /** A row of `keelson volume points`. */
 export interface ListedPoint extends Record<'id' | 'kind' | 'time' | 'node' | 'name', string> {
@@ -104,4 +105,15 @@ export async function pointsOf(
   ...flags: readonly string[]
 ): Promise<readonly ListedPoint[]> {
   return JSON.parse(await host.keelson('volume', 'points', claim, '--output=json', ...flags)).points
+}
+
+/** Runs the `keelson` command that ends a line of an output. */
+export function follow(host: Host, output: string, start: RegExp): Promise<string> {
+  const line = output.split('\n').find((one) => start.test(one)) ?? ''
+  return host.keelson(...line.slice(line.lastIndexOf('keelson ')).split(' ').slice(1), '--yes')
+}
+
+/** What a command prints on both its outputs, whatever its exit status. */
+export function withProgress({ shell }: Host, ...args: readonly string[]): Promise<string> {
+  return shell(`${quote(process.execPath, MAIN, ...args)} 2>&1 || :`)
 }

@@ -23,7 +23,8 @@ const { signal } = new AbortController()
 const sh = (cwd: string, script: string) => runProgram(['sh', '-ec', script], { cwd })
 const CONTENT = `mkdir -p d/empty 'a[1]*'; echo rows >d/file; echo odd >'a[1]*/x'; echo no >a1
   printf bytes >"d/$(printf '\\377')"; head -c 5000000 /dev/urandom >d/big; mkfifo d/pipe
-  cp /bin/true d/raise; chmod 4755 d/raise; ln -s "$OUTSIDE" out; touch -d @1000000000 d/file`
+  cp /bin/true d/raise; chmod 4755 d/raise; ln -s "$OUTSIDE" out; : >"$(printf '\\376')"
+  touch -d @1000000000 d/file`
 
 async function setUp(t: Test) {
   const dir = temporaryDir(t)
@@ -37,7 +38,7 @@ async function setUp(t: Test) {
     await sh(data, `OUTSIDE='${outside}'; ${CONTENT}`)
     return { capacityBytes: 1 }
   })
-  const server = new PointServer(storage)
+  const server = new PointServer(storage, signal)
   const ask = (_: string, type: string, request: object) =>
     server.answer({ ...request, type } as never)
   const session = { agents: { ask } as unknown as Agents, signal, tell: () => {} }
@@ -70,7 +71,7 @@ for (const source of ['a node', 'a backup']) {
     await t.rejects(extract('d/file'), /d exists/, 'a link in the folder is not followed')
     t.equal(await sh(into, `ls -A . '${outside}'`), `.:\na[1]*\nd\nout\n\n${outside}:\nsecret\n`)
     await extractFiles(files, pathsOf(['.']), join(dir, 'all'))
-    t.equal(await sh(dir, 'ls -A all'), 'a1\na[1]*\nd\nout\n')
+    t.equal(await sh(dir, 'LC_ALL=C ls -Ab all'), 'a1\na[1]*\nd\nout\n\\376\n')
   })
 }
 

@@ -110,6 +110,18 @@ export class FolderStore<Facts extends object> {
     return aside
   }
 
+  /** Like {@link create}, for files that are set aside from the start. */
+  async createAside(id: string, fill: (dataDir: string) => Promise<Facts>): Promise<void> {
+    const draft = await this.scratchFor(id)
+    try {
+      await writeDurably(join(draft, RECORD), await fill(join(draft, 'data')))
+      await rename(draft, await mkdtemp(`${this.folderOf(id)}${ASIDE}`))
+      await this.#sync(id)
+    } finally {
+      await this.discard(draft)
+    }
+  }
+
   /** The folders that {@link setAside} has made. */
   async asideOf(id: string): Promise<readonly string[]> {
     const dir = dirname(this.folderOf(id))

@@ -23,6 +23,8 @@ export interface VolumeFacts {
   readonly past?: readonly string[] | undefined
   /** Of the last copy of a plain volume. In the pool, the snapshots count instead. */
   readonly position?: number | undefined
+  /** Only of a replica that a restore has set aside: what it had. */
+  readonly replica?: { readonly version: VolumeVersion | undefined; readonly time: number }
 }
 
 /** The record of a snapshot. */

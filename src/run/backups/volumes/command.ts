@@ -37,8 +37,17 @@ export async function restore(
   flags: VolumeFlags,
   choice: RestoreChoice,
 ): Promise<readonly Report[]> {
+  const given = {
+    '--from': place,
+    '--password-file': flags.passwordFile,
+    '--s3-endpoint': flags.s3Endpoint,
+    '--s3-region': flags.s3Region,
+    '--kubeconfig': flags.kubeconfig,
+    '--data-dir': flags.dataDir,
+  }
+  const accessFlags = Object.entries(given).flatMap(([flag, value]) => (value ? [flag, value] : []))
   const session = await open(place, flags)
-  return moveOn(session, choice.moves, await restoreVolumes(session, choice))
+  return moveOn(session, choice.moves, await restoreVolumes(session, { ...choice, accessFlags }))
 }
 
 /** The saved volumes at a place. It needs no cluster. */

@@ -1,24 +1,27 @@
-import { errorText, UsageError } from '../../../base/index.ts'
+// `keelson restore volumes`: brings back the volumes that their nodes lack, or those of lost nodes.
+import { errorText, shellLine, UsageError } from '../../../base/index.ts'
+import type { Result } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { listSaved, newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
-import { Lease } from '../../../kube/api/generated/coordination.ts'
+import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
-import { affinityTo } from '../../../kube/api/objects/local-volumes.ts'
-import { OUT_OF_SERVICE } from '../../../kube/api/objects/taints.ts'
-import { lastSignOf } from '../../../kube/client/heartbeat.ts'
+import { isDeleting } from '../../../kube/api/objects/resource.ts'
+import type { View } from '../../../kube/client/cache/view.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
-import { realClock } from '../../../os/index.ts'
+import { absenceText, Agents } from '../../restores/agents.ts'
+import { restoreOnNode } from '../../restores/fill.ts'
+import { openInPlace, withFiles } from '../../restores/perform.ts'
+import { inPlace } from '../../restores/plan.ts'
+import { backupPoint, newerOf, pointText, type Point } from '../../restores/points.ts'
+import type { RestoreSession } from '../../restores/session.ts'
+import { surveyVolume } from '../../restores/survey.ts'
 import { nodesWithData } from '../../volumes/copies.ts'
-import { askAgent, localVolumeOf, localVolumes, report } from './cluster.ts'
-import type { Report, Session } from './cluster.ts'
-import { repositoryForNodes } from './repository.ts'
+import { readVolumes } from '../../volumes/move.ts'
+import { localVolumes, report } from './cluster.ts'
+import type { LocalVolume, Report, Session } from './cluster.ts'
 
-/** A running agent renews its Lease twice in this time. */
-const ALIVE_MS = 20_000
-/** Holds a PersistentVolume between its deletion and its creation, in case this process dies. */
+/** Keelson 0.4 kept a PersistentVolume here between its deletion and its creation elsewhere. */
 const MOVING = { namespace: 'kube-system', name: 'keelson-moving-volume' }
-/** How restic reports a folder or a bucket that takes no write. */
-const READ_ONLY = /read-only file system|permission denied|access ?denied/i
 
 /** What to restore, and where. */
 export interface RestoreChoice {
@@ -28,66 +31,127 @@ export interface RestoreChoice {
   readonly moves: ReadonlyMap<string, string>
   /** The names of the PersistentVolumes to restore. Without it, all are. */
   readonly only?: ReadonlySet<string>
+  /** The flags with which a proposed command finds the same cluster and backups. */
+  readonly accessFlags?: readonly string[]
 }
+
+/** One volume's part. */
+interface Task {
+  readonly volume: LocalVolume
+  /** Where it shall be. */
+  readonly node: string
+  readonly saved: Saved | undefined
+  /** The user has named the backup, so a replica must not be taken in its place. */
+  readonly isNamed: boolean
+}
+
+type Restorer = Session & RestoreSession
 
 /** Brings back each local volume that its node lacks. It deletes none, so it can be repeated. */
 export async function restoreVolumes(
-  session: Session,
-  { backup, moves, only }: RestoreChoice,
+  given: Session,
+  { backup, moves, only, accessFlags = [] }: RestoreChoice,
 ): Promise<readonly Report[]> {
-  const { client, repository, signal, tell } = session
+  const session = { ...given, agents: new Agents(given.client) }
+  const { client, repository, signal } = session
   const all = await listSaved(repository, signal)
   const saved = all.filter((one) => backup === undefined || one.backup === backup)
   if (backup !== undefined && saved.length === 0) {
     throw new UsageError(`${repository.url} has no volumes of the backup ${backup}`)
   }
-  for (const [from, to] of moves) await checkMove(client, from, to)
-  await finishMove(client)
-  const forNodes = await readableForNodes(session)
-  const newest = newestComplete(saved)
+  await recoverMoving(client)
+  for (const [from, to] of moves) await checkMove(session, from, to)
+  const view = await readVolumes(client)
+  const isNamed = backup !== undefined
+  const chosen = isNamed ? new Map(saved.map((one) => [one.volume, one])) : newestComplete(saved)
   const reports: Report[] = []
   for (const volume of await localVolumes(client)) {
-    const { object, handle } = volume
-    if (only?.has(object.metadata.name) === false) continue
+    if (only?.has(volume.object.metadata.name) === false) continue
+    signal.throwIfAborted()
     const node = moves.get(volume.node) ?? volume.node
-    const owners = await nodesWithData(client, object)
-    const copy = owners.find((one) => one !== volume.node)
-    if (copy !== undefined && (node !== volume.node || !owners.includes(node))) {
-      const error = `${copy} has a copy, which takes over if ${volume.node} has the taint ${OUT_OF_SERVICE}`
-      const result = { volume: handle, outcome: 'failed', error } as const
-      reports.push(await report(session, volume, result, 'VolumeRestoreFailed'))
-      continue
-    }
-    const chosen =
-      backup === undefined ? newest.get(handle) : saved.findLast((one) => one.volume === handle)
-    tell(`${object.metadata.name}: on ${node}, from ${chosen?.backup ?? 'no backup'}`)
-    const capacityBytes = storageBytes(object.spec.capacity) ?? 0
-    const work = { type: 'restore', volume: handle, snapshot: chosen?.id, capacityBytes } as const
-    const isMoved = node !== volume.node
-    for (const result of await askAgent(session, node, { ...work, isMoved }, forNodes)) {
-      if (result.outcome !== 'failed' && isMoved) await move(client, object, node)
-      reports.push(await report(session, { ...volume, node }, result, 'VolumeRestoreFailed'))
-    }
+    const task = { volume, node, saved: chosen.get(volume.handle), isNamed }
+    const result = await restoreOne(session, view, task).catch((cause: unknown): Result => {
+      return { volume: volume.handle, outcome: 'failed', error: errorText(cause) }
+    })
+    reports.push(await report(session, { ...volume, node }, result, 'VolumeRestoreFailed'))
+    if (result.outcome === 'present') session.tell(presentText(task, accessFlags))
   }
   return reports
 }
 
-/** A repository of Keelson 0.3 has no key for nodes, and cannot get one where it is read-only. */
-async function readableForNodes({
-  repository,
-  signal,
-  tell,
-}: Session): Promise<Session['repository']> {
-  try {
-    return (await repositoryForNodes(repository, signal)).repository
-  } catch (error) {
-    if (!READ_ONLY.test(errorText(error))) throw error
-    tell(`warning: the nodes get the password itself, for want of their own: ${errorText(error)}`)
-    return repository
+async function restoreOne(session: Restorer, view: View, task: Task): Promise<Result> {
+  const { volume, node, saved } = task
+  const { object, handle } = volume
+  const isMoved = node !== volume.node
+  const absence = await session.agents.absenceOf(node)
+  if (absence !== undefined && (isMoved || absence.state !== 'outdated')) {
+    const advice = isMoved ? '' : `; if it is off for good, pass --move ${node}=NEW`
+    throw new Error(absenceText(absence) + advice)
   }
+  const survey = await surveyVolume(session, view, volume)
+  if (survey.points.some(({ kind }) => kind === 'live'))
+    return { volume: handle, outcome: 'present' }
+  const holders = await nodesWithData(session.client, object)
+  if (absence !== undefined) {
+    // An agent of Keelson 0.4 can only make a volume that it lacks, whatever a replica has.
+    const isAlone = holders.includes(node) || holders.length === 0
+    if (!isAlone)
+      throw new Error(`${holders.join(', ')} has a replica, and Keelson ${absenceText(absence)}`)
+    const capacityBytes = storageBytes(object.spec.capacity)
+    const work = { type: 'restore', volume: handle, snapshot: saved?.id, capacityBytes } as const
+    return restoreOnNode(session, node, work)
+  }
+  const unknown = survey.unasked.find(({ node: name, state }) => {
+    return state !== 'lost' && (holders.includes(name) || name === volume.node)
+  })
+  if (unknown)
+    throw new Error(`${unknown.node} may have newer files, but Keelson ${absenceText(unknown)}`)
+  const point = newestFor(session, task, survey.points.find(isCopy))
+  const { namespace = '', name = '' } = object.spec.claimRef ?? {}
+  const placed = { at: { namespace, name }, point, node: point.node ?? node, finalNode: node }
+  const plan = inPlace(volume, placed, survey)
+  await withFiles(session, [plan], () => openInPlace(session, [plan]))
+  return { volume: handle, outcome: 'restored' }
 }
 
-async function checkMove(client: KubeClient, from: string, to: string): Promise<void> {
+function isCopy({ kind }: Point): boolean {
+  return kind === 'replica' || kind === 'orphan'
+}
+
+/** Files that the store does not know may be about to be used again, so they are not copied. */
+function newestFor(
+  { repository, tell }: Restorer,
+  { volume, saved, isNamed }: Task,
+  copy: Point | undefined,
+): Point {
+  const claim = volume.claim || volume.object.metadata.name
+  const backup = saved && backupPoint(saved, repository.url)
+  const newer = backup && copy ? newerOf(copy, backup, claim) : (backup ?? copy)
+  if (newer === undefined) throw new Error('the repository has no complete backup of it')
+  const other = newer === backup ? copy : backup
+  const finding = other && `nothing in ${pointText(other)} is newer than ${pointText(newer)}`
+  if (newer.kind === 'orphan' || (newer.kind === 'replica' && isNamed)) {
+    const choices = [newer, ...(other ? [other] : [])].map(
+      ({ id, kind }) => `--point ${id} (${kind})`,
+    )
+    const advice = `run keelson restore claim ${claim} with ${choices.join(' or ')}`
+    throw new Error(`${finding ?? `there is no backup, but ${pointText(newer)}`}; ${advice}`)
+  }
+  if (finding !== undefined) tell(`${claim}: ${finding}`)
+  return newer
+}
+
+/** A user who expected the backup must learn that it was not restored, and how to get it. */
+function presentText({ volume, node, saved }: Task, accessFlags: readonly string[]): string {
+  const { claim, object } = volume
+  const state = `${claim || object.metadata.name} has files on ${node}, which stay as they are`
+  if (saved === undefined || claim === '') return state
+  const point = backupPoint(saved, '')
+  const words = ['keelson', 'restore', 'claim', claim, '--point', point.id, ...accessFlags]
+  return `${state}. To replace them with ${pointText(point)}: ${shellLine(words)}`
+}
+
+async function checkMove({ client, agents }: Restorer, from: string, to: string): Promise<void> {
   if ((await client.get(Node, { name: to })) === undefined) {
     throw new UsageError(`--move: there is no node ${to}`)
   }
@@ -95,40 +159,24 @@ async function checkMove(client: KubeClient, from: string, to: string): Promise<
   if (!isKnown && !(await localVolumes(client)).some(({ node }) => node === from)) {
     throw new UsageError(`--move: there is no node ${from}, and no volume names it`)
   }
-  const lease = await client.get(Lease, { namespace: 'kube-node-lease', name: from })
-  const now = realClock.wallTime()
-  if (now - lastSignOf(lease, now) < ALIVE_MS) {
+  if (!(await agents.isSilent(from))) {
     throw new UsageError(`--move: the node ${from} still runs, and has newer data than any backup`)
   }
 }
 
-/** A new PersistentVolume takes the name and the claim, so the old one's placement is void. */
-async function move(client: KubeClient, old: PersistentVolume, node: string): Promise<void> {
-  const { name, labels, annotations, finalizers } = old.metadata
-  const nodeAffinity = affinityTo(node)
-  const metadata = { name, labels, annotations, finalizers }
-  const volume = JSON.stringify({ metadata, spec: { ...old.spec, nodeAffinity } })
-  await client.create(ConfigMap, { metadata: MOVING, data: { volume } })
-  await finishMove(client)
-}
-
-async function finishMove(client: KubeClient): Promise<void> {
+/** Makes the PersistentVolume that an interrupted `--move` of Keelson 0.4 has deleted. */
+async function recoverMoving(client: KubeClient): Promise<void> {
   const text = (await client.get(ConfigMap, MOVING))?.data?.['volume']
   if (text === undefined) return
   const wanted = JSON.parse(text) as PersistentVolume
   const at = { name: wanted.metadata.name }
   const found = await client.get(PersistentVolume, at)
-  if (found === undefined || localVolumeOf(found)?.node !== localVolumeOf(wanted)?.node) {
-    if (found !== undefined) await deleteAtOnce(client, found)
-    await client.create(PersistentVolume, wanted)
+  if (found !== undefined && isDeleting(found)) {
+    const changes = { metadata: { uid: found.metadata.uid, finalizers: null } }
+    await client.patch(PersistentVolume, at, changes).catch((error: unknown) => {
+      if (!hasStatus(error, 404)) throw error
+    })
   }
+  if (found === undefined || isDeleting(found)) await client.create(PersistentVolume, wanted)
   await client.delete(ConfigMap, MOVING)
-}
-
-async function deleteAtOnce(client: KubeClient, { metadata }: PersistentVolume): Promise<void> {
-  await client.delete(PersistentVolume, metadata)
-  const patch = { metadata: { finalizers: null } }
-  await client.patch(PersistentVolume, metadata, patch).catch((error: unknown) => {
-    if (!hasStatus(error, 404)) throw error
-  })
 }

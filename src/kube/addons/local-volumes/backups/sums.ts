@@ -72,6 +72,16 @@ export async function checkRestored(dir: string, signal: AbortSignal): Promise<T
   }
 }
 
+/** Rejects with {@link SumsError} unless a copy equals its source. Nothing may change either. */
+export async function checkCopy(from: string, to: string, signal: AbortSignal): Promise<void> {
+  const found = new Map((await sumsOf(to, signal)).sums.map((sum) => [sum.path, sum]))
+  const differences = (await sumsOf(from, signal)).sums.flatMap((wanted) => {
+    const difference = differenceOf(wanted, found.get(wanted.path))
+    return difference === undefined ? [] : `${shown(wanted.path)} ${difference}`
+  })
+  if (differences.length > 0) throw mismatch(differences)
+}
+
 function differenceOf(wanted: Sum, found: Sum | undefined): string | undefined {
   if (found === undefined) return 'is missing'
   if (found.type !== wanted.type) return 'has another type'

@@ -2,8 +2,10 @@
 import { stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { ifExists } from '../../../../os/index.ts'
+import { keyOf } from '../../../api/objects/resource.ts'
 import { isId } from '../folder-store.ts'
 import { isPooled } from '../names.ts'
+import { listRecords } from '../node/placement-record.ts'
 import { isHistory, pointsOf } from '../pool/points.ts'
 import type { Storage } from '../storage.ts'
 import { versionOfFacts } from '../versions.ts'
@@ -19,10 +21,12 @@ export interface FoundPoint {
 export async function listNodePoints(
   storage: Storage,
   volumes: readonly string[],
-  _claim: string,
+  claim: string,
 ): Promise<readonly NodePoint[]> {
   const points: NodePoint[] = []
-  for (const volume of new Set(volumes)) {
+  const records = claim === '' ? [] : await listRecords(storage)
+  const known = records.filter((one) => one.claim !== undefined && keyOf(one.claim) === claim)
+  for (const volume of new Set([...volumes, ...known.map(({ handle }) => handle)])) {
     points.push(...(await pointsOfVolume(storage, volume)).map(({ point }) => point))
   }
   return points
@@ -90,6 +94,7 @@ async function filesAside({ volumes }: Storage, volume: string): Promise<readonl
       time: Math.floor(stats.ctimeMs),
       version: versionOfFacts(facts),
       capacityBytes: facts.capacityBytes,
+      ...facts.replica,
     } as const
     found.push({ point, dir: join(folder, 'data') })
   }

@@ -1,4 +1,6 @@
-import { copyData } from '../copying.ts'
+import { checkCopy } from '../backups/sums.ts'
+import { copyData, writersOf } from '../copying.ts'
+import { isPooled } from '../names.ts'
 import { discardStaged } from '../staging.ts'
 import { exclusively, type Storage } from '../storage.ts'
 import { readPart, walkFiles } from './confined-files.ts'
@@ -13,12 +15,14 @@ const ANSWER_MS = 5000
 /** A caller whose answer was lost asks again within this time. */
 const REMEMBER_MS = 300_000
 
-/** Answers the requests about a node's points. Only a copy and a discard change anything. */
+/** Answers the requests about a node's points. None of them changes the files that pods use. */
 export class PointServer {
   readonly #storage: Storage
+  readonly #signal: AbortSignal
   readonly #copies = new Map<string, Promise<void>>()
 
-  constructor(storage: Storage) {
+  constructor(storage: Storage, signal: AbortSignal) {
+    this.#signal = signal
     this.#storage = storage
   }
 
@@ -33,8 +37,13 @@ export class PointServer {
         return readPart((await findPoint(storage, request.point)).dir, request.path, request.offset)
       case 'copy':
         return this.#copy(request)
+      case 'keepReplica':
+        return keepReplica(storage, request)
       case 'progress':
-        return { bytes: restoredBytes.get(request.volume) }
+        return {
+          bytes: restoredBytes.get(request.volume),
+          token: (await storage.staged.get(request.volume))?.token,
+        }
       case 'discard': {
         const isMeant = (await storage.staged.get(request.volume))?.token === request.token
         if (isMeant) await discardStaged(storage, request.volume)
@@ -49,7 +58,7 @@ export class PointServer {
     const { clock } = this.#storage.deps
     let job = this.#copies.get(request.id)
     if (job === undefined) {
-      job = copyPoint(this.#storage, request).finally(() => {
+      job = copyPoint(this.#storage, request, this.#signal).finally(() => {
         clock.after(REMEMBER_MS, () => this.#copies.delete(request.id))
       })
       this.#copies.set(request.id, job)
@@ -72,10 +81,23 @@ async function listFiles(
   return { entries, hasMore: false }
 }
 
+async function keepReplica(
+  storage: Storage,
+  { volume, capacityBytes }: PointCalls['keepReplica']['request'],
+): Promise<object> {
+  const { point, dir } = await findPoint(storage, { kind: 'replica', volume })
+  await storage.volumes.createAside(volume, async (data) => {
+    await copyData(storage, dir, data)
+    return { capacityBytes, replica: { version: point.version, time: point.time } }
+  })
+  return {}
+}
+
 /** The point stays, so a restore can be repeated, and undone more than once. */
 async function copyPoint(
   storage: Storage,
   { point: address, to }: PointCalls['copy']['request'],
+  signal: AbortSignal,
 ): Promise<void> {
   const { kind, volume, name } = address
   const { version } = (await findPoint(storage, address)).point
@@ -86,7 +108,11 @@ async function copyPoint(
   const isFilled = await fillDestination(storage, to, version, (dir) =>
     // It is found again, since a replica may have dropped that snapshot for a newer one.
     exclusively(storage, source, async () => {
-      await copyData(storage, (await findPoint(storage, address)).dir, dir)
+      const from = (await findPoint(storage, address)).dir
+      await copyData(storage, from, dir)
+      // A snapshot in the pool shares its source's blocks, and pods may have changed their files.
+      const isShared = isPooled(volume) && isPooled(to.volume)
+      if (!isShared && writersOf(from).length === 0) await checkCopy(from, dir, signal)
     }),
   )
   if (!isFilled) throw new Error(`the node has a volume ${to.volume} already`)

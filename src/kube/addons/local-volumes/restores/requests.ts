@@ -84,10 +84,15 @@ export interface PointCalls {
     }
     readonly answer: { readonly isDone: boolean }
   }
-  /** How much a restore from a backup has written so far. */
+  /** Sets a copy of the node's replica aside, which would else follow a restore and be lost. */
+  readonly keepReplica: {
+    readonly request: { readonly volume: string; readonly capacityBytes: number }
+    readonly answer: object
+  }
+  /** How much a restore from a backup has written so far, and the token of the staged files. */
   readonly progress: {
     readonly request: { readonly volume: string }
-    readonly answer: { readonly bytes?: number | undefined }
+    readonly answer: { readonly bytes?: number | undefined; readonly token?: string | undefined }
   }
   /** Deletes the staged files of a restore that was given up. */
   readonly discard: {
