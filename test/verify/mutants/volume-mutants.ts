@@ -36,7 +36,39 @@ export const VOLUMES: readonly Mutant[] = [
     'send(step, primary, epoch)',
     'primary.sealed = epoch',
   ),
+  // It is never passed over without a question.
+  mutant(
+    'promotes the copy of a volume over a newer backup',
+    'control/succession',
+    'isNewer(saved, candidate))',
+    'false)',
+  ),
+  mutant(
+    'believes a restored store about a volume',
+    'control/recovery',
+    'if (later !== undefined)',
+    'if (false)',
+  ),
+  mutant(
+    'ends the recovery of a volume without the word of its nodes',
+    'control/step',
+    'awaitedNodes(placement, situation).length > 0',
+    'false',
+  ),
+  // What is called saved can be restored.
+  mutant(
+    'prunes the last backup of a volume',
+    'run/backups/volumes/retention',
+    '!needed.has(`${backup}/${volume}`) &&',
+    '',
+  ),
   // The pod runs, and no leftovers stay.
+  mutant(
+    'fails a volume over when the whole network was down',
+    'node/replica',
+    'leaseMs * CONNECTED_SHARE',
+    '0',
+  ),
   mutant(
     'gives up the failover of a volume for a move',
     'control/situation',
@@ -45,9 +77,9 @@ export const VOLUMES: readonly Mutant[] = [
   ),
   mutant(
     'needs the API to renew the lease of a volume',
-    'node/lease',
-    'receiver === undefined ||',
-    'receiver === undefined || step.node.writer.failures > 0 || step.node.writer.inFlight || (step.node.writer.isSure = false) ||',
+    'node/runner',
+    ".call({ verb: 'renew' }, timeoutMs)",
+    ".call({ verb: 'renew' }, timeoutMs).then((term) => this.#parts.read().then(() => term))",
   ),
   mutant(
     'keeps the lease of a volume when its agent stops',

@@ -16,6 +16,7 @@ import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placeme
 import { evictPod } from '../../../../src/kube/client/drain.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { FILES } from '../../../../src/run/machine/machine-dir.ts'
+import { MAIN } from '../../../../src/run/program-path.ts'
 import { DISK, type Host } from '../../../../src/verify/chaos/machines/host.ts'
 import { JOURNAL } from '../../../../src/verify/chaos/machines/images.ts'
 import type { Site } from '../../../../src/verify/chaos/machines/site.ts'
@@ -161,6 +162,34 @@ export async function volumeScenarios(t: Test, site: Site, client: KubeClient): 
     await copied.standby()
     t.equal(await copied.inVolume('cat state'), 'copied')
     t.strictSame([...new Set(starts())], ['start copied-0'], 'no two pods ran at once')
+  })
+
+  await t.test('status names the lost writes until they are dismissed', async (t) => {
+    const status = () => hostBut().shell('"$@" status || true', process.execPath, MAIN)
+    const notice = /copied\/data-copied-0: A failover has lost the writes on \S+ after 20/
+    await eventually('status has the notice', async () => notice.test(await status()))
+    await t.rejects(copied.keelson('volume', 'promote', 'copied/data-copied-0'), /is ready/)
+    t.match(
+      await copied.keelson('volume', 'dismiss', 'copied/data-copied-0'),
+      /dismissed: A failover/,
+    )
+    t.notMatch(await status(), /A failover/)
+  })
+
+  await t.test('an outage of the whole network moves no volume', async (t) => {
+    const holder = await copied.host()
+    await copied.standby()
+    const epoch = async () =>
+      (await client.get(VolumePlacement, (await copied.volume()).metadata))?.spec.epoch
+    const before = await epoch()
+    const started = starts()?.length ?? 0
+    await Promise.all(site.hosts.map(({ machine }) => machine.isolate()))
+    await wait(LEASE_MS + 5000)
+    await Promise.all(site.hosts.map(({ machine }) => machine.heal()))
+    await eventually('the pod starts again', async () => (starts()?.length ?? 0) > started)
+    await copied.standby()
+    t.equal(await epoch(), before)
+    t.equal((await copied.host()).name, holder.name)
   })
 
   await t.test('an outage of all control planes stops no pod', async (t) => {
