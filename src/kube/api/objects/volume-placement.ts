@@ -49,6 +49,8 @@ export interface PlacementSpec extends Assignment {
   readonly revision?: number | undefined
   /** The store was restored since then, so the spec may be older than the disks. */
   readonly isRecovering?: boolean | undefined
+  /** Former primaries and replicas whose reports a restore has lost. Each goes when it reports. */
+  readonly unheard?: readonly string[] | undefined
   /** The volume is deleted, so each node erases what it has. It is never unset. */
   readonly isErased?: boolean | undefined
 }
@@ -207,7 +209,8 @@ export function isSettled(placement: VolumePlacement): boolean {
 
 /** Whether a node has a part now, or has yet to clean up after one. */
 export function involves({ spec, status }: VolumePlacement, node: string): boolean {
-  return spec.holder === node || spec.receiver === node || Object.hasOwn(status?.nodes ?? {}, node)
+  const isNamed = [spec.holder, spec.receiver, ...(spec.unheard ?? [])].includes(node)
+  return isNamed || Object.hasOwn(status?.nodes ?? {}, node)
 }
 
 /** A term names its replica and its length, so it means the same after either has changed. */

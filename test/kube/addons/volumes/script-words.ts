@@ -41,7 +41,7 @@ export function changed(placement: VolumePlacement, changes: object, by = 1): Vo
 export function withReport(placement: VolumePlacement, node: string, fields: object) {
   const { nodes = {} } = placement.status ?? {}
   return changed(placement, {
-    status: { nodes: { ...nodes, [node]: { ...nodes[node], ...fields } } },
+    status: { nodes: { ...nodes, [node]: { serial: 1, ...nodes[node], ...fields } } },
   })
 }
 

@@ -37,7 +37,9 @@ export function followPlacement(
       [VOLUME_MARKS.copy]: null,
       ...(asked === ANY_NODE && { [VOLUME_MARKS.moveTo]: holder }),
     }
-    const changes = { metadata: { annotations }, spec: { nodeAffinity: affinityTo(holder) } }
+    // The version keeps a request that was just withdrawn from coming back.
+    const metadata = { annotations, resourceVersion: volume.metadata.resourceVersion }
+    const changes = { metadata, spec: { nodeAffinity: affinityTo(holder) } }
     return { writes: [patch(PersistentVolume, volume, changes)] }
   }
   const isDone = next === undefined && isSettled(placement) && !isRecovering

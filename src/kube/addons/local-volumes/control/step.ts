@@ -76,7 +76,10 @@ function stepRecovering(placement: VolumePlacement, situation: Situation): Place
 }
 
 function stepServing(placement: VolumePlacement, situation: Situation): PlacementSpec {
-  const spec = withLosses(placement, situation)
+  const spec = {
+    ...withLosses(placement, situation),
+    unheard: unreported(placement, placement.spec.unheard),
+  }
   const { receiver, rewind } = situation
   if (spec.receiver !== receiver) return { ...spec, receiver }
   const epoch = newEpoch(placement)
@@ -167,9 +170,25 @@ function withEpoch(
   return spec.isRecovering === true ? confirmed(placement, next) : next
 }
 
-/** Ends a recovery. */
+/** Ends a recovery. A node that is away may have files, and must be let in to say so later. */
 function confirmed(placement: VolumePlacement, spec: PlacementSpec): PlacementSpec {
-  return { ...spec, isRecovering: undefined, revision: versionOf(placement) }
+  const { holder, receiver, losses = [], unheard = [] } = placement.spec
+  const former = new Set([
+    holder,
+    receiver ?? holder,
+    ...losses.map(({ node }) => node),
+    ...unheard,
+  ])
+  const revision = versionOf(placement)
+  return { ...spec, isRecovering: undefined, revision, unheard: unreported(placement, [...former]) }
+}
+
+function unreported(
+  placement: VolumePlacement,
+  nodes: readonly string[] = [],
+): readonly string[] | undefined {
+  const left = nodes.filter((node) => reportOf(placement, node).serial === undefined)
+  return left.length > 0 ? left : undefined
 }
 
 /** Without the losses that a user has seen, and those that the former primary has ruled out. */
