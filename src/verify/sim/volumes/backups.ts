@@ -5,7 +5,7 @@ import { Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../../kube/api/objects/volume-backup.ts'
 import { expiredSnapshots, nextSaved } from '../../../run/backups/volumes/retention.ts'
-import type { Writes } from './judge.ts'
+import type { TakenBackup, Writes } from './judge.ts'
 import { AT, LATE_MS_MAX, type StoreBackup } from './sim-api.ts'
 import type { Surroundings, VolumeNode } from './volume-node.ts'
 
@@ -14,7 +14,7 @@ const PLACE = 'the repository'
 const KEEP = 2
 const UPLOAD_MS_MAX = 8000
 
-type SavedFiles = Saved & { readonly writes: Writes }
+type SavedFiles = Saved & TakenBackup
 
 export class SimBackups {
   /** The oldest first. None is pruned, so that a restore can go far back. */
@@ -23,7 +23,7 @@ export class SimBackups {
   #names: readonly string[] = []
   #saved: readonly SavedFiles[] = []
   /** Also those that are pruned. */
-  readonly #writes = new Map<string, Writes>()
+  readonly #taken = new Map<string, TakenBackup>()
   #marked: { readonly backup: string; readonly since: number } | undefined
   #count = 0
 
@@ -40,13 +40,14 @@ export class SimBackups {
   get knownWrites(): Writes {
     const { backup = '', since = Infinity } = this.#marked ?? {}
     const isKnown = this.#cluster.world.clock.now() - since > 2 * LATE_MS_MAX
-    return (isKnown && this.#writes.get(backup)) || 0n
+    return (isKnown && this.#taken.get(backup)?.writes) || 0n
   }
 
   /** Saves the store, and the volume if its node answers. Then it marks and prunes. */
   async take(primary: VolumeNode): Promise<void> {
     const { api, world } = this.#cluster
-    const backup = `keelson-${CLUSTER_ID}-20260101T000000Z-r${++this.#count}.db`
+    const count = ++this.#count
+    const backup = `keelson-${CLUSTER_ID}-20260101T000000Z-r${count}.db`
     // The taint is an operator's promise about the present, which a restore must not repeat.
     if (api.view.list(Node).every(({ spec }) => !spec.taints)) this.stores.push(api.backUp())
     this.#names = [...this.#names, backup].slice(-KEEP)
@@ -54,9 +55,18 @@ export class SimBackups {
     const time = primary.agent.time.wallTime()
     await sleep(world.clock, world.random.below(UPLOAD_MS_MAX))
     if (copy !== undefined && primary.agent.running) {
-      const saved = { id: backup, backup, volume: AT.name, claim: '', group: [], time, ...copy }
+      const saved = {
+        id: backup,
+        backup,
+        volume: AT.name,
+        claim: '',
+        group: [],
+        time,
+        count,
+        ...copy,
+      }
       this.#saved = [...this.#saved, saved].toSorted((a, b) => a.time - b.time)
-      this.#writes.set(backup, copy.writes)
+      this.#taken.set(backup, saved)
     }
     // The member that takes the backup may die before either step.
     if (chance(world.random, 0.9)) this.#mark()
@@ -85,7 +95,8 @@ export class SimBackups {
     if (backup !== this.#marked?.backup) {
       this.#marked = backup === undefined ? undefined : { backup, since: world.clock.now() }
     }
-    if (backup) judge.checkSaved(backup, this.#writes.get(backup) ?? 0n, this.newest?.writes)
+    const named = this.#taken.get(backup ?? '')
+    if (named !== undefined) judge.checkSaved(named, this.newest)
   }
 
   #mark(): void {

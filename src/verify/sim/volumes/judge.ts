@@ -29,6 +29,12 @@ export interface VolumeDisk {
   isLost?: boolean
 }
 
+/** The files in a backup, and how many backups were taken until then. */
+export interface TakenBackup {
+  readonly count: number
+  readonly writes: Writes
+}
+
 const ONE_WRITER = 'never two writers'
 const NOT_DELETED = 'the newest data is never deleted'
 const NOT_PASSED_OVER = 'the newest data is never passed over without a question'
@@ -87,11 +93,11 @@ export class Judge {
     if (!isUsable) this.#fail(NOT_DELETED, `${change}, and no node can go on`)
   }
 
-  /** `restored` is what a restore would bring, and `saved` what the backup that is named had. */
-  checkSaved(backup: string, saved: Writes, restored: Writes | undefined): void {
-    if (restored === undefined || saved & this.#expected & ~restored) {
-      this.#fail(RESTORABLE, `the volume names ${backup}, and no backup has its writes`)
-    }
+  /** A restore must bring the backup that the volume names, or one that has replaced it. */
+  checkSaved(named: TakenBackup, restored: TakenBackup | undefined): void {
+    const isGood = restored && (restored.count > named.count || !(named.writes & ~restored.writes))
+    if (!isGood)
+      this.#fail(RESTORABLE, `the volume names backup ${named.count}, and none has its writes`)
   }
 
   /** `floor` has the writes of all copies and backups that the failover could have gone on with. */

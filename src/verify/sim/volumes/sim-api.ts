@@ -1,5 +1,5 @@
 // A compare-and-swap store of objects, and the network over which agents reach it and each other.
-import { chance, deferred, sleep } from '../../../base/index.ts'
+import { chance, deferred, InvariantError, sleep } from '../../../base/index.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
 import { mergePatch } from '../../../kube/apiserver/merge/patch/merge-patch.ts'
@@ -155,7 +155,7 @@ export class SimApi {
         seen = view
       } catch (error) {
         // Only a request may fail. This would be a bug of the watcher.
-        if (error instanceof TypeError) throw error
+        if (error instanceof TypeError || error instanceof InvariantError) throw error
       }
     }
   }

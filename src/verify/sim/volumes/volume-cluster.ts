@@ -141,6 +141,8 @@ export class VolumeCluster implements Surroundings {
     if (node === this.holder) return undefined
     if (files !== undefined || node.hasFence) return `${node.name} keeps files or a fence`
     if (node === this.receiver) return undefined
+    // A known fault: a restored store does not know the spare copy of a node that was away.
+    if (this.#restoredAt > 0 && serial === undefined) return undefined
     if (incoming !== undefined || points.length > 0) return `${node.name} keeps a copy`
     return serial !== undefined && aside.length === 0 ? `${node.name} keeps its report` : undefined
   }

@@ -5,8 +5,15 @@ import { recallOf } from '../../../api/objects/volume-phase.ts'
 import { assignmentOf, isSettled, lineageOf } from '../../../api/objects/volume-placement.ts'
 import { reportOf, type Assignment } from '../../../api/objects/volume-placement.ts'
 import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
-import { compareLineages, LIVE, newestOf } from '../../../api/objects/volume-version.ts'
+import { compareLineages, LIVE, newestOf, succeeding } from '../../../api/objects/volume-version.ts'
+import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
 import type { Situation } from './situation-type.ts'
+
+interface NodeRecall {
+  readonly node: string
+  readonly assignment: Assignment
+  readonly version: VolumeVersion
+}
 
 /** The nodes that may know of a later epoch than the spec's, and have not said so yet. */
 export function awaitedNodes(placement: VolumePlacement, situation: Situation): readonly string[] {
@@ -33,40 +40,52 @@ export function awaitedNodes(placement: VolumePlacement, situation: Situation): 
 /** The spec with the newest assignment that a node has recorded. */
 export function recalledSpec(placement: VolumePlacement, situation: Situation): PlacementSpec {
   const { spec } = placement
-  const recalls = trustedRecalls(placement, situation).map(({ node, assignment }) => {
-    return { node, assignment, version: { ...lineageOf(assignment), position: LIVE } }
-  })
+  const recalls = trustedRecalls(placement, situation)
   const newest = newestOf(recalls)
-  const orderOf = ({ version }: (typeof recalls)[number]) =>
-    compareLineages(version, lineageOf(spec))
-  const isPrimary = ({ node, assignment }: (typeof recalls)[number]) => node === assignment.holder
+  const orderOf = ({ version }: NodeRecall) => compareLineages(version, lineageOf(spec))
+  const isPrimary = ({ node, assignment }: NodeRecall) => node === assignment.holder
   const pick = (some: typeof newest) => (some.find(isPrimary) ?? some[0])?.assignment
   const later = pick(newest.filter((one) => orderOf(one) === 'newer'))
   if (later !== undefined) return { ...spec, ...later }
   // Only the primary knows for sure which replica may have taken over from it.
   const own = recalls.find((one) => orderOf(one) === 'same' && isPrimary(one))?.assignment
   if (own !== undefined) return { ...spec, ...own }
-  // The restored store has begun an epoch on old reports. It is undone if no node has opened it.
+  // The restored store has begun an epoch on old reports. It is undone if no node has recorded it.
   const isUnopened =
     !isSettled(placement) && recallOf(placement, spec.holder)?.assignment !== undefined
-  const isKnown = newest.some((one) => orderOf(one) === 'same')
+  const isKnown = allRecalls(placement).some((one) => ['same', 'newer'].includes(orderOf(one)))
   return isUnopened && !isKnown ? { ...spec, ...pick(newest) } : spec
 }
 
-/** A node that the spec does not name counts only while the primary cannot speak for itself. */
-function trustedRecalls(
+/** The spec's past, and the epochs that it overrules. Their nodes would recall them for ever. */
+export function pastAfterRecovery(
   placement: VolumePlacement,
-  { nodes }: Situation,
-): readonly { readonly node: string; readonly assignment: Assignment }[] {
-  const { holder, receiver } = placement.spec
-  const recall = recallOf(placement, holder)
-  const isPrimaryGone = recall ? !recall.assignment : nodes.get(holder)?.state !== 'ready'
+  spec: PlacementSpec,
+): readonly string[] {
+  const lineage = lineageOf(spec)
+  const later = allRecalls(placement)
+    .map(({ assignment }) => lineageOf(assignment))
+    .filter((one) => compareLineages(one, lineage) === 'newer')
+  return succeeding(spec.epoch, lineage, ...later).past
+}
+
+/** Another node counts only if the primary or the replica is gone, since they would know too. */
+function trustedRecalls(placement: VolumePlacement, { nodes }: Situation): readonly NodeRecall[] {
+  const { holder, receiver = holder } = placement.spec
+  const isGone = (name: string): boolean => {
+    const recall = recallOf(placement, name)
+    return recall ? !recall.assignment : nodes.get(name)?.state !== 'ready'
+  }
+  const isOpen = isGone(holder) || isGone(receiver)
+  return allRecalls(placement).filter(({ node }) => isOpen || node === holder || node === receiver)
+}
+
+function allRecalls(placement: VolumePlacement): readonly NodeRecall[] {
   return Object.keys(placement.status?.nodes ?? {}).flatMap((node) => {
     const { assignment } = recallOf(placement, node) ?? {}
-    const isTrusted = node === holder || node === receiver || isPrimaryGone
-    return isTrusted && isAssignment(assignment)
-      ? [{ node, assignment: assignmentOf(assignment) }]
-      : []
+    if (!isAssignment(assignment)) return []
+    const version = { ...lineageOf(assignment), position: LIVE }
+    return [{ node, assignment: assignmentOf(assignment), version }]
   })
 }
 

@@ -11,7 +11,7 @@ import type {
   VolumePlacement,
 } from '../../../api/objects/volume-placement.ts'
 import { revisionOf, succeeding } from '../../../api/objects/volume-version.ts'
-import { awaitedNodes, recalledSpec } from './recovery.ts'
+import { awaitedNodes, pastAfterRecovery, recalledSpec } from './recovery.ts'
 import type { Situation } from './situation-type.ts'
 import { successionOf } from './succession.ts'
 
@@ -72,7 +72,7 @@ function stepRecovering(placement: VolumePlacement, situation: Situation): Place
   if (!isSame(recalled, placement.spec) || awaitedNodes(placement, situation).length > 0) {
     return recalled
   }
-  return confirmed(placement, recalled)
+  return confirmed(placement, { ...recalled, past: pastAfterRecovery(placement, recalled) })
 }
 
 function stepServing(placement: VolumePlacement, situation: Situation): PlacementSpec {

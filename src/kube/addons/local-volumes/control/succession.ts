@@ -29,6 +29,9 @@ export function successionOf(placement: VolumePlacement, situation: Situation): 
     return (node !== holder || hasOwn) && nodes.has(node) && nodes.get(node)?.state !== 'off'
   })
   const isReady = ({ node }: Candidate): boolean => nodes.get(node)?.state === 'ready'
+  // A replica that runs says how new its copy is, a few seconds after the primary has fallen silent.
+  const hasSpoken = ({ node, version, time }: Candidate): boolean =>
+    !nodes.get(node)?.canRecall || (version ?? time) !== undefined
   const choice = all.find((one) => one.node === chosen && isReady(one))
   const isFenced = phase.name === 'fenced'
   // A deleted Node may still run. A user who chooses another says that it does not.
@@ -36,7 +39,7 @@ export function successionOf(placement: VolumePlacement, situation: Situation): 
     return { type: 'promote', candidate: choice }
   if (!isLost && !(isFenced && wantsFailover)) return NONE
   const pool = isLost ? all : all.filter(({ node }) => node === receiver)
-  const candidate = bestOf(isLost ? pool.filter(isReady) : pool, receiver)
+  const candidate = bestOf(isLost ? pool.filter(isReady).filter(hasSpoken) : pool, receiver)
   if (candidate === undefined) return NONE
   if (saved !== undefined && isNewer(saved, candidate))
     return { type: 'backupIsNewer', candidate, saved }

@@ -1,7 +1,7 @@
 // Carries out the actions of one volume's state machine, and feeds their outcomes back.
 import { errorText, KeelsonError, KeyedLock, never, sleep } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { versionOf } from '../../../api/objects/volume-phase.ts'
+import { isRecovering, versionOf } from '../../../api/objects/volume-phase.ts'
 import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import type { ClientDeps } from '../../../client/deps.ts'
 import type { EventDraft } from '../../../client/events.ts'
@@ -78,7 +78,9 @@ export class VolumeRunner {
 
   /** Takes what a watch has delivered. */
   see(placement: VolumePlacement): void {
-    const hasGoneBack = versionOf(placement) < this.#watched
+    // A watch may lag behind the answers to this node's own writes, but it never goes back.
+    const known = isRecovering(placement) ? versionOf(this.#node.placement) : 0
+    const hasGoneBack = versionOf(placement) < Math.max(this.#watched, known)
     this.#watched = versionOf(placement)
     this.#step({ type: hasGoneBack ? 'watchWentBack' : 'seen', placement })
   }
