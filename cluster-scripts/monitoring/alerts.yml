@@ -195,6 +195,64 @@ groups:
           summary: Attempts at a backup keep failing.
           action: The leader's log has the cause. Check the destination's space and credentials.
 
+      - alert: KeelsonBackupDamaged
+        expr: max by (cluster) (keelson_backup_damaged_files{job="keelson-store"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Files of the backups that are damaged or missing: {{ $value }}.'
+          action: >-
+            `keelson status` names them. Run `keelson backup`, which saves again what was lost, and
+            then `keelson backup verify`. Check the disk or the bucket.
+
+      # A new leader knows of no proof until its first round.
+      - alert: KeelsonBackupNotProven
+        expr: |
+          time() - max by (cluster) (max_over_time(keelson_backup_last_proof_timestamp_seconds{job="keelson-store"}[2d]))
+            > 14 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of the store has been restored for a proof in two weeks.
+          action: Read the leader's log, and check that a backup fits backup-verify-budget.
+
+  - name: keelson-claims
+    rules:
+      - alert: KeelsonClaimNotSaved
+        expr: max by (cluster, namespace, persistentvolumeclaim) (keelson_claim_last_backup_timestamp_seconds{job="keelson-api"}) == 0
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: No intact backup has the claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }}.
+          action: >-
+            `keelson status` says why. If it needs none, annotate it with keelson.io/needs-no-backup=true.
+
+      - alert: KeelsonClaimBackupTooOld
+        expr: |
+          time() - (max by (cluster, namespace, persistentvolumeclaim) (keelson_claim_last_backup_timestamp_seconds{job="keelson-api"}) > 0)
+            > on (cluster) group_left () 2 * max by (cluster) (keelson_backup_interval_seconds{job="keelson-store"})
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has missed two backups of the schedule.
+          action: Its Events and the leader's log have the cause. `keelson backup` takes one now.
+
+      - alert: KeelsonClaimBackupDamaged
+        expr: max by (cluster, namespace, persistentvolumeclaim) (keelson_claim_backup_damaged{job="keelson-api"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The newest backup of the claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} cannot be restored.
+          action: Run `keelson backup`, which saves again what was lost, and then `keelson backup verify`.
+
+      - alert: KeelsonClaimNotProven
+        expr: |
+          time() - max by (cluster, namespace, persistentvolumeclaim) (keelson_claim_last_proof_timestamp_seconds{job="keelson-api"}) > 14 * 86400
+            and max by (cluster, namespace, persistentvolumeclaim) (keelson_claim_last_backup_timestamp_seconds{job="keelson-api"}) > 0
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of the claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has been restored for a proof in two weeks.
+          action: Run `keelson backup verify`, or raise backup-verify-budget above the size of its files.
+
   - name: keelson-control-plane
     rules:
       - alert: KeelsonApiDown

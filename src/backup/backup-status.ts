@@ -17,9 +17,8 @@ export interface BackupStatus {
   readonly version: string
 }
 
-/** Reads the whole backup, which also checks its structure. */
-export function backupStatus(backup: EtcdBackup): BackupStatus {
-  const live = new Set<string>()
+/** Reads the whole backup, which also checks its structure. `live` gets its keys, as latin1. */
+export function backupStatus(backup: EtcdBackup, live: Set<string> = new Set()): BackupStatus {
   let hash = 0
   let revision = 0
   for (const { bucket, items } of backup.items()) {

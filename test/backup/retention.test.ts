@@ -4,6 +4,7 @@ import type { PersistentVolume } from '../../src/kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../src/kube/api/objects/volume-backup.ts'
 import { parseVersion } from '../../src/kube/api/objects/volume-version.ts'
+import type { Ledger } from '../../src/run/backups/verify/ledger.ts'
 import { expiredSnapshots, nextSaved } from '../../src/run/backups/volumes/retention.ts'
 
 const clusterId = 'a'.repeat(16)
@@ -48,4 +49,18 @@ void t.test('a volume says what the repository holds', async (t) => {
   }
   t.match(newest && read(savedText(newest)), newest)
   for (const text of ['', '[]', '{"backup":"b","time":1e99}']) t.equal(read(text), undefined)
+})
+
+void t.test('after a failed proof, a volume counts only on what has passed since', async (t) => {
+  const saved = snapshots('1:u/5', '2:u/5', '3:u/5')
+  const failed = { 2: { volume: 'db', time: 10, damage: 'torn' } }
+  const earlier = { 0: { volume: 'db', time: 5 } }
+  const mark = (proofs: Ledger['proofs']) =>
+    nextSaved('db', undefined, { place: '/a', saved, proofs })
+  t.match(mark(earlier), { time: 2, provenAt: 5 })
+  t.match(mark({ ...earlier, ...failed }), { time: 2, damage: 'torn' })
+  const proofs = { ...failed, 0: { volume: 'db', time: 11 } }
+  t.match(mark(proofs), { time: 0, provenAt: 11, newerDamage: 'torn' })
+  const rules = { clusterId, backups: [], volumes: ['db'], proofs }
+  t.match(expiredSnapshots(saved, rules), { length: 1, 0: { id: '1' } }, 'the intact one stays')
 })

@@ -6,6 +6,7 @@ import {
   latency,
   member,
   MEMBERS,
+  ofClaim,
   on,
   onEach,
   type History,
@@ -15,12 +16,16 @@ import {
 export interface AlertCase {
   readonly title: string
   readonly change: History
+  /** For an alert that waits longer than the usual history lasts. */
+  readonly minutes?: number
   /** Every alert that fires at any time, without the prefix `Keelson`. */
   readonly fires: readonly string[]
   /** The summary of the first, and its labels other than the severity. */
   readonly says?: readonly [summary: string, labels: Readonly<Record<string, string>>]
 }
 
+/** A history begins at the time 0. */
+const LONG_AGO = -15 * 86_400
 const CLUSTER = { cluster: 'a' }
 const INSTANCE = { ...CLUSTER, instance: 'm1' }
 const MEMBER = { ...INSTANCE, job: 'keelson-store' }
@@ -44,6 +49,9 @@ const QUIET: Readonly<Record<string, History>> = {
     'grpc_server_handled_total{grpc_type="unary",grpc_code="Unavailable"}': counter(0, 9, 1),
   }),
   'one backup needs a retry': store({ keelson_backup_failures_total: gauge(0, 1) }),
+  'a new claim waits for its first backup': api(
+    ofClaim({ last_backup_timestamp_seconds: gauge(0) }),
+  ),
   'no quota is set': store({ etcd_server_quota_backend_bytes: gauge(-1) }),
   'a second cluster of one member is far ahead': {
     ...member('m1', 'b'),
@@ -163,6 +171,53 @@ const STORE: readonly AlertCase[] = [
     change: store({ keelson_backup_failures_total: counter(0, 1 / 300) }),
     fires: ['BackupFailing'],
   },
+  {
+    title: 'a proof finds damage',
+    change: store({ keelson_backup_damaged_files: gauge(0, 2) }),
+    fires: ['BackupDamaged'],
+    says: ['Files of the backups that are damaged or missing: 2.', CLUSTER],
+  },
+  {
+    title: 'the last proof is old',
+    change: onEach(MEMBERS, (name) =>
+      on('store', name, { keelson_backup_last_proof_timestamp_seconds: gauge(LONG_AGO) }),
+    ),
+    fires: ['BackupNotProven'],
+  },
+]
+
+const CLAIMS: readonly AlertCase[] = [
+  {
+    title: 'a claim has no backup',
+    minutes: 140,
+    change: api(
+      ofClaim({
+        last_backup_timestamp_seconds: gauge(0),
+        last_proof_timestamp_seconds: gauge(LONG_AGO),
+      }),
+    ),
+    fires: ['ClaimNotSaved'],
+    says: [
+      'No intact backup has the claim shop/db.',
+      { ...CLUSTER, namespace: 'shop', persistentvolumeclaim: 'db' },
+    ],
+  },
+  {
+    title: "a claim's backups stop",
+    change: api(ofClaim({ last_backup_timestamp_seconds: gauge(1) })),
+    fires: ['ClaimBackupTooOld'],
+  },
+  {
+    title: "a claim's backup does not restore",
+    change: api(ofClaim({ backup_damaged: gauge(0, 1) })),
+    fires: ['ClaimBackupDamaged'],
+  },
+  {
+    title: 'a claim is too large for the budget',
+    minutes: 140,
+    change: api(ofClaim({ last_proof_timestamp_seconds: gauge(LONG_AGO) })),
+    fires: ['ClaimNotProven'],
+  },
 ]
 
 const CONTROL_PLANE: readonly AlertCase[] = [
@@ -239,5 +294,6 @@ const CONTROL_PLANE: readonly AlertCase[] = [
 export const CASES: readonly AlertCase[] = [
   ...Object.entries(QUIET).map(([title, change]) => ({ title, change, fires: [] })),
   ...STORE,
+  ...CLAIMS,
   ...CONTROL_PLANE,
 ]

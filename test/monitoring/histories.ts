@@ -53,6 +53,14 @@ export function latency(name: string, slow: number, labels = '', all = 10): Hist
   }
 }
 
+/** The series `keelson_claim_NAME` of the claim shop/db. */
+export function ofClaim(series: History): History {
+  const labels = 'namespace="shop",persistentvolumeclaim="db"'
+  return Object.fromEntries(
+    Object.entries(series).map(([name, values]) => [`keelson_claim_${name}{${labels}}`, values]),
+  )
+}
+
 /** A healthy member under load. */
 export function member(name: string, cluster = 'a'): History {
   // Members are scraped seconds apart, so their indexes differ by thousands.
@@ -71,6 +79,8 @@ export function member(name: string, cluster = 'a'): History {
     keelson_backup_last_success_timestamp_seconds: (minute: number) => 60 * (minute - (minute % 2)),
     keelson_backup_interval_seconds: gauge(120),
     keelson_backup_failures_total: counter(0),
+    keelson_backup_last_proof_timestamp_seconds: gauge(1),
+    keelson_backup_damaged_files: gauge(0),
     'grpc_server_handled_total{grpc_type="unary",grpc_code="OK"}': counter(8),
     'grpc_server_handled_total{grpc_type="unary",grpc_code="NotFound"}': counter(1),
     'grpc_server_handled_total{grpc_type="bidi_stream",grpc_code="Unavailable"}': counter(5),
@@ -88,6 +98,11 @@ export function controlPlane(name: string): History {
     'scheduler_pending_pods{queue="unschedulable"}': gauge(0),
     'node_collector_zone_size{zone="r/a"}': gauge(4),
     'node_collector_unhealthy_nodes_in_zone{zone="r/a"}': gauge(0),
+    ...ofClaim({
+      last_backup_timestamp_seconds: (minute) => 60 * (minute - (minute % 2)) + 1,
+      last_proof_timestamp_seconds: gauge(1),
+      backup_damaged: gauge(0),
+    }),
   }
   return on('api', name, {
     up: gauge(1),
@@ -114,9 +129,9 @@ export function down(target: History, minutes = Infinity): History {
 }
 
 /** A history as the `input_series` of a promtool test. */
-export function inputSeries(history: History): readonly object[] {
+export function inputSeries(history: History, minutes: number): readonly object[] {
   return Object.entries(history).map(([series, values]) => {
-    const samples = Array.from({ length: MINUTES + 1 }, (_, minute) => values(minute) ?? 'stale')
+    const samples = Array.from({ length: minutes + 1 }, (_, minute) => values(minute) ?? 'stale')
     return { series, values: samples.join(' ') }
   })
 }

@@ -22,9 +22,9 @@ function fileOf(t: Test, content: object): string {
   return file
 }
 
-function unitTestOf({ title, change, fires, says }: AlertCase): object {
-  const eval_time = `${MINUTES}m`
-  const expr = 'group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+function unitTestOf({ title, change, fires, says, minutes = MINUTES }: AlertCase): object {
+  const eval_time = `${minutes}m`
+  const expr = 'group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[3h]))'
   const exp_samples = fires.map((name) => ({ labels: `{alertname="Keelson${name}"}`, value: 1 }))
   const alertname = `Keelson${fires[0]}`
   const rule = ALERTS.find(({ alert }) => alert === alertname)
@@ -36,7 +36,7 @@ function unitTestOf({ title, change, fires, says }: AlertCase): object {
   return {
     name: title,
     interval: '1m',
-    input_series: inputSeries({ ...HEALTHY, ...change }),
+    input_series: inputSeries({ ...HEALTHY, ...change }, minutes),
     promql_expr_test: [{ expr, eval_time, exp_samples }],
     alert_rule_test: expected ? [{ alertname, eval_time, exp_alerts: [expected] }] : [],
   }

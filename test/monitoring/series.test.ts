@@ -36,11 +36,19 @@ async function scrape(): Promise<readonly Series[]> {
       const lines = `${text}up ${Number(text !== '')}`.matchAll(/^(\w+)(\{.*\})? (\S+)$/gm)
       return [...lines].map(([, name = '', inner = '', value]) => {
         const own = Object.fromEntries(matchersOf(inner).map(({ label, text }) => [label, text]))
-        return { name, labels: { ...own, ...labels, job: `keelson-${job}` }, value: Number(value) }
+        return {
+          name,
+          labels: { ...own, ...labels, job: `keelson-${job}` },
+          value: numberOf(value),
+        }
       })
     }),
   )
   return (await Promise.all(all)).flat()
+}
+
+function numberOf(text: string | undefined): number {
+  return text === '+Inf' ? Infinity : Number(text)
 }
 
 function matchersOf(selector: string): readonly { label: string; op: string; text: string }[] {
@@ -92,13 +100,25 @@ void t.test('the control planes count requests, pods, nodes and leaders', async 
   await create(cluster, PODS, { metadata: { name: 'nowhere' }, spec: nowhere })
   const zone = { 'topology.kubernetes.io/region': 'r', 'topology.kubernetes.io/zone': 'z' }
   await create(cluster, '/api/v1/nodes', { metadata: { name: 'silent', labels: zone } })
+  const metadata = { name: 'files' }
+  const size = { storage: '1Gi' }
+  const spec = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
+  await create(cluster, '/api/v1/persistentvolumes', {
+    metadata,
+    spec: { ...spec, capacity: size, hostPath: { path: '/files' } },
+  })
+  await create(cluster, '/api/v1/namespaces/default/persistentvolumeclaims', {
+    metadata,
+    spec: { ...spec, resources: { requests: size } },
+  })
   await ask(cluster, 'DELETE', `${PODS}/none`)
   await ask(cluster, 'TRACE', '/version')
   let all: readonly Series[] = []
-  await until('all servers answer, and have seen the pod and the node', async () => {
+  await until('all servers answer, and have seen the pod, the node and the claim', async () => {
     all = await scrape()
     const waits = sum(all, 'scheduler_pending_pods{queue="unschedulable"}') === 1
-    return waits && sum(all, 'up') === 6 && sum(all, 'node_collector_zone_size') === 3
+    const isUnsaved = sum(all, 'keelson_claim_loss_seconds') === Infinity
+    return waits && isUnsaved && sum(all, 'up') === 6 && sum(all, 'node_collector_zone_size') === 3
   })
   const expected = {
     'apiserver_request_total{verb="DELETE",code="404"}': 1,

@@ -1,5 +1,8 @@
 // The verdicts of `keelson status`. cli/own-cluster and cluster/machines have real clusters.
 import t from 'tap'
+import { protectionsOf } from '../../src/kube/api/backups/protection.ts'
+import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
+import { judgeClaims } from '../../src/run/own-cluster/protection-health.ts'
 import type { MemberStatus } from '../../src/client/index.ts'
 import { findingText, type Finding } from '../../src/run/doctor/finding.ts'
 import {
@@ -95,4 +98,36 @@ void t.test('backups are good only if they are recent, whole and elsewhere', asy
   t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^warning: .*is missing/)
   t.match(judge([{ ...good, failures: 2 }]), /^warning: .*failed attempts/)
   t.match(judge([good], true), /^warning: .*own disk/)
+})
+
+void t.test('a claim is safe by its replica and by what the repository holds', async (t) => {
+  const claim = { metadata: { namespace: 'shop', name: 'db', uid: 'c' }, spec: { volumeName: 'v' } }
+  const judge = (saved?: object, nodes?: object, wantsBackups = true): string => {
+    const annotations = saved && { [VOLUME_MARKS.saved]: JSON.stringify({ backup: 'b', ...saved }) }
+    const spec = {
+      claimRef: claim.metadata,
+      csi: { driver: LOCAL_DRIVER },
+      nodeAffinity: affinityTo('a'),
+    }
+    const volumes = [{ metadata: { name: 'v', uid: 'u', annotations }, spec }]
+    const placed = { volumeUid: 'u', holder: 'a', receiver: 'b', epoch: 'e', replication: {} }
+    const placements = nodes ? [{ spec: placed, status: { nodes } }] : []
+    const claims = protectionsOf({ claims: [claim], volumes, placements } as never, NOW)
+    return judgeClaims(claims, { wantsBackups, intervalMs: HOUR }, NOW).map(said).join()
+  }
+  const proven = { time: NOW - HOUR, provenAt: NOW - HOUR }
+  t.match(judge(), /^warning: No backup has shop.db. .* all its files/)
+  t.match(judge(undefined, undefined, false), /^ok: No backup has shop.db/)
+  t.match(judge(proven), /^ok: shop.db was saved 60m ago, and was proven .* 60m of writes since/)
+  t.match(judge({ time: NOW - HOUR }), /^warning: .* is not proven/)
+  t.match(judge({ ...proven, time: NOW - 3 * HOUR }), /^warning: shop.db was saved 3h ago/)
+  t.match(judge({ time: NOW, damage: 'torn' }), /^failure: .*\(torn\).* all its files/)
+  const b = { has: 'copy' }
+  t.match(
+    judge(proven, { a: { epoch: 'e', term: 'b/1' }, b }),
+    /the 10s of writes that its replica/,
+  )
+  t.match(judge(proven, { a: { copiedAt: NOW - 60_000 }, b }), /the 60s of writes that its replica/)
+  t.match(judge(proven, { a: { copiedAt: NOW - 2 * HOUR }, b }), /60m of writes since its backup/)
+  t.match(judge(undefined, { b }), /all its files/, 'a copy of an unknown age promises nothing')
 })

@@ -155,7 +155,11 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/raft/transport/': ['twin/network/', 'cluster/start-scripts'],
   'src/rpc/': ['cluster/foreign-clients', 'cluster/tls', 'fuzz/'],
   'src/rpc/dns/': ['twin/network/'],
-  'src/run/backups/': ['cluster/backups/', 'cluster/machines/volume-backups'],
+  'src/run/backups/': [
+    'cluster/backups/',
+    'cluster/machines/proven-backups',
+    'cluster/machines/volume-backups',
+  ],
   'src/run/containerd/': ['verify/chaos/machines/power-cut', 'cluster/machines/registries'],
   'src/run/machine/': ['cluster/machines/', 'verify/chaos/machines/power-cut'],
   'src/run/move/': ['move/'],

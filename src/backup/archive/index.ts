@@ -8,7 +8,7 @@
  */
 export { lowerPriority } from '../lower-priority.ts'
 export { backupName, keysName, listBackups, originOf, type Backup, type Origin } from './catalog.ts'
-export { findFault } from './checksum.ts'
+export { checksumOf, findFault } from './checksum.ts'
 export { chooseBackup, download, type ChosenBackup } from './choose-backup.ts'
 export { unpackKeys } from './keys-archive.ts'
 export { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'

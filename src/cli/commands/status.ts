@@ -27,13 +27,14 @@ async function showStatus(flags: Flags): Promise<void> {
   const cluster = await ownCluster(flags.dataDir)
   // Imported late, because every command loads this file.
   const { readHealth } = await import('../../run/own-cluster/status.ts')
-  const { findings, members, nodes, survives = null } = await readHealth(cluster)
+  const { findings, members, nodes, survives = null, claims = null } = await readHealth(cluster)
   const report = {
     dataDir: cluster.dir,
     findings,
     members: members.map((member) => ({ name: member.name, ...reportJson(member) })),
     nodes,
     survives,
+    claims,
     // All that `keelson status` printed before 0.4.0.
     endpoints: members.slice(0, 1).map(reportJson),
   }

@@ -72,5 +72,6 @@ function line(name: string, labels: Labels, value: number): string {
   const pairs = Object.entries(labels).map(([label, text]) => {
     return `${label}="${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`
   })
-  return pairs.length === 0 ? `${name} ${value}` : `${name}{${pairs.join()}} ${value}`
+  const text = value === Infinity ? '+Inf' : value
+  return pairs.length === 0 ? `${name} ${text}` : `${name}{${pairs.join()}} ${text}`
 }

@@ -1,3 +1,4 @@
+import type { Protection } from '../api/backups/protection.ts'
 import type { Node } from '../api/generated/core.ts'
 import { isTrue } from '../api/objects/conditions.ts'
 import type { Metric } from '../apiserver/index.ts'
@@ -70,5 +71,37 @@ export function nodeMetrics(nodes: readonly Node[]): readonly Metric[] {
       label: 'zone',
       values: unready,
     },
+  ]
+}
+
+/** What the loss of its node would cost each claim that needs a backup. */
+export function claimMetrics(all: readonly Protection[]): readonly Metric[] {
+  const claims = all.filter(({ needsBackup }) => needsBackup)
+  const gauge = (name: string, help: string, read: (claim: Protection) => number): Metric => {
+    const series = claims.map((claim) => {
+      const labels = { namespace: claim.namespace, persistentvolumeclaim: claim.name }
+      return { labels, value: read(claim) }
+    })
+    return { name: `keelson_claim_${name}`, help, series }
+  }
+  return [
+    gauge(
+      'loss_seconds',
+      'Time whose writes would be lost with the node; infinite without a replica or a backup.',
+      ({ lossMs = Infinity }) => lossMs / 1000,
+    ),
+    gauge(
+      'last_backup_timestamp_seconds',
+      'The instant that the backup shows which a restore would take; 0 if none is intact.',
+      ({ savedAt = 0 }) => savedAt / 1000,
+    ),
+    gauge(
+      'last_proof_timestamp_seconds',
+      'When a backup was last restored and found intact; 0 if none was.',
+      ({ provenAt = 0 }) => provenAt / 1000,
+    ),
+    gauge('backup_damaged', 'Whether the newest backup could not be restored.', ({ damage }) => {
+      return Number(damage !== undefined)
+    }),
   ]
 }

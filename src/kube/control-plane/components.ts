@@ -1,7 +1,10 @@
 import type { Addon } from '../addons/addon.ts'
 import { startAddon, untilInstalled, type RunAs } from '../addons/manager.ts'
-import { Node } from '../api/generated/core.ts'
+import { protectionsOf, type Protection } from '../api/backups/protection.ts'
+import { Node, PersistentVolume, PersistentVolumeClaim } from '../api/generated/core.ts'
+import { isReplicated } from '../api/objects/local-volumes.ts'
 import { NODE_FAILOVER_AT } from '../api/objects/node-failover.ts'
+import { VolumePlacement } from '../api/objects/volume-placement.ts'
 import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
 import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
 import { ApiClient } from '../client/api-client.ts'
@@ -27,6 +30,7 @@ import type { Authorities } from '../controllers/apiserver/authentication-trust.
 import type { AddControllers } from '../controllers/manager.ts'
 import { runScheduler, SCHEDULER_LEASE, type Scheduler } from '../scheduler/scheduler.ts'
 import {
+  claimMetrics,
   controllerMetrics,
   leaseMetric,
   nodeMetrics,
@@ -137,6 +141,7 @@ export class Components {
       ...controllerMetrics([...this.#managers.values()].flatMap((one) => one.metrics())),
       ...(scheduler === undefined ? [] : schedulerMetrics(scheduler)),
       ...nodeMetrics(nodes?.cache.list() ?? []),
+      ...claimMetrics(holds.get(MANAGER_LEASE) === true ? this.#protections() : []),
     ]
   }
 
@@ -144,6 +149,15 @@ export class Components {
   async stopped(): Promise<void> {
     const managers = [...this.#managers.values()].map(({ stopped }) => stopped)
     await Promise.all([...managers, this.#scheduler?.stopped])
+  }
+
+  #protections(): readonly Protection[] {
+    const informers = this.#informers
+    const claims = informers.running(PersistentVolumeClaim)?.cache.list() ?? []
+    const volumes = informers.running(PersistentVolume)?.cache.list() ?? []
+    // Another process may run the add-on that reads them.
+    const placements = volumes.some(isReplicated) ? informers.of(VolumePlacement).cache.list() : []
+    return protectionsOf({ claims, volumes, placements }, this.#deps.clock.wallTime())
   }
 
   #startAddons(deps: KubeDeps, add: AddControllers): void {

@@ -15,6 +15,8 @@ export interface BackupPlan {
   readonly keep: number
   readonly keepsKeys: boolean
   readonly keepsVolumes: boolean
+  /** What the proofs of one day may read. */
+  readonly budgetBytes: number
   /** Absolute, or empty for none. */
   readonly passwordFile: string
 }
@@ -48,7 +50,8 @@ export async function planBackups(settings: BackupSettings, hasApi: boolean): Pr
     if (url.startsWith('-')) throw new Error('want a folder, or s3://BUCKET/PREFIX')
     return locationOf(url, settings)
   })
-  return { location, schedule, keep, keepsKeys, keepsVolumes, passwordFile }
+  const budgetBytes = settings.backupVerifyBudget
+  return { location, schedule, keep, keepsKeys, keepsVolumes, budgetBytes, passwordFile }
 }
 
 /**

@@ -54,6 +54,10 @@ export function runJobChild(): Promise<never> {
     volumes: (order) => {
       return perform(import('./volumes/scheduled.ts').then((it) => it.takeVolumes(order, signal)))
     },
+    verify: (order) => {
+      const code = import('./verify/scheduled.ts')
+      return perform(code.then((it) => it.verifyAsScheduled(order, signal)))
+    },
     inspect: ({ file }) => abandonable(import('./inspect.ts').then((it) => it.inspect(file))),
     restore: (options) => {
       const code = import('../../backup/index.ts')

@@ -2,6 +2,7 @@ import type { BackupOrder, Location, Origin, Survey } from '../../backup/archive
 import type { RestoreOptions } from '../../backup/index.ts'
 import { RESTORE_BUMP } from '../../kube/api/objects/volume-phase.ts'
 import type { Ranges } from '../machine/ranges.ts'
+import type { Verified, VerifyOrder } from './verify/scheduled.ts'
 import type { VolumesOrder } from './volumes/scheduled.ts'
 
 /** The hidden command that runs one job in a child process. */
@@ -40,6 +41,7 @@ export interface Jobs {
   readonly take: (input: BackupOrder & { readonly location: Location }) => Promise<Survey>
   /** The result is the number of volumes that were saved. */
   readonly volumes: (input: VolumesOrder) => Promise<number>
+  readonly verify: (input: VerifyOrder) => Promise<Verified>
   readonly inspect: (input: { readonly file: string }) => Promise<BackupContents>
   readonly restore: (input: RestoreOptions) => Promise<{ readonly revision: number }>
 }

@@ -17,13 +17,20 @@ import type { Member } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupFigures } from '../../server/http/index.ts'
 import { STORAGE_VERSION } from '../../server/index.ts'
+import { readKey } from '../../state/mvcc/index.ts'
+import { OWN_LEASE } from '../control-plane/api-in-use.ts'
 import type { BackupSettings } from '../settings/backups.ts'
 import { checkAccess, planBackups, type BackupPlan } from './backup-plan.ts'
 import { runJob } from './run-job.ts'
+import { BackgroundProofs } from './verify/background.ts'
 import { BackgroundVolumes } from './volumes/background.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
 const RECORD = 'last-backup.json'
+/** Beside it. All in there can be deleted while no backup runs. */
+const WORK_DIR = 'backup-work'
+/** A proof follows a backup by five intervals or this, so a cluster that starts is left alone. */
+const PROOF_DELAY_MS_MAX = 5 * 60_000
 
 /** The scheduled backups of one member. */
 export interface MemberBackups {
@@ -70,7 +77,8 @@ async function startBackups(
   { folder, keysDir, apiUrl }: Folders,
   log: Log,
 ): Promise<MemberBackups> {
-  const { location, schedule, keep, passwordFile } = plan
+  const { location, schedule, keep, budgetBytes, passwordFile } = plan
+  const proofs = new BackgroundProofs({ clock: realClock, log })
   const volumes = new BackgroundVolumes(log)
   /** The store's backup is good by then, and stays so if this fails. */
   const startVolumes = (backup: string, clusterId: string, signal: AbortSignal): void => {
@@ -78,8 +86,28 @@ async function startBackups(
     if (!plan.keepsVolumes) {
       return log.info('the backup has no local volumes; see --backup-volumes', { file: backup })
     }
-    const order = { location, passwordFile, backup, clusterId, apiUrl, keysDir }
+    const order = {
+      location,
+      passwordFile,
+      backup,
+      clusterId,
+      apiUrl,
+      keysDir,
+      cacheDir: join(folder, WORK_DIR, 'cache'),
+      scratch: join(folder, WORK_DIR, 'repair'),
+      mayPrune: !proofs.isReading,
+    }
     volumes.start(backup, signal, () => runJob('volumes', order, signal))
+  }
+  const startProofs = (clusterId: string, signal: AbortSignal): void => {
+    if (budgetBytes === 0) return
+    const delayMs = Math.min(5 * schedule.longestGapMs, PROOF_DELAY_MS_MAX)
+    proofs.start({ delayMs, ready: () => volumes.ended() }, signal, () => {
+      const isApiUsed = readKey(member.store, OWN_LEASE, member.store.revision) !== undefined
+      const scratch = join(folder, WORK_DIR, 'proofs')
+      const order = { location, passwordFile, clusterId, budgetBytes, scratch, keysDir }
+      return runJob('verify', { ...order, apiUrl: isApiUsed ? apiUrl : undefined }, signal)
+    })
   }
   const record = join(folder, RECORD)
   // A follower would learn of a fault only when it leads. A mount that hangs must not hold it up.
@@ -96,6 +124,7 @@ async function startBackups(
       const input = { ...order, location, passwordFile }
       const taken = await runJob('take', input, signal, snapshot(member, signal))
       if (taken.newest) startVolumes(taken.newest.name, origin.clusterId, signal)
+      startProofs(origin.clusterId, signal)
       return taken
     },
     keysChangedAt: () => {
@@ -115,12 +144,15 @@ async function startBackups(
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
       failures: scheduler.failures + volumes.failures,
+      lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
+      damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
       intervalSeconds: schedule.longestGapMs / 1000,
     }),
     close: async () => {
       unsubscribe()
       await scheduler.close()
       await volumes.ended()
+      await proofs.ended()
     },
   }
 }

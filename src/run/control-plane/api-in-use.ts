@@ -6,7 +6,7 @@ import { realClock } from '../../os/index.ts'
  * A Lease that only Keelson's control plane writes, so a store that holds kube-apiserver's objects
  * does not count as used.
  */
-const OWN_LEASE = '/registry/leases/kube-system/keelson-controllers'
+export const OWN_LEASE = '/registry/leases/kube-system/keelson-controllers'
 const RETRY_MS = 500
 
 /** Whether Keelson's Kubernetes API has been used on the store. */

@@ -8,6 +8,7 @@ import { realClock } from '../../os/index.ts'
 import { checkAccess, locationOf } from '../backups/backup-plan.ts'
 import { bytesOf, originNow } from '../backups/over-client.ts'
 import { localVolumes, type Report } from '../backups/volumes/cluster.ts'
+import { readProtections } from '../backups/volumes/protections.ts'
 import { repositoryAt } from '../backups/volumes/repository.ts'
 import { saveVolumes } from '../backups/volumes/save.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../machine/life/service-environment.ts'
@@ -45,9 +46,12 @@ export interface TakenBackup {
   readonly revision: number
   readonly hasKeys: boolean
   readonly volumes: readonly Report[]
+  /** The claims whose files this backup lacks, as `NAMESPACE/NAME`. Empty without a quorum. */
+  readonly unsaved: readonly string[]
 }
 
-interface Progress {
+/** How a command reports, and learns that it shall stop. */
+export interface Progress {
   readonly tell: (text: string) => void
   readonly signal: AbortSignal
 }
@@ -105,9 +109,9 @@ export async function backUp(
     const taken = { name, location: file, size: bytes, revision: origin.revision, hasKeys }
     try {
       if (!hasQuorum) throw new Error('the Kubernetes API needs a quorum')
-      return { ...taken, volumes: await addVolumes(cluster, store, { ...target, name }, progress) }
+      return { ...taken, ...(await addVolumes(cluster, store, { ...target, name }, progress)) }
     } catch (cause) {
-      if (!target.hasVolumes) return { ...taken, volumes: [] }
+      if (!target.hasVolumes) return { ...taken, volumes: [], unsaved: [] }
       throw new Error(`${file} is saved, but no volume is: ${errorText(cause)}`, { cause })
     }
   })
@@ -141,14 +145,29 @@ async function addVolumes(
   store: Client,
   { location, passwordFile, hasVolumes, name }: BackupTarget & { readonly name: string },
   progress: Progress,
-): Promise<readonly Report[]> {
+): Promise<Pick<TakenBackup, 'volumes' | 'unsaved'>> {
   const client = await adminClient(cluster, store)
-  const all = client === undefined ? [] : await localVolumes(client)
-  if (client === undefined || all.length === 0) return []
-  if (hasVolumes) {
+  if (client === undefined) return { volumes: [], unsaved: [] }
+  const all = await localVolumes(client)
+  let volumes: readonly Report[] = []
+  if (all.length > 0 && hasVolumes) {
     const repository = await repositoryAt(location, passwordFile)
-    return saveVolumes({ ...progress, client, repository }, name, all)
+    volumes = await saveVolumes({ ...progress, client, repository }, name, all)
+  } else if (all.length > 0) {
+    progress.tell(
+      `warning: the files of local volumes (${all.length}) are not saved; see --volumes`,
+    )
   }
-  progress.tell(`warning: the files of local volumes (${all.length}) are not saved; see --volumes`)
-  return []
+  const unsaved: string[] = []
+  for (const { foreignSource, needsBackup, ...names } of await readProtections(client)) {
+    const claim = `${names.namespace}/${names.name}`
+    const outcome = volumes.find((one) => one.claim === claim)?.outcome
+    if (outcome === 'saved') continue
+    unsaved.push(claim)
+    // A failure has been told already.
+    if (outcome !== undefined || !needsBackup) continue
+    const cause = foreignSource ? `, because Keelson cannot save a volume of ${foreignSource}` : ''
+    progress.tell(`warning: this backup lacks the files of the claim ${claim}${cause}`)
+  }
+  return { volumes, unsaved }
 }

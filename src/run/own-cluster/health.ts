@@ -34,6 +34,14 @@ export interface BackupFact {
   readonly failures: number
 }
 
+/** What the verdict on the scheduled backups needs besides their metrics. */
+export interface BackupSetting {
+  readonly isMachine: boolean
+  readonly areOnOwnDisk: boolean
+  /** The number of local volumes that no backup has. */
+  readonly unsaved?: number
+}
+
 /** An alarm is a failure, because the store then refuses writes. */
 export function judgeMembers(members: readonly MemberFact[]): Finding[] {
   const { ok, warning, failure } = verdictsOf('members')
@@ -140,7 +148,7 @@ export function judgeNodes(nodes: readonly NodeFact[], now: number): Finding {
 /** `facts` are those of the members that have a schedule. A machine is expected to have one. */
 export function judgeBackups(
   facts: readonly BackupFact[],
-  { isMachine, areOnOwnDisk }: { readonly isMachine: boolean; readonly areOnOwnDisk: boolean },
+  { isMachine, areOnOwnDisk, unsaved = 0 }: BackupSetting,
   now: number,
 ): Finding {
   const { ok, warning } = verdictsOf('backups')
@@ -160,6 +168,9 @@ export function judgeBackups(
   const failures = facts.reduce((sum, fact) => sum + fact.failures, 0)
   if (failures > 0) {
     return warning(`${age}; failed attempts since the members started: ${failures}`, readLog)
+  }
+  if (unsaved > 0 && !areOnOwnDisk) {
+    return warning(`${age}, but no backup has ${unsaved} of the local volumes`, 'see the claims')
   }
   return areOnOwnDisk ? warning(`${age}, and lies on a member's own disk`, choosePlace) : ok(age)
 }

@@ -1,13 +1,15 @@
 // `keelson status`: asks the members and the API how the cluster is doing.
 import { join } from 'node:path'
 import { errorText, metricValue } from '../../base/index.ts'
+import type { Protection } from '../../kube/api/backups/protection.ts'
 import { Lease } from '../../kube/api/generated/coordination.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import { lastSignOf } from '../../kube/client/heartbeat.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
-import { localVolumes } from '../backups/volumes/cluster.ts'
+import { readPlaceProofs, type PlaceProof } from '../backups/verify/publish.ts'
+import { readProtections } from '../backups/volumes/protections.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from '../doctor/joined.ts'
 import { FILES, readMemberRecord, readNodeRecord } from '../machine/machine-dir.ts'
@@ -21,6 +23,7 @@ import type { BackupFact, MemberFact, NodeFact } from './health.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 import { judgePaths } from '../doctor/agent.ts'
 import { checkSpace } from './space.ts'
+import { isUnsaved, judgeClaims, judgeProofs } from './protection-health.ts'
 import { checkStore } from './store-health.ts'
 import { checkFailovers } from './volume-failovers.ts'
 import { readSurvival, type Survival } from '../../insight/plan/survival/index.ts'
@@ -36,9 +39,12 @@ export interface Health {
   readonly nodes: readonly NodeFact[]
   /** Missing where it was not checked. */
   readonly survives?: Survival | undefined
+  /** What the loss of its node would cost each claim. Missing where it was not checked. */
+  readonly claims?: readonly Protection[] | undefined
 }
 
 type NodeHealth = Omit<Health, 'members'>
+type BackupHealth = Pick<Health, 'findings' | 'claims'>
 
 export async function readHealth(cluster: OwnCluster): Promise<Health> {
   const health = await (cluster.kind === 'node' ? seenByNode(cluster) : seenByMember(cluster))
@@ -69,10 +75,15 @@ async function seenByMember(cluster: OwnCluster): Promise<Health> {
       quorum === 'held'
         ? await checkNodes(cluster, members, () => adminClient(cluster, store))
         : { findings: [notChecked('nodes', 'the API needs a quorum')], nodes: [] }
-    const backups = await checkBackups(cluster, access, members).catch((error: unknown) => {
-      return notChecked('backups', errorText(error))
-    })
-    return { findings: [...ofStore, ...findings, backups], members, ...ofNodes }
+    const open = async (): Promise<KubeClient | undefined> =>
+      quorum === 'held' ? adminClient(cluster, store) : undefined
+    const { claims, findings: ofBackups }: BackupHealth = await checkBackups(
+      cluster,
+      access,
+      members,
+      open,
+    ).catch((error: unknown) => ({ findings: [notChecked('backups', errorText(error))] }))
+    return { findings: [...ofStore, ...findings, ...ofBackups], members, ...ofNodes, claims }
   })
 }
 
@@ -124,7 +135,6 @@ async function checkNodes(
         ...checkPaths(items, nodes),
         ...checkSettings(items),
         ...(await checkSpace(items, cluster.kind === 'node' ? undefined : client)),
-        ...(await checkVolumes(cluster, client)),
         ...(cluster.kind === 'node' ? [] : await checkFailovers(client)),
       ],
       nodes,
@@ -173,19 +183,12 @@ function checkSettings(nodes: readonly Node[]): Finding[] {
   })
 }
 
-async function checkVolumes(cluster: OwnCluster, client: KubeClient): Promise<Finding[]> {
-  if (cluster.kind !== 'member' || (await backupSettingsOf(cluster)).backupVolumes) return []
-  const { length } = await localVolumes(client)
-  if (length === 0) return []
-  const remedy = 'run keelson settings set backup-volumes=true; each backup then pauses their pods'
-  return [verdictsOf('volumes').warning(`no schedule saves the local volumes (${length})`, remedy)]
-}
-
 async function checkBackups(
   cluster: OwnCluster,
   { tls }: StoreAccess,
   members: readonly MemberFact[],
-): Promise<Finding> {
+  open: () => Promise<KubeClient | undefined>,
+): Promise<BackupHealth> {
   const answering = members.filter(({ status }) => status !== undefined)
   if (answering.length === 0) throw new Error('no member has told its status')
   const texts = await Promise.all(answering.map(({ endpoint }) => readMetrics(endpoint, tls)))
@@ -195,8 +198,43 @@ async function checkBackups(
     const newestAt = read('last_success_timestamp_seconds') * 1000
     return intervalMs === 0 ? [] : { newestAt, intervalMs, failures: read('failures_total') }
   })
-  const { backupTo } = await backupSettingsOf(cluster)
+  const { backupTo, backupVolumes } = await backupSettingsOf(cluster)
   const areOnOwnDisk = backupTo === join(cluster.dir, FILES.backups)
   const isMachine = cluster.kind !== 'up'
-  return judgeBackups(facts, { isMachine, areOnOwnDisk }, realClock.wallTime())
+  const now = realClock.wallTime()
+  const ofSchedule = (unsaved: number): Finding =>
+    judgeBackups(facts, { isMachine, areOnOwnDisk, unsaved }, now)
+  let claims: Health['claims']
+  let proofs = texts.flatMap(proofInMetrics)
+  try {
+    const client = await open()
+    claims = client && (await readProtections(client))
+    // They have the result of a command too, and outlive a leader.
+    if (client !== undefined) proofs = [...(await readPlaceProofs(client))]
+  } catch (error) {
+    return { findings: [ofSchedule(0), notChecked('claims', errorText(error))] }
+  }
+  // `keelson up` does not remember its flags, so only a backup shows that it saves volumes.
+  const savesVolumes = isMachine ? backupVolumes : claims?.some(({ savedAt }) => savedAt)
+  const intervalMs = savesVolumes ? facts[0]?.intervalMs : undefined
+  const expectation = { wantsBackups: isMachine || facts.length > 0, intervalMs }
+  const findings = [
+    ofSchedule(claims?.filter(isUnsaved).length ?? 0),
+    ...judgeProofs(
+      proofs,
+      facts.some(({ newestAt }) => newestAt > 0),
+      now,
+    ),
+    ...judgeClaims(claims ?? [], expectation, now),
+  ]
+  return { findings, claims }
+}
+
+/** What a member's own last round has found. A cluster without the API has no other record. */
+function proofInMetrics(text: string): PlaceProof[] {
+  const read = (name: string): number => metricValue(text, `keelson_backup_${name}`) ?? 0
+  const storeProvenAt = read('last_proof_timestamp_seconds') * 1000
+  const damaged = read('damaged_files')
+  const examples = ["the leader's log names a file"]
+  return [{ place: "the schedule's place", time: storeProvenAt, storeProvenAt, damaged, examples }]
 }

@@ -1,4 +1,4 @@
-import { absolutePath, bool, count, file, named } from './kinds.ts'
+import { absolutePath, bool, count, file, named, want } from './kinds.ts'
 import { declare, grouped, type Settings } from './setting.ts'
 
 /** The help of the flags that choose an S3 server. */
@@ -13,6 +13,15 @@ const place = declare({
   absolute: (given) => (given.includes('://') ? given : absolutePath(given)),
 })
 
+const size = declare({
+  form: '<size>',
+  parse: (given) => {
+    const [, digits, unit = '', isBinary] = /^(\d{1,15})(?:([KMGT])(i)?)?$/.exec(given) ?? []
+    if (digits === undefined) return want('a size such as 500Mi or 10Gi')
+    return Number(digits) * (isBinary ? 1024 : 1000) ** ['', 'K', 'M', 'G', 'T'].indexOf(unit)
+  },
+})
+
 /** What the scheduled backups of a member read. */
 export const BACKUP_SETTINGS = grouped('Backups:', {
   'backup-to': place('', 'take backups, into this folder or to s3://BUCKET/PREFIX'),
@@ -23,6 +32,7 @@ export const BACKUP_SETTINGS = grouped('Backups:', {
   'backup-keep': count('24', 'number of backups to keep; 0 keeps all'),
   'backup-keys': bool('false', "keep the Kubernetes API's private keys beside each backup"),
   'backup-volumes': bool('false', 'save the local volumes with each backup, by restic'),
+  'backup-verify-budget': size('2Gi', 'bytes a day that are read to prove the backups; 0 for none'),
   'backup-password-file': file('', 'file with the password that encrypts saved keys and volumes'),
   'backup-s3-endpoint': named('<url>')('', S3_HELP.endpoint),
   'backup-s3-region': named('<name>')('', S3_HELP.region),

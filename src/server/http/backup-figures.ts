@@ -5,6 +5,8 @@ export interface BackupFigures {
   readonly lastSuccessSeconds: number
   readonly lastSizeBytes: number
   readonly failures: number
+  readonly lastProofSeconds: number
+  readonly damaged: number
   readonly intervalSeconds: number
 }
 
@@ -28,6 +30,18 @@ export function backupFigures(read: () => BackupFigures): readonly Figure[] {
       type: 'counter',
       help: 'Number of attempts at a backup that have failed on this member.',
       read: () => read().failures,
+    },
+    {
+      name: 'keelson_backup_last_proof_timestamp_seconds',
+      type: 'gauge',
+      help: 'When a backup of the store was last proven; 0 if this member knows of no proof.',
+      read: () => read().lastProofSeconds,
+    },
+    {
+      name: 'keelson_backup_damaged_files',
+      type: 'gauge',
+      help: 'Number of files of the backups that are damaged or missing; 0 except on the leader.',
+      read: () => read().damaged,
     },
     {
       name: 'keelson_backup_interval_seconds',

@@ -18,7 +18,11 @@ import {
 } from '../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../src/kube/api/generated/networking.ts'
 import { ClusterRole, Role, RoleBinding } from '../../../src/kube/api/generated/rbac.ts'
-import { affinityTo, LOCAL_DRIVER } from '../../../src/kube/api/objects/local-volumes.ts'
+import {
+  affinityTo,
+  LOCAL_DRIVER,
+  VOLUME_MARKS,
+} from '../../../src/kube/api/objects/local-volumes.ts'
 import type { KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../src/kube/api/objects/volume-placement.ts'
 import { parseDocuments } from '../../../src/kube/client/manifests/parse.ts'
@@ -150,12 +154,24 @@ void t.test('a volume shows its copy, what was set aside, and why it is kept', a
     spec: { volumeUid: PersistentVolume, receiver: two }
     status: { nodes: { two: { aside: [/x] } } }`,
   )
-  t.strictSame(rowsOf(storagesOf([claim], [volume], [placement]).map(copyTable)), [
+  t.strictSame(rowsOf(storagesOf([claim], [volume], [placement], 0).map(copyTable)), [
     'Files | one | Set aside in two:/x',
     'Copy | two | Stale | old',
+    'Backup | Not saved | Losing its node would lose all files',
   ])
-  t.match(storagesOf([claim], [], []), [{ size: '1Gi', copy: { tone: 'bad' } }], 'by a claim alone')
-  t.match(storagesOf([], [volume], []), [{ notes: ['Kept for a rewind of shop/a'] }])
+  t.match(
+    storagesOf([claim], [], [], 0),
+    [{ size: '1Gi', copy: { tone: 'bad' } }],
+    'by a claim alone',
+  )
+  t.match(storagesOf([], [volume], [], 0), [{ notes: ['Kept for a rewind of shop/a'] }])
+  const annotations = { [VOLUME_MARKS.saved]: '{"backup":"b","time":0,"provenAt":60000}' }
+  const saved = { ...volume, metadata: { ...volume.metadata, annotations } }
+  t.strictSame(storagesOf([claim], [saved], [], 300_000)[0]?.backup, {
+    text: 'Saved 5m ago',
+    tone: 'good',
+    message: 'Proven 4m ago. Losing its node would lose up to 5m of writes',
+  })
 })
 
 void t.test('logs are merged by time, and each keeps its order', async (t) => {

@@ -10,13 +10,21 @@ import { directory } from '../../flags/read-argument.ts'
 import { show, type Output } from '../../printer.ts'
 import { assertNoneFailed } from './volume.ts'
 
-type Flags = BackupChoice & Output & { readonly dataDir?: string; readonly verify?: boolean }
+type Flags = BackupChoice &
+  Output & { readonly dataDir?: string; readonly verify?: boolean; readonly scratch?: string }
 
 const PLACE = "a folder, or s3://BUCKET/PREFIX (default: the schedule's)"
 const HELP = `
 At the place of the schedule, a backup holds what the scheduled ones hold.
 With --password-file it holds the keys and the volumes. Elsewhere without a
 password, it holds only the store. For a schedule, see keelson settings.`
+
+const VERIFY_HELP = `
+It starts a member on the newest backup of the store and reads each key,
+restores the newest backup of each volume and compares it with sums from its
+source, and checks the checksum of each file. keelson status shows the result.
+
+Exit status: 0 all is proven; 1 something is damaged or could not be checked.`
 
 // Imported late, because every command loads this file.
 const load = () => import('../../../run/own-cluster/backup.ts')
@@ -30,18 +38,27 @@ export function backupCommand(): Command {
     .action((place: string | undefined, _: object, command: Command) => {
       return listBackups({ ...command.optsWithGlobals<Flags>(), ...(place && { to: place }) })
     })
+  const verify = new Command('verify')
+    .description('restore the backups into scratch space, and compare')
+    .argument('[place]', PLACE)
+    .option('--scratch <dir>', 'where to restore (default: $TMPDIR, or /var/tmp)', directory)
+    .addHelpText('after', VERIFY_HELP)
+    .action((place: string | undefined, _: object, command: Command) => {
+      return verifyBackups({ ...command.optsWithGlobals<Flags>(), ...(place && { to: place }) })
+    })
   return withClusterDir(new Command('backup'))
     .description('save the store, its keys and the volumes now')
     .option('--to <place>', PLACE, directory)
     .option('--password-file <file>', 'its first line encrypts the keys and the volumes')
     .option('--keys', "save the Kubernetes API's keys, even unencrypted")
     .option('--no-keys', 'leave them out')
-    .option('--volumes', 'save the local volumes; pauses their pods for the copy')
+    .option('--volumes', 'save the local volumes; pauses their pods briefly')
     .option('--no-volumes', 'leave them out')
     .option('--s3-endpoint <url>', S3_HELP.endpoint)
     .option('--s3-region <name>', S3_HELP.region)
     .addHelpText('after', HELP)
     .addCommand(list)
+    .addCommand(verify)
     .action((_: object, command: Command) => backUp(command.optsWithGlobals()))
 }
 
@@ -56,6 +73,27 @@ async function backUp(flags: Flags): Promise<void> {
   ]
   await show({ json, head: ['done'], rows: lines.map((line) => [printable(line)]) }, flags.output)
   assertNoneFailed(json.volumes)
+}
+
+async function verifyBackups(flags: Flags): Promise<void> {
+  const cluster = await findOwnCluster(flags.dataDir)
+  const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
+  const code = await import('../../../run/own-cluster/verify.ts')
+  const tell = (text: string): void => console.error(printable(text))
+  const json = await code.verifyBackups(cluster, flags, { tell, signal: abortOnSignals() })
+  const files = json.damage.map(({ text }) => ['damaged', 'files', '', text])
+  const rows = [
+    ...json.checks.map(({ outcome, subject, backup, message }) => [
+      outcome,
+      subject,
+      backup,
+      message,
+    ]),
+    ...(files.length > 0 ? files : [['proven', 'files', '', `${json.files} have their checksums`]]),
+  ]
+  const head = ['outcome', 'subject', 'backup', 'finding']
+  await show({ json, head, rows: rows.map((row) => row.map(printable)) }, flags.output)
+  if (!json.ok) process.exitCode = 1
 }
 
 async function listBackups(flags: Flags): Promise<void> {

@@ -1,15 +1,16 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { PersistentVolume, PersistentVolumeClaim } from '../../../kube/api/generated/core.ts'
 import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
+import { now } from '../kit/now.ts'
 import { PlainTable } from '../kit/plain-table.tsx'
-import { namespace } from '../kube/scope.ts'
+import { moment, namespace } from '../kube/scope.ts'
 import { itemsOf, mapItems, refusedOf, useScoped } from './lists.ts'
 import { storagesOf, type Storage } from './model/volumes.ts'
 import { Missing, NameLink, NodeLink, StatusBadge } from './parts/labels.tsx'
 import { ListView } from './parts/list-view.tsx'
 import { drawCell } from './summary/sheet-parts.tsx'
 
-const COLUMNS = ['Name', 'Namespace', 'Status', 'Size', 'Class', 'Node', 'Copy', 'Notes']
+const COLUMNS = ['Name', 'Namespace', 'Status', 'Size', 'Class', 'Node', 'Copy', 'Backup', 'Notes']
 
 /** The claims and volumes, with the nodes that have their files and their copies. */
 export function Volumes(): VNode {
@@ -18,13 +19,14 @@ export function Volumes(): VNode {
   const placements = useScoped(VolumePlacement)
   const own = itemsOf(volumes).filter(({ spec }) => !scope || spec.claimRef?.namespace === scope)
   const claims = useScoped(PersistentVolumeClaim)
+  const time = moment.value?.time ?? now.value
   const refused = refusedOf({ PersistentVolumes: volumes, VolumePlacements: placements })
   return (
     <ListView
       title="Volumes"
       noun="volume"
       icon="volume"
-      data={mapItems(claims, (all) => storagesOf(all, own, itemsOf(placements)))}
+      data={mapItems(claims, (all) => storagesOf(all, own, itemsOf(placements), time))}
       textOf={searchText}
       above={<Missing kinds={refused} />}
     >
@@ -38,7 +40,7 @@ export function Volumes(): VNode {
 }
 
 function rowOf(storage: Storage): readonly ComponentChildren[] {
-  const { object, status, size, className, node, copy, notes } = storage
+  const { object, status, size, className, node, copy, backup, notes } = storage
   return [
     <NameLink object={object} />,
     object.metadata.namespace,
@@ -51,7 +53,8 @@ function rowOf(storage: Storage): readonly ComponentChildren[] {
         <NodeLink name={copy.node} /> <StatusBadge status={copy} />
       </>
     ),
-    drawCell([...notes, copy?.message]),
+    backup && <StatusBadge status={backup} />,
+    drawCell([...notes, copy?.message, backup?.message]),
   ]
 }
 
@@ -61,8 +64,9 @@ function searchText({
   className,
   node,
   copy,
+  backup,
   notes,
 }: Storage): string {
-  const states = [status.text, copy?.text, ...notes]
+  const states = [status.text, copy?.text, backup?.text, ...notes]
   return [metadata.name, metadata.namespace, className, node, copy?.node, ...states].join(' ')
 }

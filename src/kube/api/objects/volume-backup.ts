@@ -1,6 +1,5 @@
 // What a PersistentVolume says about its backups. The process that takes or verifies a backup
 // writes it from what the repository holds. Pure.
-import { parseRecord } from '../../../base/index.ts'
 import type { PersistentVolume } from '../generated/core.ts'
 import { VOLUME_MARKS } from './local-volumes.ts'
 import { parseVersion, versionText, type VolumeVersion } from './volume-version.ts'
@@ -14,7 +13,7 @@ export interface VolumeBackup {
   readonly version: VolumeVersion | undefined
   /** The folder or the S3 URL of the backups. */
   readonly place?: string | undefined
-  /** When a backup of the volume that still exists was last restored and found intact. */
+  /** When a backup of the volume was last restored and found intact. */
   readonly provenAt?: number | undefined
   /** Why this backup could not be restored. It is set only if no intact one is known. */
   readonly damage?: string | undefined
@@ -24,7 +23,7 @@ export interface VolumeBackup {
 
 /** Undefined if no backup has the volume, or if the annotation is malformed. */
 export function savedOf({ metadata }: PersistentVolume): VolumeBackup | undefined {
-  const record = parseRecord(metadata.annotations?.[VOLUME_MARKS.saved] ?? '') ?? {}
+  const record = recordIn(metadata.annotations?.[VOLUME_MARKS.saved] ?? '')
   const { backup, time, version, place, provenAt, damage, newerDamage } = record
   if (typeof backup !== 'string' || !isTime(time)) return undefined
   return {
@@ -43,6 +42,15 @@ export function savedText(saved: VolumeBackup): string {
   const { backup, time, place, provenAt, damage, newerDamage } = saved
   const version = saved.version && versionText(saved.version)
   return JSON.stringify({ backup, time, version, place, provenAt, damage, newerDamage })
+}
+
+/** The console's page runs this too, and cannot load the index of `base`. */
+function recordIn(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return { ...(JSON.parse(text) as object) }
+  } catch {
+    return {}
+  }
 }
 
 function isTime(value: unknown): value is number {

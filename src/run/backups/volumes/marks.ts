@@ -1,15 +1,14 @@
-import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../../kube/api/objects/volume-backup.ts'
-import { hasStatus } from '../../../kube/client/kube-client.ts'
-import { localVolumes, type Session } from './cluster.ts'
-import { nextSaved } from './retention.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
+import { localVolumes } from './cluster.ts'
+import { nextSaved, type Holdings } from './retention.ts'
 
-/** Writes into each PersistentVolume what the repository holds of it. */
-export async function markVolumes({ client, repository, signal }: Session): Promise<void> {
-  const held = { place: repository.url, saved: await listSaved(repository, signal) }
-  for (const { object, handle } of await localVolumes(client)) {
+/** Writes into each PersistentVolume what a repository holds of it. False if that is none. */
+export async function markVolumes(client: KubeClient, held: Holdings): Promise<boolean> {
+  const volumes = await localVolumes(client)
+  for (const { object, handle } of volumes) {
     const { uid, annotations } = object.metadata
     const next = nextSaved(handle, savedOf(object), held)
     const text = next && savedText(next)
@@ -19,4 +18,5 @@ export async function markVolumes({ client, repository, signal }: Session): Prom
       if (!hasStatus(error, 404, 409)) throw error
     })
   }
+  return volumes.some(({ handle }) => held.saved.some(({ volume }) => volume === handle))
 }

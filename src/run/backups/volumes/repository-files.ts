@@ -1,5 +1,6 @@
 // The files of a restic repository, read and written without restic.
 import { createHash } from 'node:crypto'
+import { dirname } from 'node:path'
 import { openPlace, type Pieces, type Place } from '../../../backup/archive/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 
@@ -10,16 +11,22 @@ export const FILE_ID = /^[0-9a-f]{64}$/
 
 /** A folder of a repository, such as `index`. The empty one is the repository's own. */
 export function folderIn(repository: Repository, folder: string, signal?: AbortSignal): Place {
-  const { url, s3 } = repository
-  if (s3 === undefined) {
-    return openPlace({ url: `${url}/${folder}`, s3Endpoint: '', s3Region: '' }, {}, signal)
-  }
+  return open(repository, `${(repository.s3 ?? repository).url}/${folder}`, signal)
+}
+
+/** The place of backups that holds a repository, or another folder in that. */
+export function placeOf(repository: Repository, signal: AbortSignal, folder = ''): Place {
+  return open(repository, `${dirname((repository.s3 ?? repository).url)}/${folder}`, signal)
+}
+
+function open({ s3 }: Repository, url: string, signal: AbortSignal | undefined): Place {
+  if (s3 === undefined) return openPlace({ url, s3Endpoint: '', s3Region: '' }, {}, signal)
   const env = {
     AWS_ACCESS_KEY_ID: s3.accessKeyId,
     AWS_SECRET_ACCESS_KEY: s3.secretAccessKey,
     AWS_SESSION_TOKEN: s3.sessionToken,
   }
-  const location = { url: `${s3.url}/${folder}`, s3Endpoint: s3.endpoint, s3Region: s3.region }
+  const location = { url, s3Endpoint: s3.endpoint, s3Region: s3.region }
   return openPlace(location, env, signal)
 }
 

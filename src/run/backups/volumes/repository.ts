@@ -5,7 +5,7 @@ import { s3Address, type Location } from '../../../backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
-import { REPOSITORY_FOLDER } from './repository-files.ts'
+import { folderIn, REPOSITORY_FOLDER } from './repository-files.ts'
 
 /** Those of the archive of the keys, so the user's password is as costly to guess from either. */
 const ITERATIONS = 600_000
@@ -39,7 +39,17 @@ export async function prepareRepository(
   try {
     await restic(repository, ['unlock'], { signal })
   } catch (error) {
-    // It refuses to replace a repository, and then the first error is the one that tells why.
+    // restic creates a folder or a bucket that is missing.
+    const filesIn = (folder: string) =>
+      folderIn(repository, folder)
+        .list()
+        .catch(() => [])
+    if ((await filesIn('')).some(({ name }) => name === 'config')) throw error
+    if ((await filesIn('keys')).length > 0) {
+      const advice = 'put it back, or move the folder away to begin a new one'
+      throw new Error(`${repository.url} has lost its file config; ${advice}`, { cause: error })
+    }
+    // Where it cannot create one, the first error is the one that tells why.
     await restic(repository, ['init'], { signal }).catch(() => Promise.reject(error))
   }
 }

@@ -1,50 +1,104 @@
+import type { Result, Work } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
+import { realClock } from '../../../os/index.ts'
+import { changeLedger, readLedger } from '../verify/ledger-file.ts'
+import { DAY_MS } from '../verify/ledger.ts'
+import { proveRepaired, repairIfNeeded } from '../verify/repair.ts'
+import { defaultScratch } from '../verify/scratch.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
 import { markVolumes } from './marks.ts'
+import { placeOf } from './repository-files.ts'
 import { prepareRepository, repositoryForNodes } from './repository.ts'
 import { expiredSnapshots, type Retention } from './retention.ts'
+
+/** Each node has five uploads in flight, and the caller holds a part of each in memory. */
+const NODES_AT_ONCE = 4
+const NOT_HELD = 'its node has reported no failure, but the repository has no snapshot of it'
 
 /** Has all nodes save their volumes, under the name of a backup. */
 export async function saveVolumes(
   session: Session,
   backup: string,
   all: readonly LocalVolume[],
+  scratch: string = defaultScratch(),
 ): Promise<readonly Report[]> {
-  await prepareRepository(session.repository, session.signal)
-  const { repository, id: repositoryId } = await repositoryForNodes(
-    session.repository,
-    session.signal,
-  )
-  const jobs = [...new Set(all.map(({ node }) => node))].map(async (node) => {
-    const own = all.filter((volume) => volume.node === node)
-    const volumes = [...new Set(own.map(({ handle }) => handle))]
-    session.tell(`saving the volumes of ${node}`)
-    const claims = Object.fromEntries(own.map(({ handle, claim }) => [handle, claim]))
-    const shapes = Object.fromEntries(
-      own.map(({ handle, object: { spec } }) => [
-        handle,
-        { capacityBytes: storageBytes(spec.capacity), storageClass: spec.storageClassName },
-      ]),
-    )
-    const work = { type: 'save', backup, volumes, claims, shapes, repositoryId } as const
-    const results = await askAgent(session, node, work, repository)
-    const reports = results.flatMap((result) => {
-      const meant = own.filter(({ handle }) => handle === result.volume)
-      return meant.map((volume) => report(session, volume, result, 'VolumeBackupFailed'))
-    })
-    return Promise.all(reports)
+  const { client, repository, signal, tell } = session
+  await prepareRepository(repository, signal)
+  const bench = { repository, scratch, signal }
+  const wasDamaged = await repairIfNeeded(bench, tell)
+  const forNodes = await repositoryForNodes(repository, signal)
+  const results = new Map<string, Result>()
+  const nodes = new Set(all.map(({ node }) => node)).values()
+  const askInTurn = async (): Promise<void> => {
+    for (const node of nodes) {
+      tell(`saving the volumes of ${node}`)
+      const work = workOf(
+        backup,
+        all.filter((one) => one.node === node),
+        forNodes.id,
+      )
+      for (const result of await askAgent(session, node, work, forNodes.repository)) {
+        results.set(`${node}/${result.volume}`, result)
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: NODES_AT_ONCE }, askInTurn))
+  const damaged = wasDamaged ? await proveRepaired(bench, backup) : undefined
+  const saved = await listSaved(repository, signal)
+  const { proofs } = await changeLedger(placeOf(repository, signal), ({ snapshots }) => {
+    return {
+      snapshots: { ...snapshots, ...Object.fromEntries(saved.map((one) => [one.id, one.backup])) },
+    }
   })
-  const reports = (await Promise.all(jobs)).flat()
-  await markVolumes(session)
-  return reports
+  await markVolumes(client, { place: repository.url, saved, proofs })
+  const reports = all.map((local) => {
+    const { node, handle: volume } = local
+    const said = results.get(`${node}/${volume}`)
+    const isHeld = saved.some((one) => one.backup === backup && one.volume === volume)
+    const error = said?.outcome === 'failed' ? said.error : isHeld ? damaged?.get(volume) : NOT_HELD
+    const result: Result = error
+      ? { volume, outcome: 'failed', error }
+      : { volume, outcome: 'saved' }
+    return report(session, local, result, 'VolumeBackupFailed')
+  })
+  return Promise.all(reports)
 }
 
-/** Deletes the expired snapshots, and the data that only they had. */
+function workOf(backup: string, own: readonly LocalVolume[], repositoryId: string): Work {
+  const shapes = own.map(({ handle, object: { spec } }) => {
+    const shape = {
+      capacityBytes: storageBytes(spec.capacity),
+      storageClass: spec.storageClassName,
+    }
+    return [handle, shape] as const
+  })
+  return {
+    type: 'save',
+    backup,
+    volumes: [...new Set(own.map(({ handle }) => handle))],
+    claims: Object.fromEntries(own.map(({ handle, claim }) => [handle, claim])),
+    shapes: Object.fromEntries(shapes),
+    repositoryId,
+  }
+}
+
+/** Deletes the expired snapshots, and once a day the data that only they had. */
 export async function pruneVolumes(
-  { repository, signal }: Session,
+  { repository, signal }: Pick<Session, 'repository' | 'signal'>,
   rules: Retention,
 ): Promise<void> {
-  const ids = expiredSnapshots(await listSaved(repository, signal), rules).map(({ id }) => id)
-  if (ids.length > 0) await restic(repository, ['forget', '--prune', ...ids], { signal })
+  const place = placeOf(repository, signal)
+  const { proofs, prunedAt = 0 } = await readLedger(place)
+  const saved = await listSaved(repository, signal)
+  const ids = expiredSnapshots(saved, { ...rules, proofs }).map(({ id }) => id)
+  if (ids.length === 0) return
+  // A prune reads each folder of each snapshot.
+  const now = realClock.wallTime()
+  const isDue = Math.abs(now - prunedAt) >= DAY_MS
+  await changeLedger(place, ({ snapshots }) => ({
+    snapshots: Object.fromEntries(Object.entries(snapshots).filter(([id]) => !ids.includes(id))),
+    prunedAt: isDue ? now : prunedAt,
+  }))
+  await restic(repository, ['forget', ...(isDue ? ['--prune'] : []), ...ids], { signal })
 }

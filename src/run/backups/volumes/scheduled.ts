@@ -1,5 +1,6 @@
 import { listBackups, openPlace, type Location } from '../../../backup/archive/index.ts'
 import { sleep } from '../../../base/index.ts'
+import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { realClock } from '../../../os/index.ts'
@@ -23,17 +24,25 @@ export interface VolumesOrder {
   /** Where the member's API server listens, and its keys. */
   readonly apiUrl: string
   readonly keysDir: string
+  /** Two folders that nothing else uses. */
+  readonly cacheDir: string
+  readonly scratch: string
+  /** False while a proof reads the repository. */
+  readonly mayPrune: boolean
 }
 
 /** Saves all local volumes and prunes old ones. Rejects if one has failed, after all were tried. */
 export async function takeVolumes(order: VolumesOrder, signal: AbortSignal): Promise<number> {
-  const { location, clusterId } = order
-  const { client, all } = await connect(order, signal)
-  const repository = await repositoryAt(location, order.passwordFile)
+  const { location, clusterId, cacheDir, scratch } = order
+  const { client, all } = await connectToOwnApi(order, signal)
+  const repository = { ...(await repositoryAt(location, order.passwordFile)), cacheDir }
+  // A job that was killed may have left files.
+  await removeFolders([scratch])
   const session = { client, repository, signal, tell: () => {} }
-  const reports = await saveVolumes(session, order.backup, all)
+  const reports = await saveVolumes(session, order.backup, all, scratch)
   const backups = (await listBackups(openPlace(location, process.env, signal))).map((b) => b.name)
-  await pruneVolumes(session, { clusterId, backups, volumes: all.map(({ handle }) => handle) })
+  const rules = { clusterId, backups, volumes: all.map(({ handle }) => handle) }
+  if (order.mayPrune) await pruneVolumes(session, rules)
   const failures = reports.flatMap((one) => {
     return one.outcome === 'failed' ? [`${one.claim || one.volume}: ${one.error}`] : []
   })
@@ -41,8 +50,9 @@ export async function takeVolumes(order: VolumesOrder, signal: AbortSignal): Pro
   return reports.length
 }
 
-async function connect(
-  { apiUrl, keysDir }: VolumesOrder,
+/** The administrator's client of the member's own API server, once that answers. */
+export async function connectToOwnApi(
+  { apiUrl, keysDir }: Pick<VolumesOrder, 'apiUrl' | 'keysDir'>,
   signal: AbortSignal,
 ): Promise<{ readonly client: KubeClient; readonly all: readonly LocalVolume[] }> {
   const url = apiUrl.replace('//0.0.0.0:', '//127.0.0.1:').replace('//[::]:', '//[::1]:')

@@ -210,7 +210,7 @@ void t.test("a node saves into its caller's repository, and restores", { skip },
   t.same(await save(await idOf(repository, signal)), [{ volume: 'v', outcome: 'saved' }])
   const saved = await listSaved(own)
   t.match(saved, [{ volume: 'v', claim: 'n/c', backup: 'b', group: ['v'] }])
-  await t.rejects(listSaved({ ...repository, password: 'x' }), /^restic failed: Fatal: wrong pass/)
+  await t.rejects(listSaved({ ...repository, password: 'x' }), /^wrong password for .*repository;/)
 
   await mkdir(join(storage.volumes.dataDir('v'), 'stale'))
   const work = { id: '2', volume: 'v', snapshot: saved[0]?.id, capacityBytes: 1, repository }

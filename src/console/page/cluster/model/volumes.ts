@@ -1,3 +1,8 @@
+import {
+  PROOF_AGE_MS_MAX,
+  protectionOf,
+  type Protection,
+} from '../../../../kube/api/backups/protection.ts'
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -12,6 +17,7 @@ import {
 import { isDeleting } from '../../../../kube/api/objects/resource.ts'
 import type { VolumePlacement } from '../../../../kube/api/objects/volume-placement.ts'
 import { classNameOf } from '../../../../kube/api/objects/volumes.ts'
+import { durationText } from '../../kit/format.ts'
 import type { Status } from './status.ts'
 
 /** A claim with its volume, or either of them alone. */
@@ -26,6 +32,8 @@ export interface Storage {
   /** Undefined unless the volume is replicated. */
   readonly copy:
     (Status & { readonly node: string | undefined; readonly message: string }) | undefined
+  /** Undefined unless a claim has files. The message says what the loss of their node costs. */
+  readonly backup: (Status & { readonly message: string }) | undefined
   /** About a move, a deletion, and the files that a failover has set aside. */
   readonly notes: readonly string[]
 }
@@ -44,13 +52,14 @@ export function storagesOf(
   claims: readonly PersistentVolumeClaim[],
   volumes: readonly PersistentVolume[],
   placements: readonly VolumePlacement[],
+  now: number,
 ): readonly Storage[] {
   const byClaim = new Map(volumes.map((one) => [one.spec.claimRef?.uid, one]))
   const byVolume = new Map(placements.map((one) => [one.spec.volumeUid, one]))
   const uids = new Set(claims.map(({ metadata }) => metadata.uid))
   const claimed = claims.map((claim) => {
     const volume = byClaim.get(claim.metadata.uid)
-    return ofClaim(claim, volume, volume && byVolume.get(volume.metadata.uid))
+    return ofClaim(claim, volume, volume && byVolume.get(volume.metadata.uid), now)
   })
   const others = volumes.filter(({ spec }) => !uids.has(spec.claimRef?.uid ?? ''))
   return [...claimed, ...others.map((one) => ofVolume(one, byVolume.get(one.metadata.uid)))]
@@ -67,7 +76,9 @@ function ofClaim(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
   placement: VolumePlacement | undefined,
+  now: number,
 ): Storage {
+  const protection = volume && protectionOf(claim, volume, placement, now)
   const { conditions, capacity } = claim.status
   const copy = conditionOf(conditions, CLAIM_CONDITIONS.copy)
   const work = conditionOf(conditions, CLAIM_CONDITIONS.work)?.message
@@ -83,7 +94,28 @@ function ofClaim(
       node: placement?.spec.receiver ?? volume?.metadata.annotations?.[VOLUME_MARKS.copy],
       message: copy.message ?? '',
     },
+    backup: protection && backupOf(protection, now),
     notes: [...(work ? [work] : []), ...asideOf(placement)],
+  }
+}
+
+function backupOf(protection: Protection, now: number): Storage['backup'] {
+  const { foreignSource, needsBackup, lossMs, savedAt, provenAt, damage } = protection
+  const ago = (time: number): string => `${durationText(now - time)} ago`
+  const unsaved = { text: 'Not saved', tone: needsBackup ? 'warn' : 'muted' } as const
+  if (foreignSource !== undefined) {
+    return { ...unsaved, message: `Keelson cannot save a volume of ${foreignSource}` }
+  }
+  const lost = lossMs === undefined ? 'all files' : `up to ${durationText(lossMs)} of writes`
+  const loss = `Losing its node would lose ${lost}`
+  if (damage !== undefined) return { text: 'Damaged', tone: 'bad', message: `${damage}. ${loss}` }
+  if (savedAt === undefined) return { ...unsaved, message: loss }
+  const isProven = now - (provenAt ?? 0) < PROOF_AGE_MS_MAX
+  const proof = provenAt === undefined ? 'Not proven' : `Proven ${ago(provenAt)}`
+  return {
+    text: `Saved ${ago(savedAt)}`,
+    tone: isProven ? 'good' : 'warn',
+    message: `${proof}. ${loss}`,
   }
 }
 
@@ -99,6 +131,7 @@ function ofVolume(volume: PersistentVolume, placement: VolumePlacement | undefin
     className: classNameOf(volume),
     node,
     copy: undefined,
+    backup: undefined,
     notes: [...(claimRef ? [claim] : []), ...asideOf(placement)],
   }
 }

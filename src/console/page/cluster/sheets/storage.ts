@@ -47,11 +47,12 @@ export function volumeSheet(volume: PersistentVolume): Sheet {
 }
 
 /** Where the files of a local volume are. */
-export function copyTable({ node, copy, notes }: Storage): Table {
+export function copyTable({ node, copy, backup, notes }: Storage): Table {
   const files = node ? [['Files', linkOf(Node, { name: node }), undefined, notes]] : []
   const copies = copy ? [['Copy', linkOf(Node, { name: copy.node }), copy, copy.message]] : []
+  const backups = backup ? [['Backup', undefined, backup, backup.message]] : []
   const columns = ['Part', 'Node', 'Status', 'Notes']
-  return { title: 'Where the data is', columns, rows: [...files, ...copies] }
+  return { title: 'Where the data is', columns, rows: [...files, ...copies, ...backups] }
 }
 
 /** The pods of a claim's namespace that mount it. */

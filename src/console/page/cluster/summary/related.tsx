@@ -13,7 +13,9 @@ import {
 } from '../../../../kube/api/generated/rbac.ts'
 import type { KubeObject } from '../../../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../../kube/api/objects/volume-placement.ts'
+import { now } from '../../kit/now.ts'
 import { nameSelector } from '../../kube/api.ts'
+import { moment } from '../../kube/scope.ts'
 import { useObjects } from '../../kube/use-objects.ts'
 import { allItemsOf, itemsOf, refusedOf } from '../lists.ts'
 import { storagesOf } from '../model/volumes.ts'
@@ -55,7 +57,8 @@ export function Bindings({ object }: { readonly object: KubeObject }): VNode {
 export function ClaimUse({ claim }: { readonly claim: PersistentVolumeClaim }): VNode {
   const selection = { fieldSelector: nameSelector(claim.spec.volumeName ?? '') }
   const volumes = itemsOf(useObjects(PersistentVolume, selection))
-  const [storage] = storagesOf([claim], volumes, itemsOf(useObjects(VolumePlacement, selection)))
+  const placements = itemsOf(useObjects(VolumePlacement, selection))
+  const [storage] = storagesOf([claim], volumes, placements, moment.value?.time ?? now.value)
   const pods = allItemsOf(useObjects(Pod, { namespace: claim.metadata.namespace }))
   return (
     <>
@@ -72,6 +75,6 @@ export function VolumeCopies({ volume }: { readonly volume: PersistentVolume }):
   const claims = itemsOf(named).filter(({ metadata }) => metadata.uid === uid)
   const fieldSelector = nameSelector(volume.metadata.name)
   const placements = itemsOf(useObjects(VolumePlacement, { fieldSelector }))
-  const [storage] = storagesOf(claims, [volume], placements)
+  const [storage] = storagesOf(claims, [volume], placements, moment.value?.time ?? now.value)
   return storage ? <TableCard {...copyTable(storage)} /> : null
 }

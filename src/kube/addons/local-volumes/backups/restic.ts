@@ -9,6 +9,12 @@ export const DATA = 'data'
 /** The variables that say how this machine reaches a server. */
 const PASSED_ON = /^(https?_proxy|no_proxy|SSL_CERT_(FILE|DIR)|TMPDIR|PATH)$/i
 
+/** How restic reports data that is missing from a repository, or whose bytes have changed. */
+const DAMAGE = [
+  /ciphertext|invalid data|wrong hash|too short|damaged|contains errors/i,
+  /not found in (repo|index)|does not exist|no such file/i,
+]
+
 /** A snapshot of one volume in a repository. */
 export interface Saved {
   readonly id: string
@@ -51,7 +57,26 @@ export function restic(
   }
   const cache = cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']
   const command = ['restic', ...cache, '--quiet', ...args]
-  return runProgram(command, { ...options, env }).catch(inPlainText)
+  return runProgram(command, { ...options, env })
+    .catch(inPlainText)
+    .catch((cause: unknown) => {
+      throw withCause(url, cause)
+    })
+}
+
+/** Whether a failure of restic is the fault of the repository's files. */
+export function isDamage(error: unknown): boolean {
+  return DAMAGE.some((pattern) => pattern.test(errorText(error)))
+}
+
+function withCause(url: string, cause: unknown): unknown {
+  const text = errorText(cause)
+  if (text.includes('wrong password')) {
+    const advice = 'the password must be the one with which the volumes were saved'
+    return new Error(`wrong password for ${url}; ${advice}`, { cause })
+  }
+  if (!/config or key .* is damaged/.test(text)) return cause
+  return new Error(`the file config or a key of ${url} is damaged, so nothing opens it`, { cause })
 }
 
 /** With `--json`, restic prints its errors as JSON too. */

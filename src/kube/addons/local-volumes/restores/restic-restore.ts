@@ -1,10 +1,7 @@
 import { errorText } from '../../../../base/index.ts'
 import type { Repository } from '../backups/orders.ts'
-import { restic } from '../backups/restic.ts'
+import { isDamage, restic } from '../backups/restic.ts'
 
-/** How restic reports data that is missing from a repository, or whose bytes have changed. */
-const DAMAGE =
-  /ciphertext|not found in (repo|index)|does not exist|no such file|invalid data|too short|damaged/i
 /** restic has a line for each file that it could not restore. */
 const LINES_MAX = 3
 
@@ -33,6 +30,7 @@ export async function restoreSparsely(
 export function restoreFailure(cause: unknown): Error {
   const lines = [...new Set(errorText(cause).split('\n').filter(Boolean))]
   const text = lines.slice(0, LINES_MAX).join('; ')
-  const isDamaged = lines.some((line) => DAMAGE.test(line))
-  return new Error(isDamaged ? `the backup is damaged or partly deleted: ${text}` : text, { cause })
+  return new Error(isDamage(cause) ? `the backup is damaged or partly deleted: ${text}` : text, {
+    cause,
+  })
 }

@@ -1,0 +1,110 @@
+// What the loss of its node would cost each claim now. `status`, the console and the metrics all
+// ask this. Pure.
+import type { PersistentVolume, PersistentVolumeClaim } from '../generated/core.ts'
+import { nodeOfVolume } from '../objects/local-volumes.ts'
+import { isSimulated } from '../objects/simulated.ts'
+import { savedOf, type VolumeBackup } from '../objects/volume-backup.ts'
+import {
+  candidatesOf,
+  FRESH_MS,
+  standbyOf,
+  type VolumePlacement,
+} from '../objects/volume-placement.ts'
+import { refersTo } from '../objects/volumes.ts'
+
+/** On a claim, by a user: `true` if its files may be lost, or another program saves them. */
+export const NEEDS_NO_BACKUP = 'keelson.io/needs-no-backup'
+/** An older proof says little about the backups of today. The alerts have the same figure. */
+export const PROOF_AGE_MS_MAX: number = 14 * 86_400_000
+
+/** Times are Unix milliseconds. */
+export interface Protection {
+  readonly namespace: string
+  readonly name: string
+  /** What provides a volume that Keelson cannot save: `hostPath`, or the name of a CSI driver. */
+  readonly foreignSource: string | undefined
+  readonly needsBackup: boolean
+  /** The writes of this long would be lost. Undefined if all files would be. */
+  readonly lossMs: number | undefined
+  /** What would be left. */
+  readonly fallback: 'replica' | 'backup' | undefined
+  /** Of the backup that a restore would take. Undefined if no backup is known to be intact. */
+  readonly savedAt: number | undefined
+  readonly backup: string | undefined
+  readonly provenAt: number | undefined
+  /** Why the newest backup cannot be restored. */
+  readonly damage: string | undefined
+}
+
+/** The fields of a volume's spec that are no source. */
+const COMMON = new Set([
+  'accessModes',
+  'capacity',
+  'claimRef',
+  'mountOptions',
+  'nodeAffinity',
+  'persistentVolumeReclaimPolicy',
+  'storageClassName',
+  'volumeAttributesClassName',
+  'volumeMode',
+])
+
+/** Of each claim that has files: it is bound, and its volume is not simulated. */
+export function protectionsOf(
+  objects: {
+    readonly claims: readonly PersistentVolumeClaim[]
+    readonly volumes: readonly PersistentVolume[]
+    readonly placements: readonly VolumePlacement[]
+  },
+  now: number,
+): readonly Protection[] {
+  const volumes = new Map(objects.volumes.map((one) => [one.metadata.name, one]))
+  const placements = new Map(objects.placements.map((one) => [one.spec.volumeUid, one]))
+  return objects.claims.flatMap((claim) => {
+    const volume = volumes.get(claim.spec.volumeName ?? '')
+    if (volume === undefined || !refersTo(volume, claim)) return []
+    return protectionOf(claim, volume, placements.get(volume.metadata.uid), now) ?? []
+  })
+}
+
+/** Undefined for a simulated volume. */
+export function protectionOf(
+  { metadata }: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  placement: VolumePlacement | undefined,
+  now: number,
+): Protection | undefined {
+  if (isSimulated(volume)) return undefined
+  const isOwn = nodeOfVolume(volume) !== undefined
+  const mark = isOwn ? savedOf(volume) : undefined
+  const saved: VolumeBackup | undefined = mark?.damage === undefined ? mark : undefined
+  const ageMs = saved === undefined ? Infinity : Math.max(now - saved.time, 0)
+  const lagMs = placement === undefined ? Infinity : lagOf(placement, now)
+  const lossMs = Math.min(ageMs, lagMs)
+  const isLost = lossMs === Infinity
+  return {
+    namespace: metadata.namespace ?? '',
+    name: metadata.name,
+    foreignSource: isOwn ? undefined : sourceOf(volume),
+    needsBackup: metadata.annotations?.[NEEDS_NO_BACKUP] !== 'true',
+    lossMs: isLost ? undefined : lossMs,
+    fallback: isLost ? undefined : lagMs <= ageMs ? 'replica' : 'backup',
+    savedAt: saved?.time,
+    backup: saved?.backup,
+    provenAt: saved?.provenAt,
+    damage: mark?.damage ?? mark?.newerDamage,
+  }
+}
+
+/** A replica whose age nobody has reported counts only while it follows its primary. */
+function lagOf(placement: VolumePlacement, now: number): number {
+  const { receiver, replication } = placement.spec
+  const replica = candidatesOf(placement).find(({ node }) => node === receiver)
+  if (replication === undefined || replica?.has !== 'copy') return Infinity
+  if (replica.time !== undefined) return Math.max(now - replica.time, 0)
+  return standbyOf(placement) === undefined ? Infinity : FRESH_MS
+}
+
+function sourceOf({ spec }: PersistentVolume): string {
+  return spec.csi?.driver ?? Object.keys(spec).find((key) => !COMMON.has(key)) ?? 'unknown'
+}

@@ -1,0 +1,98 @@
+// What the checks of a place of backups have found. It lies at that place, so it outlives a leader
+// and a restore of the store, and a command and the schedule share it. Pure.
+import { parseRecord } from '../../../base/index.ts'
+import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+
+/** One attempt to restore something. All times are Unix milliseconds. */
+export interface Proof {
+  readonly time: number
+  /** Set if it could not be restored, by a fault of the backup. */
+  readonly damage?: string | undefined
+}
+
+/** An attempt to restore a snapshot of a volume. */
+export interface VolumeProof extends Proof {
+  readonly volume: string
+}
+
+/** Something at the place that is missing, or has other bytes than were written. */
+export interface Damage {
+  /** Relative to the place. Undefined if restic does not say which file it is. */
+  readonly file?: string | undefined
+  readonly text: string
+}
+
+export interface Ledger {
+  readonly store?: (Proof & { readonly backup: string }) | undefined
+  /** By restic's id. A volume's last ones stay after their snapshots are gone. */
+  readonly proofs: Readonly<Record<string, VolumeProof>>
+  readonly damage: readonly Damage[]
+  /** The backup of each snapshot that was seen, since restic does not miss a snapshot's file. */
+  readonly snapshots: Readonly<Record<string, string>>
+  /** Whether damage was found in the repository since restic was last told to stop using it. */
+  readonly needsRepair?: boolean | undefined
+  /** The bytes that the schedule has read since a time. */
+  readonly spent?: { readonly since: number; readonly bytes: number } | undefined
+  /** The last file whose bytes were checked. The next round goes on after it. */
+  readonly cursor?: string | undefined
+  readonly prunedAt?: number | undefined
+}
+
+/** The schedule's day. It is an hour short, so that a daily backup always begins a new one. */
+export const DAY_MS: number = 23 * 3_600_000
+
+/** Nothing is proven if the text is no ledger. */
+export function parseLedger(text: string): Ledger {
+  const record = parseRecord(text) ?? {}
+  const hasRecords = (value: unknown): boolean =>
+    isRecord(value) && Object.values(value).every(isRecord)
+  const { proofs, damage, snapshots } = record
+  const isValid =
+    hasRecords(proofs) && Array.isArray(damage) && hasRecords(damage) && isRecord(snapshots)
+  return isValid ? (record as unknown as Ledger) : { proofs: {}, damage: [], snapshots: {} }
+}
+
+/** The last failure to restore a volume, the first success since, and the latest proof. */
+export function troubleOf(
+  proofs: Ledger['proofs'],
+  volume: string,
+): Readonly<Partial<Record<'failure' | 'success' | 'latest', Proof | undefined>>> {
+  const own = Object.values(proofs)
+    .filter((one) => one.volume === volume)
+    .toSorted((a, b) => a.time - b.time)
+  const at = own.findLastIndex(({ damage }) => damage !== undefined)
+  return { latest: own.at(-1), ...(at >= 0 && { failure: own[at], success: own[at + 1] }) }
+}
+
+/** The proofs that still say something about these snapshots. */
+export function currentProofs(proofs: Ledger['proofs'], saved: readonly Saved[]): Ledger['proofs'] {
+  const ids = new Set(saved.map(({ id }) => id))
+  const telling = new Set(
+    [...new Set(saved.map(({ volume }) => volume))].flatMap((volume) => {
+      const { failure, success, latest } = troubleOf(proofs, volume)
+      return [failure, success, latest]
+    }),
+  )
+  const kept = Object.entries(proofs).filter(([id, proof]) => ids.has(id) || telling.has(proof))
+  return Object.fromEntries(kept)
+}
+
+/**
+ * The snapshots that a restore can count on. Those of a volume share most of their bytes. So once
+ * one has failed, only those count that have passed since, or were taken after such a pass.
+ */
+export function trustedAmong(saved: readonly Saved[], proofs: Ledger['proofs']): readonly Saved[] {
+  const volumes = new Set(saved.map(({ volume }) => volume))
+  const troubles = new Map([...volumes].map((volume) => [volume, troubleOf(proofs, volume)]))
+  return saved.filter(({ id, volume, time }) => {
+    const { failure, success } = troubles.get(volume) ?? {}
+    const own = proofs[id]
+    if (failure === undefined) return true
+    if (success === undefined || own?.damage !== undefined) return false
+    return (own?.time ?? time) >= success.time
+  })
+}
+
+function isRecord(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}

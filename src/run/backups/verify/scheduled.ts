@@ -1,0 +1,62 @@
+// The schedule's round, in a child process of the leader.
+import { openPlace, type Location } from '../../../backup/archive/index.ts'
+import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
+import { markVolumes } from '../volumes/marks.ts'
+import { repositoryAt } from '../volumes/repository.ts'
+import { connectToOwnApi } from '../volumes/scheduled.ts'
+import { placeProofOf, publishPlaceProof, type PlaceProof } from './publish.ts'
+import { verifyPlace } from './round.ts'
+
+export interface VerifyOrder {
+  readonly location: Location
+  /** Empty for none. */
+  readonly passwordFile: string
+  readonly clusterId: string
+  readonly budgetBytes: number
+  /** A folder that nothing else uses. */
+  readonly scratch: string
+  /** Undefined unless the Kubernetes API is in use, since a request would begin that. */
+  readonly apiUrl: string | undefined
+  readonly keysDir: string
+}
+
+/** What the leader keeps of a round. */
+export interface Verified {
+  readonly proof: PlaceProof
+  /** What it has restored, and what it could not. */
+  readonly proven: readonly string[]
+  readonly problems: readonly string[]
+}
+
+export async function verifyAsScheduled(
+  order: VerifyOrder,
+  signal: AbortSignal,
+): Promise<Verified> {
+  const { location, passwordFile, clusterId, budgetBytes, scratch, apiUrl, keysDir } = order
+  // A round that was killed has left its files.
+  await removeFolders([scratch])
+  const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
+  const report = await verifyPlace({
+    place: openPlace(location, process.env, signal),
+    repository,
+    passwordFile,
+    scratch,
+    schedule: { clusterId, budgetBytes },
+    tell: () => {},
+    signal,
+  })
+  const { checks, files, ledger, saved } = report
+  const proof = placeProofOf(location.url, report)
+  if (apiUrl !== undefined && (checks.length > 0 || files > 0)) {
+    const { client } = await connectToOwnApi({ apiUrl, keysDir }, signal)
+    await publishPlaceProof(client, proof)
+    if (repository && saved) await markVolumes(client, { place: repository.url, saved, ...ledger })
+  }
+  return {
+    proof,
+    proven: checks.flatMap(({ outcome, subject }) => (outcome === 'proven' ? subject : [])),
+    problems: checks.flatMap(({ outcome, subject, message }) => {
+      return outcome === 'proven' ? [] : `${subject} is ${outcome}: ${message}`
+    }),
+  }
+}

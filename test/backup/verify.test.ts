@@ -1,0 +1,137 @@
+// Rounds of checks on a folder with a real repository, in which one file at a time is damaged.
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { backupName, openPlace } from '../../src/backup/archive/index.ts'
+import { SILENT_LOG } from '../../src/base/index.ts'
+import { saveVolumes } from '../../src/kube/addons/local-volumes/backups/transfer.ts'
+import { openStorage } from '../../src/kube/addons/local-volumes/storage.ts'
+import { findProgram, realClock } from '../../src/os/index.ts'
+import { proveRepaired, repairIfNeeded } from '../../src/run/backups/verify/repair.ts'
+import { verifyPlace, type RoundOrder } from '../../src/run/backups/verify/round.ts'
+import { prepareRepository } from '../../src/run/backups/volumes/repository.ts'
+import { idOf } from '../../src/kube/addons/local-volumes/backups/restic.ts'
+import { temporaryDir } from '../cluster/processes.ts'
+import { at, NEVER as signal, summed } from './snapshot-files.ts'
+
+const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
+const tell = (): void => {}
+
+void t.test('a place with one saved volume', { skip }, async (t) => {
+  const dir = temporaryDir(t)
+  const url = join(dir, 'place')
+  const scratch = join(dir, 'scratch')
+  const repository = { url: join(url, 'volumes'), password: 'correct horse' }
+  const bench = { repository, scratch, signal }
+  const deps = { clock: realClock, log: SILENT_LOG }
+  const storage = await openStorage({ nodeName: 'a', dir: join(dir, 'driver'), deps })
+  await storage.volumes.create('db', async (data) => {
+    mkdirSync(data)
+    writeFileSync(join(data, 'table'), randomBytes(200_000))
+    return { capacityBytes: 1 }
+  })
+  await prepareRepository(repository, signal)
+  const repositoryId = await idOf(repository, signal)
+  const save = (backup: string) => {
+    const host = {
+      storage,
+      signal,
+      pods: () => [],
+      isRunning: async () => true,
+      runHook: async () => undefined,
+    }
+    return saveVolumes(host, {
+      type: 'save',
+      id: backup,
+      backup,
+      volumes: ['db'],
+      repository,
+      repositoryId,
+    })
+  }
+  const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
+  const verify = (more: Partial<RoundOrder> = {}) =>
+    verifyPlace({ ...bench, place, passwordFile: '', tell, ...more })
+  await save('first')
+  t.match(await verify(), { checks: [{ subject: 'db', outcome: 'proven' }], damage: { length: 0 } })
+  t.same(readdirSync(scratch), [])
+  cpSync(url, join(dir, 'intact'), { recursive: true })
+  const fromIntact = (title: string, check: (t: Test) => Promise<unknown>) =>
+    t.test(title, async (t) => {
+      rmSync(url, { recursive: true })
+      cpSync(join(dir, 'intact'), url, { recursive: true })
+      await check(t)
+    })
+  const largestIn = (type: string): string => {
+    const folder = join(repository.url, type)
+    const paths = readdirSync(folder, { recursive: true }).map((name) => join(folder, `${name}`))
+    const files = paths.filter((path) => statSync(path).isFile())
+    return files.toSorted((a, b) => statSync(a).size - statSync(b).size).at(-1) ?? ''
+  }
+  const flip = (file: string): void => {
+    const bytes = readFileSync(file)
+    bytes.writeUInt8(bytes.readUInt8(100) ^ 1, 100)
+    chmodSync(file, 0o600)
+    writeFileSync(file, bytes)
+  }
+
+  const faults = [
+    ['a flipped byte in a pack', () => flip(largestIn('data')), /data.* has other bytes/],
+    ['a flipped byte in the index', () => flip(largestIn('index')), /index.* has other bytes/],
+    ['a flipped byte in a snapshot', () => flip(largestIn('snapshots')), /snapshots.* has other/],
+    ['a missing index', () => rmSync(largestIn('index')), /lacks parts of some snapshots/],
+  ] as const
+  for (const [title, damage, text] of faults) {
+    await fromIntact(`${title} is found, and the next backup is whole`, async (t) => {
+      damage()
+      const found = await verify()
+      t.match(found.damage[0]?.text, text)
+      t.notOk(found.checks.some(({ outcome }) => outcome !== 'damaged'))
+      t.ok(await repairIfNeeded(bench, tell))
+      await save('second')
+      t.equal((await proveRepaired(bench, 'second')).size, 0)
+      t.match(await verify(), { checks: [{ backup: 'second', outcome: 'proven' }] })
+    })
+  }
+
+  await fromIntact('a missing snapshot is found', async (t) => {
+    rmSync(largestIn('snapshots'))
+    t.match((await verify()).damage, [{ text: /is missing, which was a volume of first/ }])
+  })
+
+  await fromIntact('what keeps the repository shut is named', async (t) => {
+    const wrong = verify({ repository: { ...repository, password: 'wrong' } })
+    await t.rejects(wrong, /^wrong password for/)
+    t.match(await verify({ repository: undefined }), { checks: [{ outcome: 'unproven' }] })
+    flip(join(repository.url, 'config'))
+    t.match((await verify()).damage, [{ text: /the file config or a key of .* is damaged/ }])
+    rmSync(join(repository.url, 'config'))
+    t.match((await verify()).damage, [{ text: /config is missing/ }])
+    await t.rejects(prepareRepository(repository, signal), /has lost its file config/)
+  })
+
+  await fromIntact('the schedule keeps to its budget', async (t) => {
+    const round = (budgetBytes: number) => verify({ schedule: { clusterId: '', budgetBytes } })
+    const small = await round(100_000)
+    t.match(small.checks, [{ outcome: 'unproven', message: /200 kB exceed backup-verify-budget/ }])
+    t.ok((small.ledger.spent?.bytes ?? Infinity) < 100_000)
+    t.match(await round(300_000), { checks: [{ outcome: 'proven' }] }, 'it is still due')
+    t.match(await round(1e9), { checks: { length: 0 }, files: 0 }, 'and only once a day')
+  })
+})
+
+void t.test('a file of the store with a right checksum may still not restore', async (t) => {
+  const url = temporaryDir(t)
+  const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
+  const order = { place, repository: undefined, passwordFile: '', tell, signal }
+  const verify = () => verifyPlace({ ...order, scratch: join(url, 'scratch') })
+  await t.rejects(verify(), /holds no backup/)
+  await place.write(backupName(at(0)), [summed(512).fill('x', 5, 6)])
+  await place.write(backupName(at(1)), [summed(8192)])
+  t.match(await verify(), {
+    checks: [{ subject: 'store', backup: backupName(at(1)), outcome: 'damaged' }],
+    damage: [{ file: backupName(at(0)) }],
+  })
+})
