@@ -40,7 +40,7 @@ export const PROCESS_FAULTS: Disturbances = {
   async declareOutOfService(cluster, hit) {
     const bringBack = declareOff(cluster, hit)
     hit.disk.isLost = isDispensable(cluster, hit) && chance(cluster.world.random, 0.5)
-    if (hit.disk.isLost) return annotate(cluster, PersistentVolume, VOLUME_MARKS.moveTo, null)
+    if (hit.disk.isLost) return
     await aWhile(cluster)
     await bringBack()
   },

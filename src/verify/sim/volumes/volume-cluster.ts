@@ -156,6 +156,7 @@ export class VolumeCluster implements Surroundings {
     this.#checkWriters()
     for (const node of this.nodes) node.tick()
     this.backups.check()
+    this.#giveUpMoveToLost()
     if (this.question && chance(this.world.random, TICK_MS / THINK_MS)) this.#answer()
     if (this.links.has('cut', PLACER, API)) return
     for (const { name, agent } of this.nodes) {
@@ -172,6 +173,15 @@ export class VolumeCluster implements Surroundings {
     const { revision = 0, isRecovering } = this.placement?.spec ?? {}
     const isCurrent = revision >= this.#restoredAt && !isRecovering
     this.judge.checkWriters(writers, isCurrent ? this.holder.name : undefined)
+  }
+
+  /** Such a move waits for ever, and says so. */
+  #giveUpMoveToLost(): void {
+    const { annotations } = this.api.view.get(PersistentVolume, AT)?.metadata ?? {}
+    if (!this.#node(annotations?.[VOLUME_MARKS.moveTo])?.disk.isLost) return
+    this.api.patch(PersistentVolume, AT.name, {
+      metadata: { annotations: { [VOLUME_MARKS.moveTo]: null } },
+    })
   }
 
   /** The user goes on with the backup or with a copy. */

@@ -144,7 +144,8 @@ function seal(step: Step, primary: Primary, next: NextEpoch, disk: DiskState): v
   if (rewind !== undefined) {
     if (disk.history?.includes(rewind.to)) primary.sealed = epoch
   } else if (restore !== undefined) {
-    if (restore.node !== step.node.name || disk.staged === restore.token) primary.sealed = epoch
+    // If the staged files are gone, that epoch is missing, and the next goes on with these files.
+    primary.sealed = epoch
   } else if (step.node.placement.spec.receiver !== undefined) send(step, primary, epoch)
 }
 
