@@ -27,7 +27,7 @@ export const VOLUMES: readonly Mutant[] = [
   mutant(
     'deletes the writes that a volume lost in a failover',
     'node/leaving',
-    "origin.cause === 'move'",
+    "hasSealed && origin.cause === 'move'",
     'true',
   ),
   mutant(

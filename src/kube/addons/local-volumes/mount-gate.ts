@@ -15,11 +15,11 @@ const WAIT = { looks: 100, ms: 50 }
 /** Lets only the primary mount a volume, and not while the volume is about to change. */
 export function mountGate(place: DriverPlace): MountGate {
   const { nodeName, deps } = place
-  /** Files that have had no epoch cannot have been replaced by those of another node. */
   const isConfirmed = async (id: string): Promise<boolean> => {
-    const { confirmations, volumes } = await sharedStorage(place)
+    const { runners, volumes } = await sharedStorage(place)
+    // Files that have had no epoch cannot have been replaced by those of another node.
     const isNew = (await volumes.get(id))?.epoch === undefined
-    return isNew || confirmations.get(id)?.() === true
+    return isNew || [...runners].some(({ handle, mayMount }) => handle === id && mayMount())
   }
   const isEarly = async (id: string): Promise<boolean> =>
     (isPooled(id) && new ProcessFence(id).deadline() === 0) || !(await isConfirmed(id))

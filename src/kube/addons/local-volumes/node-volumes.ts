@@ -82,8 +82,9 @@ export class NodeVolumes {
     const ending = new AbortController()
     const runner = new VolumeRunner(this.#partsFor(placement, ending.signal), placement)
     this.#all.set(name, { runner, ending })
-    storage.confirmations.set(handle, () => runner.isConfirmed)
-    ending.signal.addEventListener('abort', () => storage.confirmations.delete(handle))
+    const entry = { handle, mayMount: () => runner.mayMount }
+    storage.runners.add(entry)
+    ending.signal.addEventListener('abort', () => storage.runners.delete(entry))
   }
 
   /** A placement of the same name may follow at once. */

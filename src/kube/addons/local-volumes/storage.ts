@@ -17,7 +17,7 @@ export interface VolumeFacts {
   readonly capacityBytes: number
   readonly fromSnapshot?: string | undefined
   readonly fromVolume?: string | undefined
-  /** Of its VolumePlacement, if it has one. */
+  /** Undefined until the node has seen the volume's placement. */
   readonly epoch?: string | undefined
   /** The epochs that this one has replaced. Keelson 0.4 did not write them. */
   readonly past?: readonly string[] | undefined
@@ -62,8 +62,8 @@ export interface Storage extends StorageOptions {
   readonly pool: Pool
   readonly locks: KeyedLock
   readonly freezer: Freezer
-  /** For each volume with a placement, whether this agent knows it to be no older than the disks. */
-  readonly confirmations: Map<string, () => boolean>
+  /** The runners of placements. Two may have one handle, if a user has bound its files anew. */
+  readonly runners: Set<{ readonly handle: string; readonly mayMount: () => boolean }>
 }
 
 /** Creates the driver's folders, and undoes what a killed process has left half done. */
@@ -96,7 +96,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     pool,
     locks: new KeyedLock(),
     freezer,
-    confirmations: new Map(),
+    runners: new Set(),
   }
 }
 

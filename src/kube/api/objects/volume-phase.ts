@@ -49,7 +49,7 @@ export function phaseOf(placement: VolumePlacement): VolumePhase {
 /** Whether the control plane, the placement's own revision or a node's disk doubts the spec. */
 export function isRecovering(placement: VolumePlacement): boolean {
   const { spec, status } = placement
-  if (spec.isRecovering === true || isRestoredAt(placement, versionOf(placement))) return true
+  if (spec.isRecovering === true || isRestoredAt(placement, storeRevisionOf(placement))) return true
   return Object.keys(status?.nodes ?? {}).some((node) => recallOf(placement, node) !== undefined)
 }
 
@@ -64,10 +64,11 @@ export function isRestoredAt({ spec }: VolumePlacement, revision: number): boole
 export function recallOf(placement: VolumePlacement, node: string | undefined): Recall | undefined {
   const { recall } = reportOf(placement, node)
   if (recall === undefined || !(recall.revision > (placement.spec.revision ?? 0))) return undefined
-  return versionOf(placement) - recall.revision < RESTORE_BUMP ? recall : undefined
+  const age = storeRevisionOf(placement) - recall.revision
+  return age >= 0 && age < RESTORE_BUMP ? recall : undefined
 }
 
 /** The store's revision at the placement's last write. */
-export function versionOf({ metadata }: VolumePlacement): number {
+export function storeRevisionOf({ metadata }: VolumePlacement): number {
   return Number(metadata.resourceVersion)
 }

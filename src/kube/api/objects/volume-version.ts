@@ -61,6 +61,10 @@ export function succeeding(epoch: string, ...replaced: readonly (Lineage | undef
   return { epoch, past: past.slice(0, PAST_EPOCHS_MAX) }
 }
 
+export function isEpoch(value: unknown): value is string {
+  return typeof value === 'string' && EPOCH.test(value)
+}
+
 /** The store's revision at which an epoch began. */
 export function revisionOf(epoch: string): number {
   return Number(epoch.slice(epoch.lastIndexOf('/') + 1)) || 0
@@ -74,7 +78,7 @@ export function versionText({ position, epoch, past }: VolumeVersion): string {
 /** Undefined for anything that {@link versionText} cannot return. */
 export function parseVersion(text: unknown): VolumeVersion | undefined {
   const [position = '', epoch = '', ...past] = typeof text === 'string' ? text.split(':') : []
-  const isValid = /^\d{1,16}$/.test(position) && [epoch, ...past].every((one) => EPOCH.test(one))
+  const isValid = /^\d{1,16}$/.test(position) && [epoch, ...past].every(isEpoch)
   if (!isValid || past.length > PAST_EPOCHS_MAX) return undefined
   return { epoch, past, position: Number(position) }
 }

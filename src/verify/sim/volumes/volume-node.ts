@@ -167,7 +167,7 @@ export class VolumeNode {
     const { api, links } = this.#cluster
     if (this.disk.files === undefined) return
     const placement = await links.call(host, API, () => api.view.get(VolumePlacement, AT))
-    const isConfirmed = !this.disk.files?.lineage || this.#runner?.isConfirmed === true
+    const isConfirmed = !this.disk.files?.lineage || this.#runner?.mayMount === true
     if (placement && mountRefusal(placement, this.name, isConfirmed) !== undefined) return
     if (this.#isOpen()) this.#mountedFor = uid
   }

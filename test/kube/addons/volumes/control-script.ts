@@ -6,7 +6,11 @@ import {
 } from '../../../../src/kube/addons/local-volumes/control/conditions.ts'
 import { stepPlacement } from '../../../../src/kube/addons/local-volumes/control/step.ts'
 import { isSame } from '../../../../src/kube/api/objects/same.ts'
-import { phaseOf, RESTORE_BUMP, versionOf } from '../../../../src/kube/api/objects/volume-phase.ts'
+import {
+  phaseOf,
+  RESTORE_BUMP,
+  storeRevisionOf,
+} from '../../../../src/kube/api/objects/volume-phase.ts'
 import type { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { parseVersion } from '../../../../src/kube/api/objects/volume-version.ts'
 import type { RunCommand } from '../../../transcripts/run-transcripts.ts'
@@ -56,7 +60,7 @@ export function controlScript(): RunCommand {
     recall(name = '', ...words) {
       const assignment = words.length > 0 ? fieldsOf(words) : undefined
       placement = withReport(placement, name, {
-        recall: { revision: versionOf(placement), assignment },
+        recall: { revision: storeRevisionOf(placement), assignment },
       })
     },
     node(name = '', state = '') {

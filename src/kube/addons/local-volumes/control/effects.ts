@@ -5,7 +5,7 @@ import { affinityTo, CLAIM_CONDITIONS, nodeOfVolume } from '../../../api/objects
 import { ANY_NODE, isDiscarded, VOLUME_MARKS } from '../../../api/objects/local-volumes.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
-import { phaseOf, RESTORE_BUMP, versionOf } from '../../../api/objects/volume-phase.ts'
+import { phaseOf, RESTORE_BUMP } from '../../../api/objects/volume-phase.ts'
 import { isSettled, reportOf, standbyOf } from '../../../api/objects/volume-placement.ts'
 import type { NextEpoch, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import { evictPod } from '../../../client/drain.ts'
@@ -19,13 +19,6 @@ import { claimOf, classOf, podsOf } from './users.ts'
 
 const MOVING = 'is being moved'
 const RECOVERING = 'waits for its nodes after a restore of the store'
-/** The requests in a restored store were carried out or withdrawn long ago. */
-const WITHOUT_REQUESTS = {
-  [VOLUME_MARKS.moveTo]: undefined,
-  [VOLUME_MARKS.restore]: undefined,
-  [VOLUME_MARKS.promote]: undefined,
-}
-
 export function followPlacement(
   context: Context<unknown>,
   volume: PersistentVolume,
@@ -66,7 +59,6 @@ export function followPlacement(
     ...(!losses?.some(({ epoch }) => epoch === situation.dismissed) && {
       [VOLUME_MARKS.dismiss]: undefined,
     }),
-    ...(isRecovering && isFromBackup(volume, placement) && WITHOUT_REQUESTS),
     ...(isRecovering && isDiscarded(volume) && { [VOLUME_MARKS.kept]: KEPT_AFTER_RESTORE }),
   }
   return {
@@ -79,9 +71,15 @@ export function followPlacement(
   }
 }
 
-/** Whether the volume has not been written since the restore that the placement shows. */
-function isFromBackup({ metadata }: PersistentVolume, placement: VolumePlacement): boolean {
-  return versionOf(placement) - Number(metadata.resourceVersion) >= RESTORE_BUMP
+/** The requests in a restored store were carried out or withdrawn long ago. */
+export function dropRestoredRequests(volume: PersistentVolume, revision: number): readonly Write[] {
+  if (revision - Number(volume.metadata.resourceVersion) < RESTORE_BUMP) return []
+  const { moveTo, restore, promote } = VOLUME_MARKS
+  return annotate(PersistentVolume, volume, {
+    [moveTo]: undefined,
+    [restore]: undefined,
+    [promote]: undefined,
+  })
 }
 
 function heldText({ rewind, restore }: NextEpoch): string {

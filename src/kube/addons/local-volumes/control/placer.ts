@@ -4,7 +4,7 @@ import { isReplicated, nodeOfVolume, VOLUME_MARKS } from '../../../api/objects/l
 import { isReady } from '../../../api/objects/pods.ts'
 import { isDeleting, keysOf } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
-import { RESTORE_BUMP } from '../../../api/objects/volume-phase.ts'
+import { RESTORE_BUMP, storeRevisionOf } from '../../../api/objects/volume-phase.ts'
 import {
   reportOf,
   VolumePlacement,
@@ -16,7 +16,7 @@ import { defineController, watch } from '../../../client/runner/controller.ts'
 import type { Context, Controller, Plan } from '../../../client/runner/controller.ts'
 import { create, patch, remove, update } from '../../../client/runner/writes.ts'
 import { storageBytes } from '../../../csi-protocol/capabilities.ts'
-import { followPlacement } from './effects.ts'
+import { dropRestoredRequests, followPlacement } from './effects.ts'
 import { replicationOf } from './settings.ts'
 import { isOutOfService, readSituation, type ExplainedSituation } from './situation.ts'
 import { stepPlacement } from './step.ts'
@@ -84,6 +84,11 @@ function planVolume(
   if (placement.spec.volumeUid !== uid) return { writes: [remove(VolumePlacement, placement)] }
   if (placement.spec.isErased === true) return {}
   const situation = readSituation(users, volume, placement, context.now)
+  const dropped = dropRestoredRequests(
+    volume,
+    Math.max(situation.revision, storeRevisionOf(placement)),
+  )
+  if (dropped.length > 0) return { writes: dropped }
   const memory = users.group[0] === volume ? graceOf(context, placement, situation) : undefined
   const { receiver } = memory ?? situation
   const spec = {

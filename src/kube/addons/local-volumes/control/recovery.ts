@@ -5,7 +5,13 @@ import { recallOf } from '../../../api/objects/volume-phase.ts'
 import { assignmentOf, isSettled, lineageOf } from '../../../api/objects/volume-placement.ts'
 import { reportOf, type Assignment } from '../../../api/objects/volume-placement.ts'
 import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
-import { compareLineages, LIVE, newestOf, succeeding } from '../../../api/objects/volume-version.ts'
+import {
+  compareLineages,
+  isEpoch,
+  LIVE,
+  newestOf,
+  succeeding,
+} from '../../../api/objects/volume-version.ts'
 import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
 import type { Situation } from './situation-type.ts'
 
@@ -30,11 +36,12 @@ export function awaitedNodes(placement: VolumePlacement, situation: Situation): 
   // A user has restored the files onto a new disk.
   if (recall && !recall.assignment && has === 'files' && version === undefined) return []
   const awaited = [holder, ...(receiver === undefined ? [] : [receiver])].filter(isAwaited)
-  // If neither can speak, the files may be on any node that is still to come back.
+  // If both are off and no other node has spoken, the files may be on a node that is still away.
+  // So the recovery stays open, unless the agents are of Keelson 0.4 and would never speak.
   const wouldRecall = [holder, receiver].every((name) => nodes.get(name ?? '')?.canRecall !== false)
-  const isUnheard =
+  const isSilence =
     !recall && !chosen && wouldRecall && trustedRecalls(placement, situation).length === 0
-  return awaited.length === 0 && isUnheard ? [holder] : awaited
+  return awaited.length === 0 && isSilence ? [holder] : awaited
 }
 
 /** The spec with the newest assignment that a node has recorded. */
@@ -76,8 +83,10 @@ function trustedRecalls(placement: VolumePlacement, { nodes }: Situation): reado
     const recall = recallOf(placement, name)
     return recall ? !recall.assignment : nodes.get(name)?.state !== 'ready'
   }
-  const isOpen = isGone(holder) || isGone(receiver)
-  return allRecalls(placement).filter(({ node }) => isOpen || node === holder || node === receiver)
+  const countsAll = isGone(holder) || isGone(receiver)
+  return allRecalls(placement).filter(
+    ({ node }) => countsAll || node === holder || node === receiver,
+  )
 }
 
 function allRecalls(placement: VolumePlacement): readonly NodeRecall[] {
@@ -91,7 +100,9 @@ function allRecalls(placement: VolumePlacement): readonly NodeRecall[] {
 
 /** Nodes write their reports, and nothing has checked them. */
 function isAssignment(value: Assignment | undefined): value is Assignment {
-  const { holder, receiver, epoch, past = [], losses = [] } = value ?? {}
+  const { holder, receiver, epoch, past = [], origin, losses = [] } = value ?? {}
   if (!Array.isArray(past) || !Array.isArray(losses) || holder === receiver) return false
-  return [holder, receiver ?? '', epoch, ...past].every((one) => typeof one === 'string')
+  const epochs = [epoch, ...past, origin?.epoch ?? epoch, ...losses.map((one) => one?.epoch)]
+  const names = [holder, receiver ?? '', ...losses.map((one) => one?.node)]
+  return epochs.every(isEpoch) && names.every((one) => typeof one === 'string')
 }

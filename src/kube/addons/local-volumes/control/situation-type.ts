@@ -15,6 +15,8 @@ export interface Situation {
   readonly canStop: boolean
   /** Whether a pod needs the volume, and could run on the placement's replica. */
   readonly wantsFailover: boolean
+  /** Whether another volume of its pods has the same primary, and a backup newer than its copy. */
+  readonly isGroupWaiting: boolean
   /** The node that a user has chosen to replace a lost primary. */
   readonly chosen: string | undefined
   /** The epoch of the last loss of writes that a user has seen. */

@@ -16,6 +16,7 @@ import { parseTerm, reportOf, VolumePlacement } from '../../../api/objects/volum
 import type { DataRewind } from '../../../api/objects/volume-placement.ts'
 import type { View } from '../../../client/cache/view.ts'
 import type { NodeFacts, Situation } from './situation-type.ts'
+import { hasNewerBackup } from './succession.ts'
 import { candidatesFor, claimOf, classOf, copyObstacle, moveObstacle } from './users.ts'
 import type { Users } from './users.ts'
 
@@ -77,6 +78,10 @@ export function readSituation(
     restore,
     canStop,
     wantsFailover: pods.length > 0 && failoverObstacle === undefined && haveAllStopped,
+    isGroupWaiting: users.group.some((one) => {
+      const other = one === volume ? undefined : view.get(VolumePlacement, one.metadata)
+      return other?.spec.holder === holder && hasNewerBackup(other, savedOf(one))
+    }),
     chosen: annotations[VOLUME_MARKS.promote],
     dismissed: annotations[VOLUME_MARKS.dismiss],
     saved: savedOf(volume),

@@ -2,8 +2,8 @@
 import { assert, never } from '../../../../base/index.ts'
 import { isSame } from '../../../api/objects/same.ts'
 import { isRestoredAt, phaseOf, recallOf } from '../../../api/objects/volume-phase.ts'
-import { versionOf, type VolumePhase } from '../../../api/objects/volume-phase.ts'
-import { isSettled, lineageOf, reportOf } from '../../../api/objects/volume-placement.ts'
+import { storeRevisionOf, type VolumePhase } from '../../../api/objects/volume-phase.ts'
+import { lineageOf, reportOf } from '../../../api/objects/volume-placement.ts'
 import type { Candidate, DataRestore, NextEpoch } from '../../../api/objects/volume-placement.ts'
 import type {
   Origin,
@@ -72,7 +72,7 @@ function stepRecovering(placement: VolumePlacement, situation: Situation): Place
   if (!isSame(recalled, placement.spec) || awaitedNodes(placement, situation).length > 0) {
     return recalled
   }
-  return confirmed(placement, { ...recalled, past: pastAfterRecovery(placement, recalled) })
+  return recovered(placement, { ...recalled, past: pastAfterRecovery(placement, recalled) })
 }
 
 function stepServing(placement: VolumePlacement, situation: Situation): PlacementSpec {
@@ -146,7 +146,9 @@ function promoted(placement: VolumePlacement, { node, has, time }: Candidate): P
   const point = isExpired ? own.point : undefined
   const spec = withEpoch(placement, newEpoch(placement), node, { cause: 'failover', point })
   // The files of the epoch before have all writes if this one was never opened.
-  if (has === 'files' && !isSettled(placement)) return spec
+  const { epoch: opened, missing } = reportOf(placement, holder)
+  const isUnopened = node === holder || (opened !== epoch && missing !== epoch)
+  if (has === 'files' && isUnopened) return spec
   return { ...spec, losses: [...losses, { epoch, node: holder, since: time }].slice(-LOSSES_MAX) }
 }
 
@@ -167,11 +169,11 @@ function withEpoch(
     origin: { ...origin, epoch: spec.epoch },
     next: undefined,
   }
-  return spec.isRecovering === true ? confirmed(placement, next) : next
+  return spec.isRecovering === true ? recovered(placement, next) : next
 }
 
 /** Ends a recovery. A node that is away may have files, and must be let in to say so later. */
-function confirmed(placement: VolumePlacement, spec: PlacementSpec): PlacementSpec {
+function recovered(placement: VolumePlacement, spec: PlacementSpec): PlacementSpec {
   const { holder, receiver, losses = [], unheard = [] } = placement.spec
   const former = new Set([
     holder,
@@ -179,7 +181,7 @@ function confirmed(placement: VolumePlacement, spec: PlacementSpec): PlacementSp
     ...losses.map(({ node }) => node),
     ...unheard,
   ])
-  const revision = versionOf(placement)
+  const revision = storeRevisionOf(placement)
   return { ...spec, isRecovering: undefined, revision, unheard: unreported(placement, [...former]) }
 }
 

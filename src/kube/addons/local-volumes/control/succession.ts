@@ -24,9 +24,9 @@ export function successionOf(placement: VolumePlacement, situation: Situation): 
   if (phase.name === 'erasing' || phase.name === 'recovering') return NONE
   const isLost = state === 'off' || phase.name === 'missing'
   // A primary that lacks the files of a restore or a rewind may still have those from before.
-  const hasOwn = phase.name === 'missing' && !isSettled(placement)
+  const keepsOldFiles = phase.name === 'missing' && !isSettled(placement)
   const all = candidatesOf(placement).filter(({ node }) => {
-    return (node !== holder || hasOwn) && nodes.has(node) && nodes.get(node)?.state !== 'off'
+    return (node !== holder || keepsOldFiles) && nodes.has(node) && nodes.get(node)?.state !== 'off'
   })
   const isReady = ({ node }: Candidate): boolean => nodes.get(node)?.state === 'ready'
   // A replica that runs says how new its copy is, a few seconds after the primary has fallen silent.
@@ -38,15 +38,26 @@ export function successionOf(placement: VolumePlacement, situation: Situation): 
   if (choice && (isLost || isFenced || state === undefined))
     return { type: 'promote', candidate: choice }
   if (!isLost && !(isFenced && wantsFailover)) return NONE
-  const pool = isLost ? all : all.filter(({ node }) => node === receiver)
-  const candidate = bestOf(isLost ? pool.filter(isReady).filter(hasSpoken) : pool, receiver)
+  const eligible = isLost ? all : all.filter(({ node }) => node === receiver)
+  const candidate = bestOf(isLost ? eligible.filter(isReady).filter(hasSpoken) : eligible, receiver)
   if (candidate === undefined) return NONE
   if (saved !== undefined && isNewer(saved, candidate))
     return { type: 'backupIsNewer', candidate, saved }
-  const newer = bestOf(pool, receiver)
+  // The volumes of a pod must not end up on two nodes.
+  if (situation.isGroupWaiting) return NONE
+  const newer = bestOf(eligible, receiver)
   const isAway =
     newer && newer !== candidate && compareVersions(newer.version, candidate.version) !== 'same'
   return isAway ? { type: 'nodeIsAway', candidate, newer } : { type: 'promote', candidate }
+}
+
+/** Whether a failover to the replica would wait for a user, because of this backup. */
+export function hasNewerBackup(
+  placement: VolumePlacement,
+  saved: VolumeBackup | undefined,
+): boolean {
+  const replica = candidatesOf(placement).find(({ node }) => node === placement.spec.receiver)
+  return saved !== undefined && replica !== undefined && isNewer(saved, replica)
 }
 
 /** Where versions do not decide, files go before copies, and the replica before former ones. */

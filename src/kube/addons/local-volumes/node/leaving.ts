@@ -7,7 +7,7 @@ import type { DiskState, Displaced } from '../engines/volume-files.ts'
 import { newReplica } from './replica.ts'
 import type { Leaving, NodeState, Retiring, Step } from './state.ts'
 import { ASIDE_SURVEY_MS, dismissFence, isAhead, isDue, isPaused, isUnused } from './tasks.ts'
-import { mayChangeDisk, setFence, start, survey } from './tasks.ts'
+import { mayChangeDisk, setFence, start, startPeriodic } from './tasks.ts'
 
 /** For this long a refusal stays in the placement, so that other nodes are asked first. */
 const REFUSAL_MS = 60_000
@@ -27,7 +27,9 @@ export function stepRetiring(step: Step, retiring: Retiring, disk: DiskState): v
   retiring.isGivingUp ||= isSettled(node.placement) && isUnused(step, epoch)
   if (!retiring.isGivingUp || !hasGivenUp(node)) return
   const isLast = origin !== undefined && disk.version?.epoch === origin.epoch
-  if (isLast && origin.cause === 'move') start(step, { type: 'removeFiles' })
+  // Only its own seal proves that the new primary has all writes, whatever a record says.
+  const hasSealed = reportOf(node.placement, node.name).sealed === epoch
+  if (isLast && hasSealed && origin.cause === 'move') start(step, { type: 'removeFiles' })
   else start(step, { type: 'setAside', point: isLast ? origin.point : undefined })
 }
 
@@ -51,7 +53,7 @@ export function stepLeaving(step: Step, leaving: Leaving, disk: DiskState): void
     const isSpare = placement.spec.replication ? !!standbyOf(placement) : isSettled(placement)
     leaving.isGivingUp ||= disk.has === undefined || isSpare
     if (leaving.isGivingUp && hasGivenUp(node)) start(step, { type: 'removeCopy' })
-  } else if (disk.aside?.length) survey(step, ASIDE_SURVEY_MS)
+  } else if (disk.aside?.length) startPeriodic(step, ASIDE_SURVEY_MS)
   else if (isDue(step, leaving.refusal?.until ?? 0) && !isPaused(node)) {
     node.phase = { name: 'resigning' }
   }

@@ -1,9 +1,11 @@
 // The last placement of each volume in which this node has had a part, on its disk. After a restore
 // of the store, these records lead from the node that the store names to the one with the files.
-import { readdir, readFile, rm } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { encodeJson, parseRecord } from '../../../../base/index.ts'
-import { ifExists, makeFolder, replaceFile } from '../../../../os/index.ts'
+import { hasCode, ifExists, makeFolder, replaceFile } from '../../../../os/index.ts'
 import { isId } from '../folder-store.ts'
 import type { Storage } from '../storage.ts'
 import type { PlacementRecord } from './state.ts'
@@ -11,6 +13,9 @@ import type { PlacementRecord } from './state.ts'
 export type { PlacementRecord } from './state.ts'
 
 const FOLDER = 'placements'
+/** Makes room for records on a full disk, since a volume cannot move away without one. */
+const RESERVE = '.reserve'
+const RESERVE_BYTES = 1 << 20
 
 export async function readRecord(
   storage: Storage,
@@ -29,7 +34,16 @@ export async function writeRecord(
   const file = fileOf(storage, id)
   if (record === undefined) return rm(file, { force: true })
   await makeFolder(dirname(file))
-  await replaceFile(file, encodeJson(record))
+  const reserve = join(dirname(file), RESERVE)
+  try {
+    await replaceFile(file, encodeJson(record))
+  } catch (error) {
+    if (!hasCode(error, 'ENOSPC')) throw error
+    await rm(reserve, { force: true })
+    return replaceFile(file, encodeJson(record))
+  }
+  if (existsSync(reserve)) return
+  await writeFile(reserve, randomBytes(RESERVE_BYTES)).catch(() => rm(reserve, { force: true }))
 }
 
 /** Also those of volumes that this node has given up, or that the store no longer knows. */

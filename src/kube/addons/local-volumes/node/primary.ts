@@ -6,7 +6,7 @@ import type { DiskState, FileSource } from '../engines/volume-files.ts'
 import { newLease, renewLease, wantedTerm } from './lease.ts'
 import type { NodeState, Primary, Step, Task } from './state.ts'
 import { ASIDE_SURVEY_MS, isAhead, isDue, isUnused, mayChangeDisk } from './tasks.ts'
-import { start, survey, SURVEY_MS } from './tasks.ts'
+import { start, startPeriodic, SURVEY_MS } from './tasks.ts'
 
 /** From the start of one transfer of a replicated volume to that of the next. */
 const SEND_MS = 4000
@@ -41,7 +41,7 @@ export function stepOpening(step: Step, disk: DiskState): void {
   }
   const source = sourceOf(spec, disk)
   // A restore from a backup may bring the files.
-  if (source === undefined) return survey(step, SURVEY_MS)
+  if (source === undefined) return startPeriodic(step, SURVEY_MS)
   if (mayChangeDisk(node)) start(step, { type: 'open', source, lineage: lineageOf(spec) })
 }
 
@@ -56,7 +56,7 @@ export function stepPrimary(step: Step, primary: Primary, disk: DiskState): void
   if (!mayChangeDisk(node)) return
   const isIdle = replication === undefined && receiver === undefined && next === undefined
   const idleMs = disk.aside?.length ? ASIDE_SURVEY_MS : Infinity
-  survey(step, isIdle ? idleMs : SURVEY_MS, { type: 'prune', pinned: next?.rewind?.to })
+  startPeriodic(step, isIdle ? idleMs : SURVEY_MS, { type: 'prune', pinned: next?.rewind?.to })
   if (replication !== undefined) keepHistory(step, primary, replication.snapshotMs)
   if (next !== undefined && next.epoch !== primary.sealed && isUnused(step, next.epoch)) {
     return seal(step, primary, next, disk)

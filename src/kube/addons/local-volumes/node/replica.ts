@@ -2,7 +2,7 @@
 import { parseTerm, reportOf, type NodeReport } from '../../../api/objects/volume-placement.ts'
 import { RENEWALS_PER_LEASE } from './lease.ts'
 import type { NodeState, Replica, Step } from './state.ts'
-import { isDue, isPaused, mayChangeDisk, survey, SURVEY_MS } from './tasks.ts'
+import { isDue, isPaused, mayChangeDisk, startPeriodic, SURVEY_MS } from './tasks.ts'
 
 /** For the fence to wake and kill, and for clocks that run at different rates. */
 const MARGIN = { ms: 2000, share: 0.02 }
@@ -31,7 +31,7 @@ export function newReplica({ now }: Step): Replica {
 
 export function stepReplica(step: Step, replica: Replica): void {
   const { node } = step
-  if (mayChangeDisk(node)) survey(step, SURVEY_MS, { type: 'prepare' })
+  if (mayChangeDisk(node)) startPeriodic(step, SURVEY_MS, { type: 'prepare' })
   const { term } = reportOf(node.placement, node.placement.spec.holder)
   const { node: named, leaseMs } = parseTerm(term)
   if (term === undefined || named !== node.name || replica.expired?.term === term) return
@@ -57,8 +57,8 @@ export function promise(node: NodeState, replica: Replica, now: number): string 
 /** Why the replica takes no transfer now. */
 export function transferRefusal(node: NodeState, { refusal }: Replica): string | undefined {
   // Only a node that has a report learns that it must delete its copy again.
-  const hasReport = reportOf(node.placement, node.name).serial !== undefined
-  if (!hasReport || !mayChangeDisk(node)) return 'it has not yet confirmed its role with the API'
+  const isReported = reportOf(node.placement, node.name).serial !== undefined
+  if (!isReported || !mayChangeDisk(node)) return 'it has not yet confirmed its role with the API'
   return refusal === null ? 'it has only begun to receive the volume' : refusal
 }
 

@@ -1,7 +1,7 @@
 // A node's report follows from its state, and is written whenever the API may have another.
 import { backoffMs, type Backoff } from '../../../../base/index.ts'
 import { isSame } from '../../../api/objects/same.ts'
-import { isRecovering, recallOf, versionOf } from '../../../api/objects/volume-phase.ts'
+import { isRecovering, recallOf, storeRevisionOf } from '../../../api/objects/volume-phase.ts'
 import { assignmentOf, involves, reportOf } from '../../../api/objects/volume-placement.ts'
 import type { NodeReport, Recall } from '../../../api/objects/volume-placement.ts'
 import { versionText } from '../../../api/objects/volume-version.ts'
@@ -22,8 +22,8 @@ export function stepReport(step: Step): void {
   const { name, phase, placement, writer } = node
   const report = wantedReport(step)
   const { serial = 0, ...stored } = reportOf(placement, name)
-  const hasReport = Object.hasOwn(placement.status?.nodes ?? {}, name)
-  const isCurrent = report === undefined ? !hasReport : writer.isSure && isSame(report, stored)
+  const isReported = Object.hasOwn(placement.status?.nodes ?? {}, name)
+  const isCurrent = report === undefined ? !isReported : writer.isSure && isSame(report, stored)
   // The first report of a role waits for the disk, so that it also confirms what is there.
   const isReady = node.disk !== undefined || node.lanes.disk.problem !== undefined
   const isWriting = !isCurrent && isReady && !writer.inFlight && isDue(step, writer.restsUntil)
@@ -36,7 +36,7 @@ export function stepReport(step: Step): void {
   const { [name]: _, ...others } = placement.status?.nodes ?? {}
   const nodes = { ...others, ...(report && { [name]: { ...report, serial: serial + 1 } }) }
   writer.isSure = false
-  writer.inFlight = { id: ++writer.count, version: versionOf(placement), report }
+  writer.inFlight = { id: ++writer.count, revision: storeRevisionOf(placement), report }
   step.actions.push({
     type: 'write',
     id: writer.count,
@@ -62,10 +62,16 @@ function wantedReport(step: Step): NodeReport | undefined {
   const { node } = step
   const { name, phase, placement, disk, lanes, intact } = node
   if (phase.name === 'idle' || phase.name === 'resigning') return undefined
-  const problem = Object.values(lanes).find((lane) => lane.problem !== undefined)?.problem
-  const { epoch, term, has, version, time, aside, refusal } = reportOf(placement, name)
-  // Until the node knows better, its last report stands. A term that stays lets the replica take over.
-  const standing: NodeReport = { refusal, ...(epoch === placement.spec.epoch && { epoch, term }) }
+  const problem =
+    Object.values(lanes).find((lane) => lane.problem !== undefined)?.problem ??
+    node.fenceFailure?.problem
+  const { epoch, term, has, version, time, aside, refusal, sealed } = reportOf(placement, name)
+  // Until the node knows better, its last report stands. With its term, a replica can take over.
+  const standing: NodeReport = {
+    refusal,
+    ...(epoch === placement.spec.epoch && { epoch, term }),
+    ...(sealed === placement.spec.epoch && { sealed }),
+  }
   if (disk === undefined) {
     return involves(placement, name)
       ? { ...standing, has, version, time, aside, problem }
@@ -105,6 +111,6 @@ function recallFor(node: NodeState, disk: DiskState): Recall | undefined {
   const ofFiles =
     disk.has === 'files' && disk.version ? { ...disk.version, holder: name } : undefined
   const known = record ?? ofFiles
-  const revision = recallOf(placement, name)?.revision ?? versionOf(placement)
+  const revision = recallOf(placement, name)?.revision ?? storeRevisionOf(placement)
   return { revision, assignment: known && assignmentOf(known) }
 }

@@ -1,7 +1,8 @@
 // Carries out the actions of one volume's state machine, and feeds their outcomes back.
 import { errorText, KeelsonError, KeyedLock, never, sleep } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { isRecovering, versionOf } from '../../../api/objects/volume-phase.ts'
+import { isRecovering, storeRevisionOf } from '../../../api/objects/volume-phase.ts'
+import { reportOf } from '../../../api/objects/volume-placement.ts'
 import type { PlacementSpec, VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import type { ClientDeps } from '../../../client/deps.ts'
 import type { EventDraft } from '../../../client/events.ts'
@@ -63,7 +64,7 @@ export class VolumeRunner {
     const incarnation = random.next().toString(36).slice(2)
     this.#parts = parts
     this.#node = newNode({ name, incarnation, deadline: fence.deadline() }, placement)
-    this.#watched = versionOf(placement)
+    this.#watched = storeRevisionOf(placement)
     signal.addEventListener('abort', () => {
       this.#timer?.cancel()
       this.#endRole()
@@ -72,16 +73,17 @@ export class VolumeRunner {
   }
 
   /** Whether this agent knows that the placement is no older than any disk. Mounts wait for that. */
-  get isConfirmed(): boolean {
+  get mayMount(): boolean {
     return !isPaused(this.#node)
   }
 
   /** Takes what a watch has delivered. */
   see(placement: VolumePlacement): void {
-    // A watch may lag behind the answers to this node's own writes, but it never goes back.
-    const known = isRecovering(placement) ? versionOf(this.#node.placement) : 0
-    const hasGoneBack = versionOf(placement) < Math.max(this.#watched, known)
-    this.#watched = versionOf(placement)
+    // A watch goes back only after a restore of the store. In a recovery, one that merely lags
+    // behind this node's own writes is doubted too, since a second restore would look the same.
+    const known = isRecovering(placement) ? storeRevisionOf(this.#node.placement) : 0
+    const hasGoneBack = storeRevisionOf(placement) < Math.max(this.#watched, known)
+    this.#watched = storeRevisionOf(placement)
     this.#step({ type: hasGoneBack ? 'watchWentBack' : 'seen', placement })
   }
 
@@ -152,7 +154,8 @@ export class VolumeRunner {
     let isFenced = true
     for (const action of actions) {
       // A term must not reach the API unless the fence would enforce it.
-      if (action.type === 'write' && !isFenced) this.#later({ type: 'unanswered', id: action.id })
+      if (action.type === 'write' && !isFenced && reportOf(action.placement, this.#node.name).term)
+        this.#later({ type: 'unanswered', id: action.id })
       else if (action.type === 'setFence') isFenced = this.#setFence(action.deadline)
       else this.#act(action)
     }
@@ -165,7 +168,7 @@ export class VolumeRunner {
       return true
     } catch (error) {
       this.#parts.log.warn('cannot set the fence of a volume', { error: errorText(error) })
-      onFenceFailed(this.#node)
+      onFenceFailed(this.#node, problemText(error), this.#parts.fence.now())
       return false
     }
   }

@@ -32,6 +32,8 @@ export interface NodeState {
   readonly writer: Writer
   /** What the fence was last told. It is 0 after a boot, and undefined if the telling failed. */
   deadline: number | undefined
+  /** Set exactly while `deadline` is undefined. */
+  fenceFailure: { readonly problem: string; readonly retryAt: number } | undefined
   /** The agent is about to stop. Its pods shall run on, and no copy shall take over. */
   isStopping: boolean
 }
@@ -131,8 +133,8 @@ export interface Writer {
 
 export interface Write {
   readonly id: number
-  /** The version that it replaces. */
-  readonly version: number
+  /** That of the placement which it replaces. */
+  readonly revision: number
   /** Undefined removes the report. */
   readonly report: NodeReport | undefined
 }

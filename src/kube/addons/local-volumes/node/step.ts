@@ -1,7 +1,7 @@
 // One event into a node, and all that follows from it.
 import { assert, backoffMs, never, type Backoff } from '../../../../base/index.ts'
 import { isSame } from '../../../api/objects/same.ts'
-import { isRecovering, versionOf } from '../../../api/objects/volume-phase.ts'
+import { isRecovering, storeRevisionOf } from '../../../api/objects/volume-phase.ts'
 import { involves, reportOf, type VolumePlacement } from '../../../api/objects/volume-placement.ts'
 import { onPromise } from './lease.ts'
 import { onSetAside, stepErasing, stepLeaving, stepRetiring } from './leaving.ts'
@@ -47,6 +47,7 @@ export function newNode(
       failures: 0,
       restsUntil: 0,
     },
+    fenceFailure: undefined,
     isStopping: false,
   }
 }
@@ -86,7 +87,7 @@ function apply(step: Step, event: NodeEvent): void {
     case 'watchWentBack':
       // The next write finds out. A node that makes none has no role to lose by believing the watch.
       writer.isSure = false
-      return hasReport(node) ? undefined : goBack(step, event.placement)
+      return shallReport(node) ? undefined : goBack(step, event.placement)
     case 'stored':
     case 'conflict':
     case 'unanswered':
@@ -151,7 +152,7 @@ function stepPhase(step: Step): void {
 
 /** Takes a version of the placement, unless the node has seen a newer one. */
 function see(step: Step, placement: VolumePlacement): void {
-  if (versionOf(placement) > versionOf(step.node.placement)) follow(step, placement)
+  if (storeRevisionOf(placement) > storeRevisionOf(step.node.placement)) follow(step, placement)
 }
 
 function follow(step: Step, placement: VolumePlacement): void {
@@ -191,7 +192,7 @@ function onAnswer(step: Step, event: Extract<NodeEvent, { id: number }>): void {
   if (
     event.type === 'stored' ||
     write === undefined ||
-    versionOf(event.placement) >= write.version
+    storeRevisionOf(event.placement) >= write.revision
   ) {
     return see(step, event.placement)
   }
@@ -205,7 +206,7 @@ function goBack(step: Step, placement: VolumePlacement): void {
 }
 
 /** Whether the node keeps a report in the placement, and so has a write to make. */
-function hasReport({ name, phase, placement }: NodeState): boolean {
+function shallReport({ name, phase, placement }: NodeState): boolean {
   return phase.name !== 'resigning' && involves(placement, name)
 }
 

@@ -4,13 +4,15 @@ import { isSame } from '../../../api/objects/same.ts'
 import { isRecovering } from '../../../api/objects/volume-phase.ts'
 import { assignmentOf, lineageOf } from '../../../api/objects/volume-placement.ts'
 import type { PlacementSpec } from '../../../api/objects/volume-placement.ts'
-import { compareLineages } from '../../../api/objects/volume-version.ts'
+import { compareLineages, revisionOf } from '../../../api/objects/volume-version.ts'
 import type { LaneName, NodeState, PlacementRecord, Step, Task } from './state.ts'
 
 /** How often a node reads its disk while it sends, receives, or waits for files. */
 export const SURVEY_MS = 3000
 /** Only so that the report follows when a user deletes files that were set aside. */
 export const ASIDE_SURVEY_MS = 30_000
+
+const FENCE_RETRY_MS = 5000
 
 /** The tasks that leave the volume's files, copy and record as they are. */
 const READING: readonly Task['type'][] = ['survey', 'checkMounts']
@@ -37,8 +39,8 @@ export function isDue(step: Step, time: number): boolean {
   return time <= step.now
 }
 
-/** Starts a task that reads the disk, if that is due. The next one is due after `everyMs`. */
-export function survey(step: Step, everyMs: number, task: Task = { type: 'survey' }): void {
+/** Starts a task that ends by reading the disk, if that is due. The next one is due after `everyMs`. */
+export function startPeriodic(step: Step, everyMs: number, task: Task = { type: 'survey' }): void {
   if (isDue(step, step.node.surveyAt) && start(step, task)) step.node.surveyAt = step.now + everyMs
 }
 
@@ -49,27 +51,34 @@ export function isUnused(step: Step, epoch: string): boolean {
 }
 
 export function setFence(step: Step, deadline: number): void {
-  if (step.node.deadline === deadline) return
-  step.node.deadline = deadline
+  const { node } = step
+  if (node.deadline === deadline || !isDue(step, node.fenceFailure?.retryAt ?? 0)) return
+  node.deadline = deadline
+  node.fenceFailure = undefined
   step.actions.push({ type: 'setFence', deadline })
 }
 
-/** The next step tries again, and the primary reports no term meanwhile. */
-export function onFenceFailed(node: NodeState): void {
+/** Until a later try succeeds, the node reports the problem, and no term. */
+export function onFenceFailed(node: NodeState, problem: string, now: number): void {
   node.deadline = undefined
+  node.fenceFailure = {
+    problem: `its fence cannot start: ${problem}`,
+    retryAt: now + FENCE_RETRY_MS,
+  }
 }
 
 export function dismissFence(step: Step): void {
+  step.node.fenceFailure = undefined
   step.node.deadline = 0
   step.actions.push({ type: 'dismissFence' })
 }
 
-/** Whether the disk has recorded a later epoch than the store has. */
-export function isAhead({ record, placement }: NodeState): boolean {
-  return (
-    record !== undefined &&
-    compareLineages(lineageOf(record), lineageOf(placement.spec)) === 'newer'
-  )
+/** Whether the disk has a later epoch than the store has. */
+export function isAhead({ record, disk, placement: { spec } }: NodeState): boolean {
+  // Keelson 0.4 has left no record. A first epoch may be that of a volume which was made again.
+  const ofFiles = disk?.has === 'files' && revisionOf(spec.epoch) > 0 ? disk.version : undefined
+  const known = record ? lineageOf(record) : ofFiles
+  return known !== undefined && compareLineages(known, lineageOf(spec)) === 'newer'
 }
 
 /** Whether the spec may be older than some disk. */
