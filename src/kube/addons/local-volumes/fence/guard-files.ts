@@ -27,6 +27,8 @@ export interface Kill {
   readonly volume: string
   readonly podUid: string
   readonly pids: readonly number[]
+  /** The pod was already fenced, and these came late. */
+  readonly isRepeat: boolean
 }
 
 /** A line of the fence's log. */

@@ -25,6 +25,8 @@ const EXPIRED_PAUSE_MS = 100
 
 /** The processes that the last round killed. One that is slow to end is logged only once. */
 let killed: ReadonlySet<number> = new Set()
+/** The pods that have had a kill since their volume last had a lease. */
+let fenced: readonly string[] = []
 let lastProblem = ''
 
 process.title = FENCE_NAME
@@ -73,10 +75,14 @@ function enforce(): number {
     for (const user of users) {
       const pids = processes.filter(({ podUid }) => podUid === user.podUid).map(({ pid }) => pid)
       if (pids.every((pid) => killed.has(pid))) continue
-      log('warn', 'the fence kills a pod whose volume has no lease', { ...user, pids })
+      const isRepeat = fenced.includes(user.podUid)
+      log('warn', 'the fence kills a pod whose volume has no lease', { ...user, pids, isRepeat })
     }
     for (const { pid } of processes) killProcess(pid)
     killed = new Set(processes.map(({ pid }) => pid))
+    fenced = podUids.filter(
+      (uid) => fenced.includes(uid) || processes.some((one) => one.podUid === uid),
+    )
   }
   if (users.length > 0) return EXPIRED_PAUSE_MS
   return Math.min(PAUSE_MS_MAX, ...leases.map(({ leftMs }) => leftMs).filter((ms) => ms > 0))

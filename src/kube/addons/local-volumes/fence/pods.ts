@@ -31,7 +31,7 @@ export interface PodProcess {
 export function usersOf(
   handles: readonly string[],
   table: readonly MountEntry[],
-): readonly Omit<Kill, 'pids'>[] {
+): readonly Pick<Kill, 'handle' | 'volume' | 'podUid'>[] {
   return table.flatMap(({ root, point }) => {
     const handle = handles.find((one) => root.endsWith(`/volumes/${one}/data`))
     const [, podUid, volume = ''] = TARGET_PATH.exec(point) ?? []

@@ -51,7 +51,7 @@ export class FenceReporter {
       log[level](message, { at: time, volume: kill?.volume, pod: pod?.name ?? kill?.podUid })
       this.#queue = this.#queue
         .then(async () => {
-          if (kill !== undefined) await this.#report(kill, Date.parse(time ?? ''), pod)
+          if (kill && !kill.isRepeat) await this.#report(kill, Date.parse(time ?? ''), pod)
           writeWhole(REPORTED_FILE, String(end))
         })
         .catch((error: unknown) => {
