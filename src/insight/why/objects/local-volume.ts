@@ -13,7 +13,7 @@ import {
   fullVolumesOf,
   roomierSize,
 } from '../../../kube/api/objects/reports/disk-space.ts'
-import { FENCED, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
+import { CLAIM_CONDITIONS, FENCED, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import { on, patch } from '../commands.ts'
@@ -30,8 +30,9 @@ const RECENT_MS = 600_000
 
 /** The conditions under which a volume waits, by the code of their finding. */
 const HOLDS = [
-  { code: 'BackupIsNewer', type: 'Replicated', reason: 'BackupIsNewer' },
-  { code: 'VolumeRecovering', type: 'Changing', reason: 'Recovering' },
+  { code: 'BackupIsNewer', type: CLAIM_CONDITIONS.copy, reason: 'BackupIsNewer' },
+  { code: 'NewerCopyIsAway', type: CLAIM_CONDITIONS.copy, reason: 'NewerCopyIsAway' },
+  { code: 'VolumeRecovering', type: CLAIM_CONDITIONS.work, reason: 'Recovering' },
 ]
 
 /** The fence as the cause of a container's end. */
@@ -63,7 +64,7 @@ export function holdFinding(claim: Claim): Finding | undefined {
 
 /** What is wrong with a volume that pods can use. */
 export function volumeTrouble(claim: Claim, evidence: Evidence): Finding | undefined {
-  const lost = claim.status.conditions?.find(({ type }) => type === 'WritesLost')
+  const lost = claim.status.conditions?.find(({ type }) => type === CLAIM_CONDITIONS.loss)
   if (lost?.status === 'True') return conditionFinding(claim, 'WritesLost', lost)
   return fullnessFinding(claim, evidence)
 }

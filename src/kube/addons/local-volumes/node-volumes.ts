@@ -37,6 +37,8 @@ export class NodeVolumes {
     this.#reach = reach
     this.#events = new EventRecorder(deps, { component: 'kubelet', host: storage.nodeName })
     deps.informers.of(VolumePlacement).subscribe((now, before) => {
+      const { handle = '', claim } = (now ?? before)?.spec ?? {}
+      storage.pool.setUnclaimed(handle, now !== undefined && claim === undefined)
       if (now !== undefined) this.#follow(now)
       else if (before !== undefined) this.#drop(before.metadata.name)
     })

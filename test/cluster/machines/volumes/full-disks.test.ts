@@ -1,9 +1,13 @@
 // Pods that fill their volume or their node's disk, beside a database and the store's only member.
 import t from 'tap'
-import { PersistentVolumeClaim, Pod } from '../../../../src/kube/api/generated/core.ts'
+import {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../../src/kube/api/generated/core.ts'
 import { DISK_MOUNT, type Host } from '../../../../src/verify/chaos/machines/host.ts'
 import { Site, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
-import { eventually, KUBECONFIG, ORDINAL, Store } from './store.ts'
+import { DRIVER_DIR, eventually, KUBECONFIG, ORDINAL, Store } from './store.ts'
 
 const METRICS = '/api/v1/nodes/machine-1/proxy/metrics'
 
@@ -60,6 +64,19 @@ void t.test('full disks', { skip, timeout: 500_000 }, async (t) => {
     const spec = { resources: { requests: { storage: '64Mi' } } }
     await client.patch(PersistentVolumeClaim, db.claimAt, { spec })
     await hasRoom()
+  })
+
+  await t.test('a new claim gets the room of a deleted one', async (t) => {
+    const imageBytes = async () => Number(await host.shell(`stat -c %s ${DRIVER_DIR}/pool.img`))
+    const [first, second] = [new Store(site, client, 'first'), new Store(site, client, 'second')]
+    await first.create('replicated', '64Mi', ORDINAL)
+    const { metadata } = await first.volume()
+    const before = await imageBytes()
+    await first.deleteNamespace()
+    await second.create('replicated', '64Mi', ORDINAL)
+    t.ok((await imageBytes()) < before + 8 * 2 ** 20)
+    t.ok(await client.get(PersistentVolume, metadata), 'which still waits for a rewind')
+    await second.deleteNamespace()
   })
 
   const fillers = [

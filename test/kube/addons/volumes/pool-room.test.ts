@@ -103,7 +103,7 @@ inMountNamespace(() => {
     const { id, data } = await create('old', {}, 200 * MIB)
     await sh(data, write('file', 10))
     await t.rejects(create('new', {}, 200 * MIB), { code: 'ResourceExhausted' })
-    storage.pool.setUnclaimed(new Set([id]))
+    storage.pool.setUnclaimed(id, true)
     await t.resolves(create('new', {}, 200 * MIB))
   })
 

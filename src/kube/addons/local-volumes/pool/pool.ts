@@ -31,7 +31,7 @@ export class Pool {
   #committed = ''
   /** Since when the pool has lacked room without a break. */
   #lacksSince: number | undefined
-  #unclaimed: ReadonlySet<string> = new Set()
+  readonly #unclaimed = new Set<string>()
 
   constructor(driverDir: string, flags: PoolFlags = {}) {
     this.dir = join(driverDir, POOL_DIR)
@@ -70,9 +70,10 @@ export class Pool {
     return Number(textOrEmpty(join(this.dir, 'reserved', id)))
   }
 
-  /** The volumes of deleted claims keep only the room that their files take. */
-  setUnclaimed(ids: ReadonlySet<string>): void {
-    this.#unclaimed = ids
+  /** The volume of a deleted claim keeps only the room that its files take. */
+  setUnclaimed(id: string, isUnclaimed: boolean): void {
+    if (isUnclaimed) this.#unclaimed.add(id)
+    else this.#unclaimed.delete(id)
   }
 
   /** Has the quotas count all that is written. It costs nothing in an idle pool. */
