@@ -141,6 +141,9 @@ void t.test('a kill by the fence is named, also when the pod runs again', async 
   t.match(await why([killed, NODE, kill(20)]), named)
   t.match(await why([killed, NODE, kill(200)]), { code: 'Crashes' }, 'that was an earlier run')
   t.match(await why([again, NODE, kill(20), event('Started', '', 5, 'Normal')]), named)
+  const conditions = [{ type: 'WritesLost', status: 'True' }]
+  const claim = stored(PersistentVolumeClaim, 'data', { status: { phase: 'Bound', conditions } })
+  t.match(await why([withClaim(again), claim, NODE, kill(20)]), named, 'before an earlier loss')
   t.match(await why([again, NODE, kill(700)]), { verdict: 'healthy' })
 })
 

@@ -12,7 +12,13 @@ import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from './finding.ts'
 import { deepened, loggedFinding, runningFinding } from './inside/deepen.ts'
 import { deletionFinding } from './objects/deletion.ts'
 import { ownChecksOf } from './objects/kinds.ts'
-import { holdFinding, inClaims, recentKill, volumeTrouble } from './objects/local-volume.ts'
+import {
+  fullFinding,
+  holdFinding,
+  inClaims,
+  recentKill,
+  volumeTrouble,
+} from './objects/local-volume.ts'
 import { silenceOf } from './objects/node.ts'
 import { oneOfEach } from './objects/origin.ts'
 
@@ -38,8 +44,8 @@ export function* findingsOf(object: KubeObject, evidence: Evidence): Iterable<Gr
   const fails = graded('failing', own)[0]?.severity === 'failing'
   if (fails) yield* graded('failing', own)
   if (isFinished(object)) return
-  const ofVolume = volumeFinding(object, evidence)
-  yield* graded('degraded', ofVolume)
+  const ofVolumes = volumeFindings(object, evidence)
+  yield* ofVolumes
   const hasWord = !JUDGED_BY_PODS.test(`${object.apiVersion} ${object.kind}`)
   const status = hasWord && !fails ? statusFinding(object) : undefined
   const isReported = status !== undefined && status.code !== IN_PROGRESS
@@ -50,7 +56,7 @@ export function* findingsOf(object: KubeObject, evidence: Evidence): Iterable<Gr
   const isExplained = references.length > 0 && isOfKubernetes(object)
   if (isReported && !isExplained) yield* graded('failing', status)
   for (const one of references) yield* graded(isReported ? 'failing' : 'latent', one)
-  if (fails || isReported || inside || ofVolume || references.length > 0) return
+  if (fails || isReported || inside || ofVolumes.length > 0 || references.length > 0) return
   const warned = (one: KubeObject) =>
     recentKill(one, evidence) ?? warningFinding(one, evidence, checks !== undefined)
   yield* graded(
@@ -89,13 +95,25 @@ export function readyPodsOf(object: KubeObject, evidence: Evidence): readonly Po
   return all.filter((pod) => isActive(pod) && isReady(pod))
 }
 
-/** Each pod of a StatefulSet has claims of its own, so all are checked. */
-function volumeFinding(object: KubeObject, evidence: Evidence): Finding | undefined {
-  if (isOf(PersistentVolumeClaim, object)) return volumeTrouble(object, evidence)
-  return evidence.ifAllowed(() => {
-    const pods = ownChecksOf(object)?.podsOf(object, evidence).filter(isActive) ?? []
-    return worstOf(pods, (pod) => inClaims(pod, evidence, volumeTrouble))
-  })
+/**
+ * Each pod of a StatefulSet has claims of its own, so all are checked. Lost writes are reported
+ * until a user dismisses them, so they must not hide what has happened since.
+ */
+function volumeFindings(object: KubeObject, evidence: Evidence): readonly Graded[] {
+  const all = evidence.ifAllowed(() => ownChecksOf(object)?.podsOf(object, evidence)) ?? []
+  const pods = all.filter(isActive)
+  const ofClaims = (check: typeof volumeTrouble): Finding | undefined =>
+    isOf(PersistentVolumeClaim, object)
+      ? check(object, evidence)
+      : worstOf(pods, (pod) => inClaims(pod, evidence, check))
+  const full = ofClaims(fullFinding)
+  const kill = evidence.ifAllowed(() => worstOf(pods, (pod) => recentKill(pod, evidence)))
+  const other = ofClaims(volumeTrouble)
+  return [
+    ...graded('degraded', full),
+    ...graded('warning', kill),
+    ...graded('degraded', other?.code === full?.code ? undefined : other),
+  ]
 }
 
 function isOf<Type extends KubeObject>(kind: Resource<Type>, object: KubeObject): object is Type {
