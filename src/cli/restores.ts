@@ -10,6 +10,7 @@ import { realClock } from '../os/index.ts'
 import { absenceText } from '../run/restores/agents.ts'
 import * as claims from '../run/restores/claim.ts'
 import { extractFiles, pathsOf } from '../run/restores/extract.ts'
+import { keyForNodes } from '../run/restores/fill.ts'
 import { lookUp, parseClaim } from '../run/restores/look-up.ts'
 import * as namespaces from '../run/restores/namespace.ts'
 import type { Restored } from '../run/restores/perform.ts'
@@ -90,7 +91,7 @@ export async function restoreClaim(
   const { client, namespace } = await openCluster(flags)
   const source = parseClaim(text, namespace)
   const as = flags.as === undefined ? undefined : parseClaim(flags.as, source.namespace)
-  const backups = await openBackups(flags)
+  const backups = await openBackups(flags, keyForNodes)
   const session = sessionFor(client, backups)
   const restore = await claims.prepareClaim(session, backups, { ...flags, source, as, time })
   const json = { ...planJson(restore.plan), notes: restore.lines.slice(1).map((one) => one.trim()) }
@@ -105,7 +106,7 @@ export async function restoreNamespace(
   flags: RestoreFlags & Omit<namespaces.NamespaceOrder, 'name' | 'time'>,
 ): Promise<void> {
   const time = timeOf(flags.to)
-  const backups = await openBackups(flags)
+  const backups = await openBackups(flags, keyForNodes)
   if (backups === undefined) throw new UsageError('name the place of the backups by --from')
   const { client, transport } = await openCluster(flags)
   const session = sessionFor(client, backups)

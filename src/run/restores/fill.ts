@@ -1,11 +1,12 @@
 // Has an agent build the files of a point on its disk, where no pod uses them yet.
 import { randomUUID } from 'node:crypto'
 import { bytesText, errorText, sleep } from '../../base/index.ts'
-import type { Result, Work } from '../../kube/addons/local-volumes/backups/orders.ts'
+import type { Repository, Result, Work } from '../../kube/addons/local-volumes/backups/orders.ts'
+import { idOf } from '../../kube/addons/local-volumes/backups/restic.ts'
 import type { Destination } from '../../kube/addons/local-volumes/restores/requests.ts'
 import { realClock } from '../../os/index.ts'
 import { askAgent, type Session } from '../backups/volumes/cluster.ts'
-import { repositoryForNodes } from '../backups/volumes/repository.ts'
+import { repositoryForNodes, withDerivedPassword } from '../backups/volumes/repository.ts'
 import { AgentRefusal } from './agents.ts'
 import type { Point } from './points.ts'
 import type { RestoreSession } from './session.ts'
@@ -16,6 +17,8 @@ const RETRY_MS = 1000
 const PATIENCE_MS = 30_000
 /** How restic reports a folder or a bucket that takes no write. */
 const READ_ONLY = /read-only file system|permission denied|access ?denied/i
+
+const keys = new WeakMap<Repository, Promise<Repository>>()
 
 /** A point on a node can be built only on that node. */
 export async function fillFromPoint(
@@ -51,11 +54,29 @@ export async function restoreOnNode(
   follow().catch(() => undefined)
   try {
     const own = { ...session, repository }
-    const [result] = await askAgent(own, node, work, await readableForNodes(own))
-    return result ?? { volume, outcome: 'failed', error: `${node} has given no result` }
+    const ask = async (lent: Repository): Promise<Result> => {
+      const [result] = await askAgent(own, node, work, lent)
+      return result ?? { volume, outcome: 'failed', error: `${node} has given no result` }
+    }
+    const result = await ask(await keyForNodes(repository))
+    const lacksKey = result.outcome === 'failed' && result.error.includes('wrong password')
+    return lacksKey ? await ask(await readableForNodes(own)) : result
   } finally {
     ending.abort()
   }
+}
+
+/**
+ * The repository with the nodes' password. Each start of restic spends about a second on a
+ * password, so this is worked out once, and may be begun before it is needed.
+ */
+export function keyForNodes(repository: Repository): Promise<Repository> {
+  const derive = async (): Promise<Repository> =>
+    withDerivedPassword(repository, await idOf(repository, new AbortController().signal))
+  const key = keys.get(repository) ?? derive()
+  keys.set(repository, key)
+  key.catch(() => keys.delete(repository))
+  return key
 }
 
 /** A repository of Keelson 0.3 has no key for nodes, and cannot get one where it is read-only. */

@@ -59,8 +59,14 @@ export async function openCluster(
   return { client: commandClient(access), transport: httpTransport(access), namespace }
 }
 
-/** The place of the flags, or else that of this member's schedule, if there is either. */
-export async function openBackups(flags: AccessFlags): Promise<Backups | undefined> {
+/**
+ * The place of the flags, or else that of this member's schedule, if there is either. `onOpen`
+ * may begin other work on the repository while it is listed.
+ */
+export async function openBackups(
+  flags: AccessFlags,
+  onOpen?: (repository: Repository) => unknown,
+): Promise<Backups | undefined> {
   const own = await findOwnCluster(flags.dataDir)
   if (flags.from === undefined && (await backupSettingsOf(own)).backupTo === '') {
     if (flags.passwordFile === undefined) return undefined
@@ -71,6 +77,7 @@ export async function openBackups(flags: AccessFlags): Promise<Backups | undefin
   if (!passwordFile) return { location, repository: undefined, saved: [] }
   try {
     const repository = await repositoryAt(location, passwordFile)
+    onOpen?.(repository)
     return { location, repository, saved: await listSaved(repository) }
   } catch (cause) {
     // A schedule makes the repository with its first volume.

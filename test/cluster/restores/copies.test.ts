@@ -86,6 +86,24 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
     t.equal(await inPod(first, 'shop/monday', 'cat rows'), 'monday')
   })
 
+  await t.test('a deleted claim comes back with its last files', async (t) => {
+    await inPod(first, 'shop/monday', 'echo last >rows')
+    await kubectl('delete pod/monday pvc/monday')
+    const [kept] = await pointsOf(first, 'shop/monday')
+    t.match(kept, { kind: 'retained' })
+    await t.rejects(keelson('restore', 'claim', 'shop/monday', '--yes'), /no backup of shop/)
+    await keelson('restore', 'claim', 'shop/monday', `--point=${kept?.id}`, '--yes')
+    await kubectl('create -f -', barePod('monday', 'monday'))
+    t.equal(await inPod(first, 'shop/monday', 'cat rows'), 'last')
+  })
+
+  await t.test('a time chooses the last point up to then', async (t) => {
+    const plan = (to: string) => keelson('restore', 'claim', 'shop/data-web-0', to, '--dry-run')
+    t.match(await plan('--to=1s'), /from the VolumeSnapshot monday/)
+    await t.rejects(plan('--to=1d'), /has no point of \S+ or before/)
+    await t.rejects(keelson('restore', 'namespace', 'shop', '--to=1d'), /there is no backup of/)
+  })
+
   await t.test('a namespace comes back under a new name', async (t) => {
     const restore = (...args: readonly string[]) =>
       keelson('restore', 'namespace', 'shop', '--yes', ...args)

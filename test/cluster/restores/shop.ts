@@ -114,6 +114,6 @@ export function follow(host: Host, output: string, start: RegExp): Promise<strin
 }
 
 /** What a command prints on both its outputs, whatever its exit status. */
-export function withProgress({ shell }: Host, ...args: readonly string[]): Promise<string> {
-  return shell(`${quote(process.execPath, MAIN, ...args)} 2>&1 || :`)
+export function withProgress({ shell, bin }: Host, ...args: readonly string[]): Promise<string> {
+  return shell(`PATH=${quote(bin)}:$PATH ${quote(process.execPath, MAIN, ...args)} 2>&1 || :`)
 }

@@ -10,6 +10,7 @@ import {
   readPart,
   walkFiles,
 } from '../../../src/kube/addons/local-volumes/restores/confined-files.ts'
+import { writeRecord } from '../../../src/kube/addons/local-volumes/node/placement-record.ts'
 import { PointServer } from '../../../src/kube/addons/local-volumes/restores/point-server.ts'
 import type { FileEntry } from '../../../src/kube/addons/local-volumes/restores/requests.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
@@ -43,7 +44,7 @@ async function setUp(t: Test) {
     server.answer({ ...request, type } as never)
   const session = { agents: { ask } as unknown as Agents, signal, tell: () => {} }
   const onNode = filesOnNode(session, 'a', { kind: 'files', volume: 'v' })
-  return { dir, outside, server, onNode, data: storage.volumes.dataDir('v') }
+  return { dir, outside, storage, server, onNode, data: storage.volumes.dataDir('v') }
 }
 
 for (const source of ['a node', 'a backup']) {
@@ -104,6 +105,16 @@ void t.test('an agent reads nothing outside the point', async (t) => {
   pod.kill()
   await once(pod, 'exit')
   t.notOk(seen.has(readFileSync(join(outside, 'secret'), 'utf8')), 'nor while a pod swaps folders')
+})
+
+void t.test("a volume that the store has forgotten is found by its claim's name", async (t) => {
+  const { storage, server } = await setUp(t)
+  const claim = { namespace: 'shop', name: 'data', uid: 'c' }
+  const known = { holder: 'a', epoch: 'u/1', volumeUid: 'u', capacityBytes: 1 }
+  await writeRecord(storage, 'v', { ...known, handle: 'v', claim })
+  const list = (name: string) => server.answer({ type: 'points', volumes: [], claim: name })
+  t.match(await list('shop/data'), { points: [{ kind: 'files', volume: 'v' }] })
+  t.same(await list('other/data'), { points: [] })
 })
 
 void t.test('a listing goes on after any entry', async (t) => {

@@ -30,9 +30,14 @@ To go back to an older store on machines that keep their volumes:
   $ keelson restore machine FILE --keep-volumes  # on one of them
   $ keelson restore member ADDRESS               # on each other member
 
-A restore never overwrites data. To undo a change or a deletion in a running
-cluster, use keelson rewind. For members of keelson server, use keelson recover
-if one of them still has its data, and else keelson snapshot restore.`
+To bring data back in a running cluster:
+  $ keelson volume points NAMESPACE/CLAIM
+  $ keelson restore claim NAMESPACE/CLAIM --point ID
+  $ keelson restore namespace NAME
+
+A restore keeps the files that it replaces. To undo a recent change of objects,
+use keelson rewind. For members of keelson server, use keelson recover if one
+of them still has its data, and else keelson snapshot restore.`
 
 const VOLUMES = {
   volumes: toggle('true', { help: '', off: 'leave the saved volumes to keelson restore volumes' }),

@@ -64,15 +64,20 @@ export async function repositoryForNodes(
   signal: AbortSignal,
 ): Promise<{ readonly repository: Repository; readonly id: string }> {
   const id = await idOf(repository, signal)
-  const salt = `keelson volumes ${id}`
-  const password = pbkdf2Sync(repository.password, salt, ITERATIONS, 32, 'sha256').toString('hex')
-  const derived = { ...repository, password }
+  const derived = withDerivedPassword(repository, id)
   await idOf(derived, signal).catch((error: unknown) => {
     if (!errorText(error).includes('wrong password')) throw error
     return restic(repository, ['key', 'add', '--user=keelson-nodes'], {
-      input: `${password}\n`,
+      input: `${derived.password}\n`,
       signal,
     })
   })
   return { repository: derived, id }
+}
+
+/** The repository with the nodes' password, which opens it only once its key has been added. */
+export function withDerivedPassword(repository: Repository, id: string): Repository {
+  const salt = `keelson volumes ${id}`
+  const password = pbkdf2Sync(repository.password, salt, ITERATIONS, 32, 'sha256').toString('hex')
+  return { ...repository, password }
 }

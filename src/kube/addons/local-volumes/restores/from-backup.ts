@@ -2,10 +2,10 @@
 import { rename, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { bytesText, errorText, sleep } from '../../../../base/index.ts'
-import { runProgram } from '../../../../os/index.ts'
+import { findProgram, runProgram } from '../../../../os/index.ts'
 import type { Order, Result } from '../backups/orders.ts'
 import { checkRestored } from '../backups/sums.ts'
-import { checkRepository, type Host } from '../backups/transfer.ts'
+import type { Host } from '../backups/transfer.ts'
 import { usedBytes } from '../copying.ts'
 import { makeEmptyData } from '../folder-store.ts'
 import { isPooled } from '../names.ts'
@@ -32,7 +32,9 @@ export async function restoreVolume(host: Host, order: Restore): Promise<Result>
   if (isPresent && isMoved) throw new Error('the node has older files of it; upgrade this command')
   if (isPresent) return { volume, outcome: 'present' }
   if (snapshot === undefined) throw new Error('the repository has no complete backup of it')
-  await checkRepository(host, order)
+  if (findProgram('restic') === undefined) {
+    throw new Error(`restic is not installed on the node ${storage.nodeName}`)
+  }
   const isFilled = await fillDestination(storage, order, order.version, async (dir) => {
     if (isPooled(volume)) await makeEmptyData(storage.pool, dir)
     await withinRoom(host, volume, dirname(dir), async (signal) => {
