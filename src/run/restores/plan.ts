@@ -1,11 +1,11 @@
 // Decides where a claim's restored files go, and says what that changes. It writes nothing.
 import { randomUUID } from 'node:crypto'
-import { errorText, UsageError } from '../../base/index.ts'
+import { bytesText, errorText, UsageError } from '../../base/index.ts'
 import { candidatesFor, moveObstacle } from '../../kube/addons/local-volumes/control/users.ts'
 import { volumesOf, type Users } from '../../kube/addons/local-volumes/control/users.ts'
 import { PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
 import type { Pod } from '../../kube/api/generated/core.ts'
-import { nodeOfVolume, VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
+import { isReplicated, nodeOfVolume, VOLUME_MARKS } from '../../kube/api/objects/local-volumes.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'
 import { isTerminal } from '../../kube/api/objects/pods.ts'
 import { isDeleting, keyOf } from '../../kube/api/objects/resource.ts'
@@ -92,6 +92,7 @@ export async function planClaim(
     return { type: 'new', at, point, node: point.node ?? finalNode, finalNode, volume: made }
   }
   if (point.kind === 'live') throw new UsageError(`${point.id} is the present files; ${otherName}`)
+  assertFits(volume, point)
   const absence = await session.agents.absenceOf(volume.node)
   if (absence !== undefined && absence.state !== 'lost') throw new Error(absenceText(absence))
   const finalNode = await chooseNode(session, users, wish, volume)
@@ -202,6 +203,17 @@ async function chooseNode(
     obstacles.push(obstacle)
   }
   throw new Error(`no node can take ${keyOf(at)}: ${obstacles.join('; ') || 'none is ready'}`)
+}
+
+/** The pool would refuse each write to a volume that is over its size. */
+function assertFits({ object, claim }: LocalVolume, { saved }: Point): void {
+  const bytes = saved?.bytes ?? 0
+  const capacityBytes = storageBytes(object.spec.capacity)
+  // Files that share blocks can add up to more than the claim that has held them.
+  const isSmaller = capacityBytes < (saved?.capacityBytes ?? Infinity)
+  if (!isReplicated(object) || !isSmaller || bytes <= capacityBytes) return
+  const sizes = `${bytesText(bytes)}, and ${claim} has ${bytesText(capacityBytes)}`
+  throw new Error(`the files of the backup take ${sizes}; expand the claim first`)
 }
 
 /** Otherwise the restore would wait for a disruption budget after all its work. */

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { UsageError } from '../../base/index.ts'
 import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
 import type { NodePoint, PointAddress } from '../../kube/addons/local-volumes/restores/requests.ts'
-import { compareVersions, newestOf } from '../../kube/api/objects/volume-version.ts'
-import type { VolumeVersion } from '../../kube/api/objects/volume-version.ts'
+import { compareVersions } from '../../kube/api/objects/volume-version.ts'
+import type { Order, VolumeVersion } from '../../kube/api/objects/volume-version.ts'
 import { timeText } from '../../kube/api/times.ts'
 
 const ID_LENGTH = 8
@@ -76,10 +76,11 @@ export function newestFirst(points: readonly Point[]): readonly Point[] {
   return sorted
 }
 
-/** Whether a point is the first of sorted ones, or has a version than which none is newer. */
+/** Whether a point is the first of sorted ones, or a set of that volume than which none is newer. */
 export function isNewest(point: Point, sorted: readonly Point[]): boolean {
   if (point === sorted[0]) return true
-  return point.version !== undefined && !sorted.some((other) => isNewer(other, point))
+  const isComparable = point.version !== undefined && point.volume === sorted[0]?.volume
+  return isComparable && !sorted.some((other) => isNewer(other, point))
 }
 
 /** The point that a user means, among sorted ones. Throws if there is none, or no single one. */
@@ -113,7 +114,7 @@ export function choosePoint(
 
 /** The replica wins a tie, since it needs no download. Throws if only the user can tell. */
 export function newerOf(replica: Point, backup: Point, claim: string): Point {
-  const order = compareVersions(replica.version, backup.version)
+  const order = orderOf(replica, backup)
   if (order === 'unordered') throw questionFor([replica, backup], claim)
   return order === 'older' ? backup : replica
 }
@@ -149,17 +150,29 @@ export function hasTime(point: Point): boolean {
 
 /** Whether the versions say that `a` is newer than `b`. */
 export function isNewer(a: Point, b: Point): boolean {
-  return compareVersions(a.version, b.version) === 'newer'
+  return orderOf(a, b) === 'newer'
 }
 
-/** Backups of Keelson 0.4 have no versions, and only their times. */
+/**
+ * A claim's name can have had several volumes, even in several clusters, whose revisions say
+ * nothing about each other. Their versions count only if one was restored from the other.
+ */
+function orderOf(a: Point, b: Point): Order {
+  const descends = (one: Point, other: Point): boolean =>
+    one.version?.past.includes(other.version?.epoch ?? '') === true
+  const isRelated = a.volume === b.volume || descends(a, b) || descends(b, a)
+  return isRelated ? compareVersions(a.version, b.version) : 'unordered'
+}
+
+/** Only two histories of one volume are a question. Other volumes and 0.4 have just their times. */
 function newestBackup(sorted: readonly Point[], claim: string): Point | undefined {
-  const backups = newestOf(sorted.filter(({ kind }) => kind === 'backup'))
-  const [first] = backups
-  const rival = backups.find(({ version }) => {
-    return version && first?.version && compareVersions(version, first.version) === 'unordered'
+  const [first, ...others] = sorted.filter(({ kind }) => kind === 'backup')
+  if (first?.version === undefined) return first
+  const rival = others.find((one) => {
+    const isOpen = one.version !== undefined && orderOf(one, first) === 'unordered'
+    return isOpen && one.volume === first.volume && !others.some((other) => isNewer(other, one))
   })
-  if (first !== undefined && rival !== undefined) throw questionFor([first, rival], claim)
+  if (rival !== undefined) throw questionFor([first, rival], claim)
   return first
 }
 

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'n
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { restic } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { PATIENCE_MS } from '../../promises/contents.ts'
 import { needsNodes } from '../pods/set-up.ts'
 import { until } from '../processes.ts'
@@ -81,6 +82,7 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
     t.match(await restore('data-db-0', '--as=copy', '--yes'), /Restored the claim shop\/copy/)
     const monday = (await pointsOf(first, 'shop/data-web-0'))[1]?.id
     await restore('data-web-0', '--as=monday', `--point=${monday}`, '--yes')
+    await t.rejects(restore('data-db-0', '--as=x', '--node=typo'), /there is no node typo/)
     await kubectl('create -f -', barePod('copy', 'copy') + barePod('monday', 'monday'))
     t.equal(await inPod(first, 'shop/copy', 'cat rows; echo fits >more'), 'saved')
     t.equal(await inPod(first, 'shop/monday', 'cat rows'), 'monday')
@@ -136,9 +138,21 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
   await t.test('a claim and a namespace come to another cluster', async (t) => {
     await first.cutPower()
     const other = await add('other', 'init')
+    // A repository of Keelson 0.3 has no key for nodes.
+    const repository = { url: join(place, 'volumes'), password: 'correct horse' }
+    const keys: Record<string, string>[] = JSON.parse(await restic(repository, ['key', 'list', '--json']))
+    const key = keys.find(({ userName }) => userName === 'keelson-nodes')?.['id'] ?? ''
+    await restic(repository, ['key', 'remove', key])
     await other.keelson('restore', 'claim', 'shop/data-web-0', '--as=new/web', '--yes', ...from)
     await other.kubectl('create -n=new -f -', barePod('web', 'web'))
     t.equal(await inPod(other, 'new/web', 'cat rows'), 'page')
+    await other.kubectl('create namespace shop')
+    await other.kubectl('create -f -', statefulSet('db', 'replicated').replace('64Mi', '512Ki'))
+    await other.kubectl(`wait pvc/data-db-0 --for=create --timeout=${PATIENCE_MS}ms`)
+    await other.kubectl('wait pvc/data-db-0 --for=jsonpath={.status.phase}=Bound')
+    const inPlace = other.keelson('restore', 'claim', 'shop/data-db-0', '--yes', ...from)
+    await t.rejects(inPlace, /take 1.* MB, and shop\/data-db-0 has 524 kB; expand the claim/)
+    await other.kubectl('delete statefulset/db pvc/data-db-0')
     await other.keelson('restore', 'namespace', 'shop', `--backup=${backup}`, '--yes', ...from)
     t.equal(await inPod(other, 'shop/db-0', 'cat starts'), 'start \nstart saved')
     await other.keelson('reset', '--yes')

@@ -39,6 +39,16 @@ void t.test('versions order points, whatever the clocks said', async (t) => {
   t.throws(() => choose(sorted, { time: 0 }), /no point of 1970-01-01T00:00:00Z or before/)
 })
 
+void t.test("another cluster's revisions do not make its backups newer", async (t) => {
+  const version = { epoch: 'w/90000', past: [], position: 1 }
+  const foreign = { ...backup('foreign', 1, version), volume: 'w' }
+  const own = backup('own', 2, first(1))
+  const sorted = newestFirst([foreign, own])
+  t.same(sorted, [own, foreign])
+  t.notOk(isNewest(foreign, sorted))
+  t.equal(choose(sorted), own)
+})
+
 void t.test('a point is named by the beginning of its id', async (t) => {
   const points = [backup('abcd1', 1), backup('abcd2', 2)]
   t.equal(choose(points, { point: 'abcd1' }), points[0])

@@ -64,14 +64,14 @@ export function joinedByPods(groups: readonly Group[]): readonly Group[] {
   return joined
 }
 
-export async function checkRepository({ storage, signal }: Host, order: Order): Promise<void> {
+async function checkRepository({ storage, signal }: Host, order: Save): Promise<void> {
   const { repository } = order
   const node = `the node ${storage.nodeName}`
   if (findProgram('restic') === undefined) throw new Error(`restic is not installed on ${node}`)
   const id = await idOf(repository, signal).catch((cause: unknown) => {
     throw new Error(`${node} cannot open ${repository.url}: ${errorText(cause)}`, { cause })
   })
-  if (order.type === 'save' && order.repositoryId !== id) {
+  if (order.repositoryId !== id) {
     const advice = 'all machines need one shared folder, or S3'
     throw new Error(`${node} has another repository at ${repository.url}; ${advice}`)
   }
