@@ -76,7 +76,7 @@ export function newestFirst(points: readonly Point[]): readonly Point[] {
   return sorted
 }
 
-/** Whether a point is the first of sorted ones, or a set of that volume than which none is newer. */
+/** Whether a point is the first of sorted ones, or is of that volume and older than none. */
 export function isNewest(point: Point, sorted: readonly Point[]): boolean {
   if (point === sorted[0]) return true
   const isComparable = point.version !== undefined && point.volume === sorted[0]?.volume

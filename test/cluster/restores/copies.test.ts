@@ -140,7 +140,9 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
     const other = await add('other', 'init')
     // A repository of Keelson 0.3 has no key for nodes.
     const repository = { url: join(place, 'volumes'), password: 'correct horse' }
-    const keys: Record<string, string>[] = JSON.parse(await restic(repository, ['key', 'list', '--json']))
+    const keys: Record<string, string>[] = JSON.parse(
+      await restic(repository, ['key', 'list', '--json']),
+    )
     const key = keys.find(({ userName }) => userName === 'keelson-nodes')?.['id'] ?? ''
     await restic(repository, ['key', 'remove', key])
     await other.keelson('restore', 'claim', 'shop/data-web-0', '--as=new/web', '--yes', ...from)
