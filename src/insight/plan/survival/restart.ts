@@ -27,6 +27,7 @@ export function obstacleToRestart(
     return 'no controller would start it on another node'
   }
   const replicas = replicaNodes(all, pod)
+  if (replicas.includes(undefined)) return 'its volume has no replica that would take over'
   // The failover of a volume is what tells that the pod has ended.
   if (kind === 'StatefulSet' && replicas.length === 0) {
     return 'a StatefulSet waits until the lost node is tainted or removed'
