@@ -19,7 +19,7 @@ export function machineCommand(): Command {
     .option('--force', 'delete its pods at once, whatever their disruption budgets say')
     .option('--timeout <duration>', 'how long the drain may take (default: 5m)', duration)
     .option('--discard-volumes', 'do not move its local volumes')
-    .option('-y, --yes', 'give up the local volumes that do not move, without asking')
+    .option('-y, --yes', 'move volumes, and give up those that do not move, without asking')
     .action((name: string, _: object, command: Command) => {
       return removeMachine(name, command.optsWithGlobals())
     })
@@ -51,7 +51,10 @@ async function removeMachine(
   const losses = [...removal.losses]
   if (losses.length > 0 && removal.volumes.length > 0)
     losses.push('to keep those with a backup, run keelson volume restore --move first')
-  await confirmLosses(losses, flags.yes ?? false)
+  const moves = removal.moving.map((claim) => `this moves ${claim}, and restarts its pods`)
+  // A script is stopped only by a loss, since earlier releases asked it for nothing else.
+  const isAgreed = flags.yes === true || (losses.length === 0 && !process.stdin.isTTY)
+  await confirmLosses([...moves, ...losses], isAgreed)
   const moved = await removal.run((progress) => console.error(printable(progress)))
   if (removal.isMember) {
     console.error(`the admin.kubeconfig of ${printable(name)} and its copies no longer work`)

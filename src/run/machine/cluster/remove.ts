@@ -1,12 +1,13 @@
 // `keelson machine remove`. Each step can be repeated, and the Node goes last.
 import { UsageError } from '../../../base/index.ts'
+import type { Client, MemberInfo } from '../../../client/index.ts'
 import {
   Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../kube/api/generated/core.ts'
-import { isDiscarded, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
+import { nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { podsOn } from '../../../kube/client/drain.ts'
@@ -20,7 +21,8 @@ import { removeMember, withOwnStore } from '../membership.ts'
 import { MEMBER_LABEL } from '../published.ts'
 import { forgetVoter } from '../voter/index.ts'
 import { drain } from './drain.ts'
-import { nameOf } from './members.ts'
+import { conflictOf, lossesOf } from './losses.ts'
+import { askMember, nameOf } from './members.ts'
 import { failOver, moveAway, otherLosses, volumeFates, type VolumeFate } from './rescue.ts'
 
 const DRAIN_MS = 300_000
@@ -39,6 +41,8 @@ export interface Removal {
   readonly isMember: boolean
   /** The local volumes that are lost, each with its claim as `NAMESPACE/NAME`. */
   readonly volumes: readonly { readonly name: string; readonly claim: string | null }[]
+  /** The claims whose volumes move, which restarts their pods. */
+  readonly moving: readonly string[]
   /** What the user must agree to. */
   readonly losses: readonly string[]
   run(tell: (progress: string) => void): Promise<readonly Moved[]>
@@ -62,8 +66,11 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
   if (node === undefined && member === undefined) {
     throw new Error(`there is no machine ${name}; keelson machine list shows them`)
   }
+  if (member) await withOwnStore(dataDir, record, (store) => assertMajority(store, member))
   const flag = (flags.force && '--force') || (flags.discardVolumes && '--discard-volumes')
   const fates = await volumeFates(client, name, flag ? `${flag} moves nothing` : undefined)
+  const conflicts = fates.flatMap((fate) => conflictOf(fate) ?? [])
+  if (conflicts.length > 0) throw new Error(`nothing was changed: ${conflicts.join('. ')}`)
   const those = (wanted: VolumeFate['fate']): readonly PersistentVolume[] =>
     fates.filter(({ fate }) => fate === wanted).map(({ volume }) => volume)
   const volumes = those('lost')
@@ -73,7 +80,8 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
       name: metadata.name,
       claim: claimRef?.name === undefined ? null : keyOf({ ...claimRef, name: claimRef.name }),
     })),
-    losses: [...fates.flatMap(lossText), ...(await otherLosses(client, name))],
+    moving: those('moves').map(claimText),
+    losses: [...fates.flatMap(lossesOf), ...(await otherLosses(client, name))],
     async run(tell) {
       const following = { client, patienceMs: timeout, tell }
       if (node) await client.patch(Node, { name }, { spec: { unschedulable: true } })
@@ -93,13 +101,16 @@ export async function planRemoval(name: string, flags: RemoveFlags): Promise<Rem
   }
 }
 
-function lossText({ volume, fate, why }: VolumeFate): readonly string[] {
-  const claim = claimText(volume)
-  if (fate === 'moves') return []
-  if (fate === 'failsOver') return [`${claim} goes on from its copy, which may lack writes: ${why}`]
-  const also =
-    volume.spec.claimRef && !isDiscarded(volume) ? `, and deletes its claim ${claim}` : ''
-  return [`this gives up the local volume ${volume.metadata.name}${also}: ${why}`]
+/** The store would refuse too, but only after the machine's pods and volumes have left. */
+async function assertMajority(store: Client, leaving: MemberInfo): Promise<void> {
+  const rest = (await store.members()).filter(
+    ({ id, isLearner }) => id !== leaving.id && !isLearner,
+  )
+  const facts = await Promise.all(rest.map((one) => askMember(store, one)))
+  const down = facts.filter(({ status }) => status === undefined).map(({ name }) => name)
+  if (leaving.isLearner || down.length < rest.length / 2) return
+  const problem = `without ${nameOf(leaving)} the store would have no majority`
+  throw new Error(`nothing was changed: ${problem}; first bring back or remove ${down.join(', ')}`)
 }
 
 async function revoke(client: KubeClient, name: string): Promise<void> {

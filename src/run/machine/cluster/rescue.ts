@@ -1,4 +1,5 @@
 // What becomes of the local volumes of a machine that is removed.
+import { errorText } from '../../../base/index.ts'
 import { claimOf, podsOf } from '../../../kube/addons/local-volumes/control/users.ts'
 import { MANAGED_BY } from '../../../kube/addons/snapshots/binding.ts'
 import { VolumeSnapshotContent } from '../../../kube/addons/snapshots/resources.ts'
@@ -7,9 +8,11 @@ import { ANY_NODE, isDiscarded } from '../../../kube/api/objects/local-volumes.t
 import { nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
 import { OUT_OF_SERVICE } from '../../../kube/api/objects/taints.ts'
+import type { Candidate } from '../../../kube/api/objects/volume-placement.ts'
+import { newestOf } from '../../../kube/api/objects/volume-version.ts'
 import { evictPod } from '../../../kube/client/drain.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import { nodesWithData } from '../../volumes/copies.ts'
+import { nodesWithData, readyCandidates } from '../../volumes/copies.ts'
 import { askToMove, awaitMoves, claimText, obstacleTo, readVolumes } from '../../volumes/move.ts'
 import type { Following, Moved } from '../../volumes/move.ts'
 
@@ -18,6 +21,8 @@ export interface VolumeFate {
   readonly volume: PersistentVolume
   readonly fate: 'moves' | 'failsOver' | 'lost'
   readonly why?: string | undefined
+  /** The replica that would take over. */
+  readonly replica?: Candidate | undefined
 }
 
 /** `refusal` is a flag's reason against any move. */
@@ -34,8 +39,9 @@ export async function volumeFates(
       return { volume, fate: 'lost', why: 'it ends with its pod' }
     const why = refusal ?? obstacleTo(view, volume, ANY_NODE)
     if (why === undefined) return { volume, fate: 'moves' }
-    const hasCopy = (await nodesWithData(client, volume)).some((one) => one !== node)
-    return { volume, fate: hasCopy ? 'failsOver' : 'lost', why }
+    const others = (await readyCandidates(client, volume)).filter((one) => one.node !== node)
+    const [replica] = newestOf(others)
+    return { volume, fate: replica ? 'failsOver' : 'lost', why, replica }
   }
   const own = view.list(PersistentVolume).filter((one) => nodeOfVolume(one) === node)
   return Promise.all(own.map(fateOf))
@@ -75,7 +81,7 @@ export async function moveAway(
   return awaitMoves(following, volumes)
 }
 
-/** Has the copies take over, however old they are. The node's access must have ended. */
+/** Has the replicas take over, unless a backup is newer. The node's access must have ended. */
 export async function failOver(
   following: Following,
   name: string,
@@ -89,5 +95,8 @@ export async function failOver(
   const taints = [...(others ?? []), { key: OUT_OF_SERVICE, effect: 'NoExecute' }]
   await askToMove(client, volumes, ANY_NODE)
   await client.patch(Node, { name }, { spec: { taints } })
-  return awaitMoves(following, volumes)
+  return awaitMoves(following, volumes).catch((cause: unknown) => {
+    const advice = 'keelson volume list says why a replica does not take over'
+    throw new Error(`${errorText(cause)}; ${advice}`, { cause })
+  })
 }
