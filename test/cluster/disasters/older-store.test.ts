@@ -1,0 +1,3 @@
+import { olderStore, testDrills } from './drills.ts'
+
+await testDrills({ "yesterday's store on today's disks": olderStore })
