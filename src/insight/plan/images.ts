@@ -12,7 +12,7 @@ const LISTED_MAX = 50
 /** Why a pod would not get its images on a node. Undefined if nothing speaks against it. */
 export function lackOfImage(pod: Pod, node: Node, nodes: readonly Node[]): string | undefined {
   if ((node.status.images ?? []).length >= LISTED_MAX) return undefined
-  const { containers = [], initContainers = [] } = pod.spec
+  const { containers, initContainers = [] } = pod.spec
   for (const { image = '', imagePullPolicy } of [...initContainers, ...containers]) {
     const parsed = parseImageReference(image)
     if (parsed === undefined || parsed.digest || imagePullPolicy === 'Always') continue

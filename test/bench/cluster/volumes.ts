@@ -125,11 +125,13 @@ class Measured extends Database {
   /** What a client that inserts rows sees of an action, until the database answers again. */
   async through(action: () => Promise<unknown>): Promise<Figures> {
     const load = this.load(FAULT_RATE)
-    await load
-      .answers()
-      .then(action)
-      .then(() => load.answers())
-      .finally(() => load.stop())
+    try {
+      await load.answers()
+      await action()
+      await load.answers()
+    } finally {
+      await load.stop()
+    }
     const acknowledged = load.marks.map(({ at }) => at)
     const lost = (await this.lostOf(load.marks)).map(({ at }) => at)
     const lastKept = acknowledged.findLast((at) => at < (lost[0] ?? 0)) ?? lost[0] ?? 0

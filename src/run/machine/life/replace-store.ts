@@ -127,7 +127,11 @@ async function whileStopped<Result>(
     const advice = 'stop it first: systemctl disable --now keelson'
     throw new Error(`nothing was changed: this machine runs; ${advice}`, { cause })
   })
-  return work(record).finally(unlock)
+  try {
+    return await work(record)
+  } finally {
+    await unlock()
+  }
 }
 
 /** The present store, or the newest readable one that was set aside. */
