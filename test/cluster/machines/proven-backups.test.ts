@@ -123,4 +123,9 @@ void t.test('backups of volumes are proven, and nodes get no credentials', { ski
       t.notMatch(await status(), /failure/)
     })
   }
+
+  await first.keelson('settings', 'set', 'backup-schedule=8s')
+  await eventually('the schedule proves the backups', async () => first.log().includes('restored backups for a proof'))
+  t.match(first.log(), /store, shop.data|shop.data, store/)
+  t.notMatch(first.log(), /cannot verify the backups|backups are damaged|is not proven/)
 })
