@@ -124,8 +124,13 @@ void t.test('backups of volumes are proven, and nodes get no credentials', { ski
     })
   }
 
+  const copy = ['restore', 'claim', 'shop/data', '--as=copy', '--yes']
+  await t.resolves(first.keelson(...copy), 'a restore reads through the relay')
+
   await first.keelson('settings', 'set', 'backup-schedule=8s')
-  await eventually('the schedule proves the backups', async () => first.log().includes('restored backups for a proof'))
+  await eventually('the schedule proves the backups', async () =>
+    first.log().includes('restored backups for a proof'),
+  )
   t.match(first.log(), /store, shop.data|shop.data, store/)
   t.notMatch(first.log(), /cannot verify the backups|backups are damaged|is not proven/)
 })

@@ -1,3 +1,5 @@
+import { access } from 'node:fs/promises'
+import { isAbsolute, join } from 'node:path'
 import { errorText, KeyedLock } from '../../../../base/index.ts'
 import { restoreVolume } from '../restores/from-backup.ts'
 import type { Answer, Order, Result } from './orders.ts'
@@ -54,7 +56,8 @@ export class BackupJobs {
     const ending = new AbortController()
     const host = { ...this.#host, signal: AbortSignal.any([this.#host.signal, ending.signal]) }
     const results = this.#turns
-      .hold(TURN, () => {
+      .hold(TURN, async () => {
+        if (await isOnOwnDisk(order)) return perform(host, order)
         return this.relay.during(order.id, order.repository, (repository) => {
           return perform(host, { ...order, repository })
         })
@@ -73,6 +76,19 @@ export class BackupJobs {
     this.#jobs.set(order.id, job)
     return job
   }
+}
+
+/**
+ * Whether a restore finds its snapshot at the same path on this node, as on the member that has the
+ * folder. That is much faster than the relay. The file's name is the hash of its bytes.
+ */
+async function isOnOwnDisk(order: Order): Promise<boolean> {
+  const { url } = order.repository
+  if (order.type !== 'restore' || order.snapshot === undefined || !isAbsolute(url)) return false
+  return access(join(url, 'snapshots', order.snapshot)).then(
+    () => true,
+    () => false,
+  )
 }
 
 async function perform(host: Host, order: Order): Promise<readonly Result[]> {

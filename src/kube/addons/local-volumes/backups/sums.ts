@@ -1,8 +1,10 @@
 // The sums of a volume's files. They are taken from the copy that restic then reads, and lie in the
 // snapshot beside the files, so a restore is compared with its source and not with restic's word.
 import { createHash } from 'node:crypto'
+import fs from 'node:fs'
 import { constants, open, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { KeelsonError, printable, unlessThrown } from '../../../../base/index.ts'
 import { ifExists } from '../../../../os/index.ts'
 import { listTree, pathIn, visit, type Entry } from '../trees/listing.ts'
@@ -10,7 +12,9 @@ import { DATA } from './restic.ts'
 
 /** The file in each snapshot that has a line of JSON for each path of {@link DATA}. */
 export const SUMS = 'sums'
-const READERS = 4
+const READERS = 8
+/** A `FileHandle` costs more than the read of a small file. */
+const BY_NUMBER = { open: promisify(fs.open), read: promisify(fs.read), close: promisify(fs.close) }
 const READ_BYTES = 1024 * 1024
 const LINES_PER_WRITE = 1000
 /** How many differences an error names. */
@@ -120,23 +124,31 @@ async function sumsOf(
   const unread = files.values()
   const read = async (): Promise<void> => {
     const buffer = Buffer.allocUnsafe(READ_BYTES)
-    for (const sum of unread) sum.content = await hashOf(pathIn(dir, sum.path), buffer, signal)
+    for (const sum of unread)
+      sum.content = await hashOf(pathIn(dir, sum.path), sum.bytes, buffer, signal)
   }
   await Promise.all(Array.from({ length: READERS }, read))
   return { sums, totals: { files: files.length, bytes } }
 }
 
-async function hashOf(path: Buffer, buffer: Buffer, signal: AbortSignal): Promise<string> {
+async function hashOf(
+  path: Buffer,
+  bytes: number,
+  buffer: Buffer,
+  signal: AbortSignal,
+): Promise<string> {
   const hash = createHash('sha256')
-  const file = await open(path)
+  const file = await BY_NUMBER.open(path, 'r')
   try {
-    for (;;) {
+    for (let at = 0; at < bytes;) {
       signal.throwIfAborted()
-      const { bytesRead } = await file.read(buffer)
-      if (bytesRead === 0) return hash.digest('hex')
+      const { bytesRead } = await BY_NUMBER.read(file, buffer, 0, buffer.length, at)
+      if (bytesRead === 0) break
       hash.update(buffer.subarray(0, bytesRead))
+      at += bytesRead
     }
+    return hash.digest('hex')
   } finally {
-    await file.close()
+    await BY_NUMBER.close(file)
   }
 }
