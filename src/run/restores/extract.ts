@@ -1,7 +1,7 @@
 // `keelson volume extract`. Names and links come from a pod, so none of them is trusted. The files
 // are gathered in a private folder, and then moved to their places without replacing anything.
 import { constants, lchown, link, lstat, lutimes, mkdir, mkdtemp, open } from 'node:fs/promises'
-import { chmod, readdir, rename, symlink } from 'node:fs/promises'
+import { chmod, readdir, rename, symlink, type FileHandle } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { removeFolders } from '../../kube/addons/local-volumes/folder-store.ts'
@@ -85,12 +85,9 @@ export async function writeEntry(
   try {
     let size = 0
     for await (const part of parts()) {
-      if (typeof part === 'number') size += part
-      for (let done = 0; typeof part !== 'number' && done < part.length;) {
-        const { bytesWritten } = await file.write(part, done, part.length - done, size)
-        done += bytesWritten
-        size += bytesWritten
-      }
+      const length = typeof part === 'number' ? part : part.length
+      if (typeof part !== 'number') await writeAt(file, part, size)
+      size += length
     }
     await file.truncate(size)
   } finally {
@@ -111,6 +108,13 @@ export async function finishEntry(root: string, entry: FileEntry): Promise<void>
 /** The path of the host for a path of a point. */
 export function below(root: string, path: string): Buffer {
   return Buffer.concat([Buffer.from(`${root}/`), Buffer.from(stepsOf(path).join('/'), 'latin1')])
+}
+
+/** A write may be short, as on a disk that is nearly full. */
+async function writeAt(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
+  for (let done = 0; done < bytes.length;) {
+    done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
+  }
 }
 
 /** A pod's devices and set-user-ID programs would give rights to other users of this host. */
