@@ -11,8 +11,14 @@ import { openStorage } from '../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock } from '../../src/os/index.ts'
 import { proveRepaired, repairIfNeeded } from '../../src/run/backups/verify/repair.ts'
 import { verifyPlace, type RoundOrder } from '../../src/run/backups/verify/round.ts'
-import { prepareRepository } from '../../src/run/backups/volumes/repository.ts'
-import { idOf } from '../../src/kube/addons/local-volumes/backups/restic.ts'
+import { prepareRepository, repositoryForNodes } from '../../src/run/backups/volumes/repository.ts'
+import { listSaved, restic } from '../../src/kube/addons/local-volumes/backups/restic.ts'
+import { PersistentVolume } from '../../src/kube/api/generated/core.ts'
+import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
+import { savedOf } from '../../src/kube/api/objects/volume-backup.ts'
+import { changeLedger } from '../../src/run/backups/verify/ledger-file.ts'
+import { placeProofOf } from '../../src/run/backups/verify/publish.ts'
+import { markVolumes } from '../../src/run/backups/volumes/marks.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { at, NEVER as signal, summed } from './snapshot-files.ts'
 
@@ -33,7 +39,7 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
     return { capacityBytes: 1 }
   })
   await prepareRepository(repository, signal)
-  const repositoryId = await idOf(repository, signal)
+  const { id: repositoryId } = await repositoryForNodes(repository, signal)
   const save = (backup: string) => {
     const host = {
       storage,
@@ -51,9 +57,10 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
       repositoryId,
     })
   }
-  const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
+  const location = { url, s3Endpoint: '', s3Region: '' }
+  const place = openPlace(location, {})
   const verify = (more: Partial<RoundOrder> = {}) =>
-    verifyPlace({ ...bench, place, passwordFile: '', tell, ...more })
+    verifyPlace({ ...bench, location, passwordFile: '', tell, ...more })
   await save('first')
   t.match(await verify(), { checks: [{ subject: 'db', outcome: 'proven' }], damage: { length: 0 } })
   t.same(readdirSync(scratch), [])
@@ -96,9 +103,74 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
     })
   }
 
-  await fromIntact('a missing snapshot is found', async (t) => {
-    rmSync(largestIn('snapshots'))
-    t.match((await verify()).damage, [{ text: /is missing, which was a volume of first/ }])
+  const all = readdirSync(repository.url, { recursive: true }).map(String)
+  for (const name of all.filter((one) => statSync(join(repository.url, one)).isFile())) {
+    for (const [fault, damage] of Object.entries({
+      'has a flipped byte': flip,
+      'is missing': rmSync,
+    })) {
+      await fromIntact(`status learns that a file in ${name.split('/')[0]} ${fault}`, async (t) => {
+        damage(join(repository.url, name))
+        t.ok(placeProofOf(url, await verify()).damaged > 0)
+      })
+    }
+  }
+
+  await fromIntact('a missing config is found at a place that was never verified', async (t) => {
+    rmSync(join(url, 'verified.json'))
+    rmSync(join(repository.url, 'config'))
+    await place.write(backupName(at(0)), [summed(512)])
+    t.match((await verify({ repository: undefined })).damage, [{ text: /config is missing/ }])
+  })
+
+  await fromIntact('a missing snapshot is reported until the next backup', async (t) => {
+    await place.write(backupName(at(0)), [summed(512)])
+    await save(backupName(at(0)))
+    await verify()
+    await restic(repository, ['forget', (await listSaved(repository))[1]?.id ?? ''])
+    await verify()
+    t.match((await verify()).damage, [{ text: /is missing, which was a volume of keelson-/ }])
+    t.ok(await repairIfNeeded(bench, tell))
+    t.same((await verify()).damage, [])
+  })
+
+  await fromIntact('a damaged snapshot is no longer reported once it is forgotten', async (t) => {
+    await place.write(backupName(at(0)), [summed(512)])
+    await save(backupName(at(0)))
+    await verify()
+    const id = (await listSaved(repository))[1]?.id ?? ''
+    await changeLedger(place, ({ proofs }) => ({
+      proofs: { ...proofs, [id]: { volume: 'db', time: Date.now(), damage: 'torn' } },
+    }))
+    await restic(repository, ['forget', id])
+    t.same((await verify()).damage, [])
+  })
+
+  await fromIntact('a mark goes back only if its backup is gone', async (t) => {
+    const annotations: Record<string, string> = {}
+    const spec = {
+      csi: { driver: LOCAL_DRIVER, volumeHandle: 'db' },
+      nodeAffinity: affinityTo('a'),
+    }
+    const object = { ...PersistentVolume, metadata: { name: 'db', annotations }, spec }
+    const client = {
+      list: async () => ({ items: [object] }),
+      patch: async (_: unknown, __: unknown, patch: typeof object) => {
+        annotations[VOLUME_MARKS.saved] = patch.metadata.annotations[VOLUME_MARKS.saved] ?? ''
+      },
+    }
+    const mark = async (saved: Awaited<ReturnType<typeof listSaved>>) => {
+      await markVolumes(client as never, { place: repository.url, saved }, bench)
+      return savedOf(object as never)?.backup
+    }
+    const stale = await listSaved(repository)
+    await save('second')
+    const fresh = await listSaved(repository)
+    t.equal(await mark(fresh), 'second')
+    t.equal(await mark(stale), 'second')
+    t.equal(await mark([]), 'second')
+    await restic(repository, ['forget', fresh[1]?.id ?? ''])
+    t.equal(await mark(stale), 'first')
   })
 
   await fromIntact('what keeps the repository shut is named', async (t) => {
@@ -124,8 +196,9 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
 
 void t.test('a file of the store with a right checksum may still not restore', async (t) => {
   const url = temporaryDir(t)
-  const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
-  const order = { place, repository: undefined, passwordFile: '', tell, signal }
+  const location = { url, s3Endpoint: '', s3Region: '' }
+  const place = openPlace(location, {})
+  const order = { location, repository: undefined, passwordFile: '', tell, signal }
   const verify = () => verifyPlace({ ...order, scratch: join(url, 'scratch') })
   await t.rejects(verify(), /holds no backup/)
   await place.write(backupName(at(0)), [summed(512).fill('x', 5, 6)])

@@ -1,8 +1,9 @@
 // `keelson backup verify`: restores the backups at a place, and tells the cluster what came of it.
-import { listBackups, openPlace, type Place } from '../../backup/archive/index.ts'
+import { listBackups, openPlace } from '../../backup/archive/index.ts'
 import { errorText } from '../../base/index.ts'
 import { ifExists } from '../../os/index.ts'
 import { originNow } from '../backups/over-client.ts'
+import type { Source } from '../backups/verify/files.ts'
 import { placeProofOf, publishPlaceProof } from '../backups/verify/publish.ts'
 import { verifyPlace, type RoundReport } from '../backups/verify/round.ts'
 import { defaultScratch } from '../backups/verify/scratch.ts'
@@ -29,12 +30,13 @@ export async function verifyBackups(
   if ((await ifExists(place.list())) === undefined) throw new Error(`there is no ${location.url}`)
   const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
   const { scratch = defaultScratch() } = choice
-  const report = await verifyPlace({ place, repository, passwordFile, scratch, tell, signal })
+  const report = await verifyPlace({ location, repository, passwordFile, scratch, tell, signal })
   if (cluster !== undefined && cluster.kind !== 'node') {
-    const names = { place: location.url, repository: repository?.url }
-    await tellCluster(cluster, place, names, report).catch((error: unknown) => {
-      tell(`warning: keelson status does not show this result: ${errorText(error)}`)
-    })
+    await tellCluster(cluster, location.url, { place, repository, signal }, report).catch(
+      (error: unknown) => {
+        tell(`warning: keelson status does not show this result: ${errorText(error)}`)
+      },
+    )
   }
   const { checks, damage, files } = report
   const ok = damage.length === 0 && checks.every(({ outcome }) => outcome === 'proven')
@@ -43,8 +45,8 @@ export async function verifyBackups(
 
 async function tellCluster(
   cluster: OwnCluster,
-  place: Place,
-  names: { readonly place: string; readonly repository: string | undefined },
+  url: string,
+  { place, repository, signal }: Source,
   report: RoundReport,
 ): Promise<void> {
   const access = await storeAccess(cluster)
@@ -52,13 +54,13 @@ async function tellCluster(
     const client = await adminClient(cluster, store)
     if (client === undefined) return
     const { saved, ledger } = report
-    const held = names.repository && saved && { place: names.repository, saved, ...ledger }
-    const hasVolumes = held ? await markVolumes(client, held) : false
+    const held = repository && saved && { place: repository.url, saved, ...ledger }
+    const hasVolumes = held && (await markVolumes(client, held, { repository, signal }))
     const { clusterId } = originNow(await store.status(access.endpoints[0] ?? ''))
     const hasStore = (await listBackups(place)).some(
       ({ origin }) => origin?.clusterId === clusterId,
     )
     // The backups of another cluster say nothing about this one.
-    if (hasStore || hasVolumes) await publishPlaceProof(client, placeProofOf(names.place, report))
+    if (hasStore || hasVolumes) await publishPlaceProof(client, placeProofOf(url, report))
   })
 }

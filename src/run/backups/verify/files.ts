@@ -31,10 +31,16 @@ export function pathOf(type: string, id: string): string {
 export async function listVital({ repository, signal }: Source): Promise<readonly string[]> {
   const paths: string[] = []
   for (const type of ['keys', 'index', 'snapshots']) {
-    const files = repository && (await ifExists(folderIn(repository, type, signal).list()))
-    for (const { name } of files ?? []) if (FILE_ID.test(name)) paths.push(pathOf(type, name))
+    const ids = repository ? await listIds(folderIn(repository, type, signal)) : []
+    for (const id of ids) paths.push(pathOf(type, id))
   }
   return paths
+}
+
+/** The ids of the files in a folder of a repository, such as `keys`. */
+export async function listIds(folder: Place): Promise<readonly string[]> {
+  const files = (await ifExists(folder.list())) ?? []
+  return files.map(({ name }) => name).filter((name) => FILE_ID.test(name))
 }
 
 /** The paths of the store's backups and of the repository's packs, sorted. */

@@ -20,6 +20,7 @@ export interface Damage {
   /** Relative to the place. Undefined if restic does not say which file it is. */
   readonly file?: string | undefined
   readonly text: string
+  readonly isMissing?: boolean | undefined
 }
 
 export interface Ledger {
@@ -29,6 +30,8 @@ export interface Ledger {
   readonly damage: readonly Damage[]
   /** The backup of each snapshot that was seen, since restic does not miss a snapshot's file. */
   readonly snapshots: Readonly<Record<string, string>>
+  /** The ids of the keys that were seen since the last backup. restic misses none of them either. */
+  readonly keys?: readonly string[] | undefined
   /** Whether damage was found in the repository since restic was last told to stop using it. */
   readonly needsRepair?: boolean | undefined
   /** The bytes that the schedule has read since a time. */

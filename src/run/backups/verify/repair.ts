@@ -36,9 +36,16 @@ export async function repairIfNeeded(bench: Bench, tell: (text: string) => void)
     const advice = `if this lasts, move ${repository.url} away to begin a new one`
     throw new Error(`${text}: ${firstLines(cause)}; ${advice}`, { cause })
   }
-  await changeLedger(place, ({ spent }) => {
+  await changeLedger(place, ({ spent, snapshots, damage }) => {
+    // Nothing brings back the file of a snapshot, and its loss has been reported.
+    const lost = new Set(damage.map(({ file }) => partsOf(file)?.id))
+    const kept = Object.entries(snapshots).filter(([id]) => !lost.has(id))
     // The schedule's next round begins a day, and so checks the repository anew.
-    return { needsRepair: false, spent: spent && { ...spent, since: 0 } }
+    return {
+      needsRepair: false,
+      snapshots: Object.fromEntries(kept),
+      spent: spent && { ...spent, since: 0 },
+    }
   })
   return true
 }

@@ -1,6 +1,6 @@
 // One round of checks at a place of backups. By hand it checks all; the schedule has a budget.
 import { listBackups, type Backup, type Place } from '../../../backup/archive/index.ts'
-import { originOf } from '../../../backup/archive/index.ts'
+import { openPlace, originOf, type Location } from '../../../backup/archive/index.ts'
 import { BackupError, BoltError } from '../../../backup/index.ts'
 import { bytesText, errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
@@ -12,7 +12,7 @@ import {
 import { restic, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
 import { REPOSITORY_FOLDER } from '../volumes/repository-files.ts'
-import { checkFile, listBulk, listVital, partsOf, pathOf } from './files.ts'
+import { checkFile, listBulk, listIds, listVital, partsOf, pathOf } from './files.ts'
 import { changeLedger, readLedger } from './ledger-file.ts'
 import { currentProofs, DAY_MS, troubleOf } from './ledger.ts'
 import type { Damage, Ledger, VolumeProof } from './ledger.ts'
@@ -27,7 +27,7 @@ const DAMAGE_MAX = 1000
 
 /** What to check, and with what. */
 export interface RoundOrder {
-  readonly place: Place
+  readonly location: Location
   /** Undefined without a password. */
   readonly repository: Repository | undefined
   readonly passwordFile: string
@@ -53,17 +53,20 @@ export interface RoundReport {
   /** The files whose checksums were checked. */
   readonly files: number
   readonly ledger: Ledger
+  /** Whether it has checked anything, or the known damage has changed. */
+  readonly hasNews: boolean
   /** Undefined if no repository was read. Empty if it is too damaged for that. */
   readonly saved: readonly Saved[] | undefined
 }
 
 /** Rejects if the place cannot be read, or the password is wrong. It changes only the ledger. */
 export async function verifyPlace(order: RoundOrder): Promise<RoundReport> {
-  return new Round(order, await readLedger(order.place)).run()
+  const place = openPlace(order.location, process.env, order.signal)
+  return new Round({ ...order, place }, await readLedger(place)).run()
 }
 
 class Round {
-  readonly #order: RoundOrder
+  readonly #order: RoundOrder & { readonly place: Place }
   readonly #before: Ledger
   /** Whether the checks that come once a day are due. */
   readonly #isNewDay: boolean
@@ -74,10 +77,12 @@ class Round {
   readonly #damage = new Map<string, Damage>()
   readonly #checkedFiles = new Set<string>()
   #store: Ledger['store']
+  /** Whether the repository is too damaged to list its snapshots. */
+  #isShut = false
   #spent: number
   #cursor: string | undefined
 
-  constructor(order: RoundOrder, before: Ledger) {
+  constructor(order: RoundOrder & { readonly place: Place }, before: Ledger) {
     const now = realClock.wallTime()
     const { since = 0, bytes = 0 } = before.spent ?? {}
     this.#order = order
@@ -93,25 +98,31 @@ class Round {
     const backups = await listBackups(place)
     const hasConfig = await this.#hasRepository()
     const repository = hasConfig ? this.#order.repository : undefined
-    if (backups.length === 0 && !hasConfig && Object.keys(this.#before.snapshots).length === 0) {
-      throw new Error(`${place.locate('')} holds no backup`)
-    }
-    const saved = await this.#open(hasConfig)
-    await this.#proveAll(backups, repository, saved ?? [])
-    if (repository && saved?.length) await this.#checkStructure(repository)
-    await this.#checkBytes(saved?.length ? repository : undefined)
-    const snapshots =
-      saved?.length || this.#damage.size === 0 ? this.#missSnapshots(saved, backups) : undefined
+    const foundKeys = await this.#listIds('keys')
+    const isUsed = hasConfig || foundKeys.length > 0 || (await this.#hadSnapshots())
+    if (backups.length === 0 && !isUsed) throw new Error(`${place.locate('')} holds no backup`)
+    const keys = hasConfig ? this.#missKeys(foundKeys) : undefined
+    const listed = isUsed ? await this.#open(hasConfig) : undefined
+    await this.#proveAll(backups, repository, listed ?? [])
+    if (repository && listed?.length) await this.#checkStructure(repository)
+    await this.#checkBytes(listed?.length ? repository : undefined)
+    const saved = repository && listed ? await this.#proveLater(repository, listed) : listed
+    const gone = saved && !this.#isShut ? this.#missSnapshots(saved, backups) : []
     // Without the password, what is known of the repository stands.
     if (hasConfig && !repository) this.#keep(({ file }) => !file?.endsWith('.db'))
     const damage = [...this.#damage.values()].slice(0, DAMAGE_MAX)
     const change = (now: Ledger): Partial<Ledger> => {
       const proofs = { ...now.proofs, ...this.#proofs }
+      // A backup may have added some meanwhile.
+      const known = Object.entries(now.snapshots).filter(([id]) => !gone.includes(id))
+      const seen = (saved ?? []).map(({ id, backup }) => [id, backup] as const)
+      const hasSameKeys = now.keys?.join() === this.#before.keys?.join()
       return {
         store: this.#store ?? now.store,
         proofs: saved?.length ? currentProofs(proofs, saved) : proofs,
         damage,
-        snapshots: snapshots ?? now.snapshots,
+        snapshots: Object.fromEntries([...known, ...seen]),
+        keys: keys && hasSameKeys ? keys : now.keys,
         needsRepair: now.needsRepair || this.#needsRepair(damage),
         ...(schedule && {
           spent: { since: this.#since, bytes: this.#spent },
@@ -124,7 +135,11 @@ class Round {
       this.#order.tell(`warning: the result is not recorded at the place: ${errorText(error)}`)
       return { ...this.#before, ...change(this.#before) }
     })
-    return { checks: this.#checks, damage, files: this.#checkedFiles.size, ledger, saved }
+    const checks = this.#checks
+    const files = this.#checkedFiles.size
+    const isChanged = JSON.stringify(damage) !== JSON.stringify(this.#before.damage)
+    const hasNews = checks.length > 0 || files > 0 || isChanged
+    return { checks, damage, files, ledger, hasNews, saved }
   }
 
   /** A repair reads the whole repository, so the schedule asks for one only after new damage. */
@@ -148,13 +163,32 @@ class Round {
     return config !== undefined
   }
 
+  #listIds(type: string): Promise<readonly string[]> {
+    const { location, signal } = this.#order
+    const url = `${location.url.replace(/\/+$/, '')}/${REPOSITORY_FOLDER}/${type}`
+    return listIds(openPlace({ ...location, url }, process.env, signal))
+  }
+
+  async #hadSnapshots(): Promise<boolean> {
+    const isKnown = Object.keys(this.#before.snapshots).length > 0
+    return isKnown || (await this.#listIds('snapshots')).length > 0
+  }
+
+  /** Returns the keys to look for next time. A backup adds the nodes' key again, and resets them. */
+  #missKeys(found: readonly string[]): readonly string[] {
+    const missing = (this.#before.keys ?? []).filter((id) => {
+      return !found.includes(id) && !this.#hadWrongBytes(pathOf('keys', id))
+    })
+    for (const id of missing) this.#miss(pathOf('keys', id), 'so its password opens nothing')
+    return [...found, ...missing].toSorted()
+  }
+
   /** Lists the snapshots, after it has checked the files that restic needs for that. */
   async #open(hasConfig: boolean): Promise<readonly Saved[] | undefined> {
     const { repository, signal } = this.#order
     if (!hasConfig) {
-      if (Object.keys(this.#before.snapshots).length === 0) return undefined
-      const file = `${REPOSITORY_FOLDER}/config`
-      this.#note({ file, text: `${file} is missing, and without it no saved volume opens` })
+      this.#miss(`${REPOSITORY_FOLDER}/config`, 'and without it no saved volume opens')
+      this.#isShut = true
       return []
     }
     if (repository === undefined) {
@@ -168,6 +202,7 @@ class Round {
     } catch (error) {
       if (!isDamage(error) && this.#damage.size === 0) throw error
       this.#note({ text: `the repository does not open: ${firstLines(error)}` })
+      this.#isShut = true
       return []
     }
   }
@@ -245,6 +280,22 @@ class Round {
     }
   }
 
+  /**
+   * After a failure, only the snapshots of a volume count that have passed since. So one that was
+   * saved during the round is proven too. Resolves with all that the repository has then.
+   */
+  async #proveLater(repository: Repository, listed: readonly Saved[]): Promise<readonly Saved[]> {
+    const failed = Object.values(this.#proofs).filter(({ damage }) => damage !== undefined)
+    if (failed.length === 0) return listed
+    const saved = await listSaved(repository, this.#order.signal)
+    for (const [volume, { id }] of newestComplete(saved)) {
+      const isDue =
+        failed.some((one) => one.volume === volume) && !listed.some((one) => one.id === id)
+      if (isDue) await this.#proveVolume(repository, volume, saved)
+    }
+    return saved
+  }
+
   /** A round takes no lock, so the schedule may delete a snapshot under it. */
   async #isForgotten(repository: Repository, { id, backup }: Saved): Promise<boolean> {
     const { bytes } = await checkFile({ ...this.#order, repository }, pathOf('snapshots', id))
@@ -316,25 +367,32 @@ class Round {
   }
 
   /**
-   * Resolves with the snapshots to look for next time. Retention deletes one after its store's
-   * backup. A user may have forgotten one of `keelson volume backup`, so that is reported once.
+   * Returns the snapshots not to look for again. Retention deletes one after its store's backup, and
+   * a user is told to forget a damaged one. Another is reported until the next backup's repair, or
+   * only once if it is of `keelson volume backup`, since those are the user's to forget.
    */
-  #missSnapshots(
-    saved: readonly Saved[] | undefined,
-    backups: readonly Backup[],
-  ): Ledger['snapshots'] | undefined {
-    if (saved === undefined) return undefined
-    const snapshots = Object.fromEntries(saved.map(({ id, backup }) => [id, backup]))
+  #missSnapshots(saved: readonly Saved[], backups: readonly Backup[]): readonly string[] {
+    const present = new Set(saved.map(({ id }) => id))
+    const gone: string[] = []
     for (const [id, backup] of Object.entries(this.#before.snapshots)) {
       const file = pathOf('snapshots', id)
-      if (id in snapshots || this.#checkedFiles.has(file)) continue
+      if (present.has(id) || this.#checkedFiles.has(file)) continue
+      const wasDamaged = this.#before.proofs[id]?.damage !== undefined || this.#hadWrongBytes(file)
       const isKept = backups.some(({ name }) => name === backup)
-      if (isKept) snapshots[id] = backup
-      if (isKept || originOf(backup) === undefined) {
-        this.#note({ file, text: `${file} is missing, which was a volume of ${backup}` })
+      if (wasDamaged || !isKept) gone.push(id)
+      if (!wasDamaged && (isKept || originOf(backup) === undefined)) {
+        this.#miss(file, `which was a volume of ${backup}`)
       }
     }
-    return snapshots
+    return gone
+  }
+
+  #hadWrongBytes(file: string): boolean {
+    return this.#before.damage.some((one) => one.file === file && !one.isMissing)
+  }
+
+  #miss(file: string, meaning: string): void {
+    this.#note({ file, text: `${file} is missing, ${meaning}`, isMissing: true })
   }
 
   #keep(isKept: (damage: Damage) => boolean): void {

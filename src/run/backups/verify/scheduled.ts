@@ -1,5 +1,5 @@
 // The schedule's round, in a child process of the leader.
-import { openPlace, type Location } from '../../../backup/archive/index.ts'
+import { type Location } from '../../../backup/archive/index.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
 import { markVolumes } from '../volumes/marks.ts'
 import { repositoryAt } from '../volumes/repository.ts'
@@ -37,7 +37,7 @@ export async function verifyAsScheduled(
   await removeFolders([scratch])
   const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
   const report = await verifyPlace({
-    place: openPlace(location, process.env, signal),
+    location,
     repository,
     passwordFile,
     scratch,
@@ -45,12 +45,14 @@ export async function verifyAsScheduled(
     tell: () => {},
     signal,
   })
-  const { checks, files, ledger, saved } = report
+  const { checks, hasNews, ledger, saved } = report
   const proof = placeProofOf(location.url, report)
-  if (apiUrl !== undefined && (checks.length > 0 || files > 0)) {
+  if (apiUrl !== undefined && hasNews) {
     const { client } = await connectToOwnApi({ apiUrl, keysDir }, signal)
     await publishPlaceProof(client, proof)
-    if (repository && saved) await markVolumes(client, { place: repository.url, saved, ...ledger })
+    if (repository && saved) {
+      await markVolumes(client, { place: repository.url, saved, ...ledger }, { repository, signal })
+    }
   }
   return {
     proof,

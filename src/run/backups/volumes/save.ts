@@ -2,13 +2,14 @@ import type { Result, Work } from '../../../kube/addons/local-volumes/backups/or
 import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
+import { listIds } from '../verify/files.ts'
 import { changeLedger, readLedger } from '../verify/ledger-file.ts'
 import { DAY_MS } from '../verify/ledger.ts'
 import { proveRepaired, repairIfNeeded } from '../verify/repair.ts'
 import { defaultScratch } from '../verify/scratch.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
 import { markVolumes } from './marks.ts'
-import { placeOf } from './repository-files.ts'
+import { folderIn, placeOf } from './repository-files.ts'
 import { prepareRepository, repositoryForNodes } from './repository.ts'
 import { expiredSnapshots, type Retention } from './retention.ts'
 
@@ -46,12 +47,14 @@ export async function saveVolumes(
   await Promise.all(Array.from({ length: NODES_AT_ONCE }, askInTurn))
   const damaged = wasDamaged ? await proveRepaired(bench, backup) : undefined
   const saved = await listSaved(repository, signal)
+  const keys = (await listIds(folderIn(repository, 'keys', signal))).toSorted()
   const { proofs } = await changeLedger(placeOf(repository, signal), ({ snapshots }) => {
     return {
+      keys,
       snapshots: { ...snapshots, ...Object.fromEntries(saved.map((one) => [one.id, one.backup])) },
     }
   })
-  await markVolumes(client, { place: repository.url, saved, proofs })
+  await markVolumes(client, { place: repository.url, saved, proofs }, bench)
   const reports = all.map((local) => {
     const { node, handle: volume } = local
     const said = results.get(`${node}/${volume}`)
