@@ -24,6 +24,8 @@ export interface ProgramOptions {
   readonly env?: NodeJS.ProcessEnv | undefined
   /** Of the input and the output. `latin1` keeps every byte. */
   readonly encoding?: 'utf8' | 'latin1'
+  /** Gets each line of the output, which is then not gathered. It must not throw. */
+  readonly onLine?: ((line: string) => void) | undefined
   /** Kills the program. */
   readonly signal?: AbortSignal | undefined
 }
@@ -38,7 +40,7 @@ export function findProgram(name: string): string | undefined {
 /** Runs a program without a shell. Resolves with its output, or rejects with its error text. */
 export function runProgram(
   [name = '', ...args]: readonly string[],
-  { input, needsPipe, cwd, env, encoding = 'utf8', signal }: ProgramOptions = {},
+  { input, needsPipe, cwd, env, encoding = 'utf8', onLine, signal }: ProgramOptions = {},
 ): Promise<string> {
   const path = findProgram(name)
   if (path === undefined) return Promise.reject(new ProgramError(`${name} is not installed`))
@@ -47,7 +49,13 @@ export function runProgram(
     const child = spawn(program, words, { cwd, env, signal, killSignal: 'SIGKILL' })
     let output = ''
     let errors = ''
-    child.stdout.setEncoding(encoding).on('data', (text: string) => (output += text))
+    child.stdout.setEncoding(encoding).on('data', (text: string) => {
+      output += text
+      if (onLine === undefined) return
+      const lines = output.split('\n')
+      output = lines.pop() ?? ''
+      for (const line of lines) onLine(line)
+    })
     child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text))
     // A program that fails early closes its input. Its exit status says why.
     child.stdin

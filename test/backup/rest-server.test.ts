@@ -62,6 +62,19 @@ void t.test('a backup adds files, and can neither change nor delete one', async 
   t.same(readdirSync(join(url, 'locks')), [idOf('earlier')], "the job's own locks end with it")
 })
 
+void t.test('no job adds to the index while a prune begins', async (t) => {
+  const { url, server, ask } = await serve(t, 'append')
+  const post = (pruningSince: number) => {
+    const ledger = { proofs: {}, damage: [], snapshots: {}, pruningSince }
+    writeFileSync(join(url, '../verified.json'), JSON.stringify(ledger))
+    return ask(`POST /index/${idOf('index')}`, 'index')
+  }
+  t.equal(await post(Date.now()), '403')
+  t.match(server.fault, /is being pruned/)
+  t.equal(await ask('GET /index/'), '200 []')
+  t.equal(await post(Date.now() - 3_600_000), '200', 'one that was killed does not count for ever')
+})
+
 void t.test('a restore only reads', async (t) => {
   const { ask } = await serve(t, 'read')
   t.equal(await ask('GET /config'), '200 config')

@@ -103,8 +103,9 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
     })
   }
 
-  const all = readdirSync(repository.url, { recursive: true }).map(String)
-  for (const name of all.filter((one) => statSync(join(repository.url, one)).isFile())) {
+  const intact = join(dir, 'intact/volumes')
+  const all = readdirSync(intact, { recursive: true }).map(String)
+  for (const name of all.filter((one) => statSync(join(intact, one)).isFile())) {
     for (const [fault, damage] of Object.entries({
       'has a flipped byte': flip,
       'is missing': rmSync,

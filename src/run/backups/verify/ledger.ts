@@ -39,6 +39,12 @@ export interface Ledger {
   /** The last file whose bytes were checked. The next round goes on after it. */
   readonly cursor?: string | undefined
   readonly prunedAt?: number | undefined
+  /** Set while a prune runs, and after one that was killed. */
+  readonly pruningSince?: number | undefined
+  /** When all data was last read for a prune. */
+  readonly readAt?: number | undefined
+  /** What that read has found. It counts as damage until a later one passes. */
+  readonly falseData?: string | undefined
 }
 
 /** The schedule's day. It is an hour short, so that a daily backup always begins a new one. */

@@ -12,6 +12,7 @@ import {
 import { restic, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
 import { REPOSITORY_FOLDER } from '../volumes/repository-files.ts'
+import { findFalseData, hasDuplicates } from './duplicates.ts'
 import { checkFile, listBulk, listIds, listVital, partsOf, pathOf } from './files.ts'
 import { changeLedger, readLedger } from './ledger-file.ts'
 import { currentProofs, DAY_MS, troubleOf } from './ledger.ts'
@@ -110,6 +111,8 @@ class Round {
     const gone = saved && !this.#isShut ? this.#missSnapshots(saved, backups) : []
     // Without the password, what is known of the repository stands.
     if (hasConfig && !repository) this.#keep(({ file }) => !file?.endsWith('.db'))
+    const falseData = await this.#checkFalseData(this.#isShut ? undefined : repository)
+    if (falseData !== undefined) this.#note({ text: falseData })
     const damage = [...this.#damage.values()].slice(0, DAMAGE_MAX)
     const change = (now: Ledger): Partial<Ledger> => {
       const proofs = { ...now.proofs, ...this.#proofs }
@@ -123,6 +126,7 @@ class Round {
         damage,
         snapshots: Object.fromEntries([...known, ...seen]),
         keys: keys && hasSameKeys ? keys : now.keys,
+        ...(falseData !== this.#before.falseData && { falseData }),
         needsRepair: now.needsRepair || this.#needsRepair(damage),
         ...(schedule && {
           spent: { since: this.#since, bytes: this.#spent },
@@ -317,7 +321,7 @@ class Round {
 
   /** restic finds a pack that is missing, and a part of any snapshot that the index lacks. */
   async #checkStructure(repository: Repository): Promise<void> {
-    const isOwn = ({ file }: Damage): boolean => file === undefined
+    const isOwn = ({ file, text }: Damage): boolean => file === undefined && text !== this.#before.falseData
     if (!this.#isNewDay) return this.#keep(isOwn)
     this.#order.tell('checking that the repository has all parts of all snapshots')
     const check = (): Promise<void> =>
@@ -331,6 +335,14 @@ class Round {
       if (!isDamage(error)) throw error
       this.#note({ text: `the repository lacks parts of some snapshots: ${firstLines(error)}` })
     }
+  }
+
+  /** What a prune has found stands until a command has read all again. That exceeds any budget. */
+  async #checkFalseData(repository: Repository | undefined): Promise<string | undefined> {
+    const { falseData } = this.#before
+    if (falseData === undefined || repository === undefined || this.#order.schedule) return falseData
+    const bench = { ...this.#order, repository }
+    return (await hasDuplicates(bench)) ? findFalseData(bench) : undefined
   }
 
   /** Reads the files in turn. The schedule keeps half of the rest for the day's new volumes. */

@@ -15,7 +15,7 @@ export function folderIn(repository: Repository, folder: string, signal?: AbortS
 }
 
 /** The place of backups that holds a repository, or another folder in that. */
-export function placeOf(repository: Repository, signal: AbortSignal, folder = ''): Place {
+export function placeOf(repository: Repository, signal?: AbortSignal, folder = ''): Place {
   return open(repository, `${dirname((repository.s3 ?? repository).url)}/${folder}`, signal)
 }
 

@@ -3,11 +3,12 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
-import { ArchiveError, type Place } from '../../../backup/archive/index.ts'
+import { ArchiveError, type Pieces, type Place } from '../../../backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { ifExists, realClock } from '../../../os/index.ts'
-import { checkedAs, FILE_ID, folderIn, folderOf, WrongHash } from './repository-files.ts'
+import { readLedger } from '../verify/ledger-file.ts'
+import { checkedAs, FILE_ID, folderIn, folderOf, placeOf, WrongHash } from './repository-files.ts'
 
 const LISTED = new Set(['index', 'keys', 'locks', 'snapshots'])
 /** A new key would let a node in after the password has changed. */
@@ -15,6 +16,8 @@ const APPENDED = new Set(['data', 'index', 'locks', 'snapshots'])
 const LIST_TYPE = 'application/vnd.x.restic.rest.v2'
 /** restic repeats a request for 15 minutes, unless it is forbidden. S3 gets this long to return. */
 const OUTAGE_MS = 60_000
+/** A prune reads the index at its start. After this long it has, or it was killed. */
+const PRUNE_START_MS = 10 * 60_000
 
 /** A backup appends, and a restore reads. */
 export type Access = 'append' | 'read'
@@ -69,13 +72,24 @@ export class RestServer {
         if (!all.some(({ name }) => name === id)) this.#locks.add(id)
       }
       // The name is the hash, so a file that exists can only be replaced by the same bytes.
-      await folder.write(id, checkedAs(id, request.iterator({ destroyOnReturn: false })))
+      const pieces = checkedAs(id, request.iterator({ destroyOnReturn: false }))
+      await folder.write(id, type === 'index' ? this.#unlessPruning(pieces) : pieces)
       return answer(200)
     }
     if (method !== 'DELETE' || type !== 'locks' || !this.#locks.has(id)) return answer(403)
     await folder.remove(id)
     this.#locks.delete(id)
     return answer(200)
+  }
+
+  /** A prune trusts the index that it has checked, and a node need not obey restic's lock. */
+  async *#unlessPruning(pieces: Pieces): AsyncGenerator<Uint8Array, void, void> {
+    yield* pieces
+    // Only now, since the node decides how long its upload takes.
+    const { pruningSince = 0 } = await readLedger(placeOf(this.#repository, this.#ending.signal))
+    if (Math.abs(realClock.wallTime() - pruningSince) < PRUNE_START_MS) {
+      throw new Error('the repository is being pruned; try again in a few minutes')
+    }
   }
 
   #hasToken({ headers }: IncomingMessage): boolean {

@@ -1,17 +1,14 @@
 import type { Result, Work } from '../../../kube/addons/local-volumes/backups/orders.ts'
-import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
-import { realClock } from '../../../os/index.ts'
 import { listIds } from '../verify/files.ts'
-import { changeLedger, readLedger } from '../verify/ledger-file.ts'
-import { DAY_MS } from '../verify/ledger.ts'
+import { changeLedger } from '../verify/ledger-file.ts'
 import { proveRepaired, repairIfNeeded } from '../verify/repair.ts'
 import { defaultScratch } from '../verify/scratch.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
 import { markVolumes } from './marks.ts'
 import { folderIn, placeOf } from './repository-files.ts'
 import { prepareRepository, repositoryForNodes } from './repository.ts'
-import { expiredSnapshots, type Retention } from './retention.ts'
 
 /** Each node has five uploads in flight, and the caller holds a part of each in memory. */
 const NODES_AT_ONCE = 4
@@ -84,24 +81,4 @@ function workOf(backup: string, own: readonly LocalVolume[], repositoryId: strin
     shapes: Object.fromEntries(shapes),
     repositoryId,
   }
-}
-
-/** Deletes the expired snapshots, and once a day the data that only they had. */
-export async function pruneVolumes(
-  { repository, signal }: Pick<Session, 'repository' | 'signal'>,
-  rules: Retention,
-): Promise<void> {
-  const place = placeOf(repository, signal)
-  const { proofs, prunedAt = 0 } = await readLedger(place)
-  const saved = await listSaved(repository, signal)
-  const ids = expiredSnapshots(saved, { ...rules, proofs }).map(({ id }) => id)
-  if (ids.length === 0) return
-  // A prune reads each folder of each snapshot.
-  const now = realClock.wallTime()
-  const isDue = Math.abs(now - prunedAt) >= DAY_MS
-  await changeLedger(place, ({ snapshots }) => ({
-    snapshots: Object.fromEntries(Object.entries(snapshots).filter(([id]) => !ids.includes(id))),
-    prunedAt: isDue ? now : prunedAt,
-  }))
-  await restic(repository, ['forget', ...(isDue ? ['--prune'] : []), ...ids], { signal })
 }

@@ -6,8 +6,9 @@ import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { realClock } from '../../../os/index.ts'
 import { commandClient } from '../../machine/discovery.ts'
 import { localVolumes, type LocalVolume } from './cluster.ts'
+import { pruneVolumes } from './prune.ts'
 import { repositoryAt } from './repository.ts'
-import { pruneVolumes, saveVolumes } from './save.ts'
+import { saveVolumes } from './save.ts'
 
 /** The first backup of a member begins before its API server listens. */
 const API_ATTEMPTS = 30
@@ -42,7 +43,7 @@ export async function takeVolumes(order: VolumesOrder, signal: AbortSignal): Pro
   const reports = await saveVolumes(session, order.backup, all, scratch)
   const backups = (await listBackups(openPlace(location, process.env, signal))).map((b) => b.name)
   const rules = { clusterId, backups, volumes: all.map(({ handle }) => handle) }
-  if (order.mayPrune) await pruneVolumes(session, rules)
+  if (order.mayPrune) await pruneVolumes({ repository, scratch, signal }, rules)
   const failures = reports.flatMap((one) => {
     return one.outcome === 'failed' ? [`${one.claim || one.volume}: ${one.error}`] : []
   })

@@ -1,5 +1,5 @@
 import { errorText, parseRecord } from '../../../../base/index.ts'
-import { runProgram } from '../../../../os/index.ts'
+import { findProgram, ProgramError, runProgram, type ProgramOptions } from '../../../../os/index.ts'
 import { newestOf, parseVersion, versionText } from '../../../api/objects/volume-version.ts'
 import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
 import type { Repository } from './orders.ts'
@@ -34,15 +34,16 @@ export interface Saved {
   readonly bytes?: number | undefined
 }
 
+interface ResticOptions extends Omit<ProgramOptions, 'env' | 'needsPipe'> {
+  /** A command that ends by executing the words after it. */
+  readonly launcher?: readonly string[]
+}
+
 /** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
 export function restic(
   { url, via = url, password, s3, cacheDir }: Repository,
   args: readonly string[],
-  options: {
-    readonly cwd?: string
-    readonly input?: string
-    readonly signal?: AbortSignal | undefined
-  } = {},
+  { launcher = [], ...options }: ResticOptions = {},
 ): Promise<string> {
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),
@@ -56,8 +57,12 @@ export function restic(
     }),
   }
   const cache = cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']
-  const command = ['restic', ...cache, '--quiet', ...args]
+  const command = [...launcher, findProgram('restic') ?? 'restic', ...cache, '--quiet', ...args]
   return runProgram(command, { ...options, env })
+    .catch((cause: unknown) => {
+      const text = errorText(cause).replace(/^\S+ failed:/, 'restic failed:')
+      throw launcher.length > 0 && cause instanceof ProgramError ? new ProgramError(text) : cause
+    })
     .catch(inPlainText)
     .catch((cause: unknown) => {
       throw withCause(url, cause)

@@ -1,13 +1,14 @@
 import { errorText } from '../../../../base/index.ts'
 import type { Repository } from '../backups/orders.ts'
 import { isDamage, restic } from '../backups/restic.ts'
+import { checkShape, withoutLinks } from './confinement.ts'
 
 /** restic has a line for each file that it could not restore. */
 const LINES_MAX = 3
 
 /**
- * Restores a snapshot below `target`. Resolves with false if restic is older than 0.15, and so has
- * written the holes of sparse files as zeros.
+ * Restores a snapshot below `target`, which must exist. Resolves with false if restic is older than
+ * 0.15, and so has written the holes of sparse files as zeros.
  */
 export async function restoreSparsely(
   repository: Repository,
@@ -15,13 +16,14 @@ export async function restoreSparsely(
   target: string,
   { signal, flags = [] }: { readonly signal: AbortSignal; readonly flags?: readonly string[] },
 ): Promise<boolean> {
+  const [launcher] = await Promise.all([withoutLinks(target), checkShape(repository, snapshot, signal)])
   const args = ['--no-lock', ...flags, `--target=${target}`, '--', snapshot]
   try {
-    await restic(repository, ['restore', '--sparse', ...args], { signal })
+    await restic(repository, ['restore', '--sparse', ...args], { signal, launcher })
     return true
   } catch (error) {
     if (!errorText(error).includes('unknown flag: --sparse')) throw error
-    await restic(repository, ['restore', ...args], { signal })
+    await restic(repository, ['restore', ...args], { signal, launcher })
     return false
   }
 }
