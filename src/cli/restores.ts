@@ -40,9 +40,10 @@ export async function showPoints(text: string, flags: Flags): Promise<void> {
   const { source, survey, backups, clusterFailure } = await lookUp(text, flags)
   const { points: all, unasked } = survey
   const points = all.map((one) => ({ ...pointJson(one), isNewest: isNewest(one, all) }))
-  const rows = points.map(({ id, kind, time, node, place, name, isNewest }) => {
+  const rows = points.map(({ id, kind, time, node, place, name, isNewest, damage }) => {
     const when = time === undefined ? '-' : timeText(Date.parse(time))
-    return [id, kind, when, node ?? place ?? '', name ?? '-', isNewest ? 'newest' : '-']
+    const mark = damage === undefined ? (isNewest ? 'newest' : '-') : 'damaged'
+    return [id, kind, when, node ?? place ?? '', name ?? '-', mark]
   })
   const head = ['id', 'kind', 'time', 'where', 'name', 'mark']
   const json = { claim: keyOf(source), points, unasked }
@@ -197,13 +198,13 @@ function planJson(plan: ClaimPlan): object {
 function pointJson(
   point: Point,
 ): Pick<Point, 'id' | 'kind' | 'volume' | 'node' | 'name'> &
-  Record<'time' | 'place' | 'version', string | undefined> {
+  Record<'time' | 'place' | 'version' | 'damage', string | undefined> {
   const { id, kind, volume, node, name } = point
   const isDated = hasTime(point) || kind === 'live'
   const time = isDated ? new Date(point.time).toISOString() : undefined
   const place = point.saved && point.place
   const version = point.version && versionText(point.version)
-  return { id, kind, time, node, place, name, volume, version }
+  return { id, kind, time, node, place, name, volume, version, damage: point.saved?.damage }
 }
 
 function entryJson(entry: FileEntry): Omit<FileEntry, 'modified'> & { modified: string } {

@@ -105,8 +105,7 @@ void t.test('a prune keeps the true bytes of a blob that is there twice', { skip
     await changeLedger(place, () => change)
     await pruneVolumes(bench, rules)
   }
-  const verify = () =>
-    verifyPlace({ ...bench, location, passwordFile: '', tell: () => {} })
+  const verify = () => verifyPlace({ ...bench, location, passwordFile: '', tell: () => {} })
   const copies = async () => (await restic(repository, ['list', 'blobs'])).split(blob.id).length - 1
   mkdirSync(join(dir, 'data'))
   writeFileSync(join(dir, 'data/table'), rows)

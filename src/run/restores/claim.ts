@@ -13,7 +13,15 @@ import { absenceText } from './agents.ts'
 import { checkClaim, type ClaimDraft } from './new-volume.ts'
 import { openInPlace, openNew, withFiles, type Restored } from './perform.ts'
 import { planClaim, planLines, type ClaimPlan } from './plan.ts'
-import { choosePoint, hasTime, isNewer, pointText, type Point, type PointChoice } from './points.ts'
+import {
+  choosePoint,
+  damageText,
+  hasTime,
+  isNewer,
+  pointText,
+  type Point,
+  type PointChoice,
+} from './points.ts'
 import type { Backups, RestoreSession } from './session.ts'
 import { boundVolume, surveyClaim, type ClaimName, type Survey } from './survey.ts'
 
@@ -99,7 +107,9 @@ export function pointOf(
 
 /** What might make a user choose another point. */
 function notesOn({ points, unasked }: Survey, chosen: Point): readonly string[] {
-  const others = points.filter((one) => one !== chosen && one.kind !== 'live')
+  const others = points.filter((one) => {
+    return one !== chosen && one.kind !== 'live' && one.saved?.damage === undefined
+  })
   const isLater = (one: Point): boolean =>
     isNewer(one, chosen) || (!isNewer(chosen, one) && (!hasTime(one) || one.time > chosen.time))
   const newer = others.find(isLater)
@@ -107,7 +117,9 @@ function notesOn({ points, unasked }: Survey, chosen: Point): readonly string[] 
   const rivals = (hasPrimary ? [] : (['replica', 'backup'] as const))
     .filter((kind) => kind !== chosen.kind)
     .flatMap((kind) => others.find((one) => one.kind === kind && one !== newer) ?? [])
+  const damage = damageText(chosen)
   return [
+    ...(damage ? [`This may fail, since ${damage}.`] : []),
     ...(newer ? [`Newer files may be in ${pointText(newer)} (point ${newer.id}).`] : []),
     ...rivals.map((one) => `Not taken: ${pointText(one)} (point ${one.id}).`),
     ...unasked.map((one) => `Keelson ${absenceText(one)}.`),

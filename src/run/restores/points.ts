@@ -83,7 +83,7 @@ export function isNewest(point: Point, sorted: readonly Point[]): boolean {
   return isComparable && !sorted.some((other) => isNewer(other, point))
 }
 
-/** The point that a user means, among sorted ones. Throws if there is none, or no single one. */
+/** The point that a user means, among sorted ones. Throws if there is none, no single one, or only a damaged one. */
 export function choosePoint(
   sorted: readonly Point[],
   { point: id, time }: PointChoice,
@@ -99,17 +99,34 @@ export function choosePoint(
   if (time !== undefined) {
     // An older set can have a later time, as when it was set aside, so the clock decides here.
     const dated = sorted.filter(hasTime)
-    const [found] = dated.filter((one) => one.time <= time).toSorted((a, b) => b.time - a.time)
-    if (found !== undefined) return found
+    const fit = dated.filter((one) => one.time <= time).toSorted((a, b) => b.time - a.time)
+    if (fit[0] !== undefined) return unlessDamaged(fit[0], fit, claim)
     throw new Error(`${claim} has no point of ${timeText(time)} or before; ${advice}`)
   }
   const backup = newestBackup(sorted, claim)
   const replica = isPrimaryLost ? sorted.find(({ kind }) => kind === 'replica') : undefined
   const chosen = replica && backup ? newerOf(replica, backup, claim) : (replica ?? backup)
-  if (chosen !== undefined) return chosen
+  const others = sorted.filter((one) => one.kind === 'backup' || one === replica)
+  if (chosen !== undefined) return unlessDamaged(chosen, others, claim)
   throw new Error(
     `no backup of ${claim} was found; name a place by --from, or a --point: ${advice}`,
   )
+}
+
+/** Only a user may choose a damaged backup, or pass over it. `sorted` has the best other point first. */
+export function unlessDamaged(point: Point, sorted: readonly Point[], claim: string): Point {
+  const damage = damageText(point)
+  if (damage === undefined) return point
+  const next = sorted.find((one) => one.saved?.damage === undefined)
+  const other = next ? `--point ${next.id} for ${pointText(next)}, or ` : ''
+  const advice = `keelson restore claim and volume extract take ${other}--point ${point.id} to try it anyway`
+  throw new Error(`${claim}: ${damage}; ${next ? '' : 'no other backup is intact; '}${advice}`)
+}
+
+/** Undefined unless the point is a backup whose last proof has failed. */
+export function damageText(point: Point): string | undefined {
+  const damage = point.saved?.damage
+  return damage === undefined ? undefined : `${pointText(point)} is damaged: ${damage}`
 }
 
 /** The replica wins a tie, since it needs no download. Throws if only the user can tell. */

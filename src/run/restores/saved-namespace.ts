@@ -1,6 +1,7 @@
 // Finds the backup from which a namespace comes back, and reads what it had then.
-import { listBackups, openPlace } from '../../backup/archive/index.ts'
+import { listBackups, openPlace, originOf } from '../../backup/archive/index.ts'
 import { UsageError } from '../../base/index.ts'
+import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { Namespace, PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'
 import type { Past } from '../../kube/api/history/index.ts'
 import { isDeleting } from '../../kube/api/objects/resource.ts'
@@ -27,7 +28,7 @@ export interface SavedNamespace {
 /** A backup that cannot be read ends the search, since an older one must not win unasked. */
 export async function findNamespace(
   { signal, tell }: RestoreSession,
-  { location }: Backups,
+  { location, saved }: Backups,
   name: string,
   { backup: asked, time = Infinity, encryptionProviderConfig }: BackupChoice,
 ): Promise<SavedNamespace> {
@@ -45,10 +46,34 @@ export async function findNamespace(
     const past = await readPast(place.locate(backup), name, flags, tell)
     const [found] = (await past.list(Namespace, { name }))?.items ?? []
     if (found === undefined || isDeleting(found)) continue
+    checkIntact(saved, backup, name, asked === undefined ? undefined : tell)
     const claims = (await past.list(PersistentVolumeClaim, { namespace: name }))?.items ?? []
     const pods = (await past.list(Pod, { namespace: name }))?.items ?? []
     return { backup, past, claims, pods }
   }
   const searched = asked === undefined ? `none of ${fit.length} backups has the` : `${asked} has no`
   throw new Error(`${searched} namespace ${name}`)
+}
+
+/** Throws if a proof has found a claim of the namespace damaged in a backup. With `tell` it warns. */
+export function checkIntact(
+  saved: readonly Saved[],
+  backup: string,
+  namespace: string,
+  tell?: (warning: string) => void,
+): void {
+  const own = saved.filter(({ claim }) => claim.startsWith(`${namespace}/`))
+  const damageIn = (name: string): Saved | undefined =>
+    own.find((one) => one.backup === name && one.damage !== undefined)
+  const found = damageIn(backup)
+  if (found === undefined) return
+  const problem = `the files of ${found.claim} in ${backup} are damaged: ${found.damage}`
+  if (tell) return tell(`warning: ${problem}`)
+  // A backup of the volumes alone has no objects.
+  const next = own.findLast(({ claim, time, backup: name }) => {
+    const isEarlier = claim === found.claim && time <= found.time
+    return isEarlier && originOf(name) !== undefined && damageIn(name) === undefined
+  })
+  const other = next ? `pass --backup ${next.backup}, or` : 'no earlier backup is intact; pass'
+  throw new Error(`nothing was changed: ${problem}; ${other} --backup ${backup} to try it anyway`)
 }

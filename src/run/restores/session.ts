@@ -2,7 +2,7 @@
 import type { Location } from '../../backup/archive/index.ts'
 import { errorText, printable, UsageError } from '../../base/index.ts'
 import type { Repository } from '../../kube/addons/local-volumes/backups/orders.ts'
-import { listSaved, type Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
+import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { contextNamespace, loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
@@ -14,6 +14,7 @@ import { backupSettingsOf } from '../own-cluster/backup-settings.ts'
 import { chooseTarget } from '../own-cluster/backup.ts'
 import { findOwnCluster } from '../own-cluster/index.ts'
 import { Agents } from './agents.ts'
+import { listWithDamage } from './known-damage.ts'
 
 const NO_REPOSITORY = /Is there a repository at the following location/
 
@@ -78,7 +79,7 @@ export async function openBackups(
   try {
     const repository = await repositoryAt(location, passwordFile)
     onOpen?.(repository)
-    return { location, repository, saved: await listSaved(repository) }
+    return { location, repository, saved: await listWithDamage(repository, tell) }
   } catch (cause) {
     // A schedule makes the repository with its first volume.
     const isEmpty = flags.from === undefined && NO_REPOSITORY.test(errorText(cause))
@@ -89,7 +90,10 @@ export async function openBackups(
 }
 
 export function sessionFor(client: KubeClient, backups: Backups | undefined): RestoreSession {
-  const tell = (text: string): void => console.error(printable(text))
   const { repository } = backups ?? {}
   return { client, agents: new Agents(client), repository, signal: abortOnSignals(), tell }
+}
+
+function tell(text: string): void {
+  console.error(printable(text))
 }

@@ -1,5 +1,5 @@
 // Restores that replace a claim's files, by the commands of docs/restore-volumes.md.
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
@@ -71,6 +71,20 @@ void t.test('files are replaced, and kept aside', await needsNodes('restic'), as
     t.notMatch(await kubectl('get cm'), 'later')
     await follow(first, done, /To undo that/)
     t.match(await kubectl('get cm'), 'later')
+  })
+
+  await t.test('a backup that has failed its proof is marked, and not taken unasked', async (t) => {
+    const file = join(place, 'verified.json')
+    const before = readFileSync(file, 'utf8')
+    const ledger = JSON.parse(before)
+    const failed = { volume: '', time: 1, damage: 'torn' }
+    const proofs = Object.fromEntries(Object.keys(ledger.snapshots).map((id) => [id, failed]))
+    writeFileSync(file, JSON.stringify({ ...ledger, proofs }))
+    t.match(await keelson('volume', 'points', 'shop/notes'), /, backup, .*, damaged$/m)
+    await t.rejects(restore('notes', '--yes'), /is damaged: torn; .* to try it anyway/)
+    await t.rejects(keelson('volume', 'extract', 'shop/notes'), /is damaged: torn/)
+    await t.rejects(keelson('restore', 'namespace', 'shop', '--yes'), /are damaged: torn/)
+    writeFileSync(file, before)
   })
 
   await t.test('a power cut in the middle leaves the present files', async (t) => {

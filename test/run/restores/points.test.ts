@@ -2,6 +2,9 @@ import t from 'tap'
 import { LIVE, type VolumeVersion } from '../../../src/kube/api/objects/volume-version.ts'
 import { backupPoint, choosePoint, isNewest } from '../../../src/run/restores/points.ts'
 import { newestFirst, nodePoint, type Point } from '../../../src/run/restores/points.ts'
+import { checkIntact } from '../../../src/run/restores/saved-namespace.ts'
+import { backupName } from '../../../src/backup/archive/index.ts'
+import { at } from '../../backup/snapshot-files.ts'
 
 const HOUR = 3_600_000
 const first = (position: number): VolumeVersion => ({ epoch: 'u/10', past: [], position })
@@ -72,4 +75,35 @@ void t.test('backups of two histories are a question, and those of 0.4 are not',
   t.throws(() => choose(forked), /cannot tell which files of n\/c are newer/)
   t.match(choose([backup('a', 1), backup('b', 2)]), { name: 'b' })
   t.match(choose([backup('a', 1), backup('b', 2, first(1))]), { name: 'b' })
+})
+
+void t.test('a damaged backup is neither taken nor passed over unasked', async (t) => {
+  const older = backup('aaaa', 1, first(1))
+  const newer = backup('bbbb', 2, first(5))
+  const torn = { ...newer, saved: { ...newer.saved, damage: 'torn' } } as Point
+  const advice = /backup bbbb .* is damaged: torn; .* --point aaaa0000 for .*, or --point bbbb0000/
+  t.throws(() => choose([older, torn]), advice)
+  t.throws(() => choose([older, torn], { time: 3 * HOUR }), advice)
+  t.throws(() => choose([torn]), /no other backup is intact/)
+  t.equal(choose([older, torn], { point: 'bbbb' }), torn)
+  t.throws(() => choose([older, torn, onNode('replica', 1, first(3))], {}, true), /for the replica/)
+  t.match(choose([torn, onNode('replica', 3, first(6))], {}, true), { kind: 'replica' })
+})
+
+void t.test("a namespace's backup with a damaged claim is taken only by its name", async (t) => {
+  const saved = [undefined, 'torn'].map((damage, time) => {
+    return {
+      id: '',
+      volume: 'v',
+      claim: 'n/c',
+      group: [],
+      backup: backupName(at(time)),
+      time,
+      damage,
+    }
+  })
+  const name = backupName(at(1))
+  t.throws(() => checkIntact(saved, name, 'n'), /n.c in .* damaged: torn; pass --backup \S+-r1.db/)
+  t.doesNotThrow(() => checkIntact(saved, name, 'other'))
+  t.doesNotThrow(() => checkIntact(saved, name, 'n', () => {}))
 })

@@ -321,7 +321,8 @@ class Round {
 
   /** restic finds a pack that is missing, and a part of any snapshot that the index lacks. */
   async #checkStructure(repository: Repository): Promise<void> {
-    const isOwn = ({ file, text }: Damage): boolean => file === undefined && text !== this.#before.falseData
+    const isOwn = ({ file, text }: Damage): boolean =>
+      file === undefined && text !== this.#before.falseData
     if (!this.#isNewDay) return this.#keep(isOwn)
     this.#order.tell('checking that the repository has all parts of all snapshots')
     const check = (): Promise<void> =>
@@ -340,7 +341,8 @@ class Round {
   /** What a prune has found stands until a command has read all again. That exceeds any budget. */
   async #checkFalseData(repository: Repository | undefined): Promise<string | undefined> {
     const { falseData } = this.#before
-    if (falseData === undefined || repository === undefined || this.#order.schedule) return falseData
+    if (falseData === undefined || repository === undefined || this.#order.schedule)
+      return falseData
     const bench = { ...this.#order, repository }
     return (await hasDuplicates(bench)) ? findFalseData(bench) : undefined
   }

@@ -1,7 +1,7 @@
 // `keelson restore volumes`: brings back the volumes that their nodes lack, or those of lost nodes.
 import { errorText, shellLine, UsageError } from '../../../base/index.ts'
 import type { Result } from '../../../kube/addons/local-volumes/backups/orders.ts'
-import { listSaved, newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
@@ -10,9 +10,11 @@ import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { absenceText, Agents } from '../../restores/agents.ts'
 import { restoreOnNode } from '../../restores/fill.ts'
+import { listWithDamage } from '../../restores/known-damage.ts'
 import { openInPlace, withFiles } from '../../restores/perform.ts'
 import { inPlace } from '../../restores/plan.ts'
-import { backupPoint, newerOf, pointText, type Point } from '../../restores/points.ts'
+import { backupPoint, damageText, newerOf, newestFirst } from '../../restores/points.ts'
+import { pointText, unlessDamaged, type Point } from '../../restores/points.ts'
 import type { RestoreSession } from '../../restores/session.ts'
 import { surveyVolume } from '../../restores/survey.ts'
 import { nodesWithData } from '../../volumes/copies.ts'
@@ -41,6 +43,8 @@ interface Task {
   /** Where it shall be. */
   readonly node: string
   readonly saved: Saved | undefined
+  /** All its snapshots. */
+  readonly own: readonly Saved[]
   /** The user has named the backup, so a replica must not be taken in its place. */
   readonly isNamed: boolean
 }
@@ -54,7 +58,7 @@ export async function restoreVolumes(
 ): Promise<readonly Report[]> {
   const session = { ...given, agents: new Agents(given.client) }
   const { client, repository, signal } = session
-  const all = await listSaved(repository, signal)
+  const all = await listWithDamage(repository, session.tell, signal)
   const saved = all.filter((one) => backup === undefined || one.backup === backup)
   if (backup !== undefined && saved.length === 0) {
     throw new UsageError(`${repository.url} has no volumes of the backup ${backup}`)
@@ -69,7 +73,8 @@ export async function restoreVolumes(
     if (only?.has(volume.object.metadata.name) === false) continue
     signal.throwIfAborted()
     const node = moves.get(volume.node) ?? volume.node
-    const task = { volume, node, saved: chosen.get(volume.handle), isNamed }
+    const own = all.filter((one) => one.volume === volume.handle)
+    const task = { volume, node, saved: chosen.get(volume.handle), own, isNamed }
     const result = await restoreOne(session, view, task).catch((cause: unknown): Result => {
       return { volume: volume.handle, outcome: 'failed', error: errorText(cause) }
     })
@@ -97,6 +102,7 @@ async function restoreOne(session: Restorer, view: View, task: Task): Promise<Re
     const isAlone = holders.includes(node) || holders.length === 0
     if (!isAlone)
       throw new Error(`${holders.join(', ')} has a replica, and Keelson ${absenceText(absence)}`)
+    if (saved !== undefined) checkIntact(session, task, backupPoint(saved, ''))
     const capacityBytes = storageBytes(object.spec.capacity)
     const work = { type: 'restore', volume: handle, snapshot: saved?.id, capacityBytes } as const
     return restoreOnNode(session, node, work)
@@ -106,12 +112,24 @@ async function restoreOne(session: Restorer, view: View, task: Task): Promise<Re
   })
   if (unknown)
     throw new Error(`${unknown.node} may have newer files, but Keelson ${absenceText(unknown)}`)
-  const point = newestFor(session, task, survey.points.find(isCopy))
+  const copy = survey.points.find(isCopy)
+  const point = newestFor(session, task, copy)
+  checkIntact(session, task, point, copy)
   const { namespace = '', name = '' } = object.spec.claimRef ?? {}
   const placed = { at: { namespace, name }, point, node: point.node ?? node, finalNode: node }
   const plan = inPlace(volume, placed, survey)
   await withFiles(session, [plan], () => openInPlace(session, [plan]))
   return { volume: handle, outcome: 'restored' }
+}
+
+/** A backup that has failed its proof is tried only if it was named. */
+function checkIntact({ tell }: Restorer, task: Task, point: Point, copy?: Point): void {
+  const claim = task.volume.claim || task.volume.object.metadata.name
+  const damage = damageText(point)
+  if (damage === undefined) return
+  if (task.isNamed) return tell(`warning: ${claim}: ${damage}`)
+  const others = [...task.own.map((one) => backupPoint(one, '')), ...(copy ? [copy] : [])]
+  unlessDamaged(point, newestFirst(others), claim)
 }
 
 function isCopy({ kind }: Point): boolean {

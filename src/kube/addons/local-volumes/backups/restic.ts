@@ -32,6 +32,8 @@ export interface Saved {
   readonly storageClass?: string | undefined
   /** The size of the files, without their holes. */
   readonly bytes?: number | undefined
+  /** Why its last proof has failed. The repository does not say, so {@link listSaved} sets none. */
+  readonly damage?: string | undefined
 }
 
 interface ResticOptions extends Omit<ProgramOptions, 'env' | 'needsPipe'> {

@@ -10,7 +10,8 @@ const TOP = new Map([
   [`/${DATA}`, 'dir'],
   [`/${SUMS}`, 'file'],
 ])
-const WITHOUT_LINKS = 'mount --bind "$0" "$0" && mount -o remount,bind,nosymfollow "$0" && exec "$@"'
+const WITHOUT_LINKS =
+  'mount --bind "$0" "$0" && mount -o remount,bind,nosymfollow "$0" && exec "$@"'
 
 /**
  * Rejects with {@link SumsError} unless a snapshot has the shape of a saved volume. restic would

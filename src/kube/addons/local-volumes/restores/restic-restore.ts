@@ -16,7 +16,10 @@ export async function restoreSparsely(
   target: string,
   { signal, flags = [] }: { readonly signal: AbortSignal; readonly flags?: readonly string[] },
 ): Promise<boolean> {
-  const [launcher] = await Promise.all([withoutLinks(target), checkShape(repository, snapshot, signal)])
+  const [launcher] = await Promise.all([
+    withoutLinks(target),
+    checkShape(repository, snapshot, signal),
+  ])
   const args = ['--no-lock', ...flags, `--target=${target}`, '--', snapshot]
   try {
     await restic(repository, ['restore', '--sparse', ...args], { signal, launcher })
