@@ -204,6 +204,9 @@ t.test('credentials come from the variables, or else from a profile of the file'
   t.same(await readCredentials({ HOME }), found)
   t.match(await readCredentials({ HOME, AWS_PROFILE: 'other' }), { accessKeyId: 'other-id' })
   await t.rejects(readCredentials({ HOME, AWS_PROFILE: 'none' }), /no keys in the profile \[none]/)
+  const quoted = `[default]\naws_access_key_id = "default-id"\naws_secret_access_key='a/b+c='\n`
+  writeFileSync(join(HOME, '.aws/credentials'), quoted)
+  t.same(await readCredentials({ HOME }), found, 'quotes are no part of a key')
   const half = { HOME, AWS_ACCESS_KEY_ID: 'id', AWS_SESSION_TOKEN: 'token' }
   await t.rejects(readCredentials(half), /only one of them is set/)
   const set = await readCredentials({ ...half, AWS_SECRET_ACCESS_KEY: 'secret' })

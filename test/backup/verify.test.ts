@@ -2,6 +2,8 @@
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { backupName, openPlace } from '../../src/backup/archive/index.ts'
@@ -19,6 +21,8 @@ import { savedOf } from '../../src/kube/api/objects/volume-backup.ts'
 import { changeLedger } from '../../src/run/backups/verify/ledger-file.ts'
 import { placeProofOf } from '../../src/run/backups/verify/publish.ts'
 import { markVolumes } from '../../src/run/backups/volumes/marks.ts'
+import { RestServer } from '../../src/run/backups/volumes/rest-server.ts'
+import { restUrl } from '../../src/kube/addons/local-volumes/backups/relay.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { at, NEVER as signal, summed } from './snapshot-files.ts'
 
@@ -40,7 +44,7 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
   })
   await prepareRepository(repository, signal)
   const { id: repositoryId } = await repositoryForNodes(repository, signal)
-  const save = (backup: string) => {
+  const save = (backup: string, via?: string) => {
     const host = {
       storage,
       signal,
@@ -53,7 +57,7 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
       id: backup,
       backup,
       volumes: ['db'],
-      repository,
+      repository: { ...repository, ...(via && { via }) },
       repositoryId,
     })
   }
@@ -183,6 +187,19 @@ void t.test('a place with one saved volume', { skip }, async (t) => {
     rmSync(join(repository.url, 'config'))
     t.match((await verify()).damage, [{ text: /config is missing/ }])
     await t.rejects(prepareRepository(repository, signal), /has lost its file config/)
+  })
+
+  await fromIntact('a backup of unchanged files takes few requests', async (t) => {
+    const server = new RestServer(repository, 'append')
+    await once(server.http.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => server.close())
+    const via = restUrl(`127.0.0.1:${(server.http.address() as AddressInfo).port}`, server.token)
+    await save('second', via)
+    const requests: string[] = []
+    server.http.on('request', ({ method, url }) => requests.push(`${method} ${url}`))
+    t.match(await save('third', via), [{ outcome: 'saved' }])
+    t.notMatch(requests.join(), /GET .(data|index|snapshots).\w/, 'the cache has what is needed')
+    t.ok(requests.length < 40, `${requests.length} requests`)
   })
 
   await fromIntact('the schedule keeps to its budget', async (t) => {
