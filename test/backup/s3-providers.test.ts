@@ -1,6 +1,6 @@
 // What some providers of S3 ask for, and the real server of the other tests does not.
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { connect, type AddressInfo, type TcpNetConnectOpts } from 'node:net'
 import t, { type Test } from 'tap'
 import { openPlace, readAll } from '../../src/backup/archive/index.ts'
@@ -11,12 +11,13 @@ const MIB = 1024 * 1024
 /** It accepts everything, and keeps versions. */
 async function serve(t: Test) {
   const parts: number[] = []
-  const server = createServer(async (request, response) => {
+  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { length } = await readAll(request)
     if (request.url?.includes('partNumber')) parts.push(length)
     if (request.method === 'DELETE') response.setHeader('x-amz-delete-marker', 'true')
     response.end('<Result><UploadId>1</UploadId></Result>')
-  })
+  }
+  const server = createServer((request, response) => void answer(request, response))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())
   const s3Endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -33,7 +33,7 @@ export async function inScratch<Result>(
     if ((bavail - (await statfs(scratch)).bavail) * bsize > room) full.abort(lack('more room'))
   }
   const dir = await mkdtemp(join(scratch, 'keelson-verify-'))
-  const timer = setInterval(() => watch().catch(() => undefined), WATCH_MS)
+  const timer = setInterval(() => void watch().catch(() => undefined), WATCH_MS)
   try {
     return await work(dir, AbortSignal.any([signal, full.signal]))
   } catch (error) {
