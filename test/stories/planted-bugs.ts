@@ -36,8 +36,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'a backup leaves a volume out',
     patch: {
       file: 'run/backups/volumes/save',
-      find: 'const jobs =',
-      instead: 'all = all.slice(1); const jobs =',
+      find: 'const results =',
+      instead: 'all = all.slice(1); const results =',
     },
     failingStep: /the files of every volume/,
   },

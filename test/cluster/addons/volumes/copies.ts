@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { FROZEN_FILE, LOCAL_DRIVER } from '../../../../src/kube/addons/local-volumes/names.ts'
@@ -11,6 +11,7 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import { settingKey } from '../../../../src/kube/api/objects/local-volumes.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
+import { textOrEmpty } from '../../../../src/os/index.ts'
 import type { PodCluster } from '../../../harness/index.ts'
 import { IDLE, shell, type PodBox } from '../../pods/pod-box.ts'
 import { control } from '../../pods/set-up.ts'
@@ -47,7 +48,7 @@ export async function checkCopies(t: Test, box: PodBox, cluster: PodCluster): Pr
   t.equal(clone.spec.nodeName, 'node-2', 'the pod of a clone goes to the node of the source')
   await checkInstant(t, box, 'clone')
 
-  process.kill(await stopAgentInCopy(t, box, cluster, 'writer'), 'SIGKILL')
+  process.kill(await stopAgentInCopy(box, cluster, 'writer'), 'SIGKILL')
   const snapshot = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'writer' }
   await start(box, 'restored', { dataSource: snapshot, readOnly: true })
   await checkInstant(t, box, 'restored')
@@ -56,7 +57,7 @@ export async function checkCopies(t: Test, box: PodBox, cluster: PodCluster): Pr
   const hasGoneOn = async () => ((await sizesIn(box, 'writer'))[0] ?? 0) > then + 1
   await box.until('the writer runs again', hasGoneOn)
 
-  await stopAgentInCopy(t, box, cluster, 'second')
+  await stopAgentInCopy(box, cluster, 'second')
   await control(cluster, 'restart', 'node-2')
   await box.until('a snapshot is taken again after a power cut', () => {
     return box.get(VolumeSnapshot, 'second')?.status?.readyToUse
@@ -121,12 +122,7 @@ async function checkInstant(t: Test, box: PodBox, pod: string): Promise<void> {
 }
 
 /** Asks for a snapshot, and suspends the agent while the writer is frozen. Returns its pid. */
-async function stopAgentInCopy(
-  t: Test,
-  box: PodBox,
-  cluster: PodCluster,
-  name: string,
-): Promise<number> {
+async function stopAgentInCopy(box: PodBox, cluster: PodCluster, name: string): Promise<number> {
   const agent = (await cluster.pids()).find((pid) =>
     /\bagent .*=node-2 /.test(runningCommandOf(pid)),
   )
@@ -136,9 +132,13 @@ async function stopAgentInCopy(
   await box.until('no copy is under way', () => readdirSync(scratch).length === 0)
   const spec = { source: { persistentVolumeClaimName: 'writer' } }
   await box.client.create(VolumeSnapshot, { metadata: { namespace: box.namespace, name }, spec })
-  const isCopying = () => readdirSync(scratch).some((one) => existsSync(join(scratch, one, 'data')))
-  await box.until('the copy has begun', isCopying, 1)
-  process.kill(agent, 'SIGSTOP')
-  t.match(readFileSync(join(dir, FROZEN_FILE), 'utf8'), 'kubepods', 'the pod is frozen')
+  const isFrozen = (): boolean => textOrEmpty(join(dir, FROZEN_FILE)).includes('kubepods')
+  // The pod is frozen only for moments, so the agent is stopped before the look that counts.
+  const isCaught = (): boolean => {
+    if (!isFrozen()) return false
+    process.kill(agent, 'SIGSTOP')
+    return isFrozen() || !process.kill(agent, 'SIGCONT')
+  }
+  await box.until('the pod is frozen for the copy', isCaught, 1)
   return agent
 }
