@@ -58,10 +58,11 @@ export async function beginCopies(
     if (bytes < LIVE_BYTES_MIN || isInPool(copy.from)) continue
     begun.set(copy, await copyWhileUsed(storage, copy, reflink))
   }
-  const complete = async (copy: Copy): Promise<unknown> => {
+  const complete = async (copy: Copy, isFrozen: boolean): Promise<unknown> => {
     const { from, to } = copy
     const finish = begun.get(copy)
     if (finish !== undefined) return finish()
+    if (!isFrozen) return btrfs('subvolume', 'snapshot', from, to)
     if (isSnapshot(copy)) return snapshotWithInner(from, to)
     if (isInPool(to)) await btrfs('subvolume', 'create', to)
     // No pod can swap a folder for a link under `cp` now.
@@ -75,7 +76,7 @@ export async function beginCopies(
     return storage.freezer.whileFrozen(pods, async () => {
       const startedAt = clock.now()
       const time = clock.wallTime()
-      for (const copy of copies) await complete(copy)
+      for (const copy of copies) await complete(copy, !isAtomic)
       const fields = { from: sources.join(), ms: Math.round(clock.now() - startedAt) }
       if (pods.length > 0) log.info('copied a volume while its pods were frozen', fields)
       return time

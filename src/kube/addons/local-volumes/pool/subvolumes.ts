@@ -1,6 +1,5 @@
 // Calls of btrfs-progs.
 import { lstat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { ifExists, runProgram } from '../../../../os/index.ts'
 
 const ROOT_INODE = 256
@@ -22,13 +21,14 @@ export async function isSubvolume(path: string): Promise<boolean> {
  * inside it.
  */
 export async function changedIn(path: string): Promise<number> {
-  const inner = [...(await innerSubvolumes(path)).values()]
-  let last = 0
-  for (const one of ['', ...inner]) {
-    const found = await btrfs('subvolume', 'find-new', join(path, one), NEVER)
-    last = Math.max(last, Number(/\d+/.exec(found)?.[0] ?? Infinity))
-  }
-  return last
+  const found = await btrfs('subvolume', 'find-new', path, NEVER)
+  const own = Number(/\d+/.exec(found)?.[0] ?? Infinity)
+  const inner = await innerSubvolumes(path)
+  if (inner.size === 0) return own
+  // By their ids, since a running pod can put a link at their paths.
+  const lines = (await btrfs('subvolume', 'list', '-a', path)).matchAll(/^ID (\d+) gen (\d+) /gm)
+  const ofInner = [...lines].filter(([, id = '']) => inner.has(id))
+  return ofInner.reduce((last, [, , generation]) => Math.max(last, Number(generation)), own)
 }
 
 /** The transaction that made a snapshot. The snapshot has all of its changes. */
@@ -55,12 +55,15 @@ export interface Quota {
   readonly limitBytes: number
 }
 
-/** `ownBytes` is what its deletion would free. */
-export async function quotaOf(path: string): Promise<Quota & { readonly ownBytes: number }> {
+/** `id` is that of the subvolume, and `ownBytes` is what its deletion would free. */
+export async function quotaOf(
+  path: string,
+): Promise<Quota & { readonly id: string; readonly ownBytes: number }> {
   const shown = await btrfs('qgroup', 'show', '--raw', '-r', '-f', path)
-  const [, used, own, limit] = /^0\/\d+ +(\d+) +(\d+) +(\w+)/m.exec(shown) ?? []
-  if (used === undefined) throw new Error(`btrfs has no quota group for ${path}`)
-  return { usedBytes: Number(used), ownBytes: Number(own), limitBytes: Number(limit) || Infinity }
+  const [, id, used, own, limit] = /^0\/(\d+) +(\d+) +(\d+) +(\w+)/m.exec(shown) ?? []
+  if (id === undefined) throw new Error(`btrfs has no quota group for ${path}`)
+  const limitBytes = Number(limit) || Infinity
+  return { id, usedBytes: Number(used), ownBytes: Number(own), limitBytes }
 }
 
 /**
