@@ -5,7 +5,15 @@ import { isSameJson } from '../../kube/api/json.ts'
 import { compareText, isDeleting, type KubeObject } from '../../kube/api/objects/resource.ts'
 import { declaredPart, isDeclared, isInEveryNamespace, isOwned } from './declared.ts'
 import { manifestOf, rewound, typeOf } from './declared.ts'
-import { labelOf, leave, stepTo, type Decision, type Pair, type RewindWrite } from './step.ts'
+import {
+  labelOf,
+  giveUp,
+  leave,
+  stepTo,
+  type Decision,
+  type Pair,
+  type RewindWrite,
+} from './step.ts'
 import { CLAIM, creationRisk, deletionRisk, dropsClaims, restoreClaim, VOLUME } from './volumes.ts'
 import { isEphemeral, volumeManifest, withLiveBinding, type Storage } from './volumes.ts'
 
@@ -55,7 +63,7 @@ function decideOne(pair: Pair, storage: Storage): Decision {
   if (![past, live].some((object) => object !== undefined && isRewindable(object))) return NOTHING
   if (live === undefined) return past === undefined ? NOTHING : restore(pair, past, storage)
   if (past === undefined) return remove(pair, live, storage)
-  if (isDeleting(live)) return leave(pair, 'is being deleted; rewind again when it is gone')
+  if (isDeleting(live)) return giveUp(pair, 'is being deleted; rewind again when it is gone')
   return revert(pair, past, live, storage)
 }
 
@@ -74,7 +82,7 @@ function restore(pair: Pair, past: KubeObject, storage: Storage): Decision {
   if (type === CLAIM) return restoreClaim(pair, past as PersistentVolumeClaim, storage)
   if (hasFinished(past)) return leave(pair, 'had finished, and is not run again')
   const risk = creationRisk(past, storage)
-  if (risk !== undefined) return leave(pair, `is not restored: ${risk}`)
+  if (risk !== undefined) return giveUp(pair, `is not restored: ${risk}`)
   const manifest = type === VOLUME ? volumeManifest(past as PersistentVolume) : declaredPart(past)
   return { steps: [stepTo(pair, manifest)], notes: [] }
 }
@@ -90,7 +98,7 @@ function remove(pair: Pair, live: KubeObject, storage: Storage): Decision {
 function revert(pair: Pair, past: KubeObject, live: KubeObject, storage: Storage): Decision {
   const wanted = withLiveBinding(live, rewound(past, live))
   if (dropsClaims(live, wanted)) {
-    return leave(pair, 'stays as it is: with fewer pods it would delete their claims')
+    return giveUp(pair, 'stays as it is: with fewer pods it would delete their claims')
   }
   const isKept = isSameJson(wanted, manifestOf(live)) || (isOwned(live) && isOwned(past))
   const steps = isKept ? [] : [stepTo(pair, wanted)]

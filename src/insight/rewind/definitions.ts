@@ -1,7 +1,7 @@
 // The API serves the past of a custom kind only while its definition exists.
 import { sleep, type Clock } from '../../base/index.ts'
 import { CustomResourceDefinition } from '../../kube/api/generated/apiextensions.ts'
-import { isDeleting } from '../../kube/api/objects/resource.ts'
+import { isDeleting, type Resource } from '../../kube/api/objects/resource.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import type { Target } from '../../kube/client/target.ts'
 import { ApiPast, ignoring, NoPastError } from './api-past.ts'
@@ -12,19 +12,26 @@ import type { Note, RewindWrite } from './step.ts'
 const ATTEMPTS_MAX = 50
 const RETRY_MS = 200
 
-/** Names the kinds that a namespace could have at a revision, and that are gone. */
-export async function goneKindNotes(sources: Sources, revision: number): Promise<readonly Note[]> {
+/** Names the kinds that a namespace may have had at a revision, and that are gone. */
+export async function goneKindNotes(
+  sources: Sources,
+  namespace: string,
+  revision: number,
+): Promise<readonly Note[]> {
   const pairs = await pairsOf(sources, CustomResourceDefinition, {}, revision).catch(
     (error: unknown) => (error instanceof NoPastError ? undefined : ignoring(403)(error)),
   )
-  return (pairs ?? [])
-    .filter(
-      ({ past, live }) => !live && (past as CustomResourceDefinition).spec.scope === 'Namespaced',
-    )
-    .map(({ name }) => ({
-      type: 'left',
-      text: `any ${name}: the kind is gone; rewind crd/${name} first, and then this again`,
-    }))
+  const notes: Note[] = []
+  for (const { name, past } of (pairs ?? []).filter(({ live }) => live === undefined)) {
+    const resource = resourceOf(past as CustomResourceDefinition)
+    if (!resource.isNamespaced) continue
+    // Only a backup can tell whether there were any.
+    const list = await sources.past.list(resource, { namespace }, revision).catch(() => undefined)
+    if (list?.items.length === 0) continue
+    const text = `any ${name}: the kind is gone; rewind crd/${name} first, and then this again`
+    notes.push({ type: 'left', text, isGap: true })
+  }
+  return notes
 }
 
 /** Says that a definition comes back empty. */
@@ -43,15 +50,7 @@ export async function objectsLeftBehind(
 ): Promise<readonly Target[]> {
   const wanted = steps.find(restoresDefinition)?.wanted
   if (wanted === undefined) return []
-  const { group, names, scope, versions } = (wanted as unknown as CustomResourceDefinition).spec
-  const served = versions.filter((one) => one.served)
-  const version = served.find(({ storage }) => storage) ?? served[0]
-  const resource = {
-    apiVersion: `${group}/${version?.name}`,
-    kind: names.kind,
-    plural: names.plural,
-    isNamespaced: scope === 'Namespaced',
-  }
+  const resource = resourceOf(wanted as unknown as CustomResourceDefinition)
   const past = await ApiPast.open(client)
   for (let attempt = 1; ; attempt++) {
     try {
@@ -65,6 +64,17 @@ export async function objectsLeftBehind(
       ignoring(404)(error)
       await sleep(clock, RETRY_MS)
     }
+  }
+}
+
+function resourceOf({ spec }: CustomResourceDefinition): Resource {
+  const served = spec.versions.filter((one) => one.served)
+  const version = served.find(({ storage }) => storage) ?? served[0]
+  return {
+    apiVersion: `${spec.group}/${version?.name}`,
+    kind: spec.names.kind,
+    plural: spec.names.plural,
+    isNamespaced: spec.scope === 'Namespaced',
   }
 }
 

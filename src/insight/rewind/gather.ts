@@ -36,6 +36,8 @@ export interface Gathered {
   readonly pairs: readonly Pair[]
   /** The resources that were left out, by the reason. */
   readonly unread: ReadonlyMap<string, readonly string[]>
+  /** The reasons that leave out resources which the past does hold. */
+  readonly gaps?: ReadonlySet<string>
 }
 
 /** The objects of a resource at a revision and now. */
@@ -104,13 +106,15 @@ export async function gatherNamespace(
   if (first.status === 'rejected' && results.every(({ status }) => status === 'rejected')) {
     throw first.reason
   }
+  const gaps = new Set<string>()
   const pairs = results.flatMap((result, at) => {
     if (result.status === 'fulfilled') return result.value
     const why = reasonOf(result.reason)
     unread.set(why, [...(unread.get(why) ?? []), (inside[at - 1] ?? own).plural])
+    if (!(result.reason instanceof NoPastError && result.reason.code === 'notKept')) gaps.add(why)
     return []
   })
-  return { pairs, unread }
+  return { pairs, unread, gaps }
 }
 
 /** Whether users declare objects of this resource in a namespace. */

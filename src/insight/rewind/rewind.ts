@@ -71,7 +71,7 @@ export async function prepareRewind(order: RewindOrder): Promise<Rewind> {
   const notes = [
     ...decided,
     ...(isNamespace(target)
-      ? await goneKindNotes({ client, past }, revision)
+      ? await goneKindNotes({ client, past }, target.name, revision)
       : definitionNotes(steps)),
     ...(await podNotes(order, steps, mark?.time)),
   ]
@@ -179,11 +179,15 @@ async function beforeDeletion(past: Past, target: Target, revision: number): Pro
 
 async function decideAt(sources: Sources, target: Target, revision: number): Promise<Decision> {
   const gather = isNamespace(target) ? gatherNamespace : gatherObject
-  const { pairs, unread } = await gather(sources, target, revision)
+  const { pairs, unread, gaps } = await gather(sources, target, revision)
   checkTarget(target, pairs, unread.size > 0)
   const { steps, notes } = decide(pairs, await gatherStorage(sources.client, pairs))
   const more = [...unread].map(([why, plurals]): Note => {
-    return { type: 'left', text: `${plurals.join(', ')}: ${why}` }
+    return {
+      type: 'left',
+      text: `${plurals.join(', ')}: ${why}`,
+      ...(gaps?.has(why) && { isGap: true }),
+    }
   })
   const keepsVolume = ({ past }: Pair): boolean => volumeNameOf(past) !== undefined
   if (steps.length > 0 && pairs.some(keepsVolume)) {

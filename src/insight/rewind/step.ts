@@ -24,6 +24,8 @@ export interface Note {
   /** `lost` is data that cannot come back. */
   readonly type: 'lost' | 'left'
   readonly text: string
+  /** The past has an object that does not come back as it was. */
+  readonly isGap?: true
 }
 
 /** Writes, and what they leave undone. */
@@ -46,4 +48,9 @@ export function stepTo(pair: Pair, wanted: JsonObject | undefined): RewindWrite 
 /** The decision to leave an object as it is. */
 export function leave(pair: Pair, why: string): Decision {
   return { steps: [], notes: [{ type: 'left', text: `${labelOf(pair)} ${why}` }] }
+}
+
+/** The decision that an object cannot be put back, although it should be. */
+export function giveUp(pair: Pair, why: string): Decision {
+  return { steps: [], notes: [{ type: 'left', text: `${labelOf(pair)} ${why}`, isGap: true }] }
 }

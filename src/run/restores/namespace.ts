@@ -2,13 +2,14 @@
 import { UsageError } from '../../base/index.ts'
 import { ApiPast, claimManifest, FILES_STAY, prepareRewind } from '../../insight/rewind/index.ts'
 import { reportLines, RESTORED_FROM, RestoredPast, writeSteps } from '../../insight/rewind/index.ts'
-import type { ObjectChange, Rewind, RewindOrder, RewindWrite } from '../../insight/rewind/index.ts'
+import type { ObjectChange, Rewind, RewindOrder } from '../../insight/rewind/index.ts'
+import type { RewindReport, RewindWrite } from '../../insight/rewind/index.ts'
 import { isPooled } from '../../kube/addons/local-volumes/names.ts'
+import { needsBackup } from '../../kube/api/backups/protection.ts'
 import { Namespace, Node, PersistentVolumeClaim, type Pod } from '../../kube/api/generated/core.ts'
-import { valueAt } from '../../kube/api/json.ts'
 import { POOLED_PREFIX } from '../../kube/api/objects/local-volumes.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'
-import { isDeleting } from '../../kube/api/objects/resource.ts'
+import { isDeleting, keyOf } from '../../kube/api/objects/resource.ts'
 import { claimNamesOf, SELECTED_NODE } from '../../kube/api/objects/volumes.ts'
 import type { View } from '../../kube/client/cache/view.ts'
 import { realClock } from '../../os/index.ts'
@@ -34,8 +35,8 @@ export interface NamespaceOrder extends BackupChoice {
   readonly name: string
   readonly as?: string | undefined
   readonly node?: string | undefined
-  /** Lets claims whose files the backup lacks come back empty. */
-  readonly allowEmpty?: boolean | undefined
+  /** Goes on without the objects that cannot come back, and the files that the backup lacks. */
+  readonly allowPartial?: boolean | undefined
 }
 
 /** A restore that is decided, but has changed nothing. */
@@ -81,9 +82,9 @@ export async function prepareNamespace(
   const rewind = await prepareRewind(order)
   const { report } = rewind
   if (report.obstacle !== undefined) throw new Error(`nothing was changed: ${report.obstacle}`)
-  if (wish.allowEmpty !== true) assertNoneEmpty(backups, saved, rewind)
-  const plans = await planClaims(session, await readVolumes(client), saved, points, wish)
   const unsaved = saved.claims.filter((one) => !points.has(one) && isLasting(one))
+  if (wish.allowPartial !== true) assertWhole(backups, saved, unsaved.filter(needsBackup), report)
+  const plans = await planClaims(session, await readVolumes(client), saved, points, wish)
   const notes = [
     ...report.notes.filter(({ text }) => text !== FILES_STAY),
     ...unsaved.map(({ metadata: { name } }) => {
@@ -157,23 +158,38 @@ function isLasting(claim: PersistentVolumeClaim): boolean {
   return claim.spec.volumeName !== undefined && controllerOf(claim)?.kind !== 'Pod'
 }
 
-/** A database that starts on an empty volume looks healthy, and its next backup saves nothing. */
-function assertNoneEmpty(backups: Backups, saved: SavedNamespace, { steps }: Rewind): void {
-  const empty = saved.claims.filter(isLasting).filter(({ metadata }) =>
-    steps.some(({ resource, name, live, wanted }) => {
-      const isMade = resource.kind === PersistentVolumeClaim.kind && live === undefined
-      return isMade && name === metadata.name && !valueAt(wanted ?? {}, 'spec.volumeName')
-    }),
-  )
-  const [first] = empty
-  if (first === undefined) return
-  const { namespace, name } = first.metadata
-  const other = backups.saved.findLast(({ claim }) => claim === `${namespace}/${name}`)?.backup
-  const hint = backups.repository === undefined ? 'pass --password-file, or ' : ''
-  const advice = other === undefined ? hint : `${other} has ${name}; choose it by --backup, or `
-  const names = empty.map(({ metadata }) => metadata.name).join(', ')
-  const problem = `${saved.backup} has no files of ${names}, so pods would start on empty volumes`
-  throw new Error(`nothing was changed: ${problem}; ${advice}pass --allow-empty`)
+/**
+ * A namespace that is half restored looks healthy: a database starts on an empty volume, or an old
+ * program on new files. So the user must agree to each gap by a flag, which `--yes` does not imply.
+ */
+function assertWhole(
+  backups: Backups,
+  saved: SavedNamespace,
+  unsaved: readonly PersistentVolumeClaim[],
+  { changes, notes }: RewindReport,
+): void {
+  const gaps = [
+    ...(unsaved.length > 0 ? [lackText(backups, saved, unsaved)] : []),
+    ...notes.filter(({ isGap }) => isGap).map(({ text }) => text),
+    ...changes.flatMap(({ object, error }) => (error === undefined ? [] : `${object}: ${error}`)),
+  ]
+  if (gaps.length === 0) return
+  const advice = 'To restore the rest, pass --allow-partial'
+  throw new Error(`nothing was changed, since not all can come back: ${gaps.join('. ')}. ${advice}`)
+}
+
+function lackText(
+  { repository, saved: volumes }: Backups,
+  { backup }: SavedNamespace,
+  unsaved: readonly PersistentVolumeClaim[],
+): string {
+  const names = unsaved.map(({ metadata }) => metadata.name).join(', ')
+  if (repository === undefined)
+    return `the files of ${names} need --password-file, if they were saved`
+  const claims = unsaved.map(({ metadata }) => keyOf(metadata))
+  const other = volumes.findLast(({ claim }) => claim !== undefined && claims.includes(claim))
+  const advice = other ? `; ${other.backup} has ${other.claim}, so choose it by --backup` : ''
+  return `${backup} has no files of ${names}${advice}`
 }
 
 /** The claims that shared a node share one again. Others are spread as far as there are nodes. */

@@ -16,12 +16,29 @@ kind: VolumeSnapshot
 metadata: { name: monday }
 spec: { source: { persistentVolumeClaimName: data-web-0 } }`
 
+function definition(kind: string): string {
+  const plural = `${kind.toLowerCase()}s`
+  return `---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ${plural}.example.com }
+spec:
+  group: example.com
+  scope: Namespaced
+  names: { kind: ${kind}, plural: ${plural} }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+`
+}
+
 void t.test('files come back beside the present ones', await needsNodes('restic'), async (t) => {
   const { first, add, dir, from, place } = await startLab(t)
   const { keelson, kubectl } = first
   await kubectl('create -f -', statefulSet('db', 'replicated') + statefulSet('web', 'standard'))
   await kubectl('create configmap settings --from-literal=colour=green')
   await kubectl('create service nodeport web --tcp=80')
+  await kubectl('create -f -', definition('Widget') + definition('Gadget'))
+  await kubectl('wait crd --all --for=condition=Established')
+  await kubectl('create -f -', 'apiVersion: example.com/v1\nkind: Widget\nmetadata: { name: one }')
   await inPod(first, 'shop/db-0', FILES)
   await inPod(first, 'shop/web-0', 'echo page >rows')
   const { name: backup } = JSON.parse(await keelson('backup', '--output=json'))
@@ -110,6 +127,11 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
     const restore = (...args: readonly string[]) =>
       keelson('restore', 'namespace', 'shop', '--yes', ...args)
     await t.rejects(restore('--as=default'), /default exists, and is no copy of shop/)
+    await kubectl('delete crd widgets.example.com gadgets.example.com')
+    await t.rejects(restore('--as=drill'), /come back: any widgets.example.com: [^]*To restore the/)
+    t.notMatch(await restore('--as=drill', '--dry-run', '--allow-partial'), 'gadgets')
+    await kubectl('create -f -', definition('Widget'))
+    await kubectl('wait crd/widgets.example.com --for=condition=Established')
     t.match(await restore('--as=drill'), /\+ statefulset\/db[^]*Restored \d+ objects of drill/)
     t.equal(await inPod(first, 'drill/db-0', 'cat starts'), 'start \nstart saved')
     t.equal(await inPod(first, 'drill/web-0', 'cat starts'), 'start \nstart page')
@@ -119,6 +141,8 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
 
   await t.test('a deleted namespace comes back, and never with empty volumes', async (t) => {
     const bare = JSON.parse(await keelson('backup', '--no-volumes', '--output=json')).name
+    const partial = keelson('restore', 'namespace', 'shop', '--yes')
+    await t.rejects(partial, /has no files of .*data-db-0/, 'objects do not go back without files')
     await kubectl('delete namespace shop')
     const kinds = (await pointsOf(first, 'shop/data-web-0')).map(({ kind }) => kind)
     t.match(kinds, ['retained', 'backup'])
@@ -155,7 +179,8 @@ void t.test('files come back beside the present ones', await needsNodes('restic'
     const inPlace = other.keelson('restore', 'claim', 'shop/data-db-0', '--yes', ...from)
     await t.rejects(inPlace, /take 1.* MB, and shop\/data-db-0 has 524 kB; expand the claim/)
     await other.kubectl('delete statefulset/db pvc/data-db-0')
-    await other.keelson('restore', 'namespace', 'shop', `--backup=${backup}`, '--yes', ...from)
+    const flags = [`--backup=${backup}`, '--allow-partial', '--yes', ...from]
+    t.match(await other.keelson('restore', 'namespace', 'shop', ...flags), /any widgets/)
     t.equal(await inPod(other, 'shop/db-0', 'cat starts'), 'start \nstart saved')
     await other.keelson('reset', '--yes')
     const into = join(dir, 'alone')

@@ -57,7 +57,7 @@ export function restoreNamespaceCommand(): Command {
     .option('--backup <name>', 'the backup (default: the newest that has the namespace)')
     .addOption(new Option('--to <when>', `the last backup up to ${WHEN}`).conflicts('backup'))
     .option('--as <name>', 'make a new namespace, and leave the old one as it is', namespaceName)
-    .option('--allow-empty', 'give empty volumes to missing claims whose files the backup lacks')
+    .option('--allow-partial', 'go on without the objects and files that cannot come back')
     .option('--encryption-provider-config <file>', "the keys of the backup's encrypted objects")
   return withQuestion(command).action(async (name: string) => {
     await (await load()).restoreNamespace(name, command.optsWithGlobals())

@@ -39,7 +39,7 @@ export class BackupPast implements Past {
   readonly #defined = new Set<string>()
   #latest = 0
 
-  /** Keeps in memory only claims, and the objects that have this name or this namespace. */
+  /** Keeps in memory only claims, definitions, and the objects that have this name or this namespace. */
   constructor(backup: EtcdBackup, name: string, rules?: readonly EncryptionRule[]) {
     this.#encryption = new Encryption(ROOT, rules)
     this.#compacted = backup.compactRevision()
@@ -50,9 +50,11 @@ export class BackupPast implements Past {
       const key = bytesToLatin1(kv.key)
       if (!key.startsWith(ROOT)) continue
       const path = key.slice(ROOT.length)
-      if (path.startsWith(DEFINITIONS)) this.#defined.add(path.slice(DEFINITIONS.length))
+      const isDefinition = path.startsWith(DEFINITIONS)
+      if (isDefinition) this.#defined.add(path.slice(DEFINITIONS.length))
       if (path.startsWith(leases) && !isDelete) this.#noteRenewal(path, new KeyValue(kv))
-      if (!path.startsWith(claims) && !path.split('/').slice(-2).includes(name)) continue
+      const isNamed = path.split('/').slice(-2).includes(name)
+      if (!isNamed && !isDefinition && !path.startsWith(claims)) continue
       // A view would keep the whole page of the file.
       const copy = { ...kv, key: new Uint8Array(), value: Uint8Array.from(kv.value) }
       const writes = this.#writes.get(path) ?? []

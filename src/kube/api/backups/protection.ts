@@ -86,7 +86,7 @@ export function protectionOf(
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     foreignSource: isOwn ? undefined : sourceOf(volume),
-    needsBackup: metadata.annotations?.[NEEDS_NO_BACKUP] !== 'true',
+    needsBackup: needsBackup({ metadata }),
     lossMs: isLost ? undefined : lossMs,
     fallback: isLost ? undefined : lagMs <= ageMs ? 'replica' : 'backup',
     savedAt: saved?.time,
@@ -107,4 +107,9 @@ function lagOf(placement: VolumePlacement, now: number): number {
 
 function sourceOf({ spec }: PersistentVolume): string {
   return spec.csi?.driver ?? Object.keys(spec).find((key) => !COMMON.has(key)) ?? 'unknown'
+}
+
+/** False if the user has said that a claim's files may be lost, or that another program saves them. */
+export function needsBackup({ metadata }: Pick<PersistentVolumeClaim, 'metadata'>): boolean {
+  return metadata.annotations?.[NEEDS_NO_BACKUP] !== 'true'
 }
