@@ -82,8 +82,11 @@ export async function openInPlace(
     const annotations = { [VOLUME_MARKS.restore]: JSON.stringify({ node, token, isPrimaryLost }) }
     await session.client.patch(PersistentVolume, { name }, { metadata: { uid, annotations } })
   }
-  // The control plane evicts only pods that would start again. The user has agreed to the others.
-  for (const pod of plans.flatMap(({ pods }) => pods).filter((one) => !controllerOf(one))) {
+  // The control plane evicts only pods that have files and would start again.
+  const others = plans.flatMap(({ pods, hasFiles, isPrimaryLost }) => {
+    return pods.filter((pod) => !controllerOf(pod) || (!hasFiles && !isPrimaryLost))
+  })
+  for (const pod of others) {
     const preconditions = { uid: pod.metadata.uid }
     await session.client.delete(Pod, pod.metadata, { preconditions }).catch((error: unknown) => {
       if (!hasStatus(error, 404, 409)) throw error

@@ -98,11 +98,22 @@ export async function planClaim(
   const finalNode = await chooseNode(session, users, wish, volume)
   const placed = { at, point, node: point.node ?? finalNode, finalNode }
   const plan = inPlace(volume, placed, await surveyVolume(session, view, volume))
-  // No pod can have mounted files that the node lacks.
-  if (!plan.hasFiles && !plan.isPrimaryLost && plan.node === volume.node) return plan
+  if (!plan.hasFiles && !plan.isPrimaryLost && plan.node === volume.node) {
+    return { ...plan, pods: podsOnLostFiles(view, plan) }
+  }
   const running = pods.filter((pod) => pod.spec.nodeName !== undefined && !isDeleting(pod))
   if (plan.hasFiles) await assertStoppable(session, running)
   return { ...plan, pods: running }
+}
+
+/** A pod keeps a folder that was deleted under it, and would never see the restored one. */
+export function podsOnLostFiles(
+  view: View,
+  { at, volume, isPrimaryLost }: InPlace,
+): readonly Pod[] {
+  return view.find(PODS_BY_CLAIM, keyOf(at)).filter(({ spec, status }) => {
+    return !isPrimaryLost && spec.nodeName === volume.node && status.phase === 'Running'
+  })
 }
 
 /** Takes the survey of the volume. Throws if another restore of it is under way. */

@@ -98,17 +98,23 @@ void t.test('restores of machines', await needsNodes('restic'), async (t) => {
     renameSync(join(dir, 'keys'), keys)
     await fresh.cutPower()
     await fresh.machine.start()
+    await t.rejects(
+      fresh.keelson(...line),
+      /data-right-0 is not restored: its machine worker still runs[^]*2 of 3 volumes are still only in the backup/,
+    )
+    await worker.cutPower()
     const { volumes } = JSON.parse(await fresh.keelson(...line))
     const of = (name: string) =>
       volumes.find(({ claim }: { claim: string }) => claim === `shop/data-${name}-0`)
-    t.match(of('left'), { node: 'fresh', outcome: 'restored' })
-    t.match(of('right'), { node: 'worker', outcome: 'left', reason: /worker still runs/ })
+    t.match(of('left'), { node: 'fresh', outcome: 'present' })
+    t.match(of('right'), { node: 'fresh', outcome: 'restored' })
     await fresh.keelson('image', 'load', image)
     t.equal(await inPod(fresh, 'left', 'cat /data/day'), 'last')
     await t.rejects(fresh.keelson(...line), /never overwrites data/, 'it has ended')
   })
 
   await t.test("another cluster's backup is refused", async (t) => {
+    await worker.machine.start()
     await worker.keelson('reset', '--yes')
     await worker.keelson('init', '--install', ...NODE_FLAGS)
     await stop(worker)

@@ -44,6 +44,8 @@ export interface RestoredCluster {
 export interface LeftVolume extends Pick<Report, 'volume' | 'claim' | 'node'> {
   readonly outcome: 'left'
   readonly reason: string
+  /** Whether a backup has it. */
+  readonly isSaved: boolean
 }
 
 /** Restores the saved volumes of lost nodes, and names each one that it leaves. */
@@ -71,9 +73,12 @@ export async function restoreAfterStore(
   const { bavail, blocks, bsize } = await statfs(cluster.dir)
   const freeBytes = roomForCopy(bavail * bsize, blocks * bsize)
   const reasons = reasonsToLeave(facts, { own, running, freeBytes })
-  const left = volumes.flatMap(({ object, claim, node }): LeftVolume | [] => {
-    const reason = reasons.get(object.metadata.name)
-    return reason ? { volume: object.metadata.name, claim, node, outcome: 'left', reason } : []
+  const left = volumes.flatMap(({ object, claim, node, handle }): LeftVolume | [] => {
+    const volume = object.metadata.name
+    const reason = reasons.get(volume)
+    return reason
+      ? { volume, claim, node, outcome: 'left', reason, isSaved: chosen.has(handle) }
+      : []
   })
   const taken = facts.filter(({ name }) => !reasons.has(name))
   if (taken.length === 0) return left
@@ -81,7 +86,8 @@ export async function restoreAfterStore(
   const moves = new Map(lost.map((node) => [node, target]))
   const only = new Set(taken.map(({ name }) => name))
   for (const { name, node } of taken) if (moves.has(node)) await markOrigin(client, name, node)
-  const reports = await restoreVolumes(session, { backup, moves, only })
+  const off = taken.flatMap(({ replicas }) => replicas)
+  const reports = await restoreVolumes(session, { backup, moves, off, only })
   const done = reports.filter(({ outcome }) => outcome !== 'failed')
   await patiently(session, 'a restored volume is not bound to its claim', () => {
     return areBound(client, done)
@@ -189,7 +195,7 @@ async function patiently(
   }
 }
 
-/** Tells what is left, and how it comes back. Throws if a volume has failed. */
+/** Tells what is left, and how it comes back. Throws unless all that the backups have is back. */
 export function conclude(
   results: readonly (Report | LeftVolume)[],
   tell: (text: string) => void,
@@ -198,9 +204,12 @@ export function conclude(
   for (const { volume, claim, reason } of left) {
     tell(`warning: ${claim || volume} is not restored: ${reason}`)
   }
-  if (left.length > 0) {
+  const saved = left.filter(({ isSaved }) => isSaved).length
+  if (saved > 0) {
     tell('keelson restore volumes --move OLD=NEW restores saved volumes onto any node')
   }
   const failed = results.filter(({ outcome }) => outcome === 'failed').length
   if (failed > 0) throw new Error(`${failed} of ${results.length} volumes have failed`)
+  if (saved > 0)
+    throw new Error(`${saved} of ${results.length} volumes are still only in the backup`)
 }

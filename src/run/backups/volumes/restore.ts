@@ -4,7 +4,10 @@ import type { Result } from '../../../kube/addons/local-volumes/backups/orders.t
 import { newestComplete } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import type { Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
-import { isDeleting } from '../../../kube/api/objects/resource.ts'
+import { controllerOf } from '../../../kube/api/objects/owners.ts'
+import { isDeleting, keyOf } from '../../../kube/api/objects/resource.ts'
+import { candidatesOf, VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
+import { compareVersions } from '../../../kube/api/objects/volume-version.ts'
 import type { View } from '../../../kube/client/cache/view.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
@@ -12,11 +15,11 @@ import { absenceText, Agents } from '../../restores/agents.ts'
 import { restoreOnNode } from '../../restores/fill.ts'
 import { listWithDamage } from '../../restores/known-damage.ts'
 import { openInPlace, withFiles } from '../../restores/perform.ts'
-import { inPlace } from '../../restores/plan.ts'
+import { inPlace, podsOnLostFiles } from '../../restores/plan.ts'
 import { backupPoint, damageText, newerOf, newestFirst } from '../../restores/points.ts'
 import { pointText, unlessDamaged, type Point } from '../../restores/points.ts'
 import type { RestoreSession } from '../../restores/session.ts'
-import { surveyVolume } from '../../restores/survey.ts'
+import { surveyVolume, type Survey } from '../../restores/survey.ts'
 import { nodesWithData } from '../../volumes/copies.ts'
 import { readVolumes } from '../../volumes/move.ts'
 import { localVolumes, report } from './cluster.ts'
@@ -31,6 +34,8 @@ export interface RestoreChoice {
   readonly backup: string | undefined
   /** The new node for the volumes of each lost one. */
   readonly moves: ReadonlyMap<string, string>
+  /** The nodes that are known to be off, besides those. */
+  readonly off?: readonly string[]
   /** The names of the PersistentVolumes to restore. Without it, all are. */
   readonly only?: ReadonlySet<string>
   /** The flags with which a proposed command finds the same cluster and backups. */
@@ -47,6 +52,8 @@ interface Task {
   readonly own: readonly Saved[]
   /** The user has named the backup, so a replica must not be taken in its place. */
   readonly isNamed: boolean
+  /** The nodes whose files are given up. */
+  readonly off: readonly string[]
 }
 
 type Restorer = Session & RestoreSession
@@ -54,7 +61,7 @@ type Restorer = Session & RestoreSession
 /** Brings back each local volume that its node lacks. It deletes none, so it can be repeated. */
 export async function restoreVolumes(
   given: Session,
-  { backup, moves, only, accessFlags = [] }: RestoreChoice,
+  { backup, moves, off = [], only, accessFlags = [] }: RestoreChoice,
 ): Promise<readonly Report[]> {
   const session = { ...given, agents: new Agents(given.client) }
   const { client, repository, signal } = session
@@ -68,13 +75,14 @@ export async function restoreVolumes(
   const view = await readVolumes(client)
   const isNamed = backup !== undefined
   const chosen = isNamed ? new Map(saved.map((one) => [one.volume, one])) : newestComplete(saved)
+  const allOff = [...off, ...moves.keys()]
   const reports: Report[] = []
   for (const volume of await localVolumes(client)) {
     if (only?.has(volume.object.metadata.name) === false) continue
     signal.throwIfAborted()
     const node = moves.get(volume.node) ?? volume.node
     const own = all.filter((one) => one.volume === volume.handle)
-    const task = { volume, node, saved: chosen.get(volume.handle), own, isNamed }
+    const task = { volume, node, saved: chosen.get(volume.handle), own, isNamed, off: allOff }
     const result = await restoreOne(session, view, task).catch((cause: unknown): Result => {
       return { volume: volume.handle, outcome: 'failed', error: errorText(cause) }
     })
@@ -112,13 +120,22 @@ async function restoreOne(session: Restorer, view: View, task: Task): Promise<Re
   })
   if (unknown)
     throw new Error(`${unknown.node} may have newer files, but Keelson ${absenceText(unknown)}`)
+  await checkSilentReplica(session, task, survey)
   const copy = survey.points.find(isCopy)
   const point = newestFor(session, task, copy)
   checkIntact(session, task, point, copy)
   const { namespace = '', name = '' } = object.spec.claimRef ?? {}
   const placed = { at: { namespace, name }, point, node: point.node ?? node, finalNode: node }
-  const plan = inPlace(volume, placed, survey)
+  const draft = inPlace(volume, placed, survey)
+  const stale = podsOnLostFiles(view, draft)
+  // This command asks no question, so it deletes no pod that nothing would start again.
+  const plan = { ...draft, pods: stale.filter(controllerOf) }
   await withFiles(session, [plan], () => openInPlace(session, [plan]))
+  for (const { metadata } of stale.filter((pod) => !controllerOf(pod))) {
+    session.tell(
+      `warning: if the pod ${keyOf(metadata)} ran when its files were lost, create it anew`,
+    )
+  }
   return { volume: handle, outcome: 'restored' }
 }
 
@@ -130,6 +147,24 @@ function checkIntact({ tell }: Restorer, task: Task, point: Point, copy?: Point)
   if (task.isNamed) return tell(`warning: ${claim}: ${damage}`)
   const others = [...task.own.map((one) => backupPoint(one, '')), ...(copy ? [copy] : [])]
   unlessDamaged(point, newestFirst(others), claim)
+}
+
+/** A replica's machine may only be late, as after a power cut, and have more than the backup. */
+async function checkSilentReplica(
+  { client, tell }: Restorer,
+  { volume, saved, off }: Task,
+  { unasked }: Survey,
+): Promise<void> {
+  const placement = await client.get(VolumePlacement, volume.object.metadata)
+  const silent = (placement ? candidatesOf(placement) : []).find(({ node, version }) => {
+    const isBehind = ['older', 'same'].includes(compareVersions(version, saved?.version))
+    return !isBehind && !off.includes(node) && unasked.some((one) => one.node === node)
+  })
+  if (silent === undefined) return
+  const finding = `${silent.node} does not report, and has a replica that may be newer than the backup`
+  // A restored store names all machines of its time, and most users have lost them all.
+  if (placement?.spec.isRecovering) return tell(`warning: ${volume.claim}: ${finding}`)
+  throw new Error(`${finding}; start it, or pass --move ${silent.node}=NEW if it is off for good`)
 }
 
 function isCopy({ kind }: Point): boolean {
