@@ -154,6 +154,7 @@ void t.test("a volume's conditions show for its claim and its pods", async (t) =
     ['WritesLost', 'WritesLost', 'True', 'FailedOver', running],
     ['BackupIsNewer', 'Replicated', 'False', 'BackupIsNewer', pending],
     ['VolumeRecovering', 'Changing', 'True', 'Recovering', pending],
+    ['VolumeFilesMissing', 'Changing', 'True', 'FilesMissing', pending],
   ] as const
   for (const [code, type, status, reason, user] of cases) {
     const conditions = [{ type, status, reason, message: 'It has both times.' }]

@@ -16,6 +16,8 @@ const MEND = 'run keelson backup, which saves again what was lost, and then keel
 export interface Expectation {
   /** A cluster of `keelson up` without a schedule is not meant to outlive its disk. */
   readonly wantsBackups: boolean
+  /** It is a cluster of `keelson up`, which has flags instead of settings. */
+  readonly isLocal?: boolean
   /** Undefined unless a schedule is known to save the volumes. */
   readonly intervalMs: number | undefined
 }
@@ -65,7 +67,7 @@ export function judgeProofs(
 function judgeClaim(claim: Protection, expectation: Expectation, now: number): Finding {
   const { ok, warning, failure } = verdictsOf('claims')
   const { foreignSource, needsBackup, savedAt, provenAt, damage } = claim
-  const { wantsBackups, intervalMs } = expectation
+  const { wantsBackups, isLocal, intervalMs } = expectation
   const name = `${claim.namespace}/${claim.name}`
   const ago = (time: number): string => `${durationText(now - time)} ago`
   const advise = (text: string, remedy: string): Finding =>
@@ -82,8 +84,11 @@ function judgeClaim(claim: Protection, expectation: Expectation, now: number): F
       savedAt === undefined ? 'No intact one is known.' : `That of ${ago(savedAt)} is intact.`
     return failure(`The newest backup of ${name} is damaged (${damage}). ${rest} ${loss}`, MEND)
   }
-  const readLog = "run keelson backup; the claim's Events and the leader's log have each failure"
-  const schedule = 'run keelson settings set backup-volumes=true, and then keelson backup'
+  const backUp = `keelson backup${isLocal ? ' --to PLACE --password-file FILE' : ''}`
+  const readLog = `run ${backUp}; the claim's Events and the leader's log have each failure`
+  const schedule = isLocal
+    ? `run ${backUp}; a schedule saves volumes only with keelson up --backup-volumes`
+    : `run keelson settings set backup-volumes=true, and then ${backUp}`
   const remedy = intervalMs === undefined ? schedule : readLog
   if (savedAt === undefined) return advise(`No backup has ${name}. ${loss}`, remedy)
   const proof = provenAt === undefined ? 'is not proven' : `was proven ${ago(provenAt)}`

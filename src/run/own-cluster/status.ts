@@ -217,7 +217,11 @@ async function checkBackups(
   // `keelson up` does not remember its flags, so only a backup shows that it saves volumes.
   const savesVolumes = isMachine ? backupVolumes : claims?.some(({ savedAt }) => savedAt)
   const intervalMs = savesVolumes ? facts[0]?.intervalMs : undefined
-  const expectation = { wantsBackups: isMachine || facts.length > 0, intervalMs }
+  const expectation = {
+    wantsBackups: isMachine || facts.length > 0,
+    isLocal: !isMachine,
+    intervalMs,
+  }
   const findings = [
     ofSchedule(claims?.filter(isUnsaved).length ?? 0),
     ...judgeProofs(

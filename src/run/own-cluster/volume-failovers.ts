@@ -1,4 +1,4 @@
-// What `keelson status` says of volumes that wait for a user, or have lost writes.
+// What `keelson status` says of volumes that wait for a user, or have lost files or writes.
 import { PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
 import { conditionOf } from '../../kube/api/objects/conditions.ts'
 import {
@@ -32,6 +32,10 @@ function judgeClaim({ metadata, status: { conditions } }: PersistentVolumeClaim)
   const findings: Finding[] = []
   if (QUESTIONS.includes(copy?.reason ?? '')) {
     findings.push(failure(`${claim} waits for your choice. ${copy?.message}`, points))
+  }
+  if (work?.reason === 'FilesMissing') {
+    const remedy = `bring its disk back, or run keelson restore claim ${claim}`
+    findings.push(failure(`${claim} has no files: ${work.message}`, remedy))
   }
   if (work?.reason === 'Recovering') findings.push(warning(`${claim}: ${work.message}`, points))
   if (loss !== undefined) {

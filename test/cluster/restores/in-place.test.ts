@@ -12,6 +12,7 @@ const CLAIM = `apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: notes }
 spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }`
+const KUBECONFIG = '--kubeconfig=/var/lib/keelson/machine/admin.kubeconfig'
 const DRIVER = '/var/lib/kubelet/plugins/local.csi.keelson.io'
 
 void t.test('files are replaced, and kept aside', await needsNodes('restic'), async (t) => {
@@ -85,6 +86,24 @@ void t.test('files are replaced, and kept aside', await needsNodes('restic'), as
     await t.rejects(keelson('volume', 'extract', 'shop/notes'), /is damaged: torn/)
     await t.rejects(keelson('restore', 'namespace', 'shop', '--yes'), /are damaged: torn/)
     writeFileSync(file, before)
+  })
+
+  await t.test('a folder that is deleted under its pod is missed, and comes back', async (t) => {
+    const volume = await kubectl('get pvc/data-web-0 -o=jsonpath={.spec.volumeName}')
+    await worker.shell(`rm -r ${DRIVER}/volumes/${volume}`)
+    const isMissed = async () => /data-web-0 has no files/.test(await first.keelsonOutput('status'))
+    await until('status fails', isMissed, PATIENCE_MS)
+    t.match(
+      await first.keelsonOutput('why', '-n', 'shop', 'pod/web-0', KUBECONFIG),
+      /disk does not have them/,
+    )
+    t.match(
+      await restore('data-web-0', '--yes'),
+      /has none of its files.\n +The pod web-0 restarts/,
+    )
+    const isBack = async () => (await rowsOf('shop/web-0').catch(String)) === 'saved'
+    await until('the pod has the files', isBack, PATIENCE_MS)
+    t.notOk(await isMissed())
   })
 
   await t.test('a power cut in the middle leaves the present files', async (t) => {

@@ -33,6 +33,7 @@ const HOLDS = [
   { code: 'BackupIsNewer', type: CLAIM_CONDITIONS.copy, reason: 'BackupIsNewer' },
   { code: 'NewerCopyIsAway', type: CLAIM_CONDITIONS.copy, reason: 'NewerCopyIsAway' },
   { code: 'VolumeRecovering', type: CLAIM_CONDITIONS.work, reason: 'Recovering' },
+  { code: 'VolumeFilesMissing', type: CLAIM_CONDITIONS.work, reason: 'FilesMissing' },
 ]
 
 /** The fence as the cause of a container's end. */
@@ -62,8 +63,10 @@ export function holdFinding(claim: Claim): Finding | undefined {
   })
 }
 
-/** What is wrong with a volume that pods can use. */
+/** What is wrong with a volume that pods have mounted. */
 export function volumeTrouble(claim: Claim, evidence: Evidence): Finding | undefined {
+  const hold = holdFinding(claim)
+  if (hold?.code === 'VolumeFilesMissing') return hold
   const lost = claim.status.conditions?.find(({ type }) => type === CLAIM_CONDITIONS.loss)
   if (lost?.status === 'True') return conditionFinding(claim, 'WritesLost', lost)
   return fullnessFinding(claim, evidence)

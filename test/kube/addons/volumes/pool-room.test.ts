@@ -197,6 +197,27 @@ inMountNamespace(() => {
     await t.rejects(sh(data, write('a/b/more', 15)), /quota exceeded/)
   })
 
+  void t.test('a link cannot stand in for a subvolume', { skip }, async (t) => {
+    const { here, data, send } = await pair(t, 32)
+    const outside = scratchDir(t)
+    // The byte 0xff is read as U+FFFD.
+    await sh(data, `a=$(printf '\\377'); mkdir "$a"; btrfs subvolume create "$a/b"`)
+    await sh(data, `mkdir '${outside}/b'; ln -s '${outside}' '\uFFFD'`)
+    await t.rejects(send(), /whose path is not UTF-8/)
+    t.equal(await sh(outside, 'ls'), 'b\n', 'nothing outside the volume is touched')
+    await here.storage.pool.usageOf(data)
+    await t.rejects(sh(data, `cd "$(printf '\\377')/b"; ${write('file', 40)}`), /quota exceeded/)
+  })
+
+  void t.test('a node whose image was deleted gets a new pool', { skip }, async (t) => {
+    const dir = scratchDir(t)
+    await (await open(join(dir, 'driver'))).create('old')
+    await sh(dir, 'umount driver/pool; rm driver/pool.img')
+    const { create, storage } = await open(join(dir, 'driver'))
+    t.strictSame(await storage.volumes.list(), [])
+    await t.resolves(create('new'))
+  })
+
   void t.test('a new image is not taken for a deleted one of its path', { skip }, async (t) => {
     const dir = scratchDir(t)
     const { file } = await (await open(join(dir, 'driver'))).create('old')

@@ -127,7 +127,10 @@ function workWords(
       return ['Recovering', recoveryText(placement, situation)]
     case 'opening':
     case 'missing':
-      if (problem !== undefined) return ['Waiting', `${holder} cannot open the files: ${problem}`]
+      if (problem !== undefined) {
+        const reason = phase.name === 'missing' ? 'FilesMissing' : 'Waiting'
+        return [reason, `${holder} cannot open the files: ${problem}`]
+      }
       // No pod waits for the first epoch of a volume.
       if (origin === undefined && !situation.target) return undefined
       return ['Opening', `Waiting for the agent of ${holder} to open the files`]

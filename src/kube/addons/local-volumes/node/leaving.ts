@@ -6,7 +6,7 @@ import { warning } from '../../../client/events.ts'
 import type { DiskState, Displaced } from '../engines/volume-files.ts'
 import { newReplica } from './replica.ts'
 import type { Leaving, NodeState, Retiring, Step } from './state.ts'
-import { ASIDE_SURVEY_MS, dismissFence, isAhead, isDue, isPaused, isUnused } from './tasks.ts'
+import { IDLE_SURVEY_MS, dismissFence, isAhead, isDue, isPaused, isUnused } from './tasks.ts'
 import { mayChangeDisk, setFence, start, startPeriodic } from './tasks.ts'
 
 /** For this long a refusal stays in the placement, so that other nodes are asked first. */
@@ -53,7 +53,7 @@ export function stepLeaving(step: Step, leaving: Leaving, disk: DiskState): void
     const isSpare = placement.spec.replication ? !!standbyOf(placement) : isSettled(placement)
     leaving.isGivingUp ||= disk.has === undefined || isSpare
     if (leaving.isGivingUp && hasGivenUp(node)) start(step, { type: 'removeCopy' })
-  } else if (disk.aside?.length) startPeriodic(step, ASIDE_SURVEY_MS)
+  } else if (disk.aside?.length) startPeriodic(step, IDLE_SURVEY_MS)
   else if (isDue(step, leaving.refusal?.until ?? 0) && !isPaused(node)) {
     node.phase = { name: 'resigning' }
   }

@@ -5,7 +5,7 @@ import type { NextEpoch, NodeReport, PlacementSpec } from '../../../api/objects/
 import type { DiskState, FileSource } from '../engines/volume-files.ts'
 import { newLease, renewLease, wantedTerm } from './lease.ts'
 import type { NodeState, Primary, Step, Task } from './state.ts'
-import { ASIDE_SURVEY_MS, isAhead, isDue, isUnused, mayChangeDisk } from './tasks.ts'
+import { IDLE_SURVEY_MS, isAhead, isDue, isUnused, mayChangeDisk } from './tasks.ts'
 import { start, startPeriodic, SURVEY_MS } from './tasks.ts'
 
 /** From the start of one transfer of a replicated volume to that of the next. */
@@ -55,8 +55,8 @@ export function stepPrimary(step: Step, primary: Primary, disk: DiskState): void
   if (primary.lease !== undefined) renewLease(step, primary.lease)
   if (!mayChangeDisk(node)) return
   const isIdle = replication === undefined && receiver === undefined && next === undefined
-  const idleMs = disk.aside?.length ? ASIDE_SURVEY_MS : Infinity
-  startPeriodic(step, isIdle ? idleMs : SURVEY_MS, { type: 'prune', pinned: next?.rewind?.to })
+  const everyMs = isIdle ? IDLE_SURVEY_MS : SURVEY_MS
+  startPeriodic(step, everyMs, { type: 'prune', pinned: next?.rewind?.to })
   if (replication !== undefined) keepHistory(step, primary, replication.snapshotMs)
   if (next !== undefined && next.epoch !== primary.sealed && isUnused(step, next.epoch)) {
     return seal(step, primary, next, disk)

@@ -9,8 +9,8 @@ import type { LaneName, NodeState, PlacementRecord, Step, Task } from './state.t
 
 /** How often a node reads its disk while it sends, receives, or waits for files. */
 export const SURVEY_MS = 3000
-/** Only so that the report follows when a user deletes files that were set aside. */
-export const ASIDE_SURVEY_MS = 30_000
+/** Only so that the report follows when a user deletes the files, or those that were set aside. */
+export const IDLE_SURVEY_MS = 30_000
 
 const FENCE_RETRY_MS = 5000
 

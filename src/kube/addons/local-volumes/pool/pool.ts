@@ -41,8 +41,15 @@ export class Pool {
 
   /** Resolves with whether the node has a pool. Rejects if it has one that it cannot mount. */
   async open(): Promise<boolean> {
-    if (this.#sysfs === undefined && existsSync(this.#sourceFile)) {
-      await this.#turns.hold([''], () => this.#mount(this.#source))
+    if (this.#sysfs === undefined && this.#exists()) {
+      await this.#turns
+        .hold([''], () => this.#mount(this.#source))
+        .catch((cause: unknown) => {
+          const advice = `bring it back, or delete ${this.#sourceFile} to give its volumes up`
+          throw new Error(`cannot mount the pool ${this.#source}: ${errorText(cause)}; ${advice}`, {
+            cause,
+          })
+        })
     }
     return this.#sysfs !== undefined
   }
@@ -53,7 +60,7 @@ export class Pool {
     const file = join(this.dir, 'reserved', id)
     if ((await this.open()) && this.promisedTo(id) >= bytes) return
     await this.#turns.hold([''], async () => {
-      if (!existsSync(this.#sourceFile)) await this.#make()
+      if (this.#sysfs === undefined && !this.#exists()) await this.#make()
       await this.#admit({ promisedBytes: bytes - this.promisedTo(id), heldBytes: 0 })
       await replaceFile(file, Buffer.from(String(bytes)))
     })
@@ -164,6 +171,12 @@ export class Pool {
 
   get #source(): string {
     return textOrEmpty(this.#sourceFile).replace(/^\./, this.dir + '.')
+  }
+
+  /** A backing elsewhere may only be late. One beside the pool is gone only if it was deleted. */
+  #exists(): boolean {
+    const isBeside = textOrEmpty(this.#sourceFile).startsWith('.')
+    return existsSync(isBeside ? this.#source : this.#sourceFile)
   }
 
   /** Read from the disk, since a user deletes what is set aside by hand. */
