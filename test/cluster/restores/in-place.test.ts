@@ -90,7 +90,7 @@ void t.test('files are replaced, and kept aside', await needsNodes('restic'), as
 
   await t.test('a folder that is deleted under its pod is missed, and comes back', async (t) => {
     const volume = await kubectl('get pvc/data-web-0 -o=jsonpath={.spec.volumeName}')
-    await worker.shell(`rm -r ${DRIVER}/volumes/${volume}`)
+    await worker.shell(`rm -r ${DRIVER}/volumes/${volume}/data`)
     const isMissed = async () => /data-web-0 has no files/.test(await first.keelsonOutput('status'))
     await until('status fails', isMissed, PATIENCE_MS)
     t.match(

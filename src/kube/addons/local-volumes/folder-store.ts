@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ifExists, isWithin, makeFolder, runProgram, syncFolder } from '../../../os/index.ts'
 import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
@@ -53,10 +53,10 @@ export class FolderStore<Facts extends object> {
     return join(this.folderOf(id), 'data')
   }
 
-  /** Undefined if there is no such id, which is true of every malformed one. */
+  /** Undefined if there is no such id, as for every malformed one, or a user has deleted its files. */
   async get(id: string): Promise<Facts | undefined> {
     if (!isId(id) || (isPooled(id) && !(await this.#pool.open()))) return undefined
-    return this.factsIn(this.folderOf(id))
+    return existsSync(this.dataDir(id)) ? this.factsIn(this.folderOf(id)) : undefined
   }
 
   /** The record in the folder of an entry, or in one that is set aside. */
@@ -94,6 +94,7 @@ export class FolderStore<Facts extends object> {
   async insert(id: string, draft: string, facts: Facts): Promise<void> {
     await writeDurably(join(draft, RECORD), facts)
     await makeFolder(dirname(this.folderOf(id)))
+    if (existsSync(this.folderOf(id)) && !existsSync(this.dataDir(id))) await this.#dropRecord(id)
     await rename(draft, this.folderOf(id))
     await this.#sync(id)
   }
@@ -145,6 +146,12 @@ export class FolderStore<Facts extends object> {
   async discard(dir: string): Promise<void> {
     if (isWithin(dir, this.#pool.dir) && existsSync(dir)) await clear(dir)
     await removeFolders([dir])
+  }
+
+  /** Frees an id whose files were deleted. Whatever else a user has put beside them is kept. */
+  async #dropRecord(id: string): Promise<void> {
+    await rm(join(this.folderOf(id), RECORD), { force: true })
+    await rmdir(this.folderOf(id)).catch(() => this.setAside(id))
   }
 
   /** btrfs syncs a folder by its log, which is not made for subvolumes and their limits. */
