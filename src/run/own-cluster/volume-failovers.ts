@@ -50,7 +50,7 @@ function judgeKept(volume: PersistentVolume): Finding | [] {
   if (!isDiscarded(volume) || annotations?.[VOLUME_MARKS.kept] === undefined) return []
   const claim = claimText(volume)
   return verdictsOf('volumes').warning(
-    `the restored store has ${claim} as deleted, and its files are kept, since they may be newer`,
-    `run keelson restore claim ${claim}, or kubectl delete pv ${name}`,
+    `The restored store has ${name}, a volume of ${claim}, as deleted. It is not erased, since its node may have newer files.`,
+    `run keelson volume points ${claim} to see whether it has, and then kubectl delete pv ${name}`,
   )
 }

@@ -48,7 +48,7 @@ export async function restoreOnNode(
     for (;;) {
       await sleep(realClock, PROGRESS_MS, ending.signal)
       const { bytes } = await agents.ask(node, 'progress', { volume })
-      if (bytes !== undefined) tell(`${node} has restored ${bytesText(bytes)}`)
+      if (bytes) tell(`${node} has restored ${bytesText(bytes)}`)
     }
   }
   follow().catch(() => undefined)

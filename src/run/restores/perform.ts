@@ -147,8 +147,10 @@ async function awaitOpen(session: RestoreSession, plan: InPlace): Promise<void> 
     const now = await client.get(PersistentVolume, metadata)
     if (!now?.metadata.annotations?.[VOLUME_MARKS.restore]?.includes(token)) return true
     const claim = at.name === '' ? undefined : await client.get(PersistentVolumeClaim, at)
-    const { message = told } = conditionOf(claim?.status.conditions, CLAIM_CONDITIONS.work) ?? {}
-    if (message !== told) tell(`${labelOf(plan)}: ${message}`)
+    const work = conditionOf(claim?.status.conditions, CLAIM_CONDITIONS.work)
+    const { message = told } = work ?? {}
+    // That the files are missing is why the restore runs, and would read as its failure.
+    if (message !== told && work?.reason !== 'FilesMissing') tell(`${labelOf(plan)}: ${message}`)
     told = message
     return false
   }

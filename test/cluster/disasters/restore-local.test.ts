@@ -42,5 +42,7 @@ void t.test('restore local brings the volumes back', await needsNodes('restic'),
   const restored = await start('new', 'restore', 'local', place, withPassword, '--nodes=1')
   for (const name of Object.keys(nodes))
     t.equal(await inPod(restored, name, 'cat /data/name'), name)
+  const marks = await restored.kubectl('get pv -o=jsonpath={..metadata.annotations}')
+  t.equal(marks.split(place).length - 1, 2, 'both count as saved, though the store is older')
   await restored.stop()
 })

@@ -34,7 +34,7 @@ void t.test('real pods run again after keelson up --restore', await needsNodes()
 
   const up = await startUp(t, dir, ['--members=1', `--restore=${folder}`])
   t.same(up.nodes, ['node-1', 'node-2'])
-  t.match(up.program.stderr, 'pods start again with empty volumes')
+  t.match(up.program.stderr, 'emptyDir volumes start empty')
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   const after = new PodBox(t, 'shop', await connectTo(up.kubeconfig, 'restored', ending.signal))

@@ -17,9 +17,12 @@ import { lastSignOf, lastSignOffsetMs, SILENCE_S } from '../../../kube/client/he
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
+import { readLedger } from '../verify/ledger-file.ts'
 import { reasonsToLeave, type LostVolume } from './after-store-plan.ts'
 import { localVolumes, type LocalVolume, type Report, type Session } from './cluster.ts'
+import { markVolumes } from './marks.ts'
 import { markOrigin } from './move-on.ts'
+import { placeOf } from './repository-files.ts'
 import { restoreVolumes } from './restore.ts'
 
 const LOOK_MS = 500
@@ -60,6 +63,7 @@ export async function restoreAfterStore(
   const volumes = await localVolumes(client)
   if (volumes.length === 0 || target === undefined) return []
   const saved = await savedIn(session)
+  if (saved.length > 0) await markSaved(session, saved)
   const backup = saved.find((one) => one.backup === cluster.backup)?.backup
   if (cluster.backup !== undefined && backup === undefined && saved.length > 0) {
     tell(`${cluster.backup} has no volumes, so each comes from its newest backup`)
@@ -102,6 +106,16 @@ async function savedIn({ repository, signal }: Session): Promise<readonly Saved[
   return listSaved(repository, signal).catch((error: unknown) => {
     if (repository.s3 && errorText(error).includes('key does not exist')) return []
     throw error
+  })
+}
+
+/** The store's backup was taken before those of its volumes, so it names older ones. */
+async function markSaved(session: Session, saved: readonly Saved[]): Promise<void> {
+  const { client, repository, signal } = session
+  const { proofs } = await readLedger(placeOf(repository, signal))
+  await patiently(session, 'cannot record the backups in their volumes', async () => {
+    await markVolumes(client, { place: repository.url, saved, proofs }, session)
+    return true
   })
 }
 

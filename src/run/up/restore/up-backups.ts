@@ -94,10 +94,10 @@ function losses({ hasObjects, realNodes }: BackupContents, dir: string): readonl
   const keys = hasObjects && lacks(KEYS_DIR) ? [NEW_KEYS] : []
   if (realNodes === 0) return keys
   const images = lacks(REGISTRY_DIR) ? ', and pushed images must be pushed again' : ''
-  const volumes = 'pods start again with empty volumes, or wait for their local volumes'
+  const volumes = 'emptyDir volumes start empty, and pods wait for their local volumes'
   return [
     ...keys,
-    `a backup has no files of nodes: ${volumes}${images}`,
-    'restore local with a password, or keelson restore volumes, brings back the saved volumes',
+    `a backup of the store has no files of nodes: ${volumes}${images}`,
+    'saved volumes follow if this is restore local with a password; else run keelson restore volumes',
   ]
 }
