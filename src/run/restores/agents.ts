@@ -39,7 +39,7 @@ export class Agents {
     const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/${POINTS_ROUTE}`
     const answer = await this.#client.api.call('POST', path, body)
     if (typeof answer['error'] === 'string') throw new AgentRefusal(answer['error'])
-    return answer as PointCalls[Type]['answer']
+    return answer
   }
 
   /** Undefined if the node answers. Rejects if the user may not ask it. */

@@ -83,7 +83,10 @@ export function isNewest(point: Point, sorted: readonly Point[]): boolean {
   return isComparable && !sorted.some((other) => isNewer(other, point))
 }
 
-/** The point that a user means, among sorted ones. Throws if there is none, no single one, or only a damaged one. */
+/**
+ * The point that a user means, among sorted ones. Throws if there is none, no single one, or only a
+ * damaged one.
+ */
 export function choosePoint(
   sorted: readonly Point[],
   { point: id, time }: PointChoice,
@@ -113,7 +116,10 @@ export function choosePoint(
   )
 }
 
-/** Only a user may choose a damaged backup, or pass over it. `sorted` has the best other point first. */
+/**
+ * Only a user may choose a damaged backup, or pass over it. `sorted` has the best other point
+ * first.
+ */
 export function unlessDamaged(point: Point, sorted: readonly Point[], claim: string): Point {
   const damage = damageText(point)
   if (damage === undefined) return point

@@ -55,7 +55,9 @@ export async function findNamespace(
   throw new Error(`${searched} namespace ${name}`)
 }
 
-/** Throws if a proof has found a claim of the namespace damaged in a backup. With `tell` it warns. */
+/**
+ * Throws if a proof has found a claim of the namespace damaged in a backup. With `tell` it warns.
+ */
 export function checkIntact(
   saved: readonly Saved[],
   backup: string,

@@ -100,7 +100,7 @@ void t.test('restores of machines', await needsNodes('restic'), async (t) => {
     await fresh.machine.start()
     await t.rejects(
       fresh.keelson(...line),
-      /data-right-0 is not restored: its machine worker still runs[^]*2 of 3 volumes are still only in the backup/,
+      /data-right-0 is not restored: its machine worker still runs[^]*2 of 3 volumes are still/,
     )
     await worker.cutPower()
     const { volumes } = JSON.parse(await fresh.keelson(...line))

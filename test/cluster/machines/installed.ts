@@ -43,12 +43,12 @@ export interface Host extends Pick<LabHost, 'cutPower' | 'copyOut'> {
   /** The first folder on Keelson's PATH. */
   readonly bin: string
   /** Resolves with the output, or rejects with the error text. */
-  keelson(...args: readonly string[]): Promise<string>
+  readonly keelson: (...args: readonly string[]) => Promise<string>
   /** The same with another build's `main.js`. */
   keelsonOf(main: string, ...args: readonly string[]): Promise<string>
   /** Resolves with the output, whatever the exit status. */
   keelsonOutput(...args: readonly string[]): Promise<string>
-  shell(script: string, input?: string): Promise<string>
+  readonly shell: (script: string, input?: string) => Promise<string>
   log(): string
 }
 

@@ -26,7 +26,8 @@ spec:
   group: example.com
   scope: Namespaced
   names: { kind: ${kind}, plural: ${plural} }
-  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+  versions:
+    - { name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
 `
 }
 

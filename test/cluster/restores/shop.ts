@@ -20,7 +20,7 @@ export interface Lab {
   /** The flags that name the place on another cluster. */
   readonly from: readonly string[]
   /** Starts a machine with the words of `keelson init` or `keelson join`. */
-  add(name: string, ...args: readonly string[]): Promise<Host>
+  readonly add: (name: string, ...args: readonly string[]) => Promise<Host>
   join(name: string): Promise<Host>
 }
 

@@ -39,7 +39,10 @@ export class BackupPast implements Past {
   readonly #defined = new Set<string>()
   #latest = 0
 
-  /** Keeps in memory only claims, definitions, and the objects that have this name or this namespace. */
+  /**
+   * Keeps in memory only claims, definitions, and the objects that have this name or this
+   * namespace.
+   */
   constructor(backup: EtcdBackup, name: string, rules?: readonly EncryptionRule[]) {
     this.#encryption = new Encryption(ROOT, rules)
     this.#compacted = backup.compactRevision()

@@ -53,7 +53,9 @@ export class FolderStore<Facts extends object> {
     return join(this.folderOf(id), 'data')
   }
 
-  /** Undefined if there is no such id, as for every malformed one, or a user has deleted its files. */
+  /**
+   * Undefined if there is no such id, as for every malformed one, or a user has deleted its files.
+   */
   async get(id: string): Promise<Facts | undefined> {
     if (!isId(id) || (isPooled(id) && !(await this.#pool.open()))) return undefined
     return existsSync(this.dataDir(id)) ? this.factsIn(this.folderOf(id)) : undefined

@@ -19,7 +19,9 @@ import type { Storage } from './storage.ts'
 
 const TEND_MS = 300_000
 
-/** Runs the state machine of each volume in which a node has a part, on its real disk and network. */
+/**
+ * Runs the state machine of each volume in which a node has a part, on its real disk and network.
+ */
 export class NodeVolumes {
   readonly #deps: KubeDeps
   readonly #storage: Storage

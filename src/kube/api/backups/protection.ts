@@ -109,7 +109,9 @@ function sourceOf({ spec }: PersistentVolume): string {
   return spec.csi?.driver ?? Object.keys(spec).find((key) => !COMMON.has(key)) ?? 'unknown'
 }
 
-/** False if the user has said that a claim's files may be lost, or that another program saves them. */
+/**
+ * False if the user has said that a claim's files may be lost, or that another program saves them.
+ */
 export function needsBackup({ metadata }: Pick<PersistentVolumeClaim, 'metadata'>): boolean {
   return metadata.annotations?.[NEEDS_NO_BACKUP] !== 'true'
 }

@@ -32,7 +32,9 @@ export const VOLUME_MARKS = {
   rewind: 'local.csi.keelson.io/rewind',
   /** On a volume, by a user: a {@link RestoreRequest}, as JSON. It is removed when that is done. */
   restore: 'local.csi.keelson.io/restore',
-  /** On a volume, by a user: the node whose copy shall replace a lost primary, however old it is. */
+  /**
+   * On a volume, by a user: the node whose copy shall replace a lost primary, however old it is.
+   */
   promote: 'local.csi.keelson.io/promote',
   /** On a volume, by a user: the epoch of the last loss of writes that the user has seen. */
   dismiss: 'local.csi.keelson.io/dismiss',

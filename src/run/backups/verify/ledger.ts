@@ -30,7 +30,9 @@ export interface Ledger {
   readonly damage: readonly Damage[]
   /** The backup of each snapshot that was seen, since restic does not miss a snapshot's file. */
   readonly snapshots: Readonly<Record<string, string>>
-  /** The ids of the keys that were seen since the last backup. restic misses none of them either. */
+  /**
+   * The ids of the keys that were seen since the last backup. restic misses none of them either.
+   */
   readonly keys?: readonly string[] | undefined
   /** Whether damage was found in the repository since restic was last told to stop using it. */
   readonly needsRepair?: boolean | undefined

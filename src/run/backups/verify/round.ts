@@ -178,7 +178,9 @@ class Round {
     return isKnown || (await this.#listIds('snapshots')).length > 0
   }
 
-  /** Returns the keys to look for next time. A backup adds the nodes' key again, and resets them. */
+  /**
+   * Returns the keys to look for next time. A backup adds the nodes' key again, and resets them.
+   */
   #missKeys(found: readonly string[]): readonly string[] {
     const missing = (this.#before.keys ?? []).filter((id) => {
       return !found.includes(id) && !this.#hadWrongBytes(pathOf('keys', id))
@@ -381,9 +383,9 @@ class Round {
   }
 
   /**
-   * Returns the snapshots not to look for again. Retention deletes one after its store's backup, and
-   * a user is told to forget a damaged one. Another is reported until the next backup's repair, or
-   * only once if it is of `keelson volume backup`, since those are the user's to forget.
+   * Returns the snapshots not to look for again. Retention deletes one after its store's backup,
+   * and a user is told to forget a damaged one. Another is reported until the next backup's repair,
+   * or only once if it is of `keelson volume backup`, since those are the user's to forget.
    */
   #missSnapshots(saved: readonly Saved[], backups: readonly Backup[]): readonly string[] {
     const present = new Set(saved.map(({ id }) => id))

@@ -10,7 +10,10 @@ import type { Bench } from '../verify/volume.ts'
 import { folderIn, placeOf } from './repository-files.ts'
 import { expiredSnapshots, type Retention } from './retention.ts'
 
-/** Two nodes that save the same bytes at once make duplicates too, so some clusters always have them. */
+/**
+ * Two nodes that save the same bytes at once make duplicates too, so some clusters always have
+ * them.
+ */
 const READ_PAUSE_MS = 7 * DAY_MS
 
 /** Deletes the expired snapshots, and once a day the data that only they had. */

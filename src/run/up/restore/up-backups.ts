@@ -98,6 +98,6 @@ function losses({ hasObjects, realNodes }: BackupContents, dir: string): readonl
   return [
     ...keys,
     `a backup of the store has no files of nodes: ${volumes}${images}`,
-    'saved volumes follow if this is restore local with a password; else run keelson restore volumes',
+    'saved volumes follow with restore local and a password; else run keelson restore volumes',
   ]
 }

@@ -1,4 +1,5 @@
-// A machine whose agent runs the product's state machine. Its fence, its mount and its pod are models.
+// A machine whose agent runs the product's state machine. Its fence, its mount and its pod are
+// models.
 import { sleep } from '../../../base/index.ts'
 import type { Fence } from '../../../kube/addons/local-volumes/fence/fence.ts'
 import {

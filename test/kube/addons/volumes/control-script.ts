@@ -1,4 +1,5 @@
-// The commands of test/transcripts/volumes/control. Each is followed by steps until nothing changes.
+// The commands of test/transcripts/volumes/control. Each is followed by steps until nothing
+// changes.
 import {
   copyCondition,
   lossCondition,
@@ -14,17 +15,20 @@ import {
 import type { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { parseVersion } from '../../../../src/kube/api/objects/volume-version.ts'
 import type { RunCommand } from '../../../transcripts/run-transcripts.ts'
-import { changed, fieldsOf, placementOf, withReport, wordsOf } from './script-words.ts'
+import { changed, fieldsOf, placementOf, withReport, wordsOf, type Fields } from './script-words.ts'
+
+type Situation = Parameters<typeof workCondition>[1]
 
 export function controlScript(): RunCommand {
   let placement: VolumePlacement
-  let asked: Record<string, any> = {}
+  let asked: Fields = {}
   let shown: readonly string[] = []
   const nodes = new Map(['a', 'b', 'c'].map((name) => [name, { state: 'ready', canRecall: true }]))
 
-  const situation = (): any => {
+  const situation = (): Situation => {
     const { receiver } = placement.spec
-    return { receiver, canStop: true, wantsFailover: true, nodes, revision: 0, ...asked }
+    const usual = { receiver, canStop: true, wantsFailover: true, nodes, revision: 0 }
+    return { ...usual, ...asked } as unknown as Situation
   }
   /** The lines about the phase and the claim that were not there before. */
   const news = (): readonly string[] => {
@@ -40,11 +44,10 @@ export function controlScript(): RunCommand {
   const settle = (): readonly string[] => {
     const spec = stepPlacement(placement, situation())
     if (isSame(spec, placement.spec)) return news()
-    const { spec: old }: any = placement
-    const keys = Object.keys({ ...old, ...spec }).filter(
-      (key) => !isSame(old[key], (spec as any)[key]),
-    )
-    const words = keys.flatMap((key) => wordsOf((spec as any)[key] ?? '', key))
+    const old: Fields = { ...placement.spec }
+    const next: Fields = { ...spec }
+    const keys = Object.keys({ ...old, ...next }).filter((key) => !isSame(old[key], next[key]))
+    const words = keys.flatMap((key) => wordsOf(next[key] ?? '', key))
     // A move's target is asked for no longer when it is the primary.
     if (asked['receiver'] === spec.holder) asked['receiver'] = undefined
     placement = changed(placement, { spec })

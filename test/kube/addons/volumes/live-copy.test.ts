@@ -1,7 +1,7 @@
 // A copy that is begun while its folder changes equals the folder once it is finished.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { copyLive } from '../../../../src/kube/addons/local-volumes/trees/live-copy.ts'
@@ -79,7 +79,7 @@ void t.test(
     const churn = `n=0; until [ -e ../stop ]; do n=$((n + 1)); echo $n >>a/b/$((n % 400))
     rm -f a/b/$((n * 7 % 400)); mv swap real; ln -s ${root}/outside swap; rm swap; mv real swap; done`
     const churning = shell(from, churn)
-    const finish = await begin().finally(() => shell(from, 'touch ../stop'))
+    const finish = await begin().finally(() => writeFileSync(join(root, 'stop'), ''))
     await churning
     t.equal(await shell(to, 'grep -rlx -D skip --exclude=sparse host . || true'), '')
     await finish()

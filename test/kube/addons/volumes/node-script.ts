@@ -1,9 +1,12 @@
-// The commands of test/transcripts/volumes/node. The transcript plays the disk, the API and the peer.
+// The commands of test/transcripts/volumes/node. The transcript plays the disk, the API and the
+// peer.
 import { promise } from '../../../../src/kube/addons/local-volumes/node/replica.ts'
 import type {
   Action,
   NodeEvent,
   NodeState,
+  Outcome,
+  Replica,
 } from '../../../../src/kube/addons/local-volumes/node/state.ts'
 import { newNode, stepNode } from '../../../../src/kube/addons/local-volumes/node/step.ts'
 import { RESTORE_BUMP } from '../../../../src/kube/api/objects/volume-phase.ts'
@@ -13,7 +16,7 @@ import {
 } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { LIVE, parseVersion } from '../../../../src/kube/api/objects/volume-version.ts'
 import type { RunCommand } from '../../../transcripts/run-transcripts.ts'
-import { changed, fieldsOf, placementOf, withReport, wordsOf } from './script-words.ts'
+import { changed, fieldsOf, placementOf, withReport, wordsOf, type Fields } from './script-words.ts'
 
 export function nodeScript(): RunCommand {
   let node: NodeState
@@ -21,12 +24,12 @@ export function nodeScript(): RunCommand {
   let wakeAt = Infinity
   let write: (Action & { type: 'write' }) | undefined
   let askedAt = 0
-  let disk: Record<string, any> = {}
+  let disk: Fields = {}
   let bump = 1
 
   const textOf = (action: Action): string => {
     if (action.type === 'start') {
-      const { type, record: _, ...rest } = action.task as any
+      const { type, record: _, ...rest }: Fields = action.task
       return ['start', type, ...wordsOf(rest)].join(' ')
     }
     if (action.type === 'renew') askedAt = action.askedAt
@@ -54,13 +57,13 @@ export function nodeScript(): RunCommand {
     /** What the disk has when a task reads it next. */
     disk(...words) {
       const { version, ...fields } = fieldsOf(words)
-      disk = { ...fields, version: parseVersion(version?.replace('live', LIVE)) }
+      disk = { ...fields, version: parseVersion(String(version).replace('live', String(LIVE))) }
       return []
     },
     done(lane = '', ...words) {
       const { record, ...fields } = fieldsOf(words)
-      const own = record && { volumeUid: 'v', handle: 'v', capacityBytes: 1, ...record }
-      const outcome = { ...fields, record: own, ...(lane === 'disk' && { disk }) }
+      const own = record && { volumeUid: 'v', handle: 'v', capacityBytes: 1, ...(record as Fields) }
+      const outcome = { ...fields, record: own, ...(lane === 'disk' && { disk }) } as Outcome
       return step({ type: 'done', lane: lane as 'disk', outcome })
     },
     stored() {
@@ -75,7 +78,7 @@ export function nodeScript(): RunCommand {
     report: (name = '', ...words) => see(withReport(node.placement, name, fieldsOf(words))),
     promised: (term = '') => step({ type: 'promised', role: node.role, term, askedAt }),
     renewal: () => [
-      `${now}  promise ${promise(node, node.phase as any, now)}`,
+      `${now}  promise ${promise(node, node.phase as Replica, now)}`,
       ...step({ type: 'tick' }),
     ],
     /** The next write gets a revision of a restored store. */

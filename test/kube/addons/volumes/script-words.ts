@@ -4,13 +4,15 @@ import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placeme
 export const REPLICATION = { leaseMs: 15_000, copyAgeMsMax: 300_000, snapshotMs: 3_600_000 }
 const LISTS = ['past', 'history', 'aside']
 
+export type Fields = Record<string, unknown>
+
 /** `key=` unsets a field. */
-export function fieldsOf(words: readonly string[]): Record<string, any> {
-  const fields: Record<string, any> = {}
+export function fieldsOf(words: readonly string[]): Fields {
+  const fields: Fields = {}
   for (const word of words) {
     const [path = '', text = 'true'] = word.split('=')
     const [last = '', ...outer] = path.split('.').toReversed()
-    const parent = outer.reduceRight((object, key) => (object[key] ??= {}), fields)
+    const parent = outer.reduceRight((object, key) => (object[key] ??= {}) as Fields, fields)
     parent[last] = LISTS.includes(last) ? text.split(',').map(valueOf) : valueOf(text)
   }
   return fields
@@ -25,11 +27,15 @@ export function wordsOf(value: unknown, path = ''): readonly string[] {
 }
 
 /** A replicated volume, unless the fields say `plain`. */
-export function placementOf({ plain, ...fields }: Record<string, any>): VolumePlacement {
+export function placementOf({ plain, ...fields }: Fields): VolumePlacement {
   const replication = plain ? undefined : REPLICATION
   const usual = { volumeUid: 'v', handle: 'v', capacityBytes: 1, replication, revision: 1 }
   const metadata = { name: 'v', uid: 'p', resourceVersion: '10' }
-  return { ...VolumePlacement, metadata, spec: { ...usual, ...fields } } as any
+  return {
+    ...VolumePlacement,
+    metadata,
+    spec: { ...usual, ...fields },
+  } as unknown as VolumePlacement
 }
 
 /** The next version of a placement, `by` revisions later. */

@@ -29,7 +29,8 @@ export function successionOf(placement: VolumePlacement, situation: Situation): 
     return (node !== holder || keepsOldFiles) && nodes.has(node) && nodes.get(node)?.state !== 'off'
   })
   const isReady = ({ node }: Candidate): boolean => nodes.get(node)?.state === 'ready'
-  // A replica that runs says how new its copy is, a few seconds after the primary has fallen silent.
+  // A replica that runs says how new its copy is, a few seconds after the primary has fallen
+  // silent.
   const hasSpoken = ({ node, version, time }: Candidate): boolean =>
     !nodes.get(node)?.canRecall || (version ?? time) !== undefined
   const choice = all.find((one) => one.node === chosen && isReady(one))

@@ -33,7 +33,9 @@ export function stepRetiring(step: Step, retiring: Retiring, disk: DiskState): v
   else start(step, { type: 'setAside', point: isLast ? origin.point : undefined })
 }
 
-/** `displaced` is undefined if the files have been deleted, because the new primary had them all. */
+/**
+ * `displaced` is undefined if the files have been deleted, because the new primary had them all.
+ */
 export function onSetAside({ node, actions }: Step, displaced: Displaced | undefined): void {
   if (displaced === undefined) {
     node.intact = node.placement.spec.origin?.epoch

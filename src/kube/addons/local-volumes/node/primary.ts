@@ -138,7 +138,9 @@ function newPrimary({ node, wallTime }: Step): Primary {
   }
 }
 
-/** No pod has the files. The next epoch may begin once all that it needs is on its primary's disk. */
+/**
+ * No pod has the files. The next epoch may begin once all that it needs is on its primary's disk.
+ */
 function seal(step: Step, primary: Primary, next: NextEpoch, disk: DiskState): void {
   const { epoch, rewind, restore } = next
   if (rewind !== undefined) {

@@ -72,7 +72,9 @@ export class VolumeRunner {
     this.#step({ type: 'tick' })
   }
 
-  /** Whether this agent knows that the placement is no older than any disk. Mounts wait for that. */
+  /**
+   * Whether this agent knows that the placement is no older than any disk. Mounts wait for that.
+   */
   get mayMount(): boolean {
     return !isPaused(this.#node)
   }
@@ -115,7 +117,9 @@ export class VolumeRunner {
     return answer
   }
 
-  /** Resolves when the replica has all that was written before this call, or a transfer has failed. */
+  /**
+   * Resolves when the replica has all that was written before this call, or a transfer has failed.
+   */
   async flush(): Promise<void> {
     const { clock, fence, signal } = this.#parts
     for (const since = fence.now(); !isFlushed(this.#node, since);) {

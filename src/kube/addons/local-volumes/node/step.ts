@@ -85,7 +85,8 @@ function apply(step: Step, event: NodeEvent): void {
     case 'seen':
       return see(step, event.placement)
     case 'watchWentBack':
-      // The next write finds out. A node that makes none has no role to lose by believing the watch.
+      // The next write finds out. A node that makes none has no role to lose by believing the
+      // watch.
       writer.isSure = false
       return shallReport(node) ? undefined : goBack(step, event.placement)
     case 'stored':

@@ -39,7 +39,9 @@ export function isDue(step: Step, time: number): boolean {
   return time <= step.now
 }
 
-/** Starts a task that ends by reading the disk, if that is due. The next one is due after `everyMs`. */
+/**
+ * Starts a task that ends by reading the disk, if that is due. The next one is due after `everyMs`.
+ */
 export function startPeriodic(step: Step, everyMs: number, task: Task = { type: 'survey' }): void {
   if (isDue(step, step.node.surveyAt) && start(step, task)) step.node.surveyAt = step.now + everyMs
 }

@@ -57,8 +57,12 @@ export async function readPart(
     if (!(await found.stat()).isFile()) throw new Error(`${shownPath(path)} is no regular file`)
     const file = await open(`/proc/self/fd/${found.fd}`, 'r')
     const buffer = Buffer.allocUnsafe(PART_BYTES)
-    const read = file.read(buffer, 0, PART_BYTES, offset)
-    const { bytesRead: length } = await read.finally(() => file.close())
+    let length: number
+    try {
+      length = (await file.read(buffer, 0, PART_BYTES, offset)).bytesRead
+    } finally {
+      await file.close()
+    }
     const part = buffer.subarray(0, length)
     const base64 = part.equals(ZEROS.subarray(0, length)) ? undefined : part.toString('base64')
     const { size, mtimeMs: modified } = await found.stat()
