@@ -6,7 +6,11 @@ import { idOf } from '../../kube/addons/local-volumes/backups/restic.ts'
 import type { Destination } from '../../kube/addons/local-volumes/restores/requests.ts'
 import { realClock } from '../../os/index.ts'
 import { askAgent, type Session } from '../backups/volumes/cluster.ts'
-import { repositoryForNodes, withDerivedPassword } from '../backups/volumes/repository.ts'
+import {
+  repositoryForNodes,
+  withDerivedPassword,
+  withKeyOf,
+} from '../backups/volumes/repository.ts'
 import { AgentRefusal } from './agents.ts'
 import type { Point } from './points.ts'
 import type { RestoreSession } from './session.ts'
@@ -71,8 +75,10 @@ export async function restoreOnNode(
  * password, so this is worked out once, and may be begun before it is needed.
  */
 export function keyForNodes(repository: Repository): Promise<Repository> {
-  const derive = async (): Promise<Repository> =>
-    withDerivedPassword(repository, await idOf(repository, new AbortController().signal))
+  const derive = async (): Promise<Repository> => {
+    const id = await idOf(repository, new AbortController().signal)
+    return withKeyOf('nodes', withDerivedPassword(repository, id))
+  }
   const key = keys.get(repository) ?? derive()
   keys.set(repository, key)
   key.catch(() => keys.delete(repository))

@@ -7,7 +7,7 @@ import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { contextNamespace, loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import type { Transport } from '../../kube/client/transport.ts'
-import { repositoryAt } from '../backups/volumes/repository.ts'
+import { repositoryAt, withKeyOf } from '../backups/volumes/repository.ts'
 import { abortOnSignals } from '../control-plane/remote-deps.ts'
 import { commandClient } from '../machine/discovery.ts'
 import { backupSettingsOf } from '../own-cluster/backup-settings.ts'
@@ -77,7 +77,7 @@ export async function openBackups(
   const { location, passwordFile } = await chooseTarget(own, choice)
   if (!passwordFile) return { location, repository: undefined, saved: [] }
   try {
-    const repository = await repositoryAt(location, passwordFile)
+    const repository = await withKeyOf('user', await repositoryAt(location, passwordFile))
     onOpen?.(repository)
     return { location, repository, saved: await listWithDamage(repository, tell) }
   } catch (cause) {

@@ -73,7 +73,12 @@ export async function lend(
     })
   for (let count = 0; count < SPARES; count++) void keepSpare(count === 0 ? first : undefined)
   return {
-    repository: { url: repository.url, password: repository.password, token: server.token },
+    repository: {
+      url: repository.url,
+      password: repository.password,
+      keyId: repository.keyId,
+      token: server.token,
+    },
     fault: () => server.fault,
     isUnreached: () => false,
     close: () => {

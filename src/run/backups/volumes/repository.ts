@@ -1,14 +1,15 @@
 import { pbkdf2Sync } from 'node:crypto'
 import { join } from 'node:path'
 import { isS3Url, readCredentials, readPassword } from '../../../backup/archive/index.ts'
-import { s3Address, type Location } from '../../../backup/archive/index.ts'
-import { errorText } from '../../../base/index.ts'
+import { readAll, s3Address, type Location } from '../../../backup/archive/index.ts'
+import { errorText, parseRecord } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { folderIn, REPOSITORY_FOLDER } from './repository-files.ts'
 
 /** Those of the archive of the keys, so the user's password is as costly to guess from either. */
 const ITERATIONS = 600_000
+const NODES_USER = 'keelson-nodes'
 
 /** The repository of the volumes at a place of backups. It may not exist yet. */
 export async function repositoryAt(
@@ -67,7 +68,7 @@ export async function repositoryForNodes(
   const derived = withDerivedPassword(repository, id)
   await idOf(derived, signal).catch((error: unknown) => {
     if (!errorText(error).includes('wrong password')) throw error
-    return restic(repository, ['key', 'add', '--user=keelson-nodes'], {
+    return restic(repository, ['key', 'add', `--user=${NODES_USER}`], {
       input: `${derived.password}\n`,
       signal,
     })
@@ -79,5 +80,22 @@ export async function repositoryForNodes(
 export function withDerivedPassword(repository: Repository, id: string): Repository {
   const salt = `keelson volumes ${id}`
   const password = pbkdf2Sync(repository.password, salt, ITERATIONS, 32, 'sha256').toString('hex')
-  return { ...repository, password }
+  return { ...repository, password, keyId: undefined }
+}
+
+/** The repository with the key that probably fits. A key names its user in the clear. */
+export async function withKeyOf(
+  owner: 'user' | 'nodes',
+  repository: Repository,
+): Promise<Repository> {
+  const folder = folderIn(repository, 'keys')
+  const find = async (): Promise<string | undefined> => {
+    for (const { name } of await folder.list()) {
+      const user = parseRecord((await readAll(folder.read(name))).toString())?.['username']
+      if ((user === NODES_USER) === (owner === 'nodes')) return name
+    }
+    return undefined
+  }
+  // restic names the cause if the keys cannot be read.
+  return { ...repository, keyId: await find().catch(() => undefined) }
 }

@@ -9,6 +9,8 @@ export const RELAY_PROTOCOL = 'keelson-restic'
 export interface Repository {
   readonly url: string
   readonly password: string
+  /** The key that restic tries first. Each try takes half a second; a wrong one costs no more. */
+  readonly keyId?: string | undefined
   /** Only the caller of a job has it. A caller of Keelson 0.4 also sends it to nodes. */
   readonly s3?: S3Access | undefined
   /** A node then reaches the repository through the caller of its job, which asks for this. */

@@ -43,7 +43,7 @@ interface ResticOptions extends Omit<ProgramOptions, 'env' | 'needsPipe'> {
 
 /** Runs restic on a repository. Secrets go by its environment, which other users cannot read. */
 export function restic(
-  { url, via = url, password, s3, cacheDir }: Repository,
+  { url, via = url, password, keyId, s3, cacheDir }: Repository,
   args: readonly string[],
   { launcher = [], ...options }: ResticOptions = {},
 ): Promise<string> {
@@ -51,6 +51,7 @@ export function restic(
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),
     RESTIC_REPOSITORY: via,
     RESTIC_PASSWORD: password,
+    RESTIC_KEY_HINT: keyId,
     ...(s3 && {
       AWS_DEFAULT_REGION: s3.region,
       AWS_ACCESS_KEY_ID: s3.accessKeyId,
