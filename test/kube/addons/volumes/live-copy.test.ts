@@ -79,7 +79,7 @@ void t.test(
     const churn = `n=0; until [ -e ../stop ]; do n=$((n + 1)); echo $n >>a/b/$((n % 400))
     rm -f a/b/$((n * 7 % 400)); mv swap real; ln -s ${root}/outside swap; rm swap; mv real swap; done`
     const churning = shell(from, churn)
-    const finish = await begin().finally(() => writeFileSync(join(root, 'stop'), ''))
+    const finish = await begin().finally(() => writeFileSync(join(from, '../stop'), ''))
     await churning
     t.equal(await shell(to, 'grep -rlx -D skip --exclude=sparse host . || true'), '')
     await finish()
