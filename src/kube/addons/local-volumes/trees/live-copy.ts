@@ -41,7 +41,7 @@ export interface LiveCopyOrder {
 interface Round {
   /** The file system's time at its start, in Unix seconds. Each later write has a later one. */
   readonly since: number
-  /** The source, before anything was read. */
+  /** The source, before anything was read, as far as the round has copied it. */
   readonly source: Listing
   readonly copy: Listing
 }
@@ -83,9 +83,9 @@ export async function copyLive(order: LiveCopyOrder): Promise<() => Promise<void
       await awaitWrites()
       // From here on, a write through mmap sets the change time too.
       await runProgram(['sync', '-f', from])
-      const source = await listTree(from, { isLive: true })
+      let source = await listTree(from, { isLive: true })
       if (last === undefined) await tolerant(['cp', '-aT', `--reflink=${reflink}`, '--', from, to])
-      else await apply(order, await changesOf(source, last), tolerant)
+      else source = await applyLive(order, source, last, tolerant)
       last = { since, source, copy: await listTree(to) }
       const cost = costOf(await changesOf(await listTree(from, { isLive: true }), last))
       if (cost < LITTLE_BYTES || cost >= lastCost) break
@@ -138,28 +138,55 @@ function costOf({ copied }: Changes): number {
   return [...copied.values()].reduce((sum, { usedBytes }) => sum + usedBytes + FILE_COST_BYTES, 0)
 }
 
-async function apply(order: LiveCopyOrder, { removed, copied }: Changes, run: Run): Promise<void> {
-  const { to, reflink } = order
-  // These paths are from a listing of the copy, which no pod can reach, so none crosses a link.
-  if (removed.length > 0) {
-    const input = namesOf(order, removed)
-    await runProgram(['xargs', '-0', 'rm', '-rf', '--'], {
-      cwd: dirname(to),
-      input,
-      encoding: 'latin1',
-    })
+/**
+ * Copies what `cp` can, since rsync 3.5 resolves links by itself, whatever the mount says. Resolves
+ * with the source without the folders and hard links that it has left, so these count as changed.
+ */
+async function applyLive(
+  order: LiveCopyOrder,
+  source: Listing,
+  last: Round,
+  run: Run,
+): Promise<Listing> {
+  const { removed, copied } = await changesOf(source, last)
+  const settled = new Map(source)
+  const files: string[] = []
+  for (const [path, { type, links }] of copied) {
+    if (type !== 'd' && links === 1) files.push(path)
+    else settled.delete(path)
   }
+  await remove(order, removed)
+  await copyFiles(order, files, run)
+  return settled
+}
+
+/** Nothing may write the source meanwhile. */
+async function apply(order: LiveCopyOrder, { removed, copied }: Changes, run: Run): Promise<void> {
+  await remove(order, removed)
   const large: string[] = []
   const rest: string[] = []
   for (const [path, { type, links, bytes }] of copied) {
     const kind = type === 'f' && links === 1 && bytes >= LARGE_BYTES ? large : rest
     kind.push(path)
   }
-  if (large.length > 0) {
-    const cp = ['cp', '-a', '--parents', `--reflink=${reflink}`, '-t', dirname(to), '--']
-    await run(['xargs', '-0', ...cp], namesOf(order, large))
-  }
+  await copyFiles(order, large, run)
   if (rest.length > 0) await rsync(order, rest, run)
+}
+
+/** The paths are from a listing of the copy, which no pod can reach, so none crosses a link. */
+async function remove(order: LiveCopyOrder, paths: readonly string[]): Promise<void> {
+  if (paths.length === 0) return
+  await runProgram(['xargs', '-0', 'rm', '-rf', '--'], {
+    cwd: dirname(order.to),
+    input: namesOf(order, paths),
+    encoding: 'latin1',
+  })
+}
+
+async function copyFiles(order: LiveCopyOrder, paths: readonly string[], run: Run): Promise<void> {
+  if (paths.length === 0) return
+  const cp = ['cp', '-a', '--parents', `--reflink=${order.reflink}`, '-t', dirname(order.to), '--']
+  await run(['xargs', '-0', ...cp], namesOf(order, paths))
 }
 
 /** Of a folder it copies only the attributes. */
