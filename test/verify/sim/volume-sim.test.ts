@@ -1,7 +1,7 @@
 import t from 'tap'
 import { runVolumeSeed } from '../../../src/verify/sim/volumes/run.ts'
 
-t.test('a few seeds pass, and have moves, failovers and rewinds', async (t) => {
+t.test('a few seeds pass, and have moves, failovers, restores and rewinds', async (t) => {
   const seen = new Set<string>()
   // .ci/run has the seeds from 1.
   for (let seed = 101; seed <= 106; seed++) {
@@ -9,7 +9,7 @@ t.test('a few seeds pass, and have moves, failovers and rewinds', async (t) => {
     t.equal(problem, undefined, `seed ${seed}`)
     for (const cause of causes) seen.add(cause)
   }
-  t.same([...seen].toSorted(), ['failover', 'move', 'rewind'])
+  t.same([...seen].toSorted(), ['failover', 'move', 'restore', 'rewind'])
 })
 
 t.test('the same seed gives the same trace', async (t) => {
