@@ -69,21 +69,43 @@ void t.test('a write to a page that was mapped and dirty is not missed', { skip 
   t.equal(readFileSync(join(to, 'mapped'), 'latin1').slice(0, 3), 'new')
 })
 
+void t.test('files that change under the copy', { skip }, async (t) => {
+  const { root, from, begin, compare } = await setUp(t)
+  const churn = `n=0; until [ -e ../stop ]; do n=$((n + 1)); echo $n >>a/b/$((n % 400))
+  rm -f a/b/$((n * 7 % 400)); mv swap real; ln -s a swap; rm swap; mv real swap; done`
+  const churning = shell(from, churn)
+  const finish = await begin().finally(() => writeFileSync(join(from, '../stop'), ''))
+  await churning
+  await finish()
+  await compare()
+  t.notOk(existsSync(join(root, 'draft/probe')))
+})
+
 void t.test(
-  'files that change under the copy, and a folder that is swapped',
+  'a folder that is swapped for a link gives no file of the node',
   { skip },
   async (t) => {
     const { root, from, to, begin, compare } = await setUp(t)
-    await shell(root, 'mkdir outside; for i in $(seq 300); do echo host >outside/$i; done')
+    await shell(root, 'mkdir bin outside; for i in $(seq 300); do echo node >outside/$i; done')
     await shell(from, 'for i in $(seq 300); do echo pod >swap/$i; done')
-    const churn = `n=0; until [ -e ../stop ]; do n=$((n + 1)); echo $n >>a/b/$((n % 400))
-    rm -f a/b/$((n * 7 % 400)); mv swap real; ln -s ${root}/outside swap; rm swap; mv real swap; done`
-    const churning = shell(from, churn)
-    const finish = await begin().finally(() => writeFileSync(join(from, '../stop'), ''))
-    await churning
-    t.equal(await shell(to, 'grep -rlx -D skip --exclude=sparse host . || true'), '')
+    // Each copier starts under `unshare`. This one wins the race every time: the listing has had the
+    // folder, and the copier meets the link. The changes afterwards call for a further round.
+    const racer = `#!/bin/sh
+cd ${from}; mv swap ../real; ln -s ../../outside swap
+${findProgram('unshare')} "$@"; status=$?
+rm swap; mv ../real swap; touch swap/*; echo "$*" >>${root}/calls
+grep -rlx -D skip --exclude=sparse node ${to} >>${root}/leaks 2>/dev/null; exit $status`
+    writeFileSync(join(root, 'bin/unshare'), racer, { mode: 0o755 })
+    const path = process.env['PATH']
+    process.env['PATH'] = `${root}/bin:${path}`
+    const finish = await begin().finally(() => (process.env['PATH'] = path))
+    t.match(
+      readFileSync(join(root, 'calls'), 'latin1'),
+      /xargs -0 cp/,
+      'a round has named the files',
+    )
+    t.equal(readFileSync(join(root, 'leaks'), 'latin1'), '')
     await finish()
     await compare()
-    t.notOk(existsSync(join(root, 'draft/probe')))
   },
 )
