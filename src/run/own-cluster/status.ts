@@ -25,7 +25,7 @@ import { judgePaths } from '../doctor/agent.ts'
 import { checkSpace } from './space.ts'
 import { isUnsaved, judgeClaims, judgeProofs } from './protection-health.ts'
 import { checkStore } from './store-health.ts'
-import { checkFailovers } from './volume-failovers.ts'
+import { checkFailovers, judgePool } from './volume-failovers.ts'
 import { readSurvival, type Survival } from '../../insight/plan/survival/index.ts'
 
 /** One broken node shows on all of its peers. */
@@ -134,6 +134,7 @@ async function checkNodes(
         ...(survival?.findings ?? []),
         ...checkPaths(items, nodes),
         ...checkSettings(items),
+        ...items.flatMap(judgePool),
         ...(await checkSpace(items, cluster.kind === 'node' ? undefined : client)),
         ...(cluster.kind === 'node' ? [] : await checkFailovers(client)),
       ],

@@ -1,11 +1,16 @@
 // What `keelson status` says of volumes that wait for a user, or have lost files or writes.
-import { PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
+import {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  type Node,
+} from '../../kube/api/generated/core.ts'
 import { conditionOf } from '../../kube/api/objects/conditions.ts'
 import {
   CLAIM_CONDITIONS,
   isDiscarded,
   VOLUME_MARKS,
 } from '../../kube/api/objects/local-volumes.ts'
+import { lostPoolText } from '../../kube/api/objects/reports/disk-space.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { verdictsOf, type Finding } from '../doctor/finding.ts'
@@ -20,6 +25,13 @@ export async function checkFailovers(client: KubeClient): Promise<readonly Findi
     client.list(PersistentVolume),
   ])
   return [...claims.items.flatMap(judgeClaim), ...volumes.items.flatMap(judgeKept)]
+}
+
+export function judgePool(node: Node): Finding | [] {
+  const message = lostPoolText(node)
+  if (message === undefined) return []
+  const remedy = `run keelson backup, move the volumes away with keelson volume move, and only then reboot ${node.metadata.name}`
+  return verdictsOf('volumes').failure(message, remedy)
 }
 
 function judgeClaim({ metadata, status: { conditions } }: PersistentVolumeClaim): Finding[] {
@@ -51,6 +63,6 @@ function judgeKept(volume: PersistentVolume): Finding | [] {
   const claim = claimText(volume)
   return verdictsOf('volumes').warning(
     `The restored store has ${name}, a volume of ${claim}, as deleted. It is not erased, since its node may have newer files.`,
-    `run keelson volume points ${claim} to see whether it has, and then kubectl delete pv ${name}`,
+    `run keelson volume points ${claim} to look for newer files, and then kubectl delete pv ${name}`,
   )
 }

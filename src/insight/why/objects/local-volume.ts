@@ -11,9 +11,17 @@ import {
   fullnessCode,
   fullnessText,
   fullVolumesOf,
+  lostPoolText,
   roomierSize,
 } from '../../../kube/api/objects/reports/disk-space.ts'
-import { CLAIM_CONDITIONS, FENCED, nodeOfVolume } from '../../../kube/api/objects/local-volumes.ts'
+import {
+  ANY_NODE,
+  CLAIM_CONDITIONS,
+  FENCED,
+  isReplicated,
+  nodeOfVolume,
+  VOLUME_MARKS,
+} from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import { on, patch } from '../commands.ts'
@@ -69,7 +77,7 @@ export function volumeTrouble(claim: Claim, evidence: Evidence): Finding | undef
   if (hold?.code === 'VolumeFilesMissing') return hold
   const lost = claim.status.conditions?.find(({ type }) => type === CLAIM_CONDITIONS.loss)
   if (lost?.status === 'True') return conditionFinding(claim, 'WritesLost', lost)
-  return fullnessFinding(claim, evidence)
+  return lostPoolFinding(claim, evidence) ?? fullnessFinding(claim, evidence)
 }
 
 /** A volume that takes no more writes, which explains a pod that fails. */
@@ -93,20 +101,35 @@ export function inClaims(
 
 /** A user who may not read Nodes learns of it by the Events of the pods. */
 function fullnessFinding(claim: Claim, evidence: Evidence): Finding | undefined {
-  const { volumeName } = claim.spec
-  if (!volumeName) return undefined
-  const fullness = evidence.ifAllowed(() => {
-    const volume = evidence.get(PersistentVolume, { name: volumeName })
-    const name = volume && nodeOfVolume(volume)
-    const node = name === undefined ? undefined : evidence.get(Node, { name })
-    return node && fullVolumesOf(node).get(volumeName)
-  })
+  const found = volumeOnNode(claim, evidence)
+  const fullness = found && fullVolumesOf(found.node).get(found.volume.metadata.name)
   if (fullness === undefined) return undefined
   return {
     code: fullnessCode(fullness),
     cause: `The volume of the claim ${claim.metadata.name} ${fullnessText(fullness)}.`,
     fix: patch(claim, { spec: { resources: { requests: { storage: roomierSize(fullness) } } } }),
   }
+}
+
+function lostPoolFinding(claim: Claim, evidence: Evidence): Finding | undefined {
+  const found = volumeOnNode(claim, evidence)
+  if (found === undefined || !isReplicated(found.volume)) return undefined
+  const cause = lostPoolText(found.node)
+  const fix = on(found.volume, 'annotate', `${VOLUME_MARKS.moveTo}=${ANY_NODE}`)
+  return cause === undefined ? undefined : { code: 'VolumePoolLost', cause, fix }
+}
+
+function volumeOnNode(
+  { spec: { volumeName } }: Claim,
+  evidence: Evidence,
+): { readonly volume: PersistentVolume; readonly node: Node } | undefined {
+  if (!volumeName) return undefined
+  return evidence.ifAllowed(() => {
+    const volume = evidence.get(PersistentVolume, { name: volumeName })
+    const name = volume && nodeOfVolume(volume)
+    const node = name === undefined ? undefined : evidence.get(Node, { name })
+    return volume && node && { volume, node }
+  })
 }
 
 function killsOf(object: KubeObject, evidence: Evidence): readonly Event[] {

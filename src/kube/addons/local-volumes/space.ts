@@ -4,6 +4,7 @@ import { readMountTable } from '../../../os/index.ts'
 import { Node, type Pod } from '../../api/generated/core.ts'
 import {
   FULL_VOLUMES,
+  LOST_POOL,
   fullnessCode,
   NEARLY_FULL_PERCENT,
   type Fullness,
@@ -57,7 +58,10 @@ export class VolumeSpace {
     this.#events = new EventRecorder(deps, { component: 'kubelet', host: storage.nodeName })
   }
 
-  /** Measures what is due. The Node lists the volumes that fill up, and their pods get Events. */
+  /**
+   * Measures what is due. The Node lists the volumes that fill up, and their pods get Events. It
+   * also names a pool that has lost its image.
+   */
   async report(node: Node, pods: readonly Pod[]): Promise<void> {
     const { client, clock } = this.#deps
     const volumes = await this.#survey()
@@ -76,9 +80,12 @@ export class VolumeSpace {
       for (const pod of users) this.#events.record(pod, eventOf(gauge.name, fullness))
     }
     this.#poolGeneration = generation
-    const text = Object.keys(full).length > 0 ? JSON.stringify(full) : undefined
-    if (text === node.metadata.annotations?.[FULL_VOLUMES]) return
-    const annotations = { [FULL_VOLUMES]: text ?? null }
+    const annotations = {
+      [FULL_VOLUMES]: Object.keys(full).length > 0 ? JSON.stringify(full) : null,
+      [LOST_POOL]: this.#storage.pool.lostImage() ?? null,
+    }
+    const present = node.metadata.annotations ?? {}
+    if (Object.entries(annotations).every(([key, text]) => text === (present[key] ?? null))) return
     await client.patch(Node, node.metadata, { metadata: { annotations } })
   }
 

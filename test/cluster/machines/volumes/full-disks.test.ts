@@ -126,4 +126,11 @@ while :; do ${write}; sleep 1; done`
     t.equal(await runOfDb(), firstRun, 'the database has run through all of it')
     await t.resolves(db.inVolume('head -c 20M /dev/urandom >new; sync -f .'))
   })
+
+  await t.test('a pool whose image is deleted is named before the next boot', async (t) => {
+    await host.shell(`rm ${DRIVER_DIR}/pool.img`)
+    const named = /image \S+pool.img on machine-1 was deleted/
+    await statusSays(named)
+    t.match(await db.why('pvc/data-db-0'), named)
+  })
 })

@@ -218,6 +218,29 @@ inMountNamespace(() => {
     await t.resolves(create('new'))
   })
 
+  void t.test('a pool knows that its image is gone, and still serves', { skip }, async (t) => {
+    const { dir, here, data, send, failOver } = await pair(t, 8)
+    const image = join(dir, 'a/pool.img')
+    const { pool } = here.storage
+    t.equal(pool.lostImage(), undefined)
+    await sh(dir, 'mv a/pool.img moved')
+    t.equal(pool.lostImage(), image)
+    await sh(dir, 'mv moved a/pool.img')
+    t.equal(pool.lostImage(), undefined, 'it has come back')
+    await sh(dir, 'touch other; mv other a/pool.img')
+    t.equal(pool.lostImage(), image, 'another file does not stand in for it')
+    await sh(dir, 'rm a/pool.img')
+    await t.rejects(here.create('new'), /the pool's image .* is gone/)
+    await pool.tend()
+
+    const { storage } = await open(join(dir, 'a'))
+    t.equal((await storage.volumes.list()).length, 1, 'the next agent has the volume too')
+    t.equal(storage.pool.lostImage(), image)
+    await sh(data, 'echo rows >file')
+    await send()
+    t.equal(await sh(await failOver(), 'cat file'), 'rows\n')
+  })
+
   void t.test('a new image is not taken for a deleted one of its path', { skip }, async (t) => {
     const dir = scratchDir(t)
     const { file } = await (await open(join(dir, 'driver'))).create('old')

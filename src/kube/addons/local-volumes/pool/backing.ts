@@ -1,5 +1,5 @@
 // What a pool lives on: a given device or folder, the host's btrfs, or else an image file.
-import { createReadStream, existsSync } from 'node:fs'
+import { createReadStream, existsSync, readdirSync } from 'node:fs'
 import { mkdir, rename, rm, stat, statfs, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -94,6 +94,16 @@ async function assertMounted(path: string, dir: string): Promise<void> {
 
 export function isImage(path: string): boolean {
   return path.endsWith('.img')
+}
+
+/** Whether the file at `path` is still the one that is mounted. `sysfs` is its btrfs's folder. */
+export function isImageLinked(path: string, sysfs: string): boolean {
+  const devices = join(sysfs, 'devices')
+  const isDeleted = (device: string): boolean =>
+    textOrEmpty(join(devices, device, 'loop/backing_file'))
+      .trimEnd()
+      .endsWith(' (deleted)')
+  return existsSync(path) && !(existsSync(devices) && readdirSync(devices).some(isDeleted))
 }
 
 /** Makes a mounted image at least this large. */

@@ -2,10 +2,11 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText, KeyedLock, sleep } from '../../../../base/index.ts'
-import { ifExists, realClock, replaceFile, runProgram, textOrEmpty } from '../../../../os/index.ts'
+import { ifExists, readMountTable, realClock, replaceFile } from '../../../../os/index.ts'
+import { runProgram, textOrEmpty } from '../../../../os/index.ts'
 import { NEEDS_CGROUPS, POOL_DIR, POOL_SOURCE_FILE, type PoolFlags } from '../names.ts'
 import { megabytes } from '../room.ts'
-import { allocate, chooseBacking, growImage, isImage } from './backing.ts'
+import { allocate, chooseBacking, growImage, isImage, isImageLinked } from './backing.ts'
 import { makeBacking, mountBacking, shrinkImage, unfit } from './backing.ts'
 import { grownImageBytes, imageBytes, neededBytes, SHORT_SHARE, unpromisedBytes } from './budget.ts'
 import type { Commitments } from './budget.ts'
@@ -52,6 +53,12 @@ export class Pool {
         })
     }
     return this.#sysfs !== undefined
+  }
+
+  /** The path of the image, if it was deleted or replaced. The pool then ends with its mount. */
+  lostImage(): string | undefined {
+    if (this.#sysfs === undefined || !isImage(this.#source)) return undefined
+    return isImageLinked(this.#source, this.#sysfs) ? undefined : this.#source
   }
 
   /** Sets room aside for a volume or its copy. Rejects with `ResourceExhausted`. */
@@ -112,7 +119,7 @@ export class Pool {
    * whether that has helped. The history of the other volumes goes first.
    */
   async growFor(id: string): Promise<boolean> {
-    if (!isImage(this.#source)) return false
+    if (!this.#isResizable()) return false
     const others = (await readdir(join(this.dir, 'points'))).filter((one) => one !== id)
     const marks = await Promise.all(others.map((one) => this.#marksOf(one)))
     const isPatient = realClock.now() - (this.#lacksSince ?? Infinity) < PATIENCE_MS
@@ -153,7 +160,7 @@ export class Pool {
     for (const [id] of groups.matchAll(/^0\/\d+(?= +0 +0\b)/gm)) {
       await btrfs('qgroup', 'destroy', id, this.dir).catch(() => '')
     }
-    if (!isImage(this.#source)) return
+    if (!this.#isResizable()) return
     await this.#turns.hold([''], async () => {
       await allocate(this.#source)
       const bytes = imageBytes(await this.#commitments())
@@ -173,10 +180,17 @@ export class Pool {
     return textOrEmpty(this.#sourceFile).replace(/^\./, this.dir + '.')
   }
 
-  /** A backing elsewhere may only be late. One beside the pool is gone only if it was deleted. */
+  /**
+   * A backing elsewhere may only be late. One beside the pool is gone only if it was deleted, and
+   * even then its volumes can be saved for as long as it is mounted.
+   */
   #exists(): boolean {
-    const isBeside = textOrEmpty(this.#sourceFile).startsWith('.')
-    return existsSync(isBeside ? this.#source : this.#sourceFile)
+    if (!textOrEmpty(this.#sourceFile).startsWith('.')) return existsSync(this.#sourceFile)
+    return existsSync(this.#source) || readMountTable().some(({ point }) => point === this.dir)
+  }
+
+  #isResizable(): boolean {
+    return isImage(this.#source) && this.lostImage() === undefined
   }
 
   /** Read from the disk, since a user deletes what is set aside by hand. */
@@ -266,6 +280,7 @@ export class Pool {
 
   /** Grows an image for further commitments, or checks that a pool of a fixed size has the room. */
   async #admit(added: Commitments): Promise<void> {
+    if (this.lostImage() !== undefined) throw unfit(`the pool's image ${this.#source} is gone`)
     const owed = await this.#commitments()
     if (isImage(this.#source)) {
       const promisedBytes = owed.promisedBytes + added.promisedBytes

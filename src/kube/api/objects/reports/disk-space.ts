@@ -1,4 +1,4 @@
-// What a Node says about disks and volumes that are filling up.
+// What a Node says about disks and volumes that are filling up, and about its pool.
 import { unlessThrown } from '../../../../base/index.ts'
 import type { Node } from '../../generated/core.ts'
 
@@ -7,6 +7,9 @@ export const DISK_FILLING = 'DiskFilling'
 
 /** A Node's annotation: JSON with a {@link Fullness} by the name of each PersistentVolume. */
 export const FULL_VOLUMES = 'local.csi.keelson.io/full-volumes'
+
+/** A Node's annotation: the path of its pool's image, if that is gone while the pool is mounted. */
+export const LOST_POOL = 'local.csi.keelson.io/lost-pool'
 
 /** From here on, a volume whose size is enforced is reported. */
 export const NEARLY_FULL_PERCENT = 85
@@ -25,6 +28,14 @@ export function fullVolumesOf({ metadata }: Node): ReadonlyMap<string, Fullness>
   const text = metadata.annotations?.[FULL_VOLUMES] ?? '{}'
   const entries = unlessThrown(() => Object.entries(JSON.parse(text) as Record<string, Fullness>))
   return new Map(entries?.filter(([, one]) => one?.percent > 0 && one.capacityBytes > 0))
+}
+
+/** What a user must know of a node whose pool has lost its image. */
+export function lostPoolText({ metadata: { name, annotations } }: Node): string | undefined {
+  const path = annotations?.[LOST_POOL]
+  if (path === undefined) return undefined
+  const cause = `The pool's image ${path} on ${name} was deleted or replaced`
+  return `${cause}, so the replicated volumes and copies there end with that machine's next boot.`
 }
 
 /** The reason of its Events, and the code of its finding. */
