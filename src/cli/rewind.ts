@@ -16,7 +16,7 @@ import type { Past } from '../kube/api/history/index.ts'
 import { resolveTarget, type Target } from '../kube/client/target.ts'
 import type { Transport } from '../kube/client/transport.ts'
 import { realClock } from '../os/index.ts'
-import type { BackupFlags } from '../run/backups/read-past.ts'
+import type { BackupFlags } from '../admin/backups/read-past.ts'
 import { sectionsText } from './commands/plan.ts'
 import { confirm } from './confirm.ts'
 import { connect, type ClusterFlags } from './flags/cluster.ts'
@@ -134,7 +134,7 @@ export async function planOf(
 
 async function backupOf({ name }: Target, flags: PastFlags): Promise<Past | undefined> {
   if (flags.fromBackup === undefined) return undefined
-  const { readPast } = await import('../run/backups/read-past.ts')
+  const { readPast } = await import('../admin/backups/read-past.ts')
   return readPast(flags.fromBackup, name, flags, console.error)
 }
 

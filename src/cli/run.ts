@@ -7,7 +7,7 @@ import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
-import { NODE_COMMAND, STOP_COMMAND } from '../run/machine/machine.ts'
+import { NODE_COMMAND, STOP_COMMAND } from '../run/layout/machine.ts'
 import { DNS_STAND_IN_COMMAND, SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
 
 const ETCDCTL = new Set([
@@ -35,7 +35,7 @@ const CHILDREN = new Map<string, () => Promise<number>>([
   ],
   [
     TEST_CLUSTER_COMMAND,
-    async () => (await import('../run/test-cluster-child.ts')).runTestClusterChild(),
+    async () => (await import('../run/local-cluster/test-cluster-child.ts')).runTestClusterChild(),
   ],
 ])
 
@@ -88,7 +88,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'join' || first === 'init') {
     return (await import('./commands/join.ts')).runJoinCommand(args)
   }
-  if (first === STOP_COMMAND) return (await import('../run/agent/shutdown.ts')).endPodsAtShutdown()
+  if (first === STOP_COMMAND) return (await import('../run/layout/shutdown.ts')).endPodsAtShutdown()
   if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
   if (first === 'chaos')
     return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1))

@@ -1,4 +1,4 @@
-import { findOwnCluster, isUpRunning } from '../run/own-cluster/index.ts'
+import { findOwnCluster, isUpRunning } from '../admin/target/index.ts'
 
 /** Only the view of health has these. */
 const OWN_FLAG = /^(--data-dir(=.*)?|--strict|--help|-h)$/s

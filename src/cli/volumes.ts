@@ -1,10 +1,10 @@
 // What `keelson volume list` and `keelson volume move` do with a running cluster.
 import { printable } from '../base/index.ts'
 import { ANY_NODE, nodeOfVolume } from '../kube/api/objects/local-volumes.ts'
-import { clientOf, type VolumeFlags } from '../run/backups/volumes/command.ts'
-import { listVolumes } from '../run/volumes/list.ts'
-import { askToMove, awaitMoves, claimText, obstacleTo } from '../run/volumes/move.ts'
-import { readVolumes, volumesWith } from '../run/volumes/move.ts'
+import { clientOf, type VolumeFlags } from '../admin/restores/volumes/command.ts'
+import { listVolumes } from '../admin/volumes/list.ts'
+import { askToMove, awaitMoves, claimText, obstacleTo } from '../admin/volumes/move.ts'
+import { readVolumes, volumesWith } from '../admin/volumes/move.ts'
 import { connect, type ClusterFlags } from './flags/cluster.ts'
 import { show, type Output } from './printer.ts'
 

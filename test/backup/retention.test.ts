@@ -4,8 +4,8 @@ import type { PersistentVolume } from '../../src/kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../src/kube/api/objects/volume-backup.ts'
 import { parseVersion } from '../../src/kube/api/objects/volume-version.ts'
-import type { Ledger } from '../../src/run/backups/verify/ledger.ts'
-import { expiredSnapshots, nextSaved } from '../../src/run/backups/volumes/retention.ts'
+import type { Ledger } from '../../src/run/backups/repository/ledger.ts'
+import { expiredSnapshots, nextSaved } from '../../src/run/backups/repository/retention.ts'
 
 const clusterId = 'a'.repeat(16)
 

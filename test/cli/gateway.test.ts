@@ -1,7 +1,7 @@
 import { createServer, connect, type Server } from 'node:net'
 import t, { type Test } from 'tap'
 import { SILENT_LOG, type LogFields } from '../../src/base/index.ts'
-import { TcpGateway, type Place } from '../../src/run/tcp-gateway.ts'
+import { TcpGateway, type Place } from '../../src/run/gateway/tcp-gateway.ts'
 import { ManualClock } from '../base/manual-clock.ts'
 import { keelson } from './run-keelson.ts'
 

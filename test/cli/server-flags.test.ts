@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
-import { authOptions } from '../../src/run/member/auth-options.ts'
-import { opensslCiphers, refuseSuites } from '../../src/run/member/cipher-suites.ts'
+import { authOptions } from '../../src/run/member-options/auth-options.ts'
+import { opensslCiphers, refuseSuites } from '../../src/run/member-options/cipher-suites.ts'
 import { notifyReady } from '../../src/run/supervisor/notify-ready.ts'
-import { portsCanBeShared } from '../../src/run/member/client-engine.ts'
+import { portsCanBeShared } from '../../src/run/settings/client-engine.ts'
 import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
 import { refuseFlags } from '../../src/run/member/check-settings.ts'
 import { SERVER_SETTINGS, type ServerSettings } from '../../src/run/settings/server.ts'
-import { upkeepOptions } from '../../src/run/member/upkeep-options.ts'
+import { upkeepOptions } from '../../src/run/member-options/upkeep-options.ts'
 
 // What `keelson server` makes of flags, variables and etcd's file.
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { portsCanBeShared } from '../../src/run/member/client-engine.ts'
+import { portsCanBeShared } from '../../src/run/settings/client-engine.ts'
 import { method, type PutResponse, type RangeResponse } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
 import { freePorts } from '../../src/os/index.ts'

@@ -25,6 +25,7 @@ const LAYERS = [
   'console',
   'testing',
   'run',
+  'admin',
   'verify',
   'cli',
 ]
@@ -42,6 +43,26 @@ t.test('a folder imports only from the folders before it', (t) => {
   t.end()
 })
 
+for (const layer of ['run', 'admin']) {
+  t.test(`the folders of ${layer}/ import in the order of its index.ts`, (t) => {
+    const index = readFileSync(`src/${layer}/index.ts`, 'utf8')
+    const order = [...index.matchAll(/^ \* - ([\w-]+)\/:/gm)].map(([, name]) => name)
+    const folders = readdirSync(`src/${layer}`, { withFileTypes: true }).filter((one) =>
+      one.isDirectory(),
+    )
+    t.strictSame(order.toSorted(), folders.map(({ name }) => name).toSorted())
+    // The files at the top have no rank, and so come before all folders.
+    const rankOf = (file: string) => order.indexOf(file.split('/')[2])
+    const upward = edges()
+      .filter((edge) => edge.every((file) => layerOf(file) === layer))
+      .filter(
+        ([file, target]) => !file.endsWith(`${layer}/index.ts`) && rankOf(target) > rankOf(file),
+      )
+    t.strictSame(upward, [])
+    t.end()
+  })
+}
+
 t.test('a project imports only from the projects that its tsconfig.json references', (t) => {
   const unlisted = edges().filter(([file, target]) => {
     const project = projectOf(file)
@@ -56,13 +77,13 @@ t.test('a project imports only from the projects that its tsconfig.json referenc
 })
 
 t.test('a folder of the store is imported through an index.ts', (t) => {
-  // kube/ and run/ are imported file by file, so that a process loads only what it runs.
+  // kube/, run/ and admin/ are imported file by file, so that a process loads only what it runs.
   // So is base by the console's page, because its index loads modules that need Node.
   const direct = edges().filter(
     ([file, target]) =>
       !(file.startsWith('src/console/page/') && target.startsWith('src/base/')) &&
       projectOf(file) !== projectOf(target) &&
-      !['kube', 'run'].includes(layerOf(target)) &&
+      !['kube', 'run', 'admin'].includes(layerOf(target)) &&
       !target.endsWith('/index.ts') &&
       target !== MESSAGE_TYPES,
   )

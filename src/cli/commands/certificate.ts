@@ -1,8 +1,8 @@
 import { Command } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
-import type { Revoked } from '../../run/machine/certificates/revoke.ts'
-import type { RotateFlags } from '../../run/machine/certificates/rotate.ts'
-import type { TokenFlags } from '../../run/machine/tokens.ts'
+import type { Revoked } from '../../admin/access/revoke.ts'
+import type { RotateFlags } from '../../admin/access/rotate.ts'
+import type { TokenFlags } from '../../admin/access/tokens.ts'
 import { withMachineDir } from '../flags/machine-dir.ts'
 import { duration } from '../flags/read-argument.ts'
 import { show, type Output } from '../printer.ts'
@@ -74,7 +74,7 @@ async function revokeCertificate(
   const { user, force } = flags
   const what: Revoked | undefined = file ? { file } : user ? { user, force } : undefined
   if (what === undefined || (file && user)) throw new UsageError('want either a file or --user')
-  const { revoke } = await import('../../run/machine/certificates/revoke.ts')
+  const { revoke } = await import('../../admin/access/revoke.ts')
   const json = await revoke(what, flags, (text) => console.error(`warning: ${printable(text)}`))
   if ('serial' in json && json.name === 'admin') console.error(EARLIER_ADMINS)
   const which = 'serial' in json ? `the certificate ${json.serial}` : 'all present certificates'
@@ -83,7 +83,7 @@ async function revokeCertificate(
 }
 
 async function listRevocations(flags: TokenFlags & Output): Promise<void> {
-  const { listRevocations: list } = await import('../../run/machine/certificates/revoke.ts')
+  const { listRevocations: list } = await import('../../admin/access/revoke.ts')
   const revocations = await list(flags)
   const rows = revocations.map((one) => {
     return [one.kind, one.name, one.time, 'serial' in one ? one.serial : 'all'].map(printable)
@@ -93,7 +93,7 @@ async function listRevocations(flags: TokenFlags & Output): Promise<void> {
 }
 
 async function rotateKeys(flags: RotateFlags & Output): Promise<void> {
-  const { rotate } = await import('../../run/machine/certificates/rotate.ts')
+  const { rotate } = await import('../../admin/access/rotate.ts')
   const json = await rotate(flags, (progress) => {
     console.error(progress.split('\n').map(printable).join('\n'))
   })

@@ -1,6 +1,6 @@
 import { printable, showId } from '../../base/index.ts'
 import type { MemberView } from '../../run/up/control/cluster-status.ts'
-import type { NodeView } from '../../run/up/nodes/node-names.ts'
+import type { NodeView } from '../../run/layout/node-names.ts'
 import { roleText } from '../ctl/index.ts'
 import { colors, type View } from '../printer.ts'
 

@@ -9,8 +9,8 @@ import { processIo, readLogin, readTls, toUrl } from '../ctl/index.ts'
 import { CONSOLE_SOCKET } from '../../run/console/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../run/json-socket.ts'
-import { installedDir } from '../../run/machine/installed-dir.ts'
-import { MEMBER_FILES, refuseVoteOnly } from '../../run/machine/machine.ts'
+import { installedDir } from '../../run/layout/installed-dir.ts'
+import { MEMBER_FILES, refuseVoteOnly } from '../../run/layout/machine.ts'
 import { CONTROL_SOCKET } from '../../run/up/control/control-socket.ts'
 import { show, type OutputForm } from '../printer.ts'
 
@@ -99,7 +99,7 @@ async function askForLink(given: string | undefined): Promise<ConsoleLink> {
     if (reply !== undefined) return reply.result as ConsoleLink
   }
   if (isMember) {
-    const { readMemberRecord } = await import('../../run/machine/machine-dir.ts')
+    const { readMemberRecord } = await import('../../run/layout/machine-dir.ts')
     refuseVoteOnly(await readMemberRecord(machineDir))
   }
   const advice = 'pass --data-dir, or --endpoints or --kubeconfig to serve one'

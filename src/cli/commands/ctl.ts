@@ -25,7 +25,7 @@ async function machineFlags(args: readonly string[]): Promise<readonly string[]>
     args.some((arg) => /^(--endpoints|--discovery-srv|-d)/.test(arg)) ||
     Object.keys(process.env).some((name) => /^(ETCDCTL|KEELSON)_(ENDPOINTS|DISCOVERY)/.test(name))
   if (isAimed || !ON_MACHINE.includes(args[0] ?? '')) return []
-  return (await import('../../run/machine/store-flags.ts')).storeFlags()
+  return (await import('../../admin/target/store-flags.ts')).storeFlags()
 }
 
 /** Node replaces invalid UTF-8 in arguments, which keys may contain. Linux has the raw bytes. */

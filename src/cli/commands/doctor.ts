@@ -14,7 +14,7 @@ export function doctorCommand(): Command {
     )
   return withSettings(command, DOCTOR_SETTINGS, async (settings) => {
     // Imported late, because every command loads this file.
-    const { runDoctor } = await import('../../run/doctor/run-doctor.ts')
+    const { runDoctor } = await import('../../admin/doctor/run-doctor.ts')
     const { output } = command.optsWithGlobals<Output>()
     await showFindings(await runDoctor(settings, console.error), {
       output,

@@ -4,7 +4,7 @@ import type { Condition } from '../../kube/api/generated/meta.ts'
 import { conditionOf } from '../../kube/api/objects/conditions.ts'
 import { isDeleting, keyOf } from '../../kube/api/objects/resource.ts'
 import { show, type Output } from '../printer.ts'
-import { openHub, type HubFlags } from '../../run/federation/hub.ts'
+import { openHub, type HubFlags } from '../../admin/federation/hub.ts'
 
 const EXIT_NOT_READY = 3
 const CLUSTER_HEAD = ['cluster', 'status', 'version', 'server', 'labels']

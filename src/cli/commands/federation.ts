@@ -27,7 +27,7 @@ function joinCommand(): Command {
     .option('--server <url>', "where the hub reaches it (default: the kubeconfig's)", httpsUrl)
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
     .action(async (name: string, _: object, command: Command) => {
-      const { joinHub } = await import('../../run/federation/join.ts')
+      const { joinHub } = await import('../../admin/federation/join.ts')
       const json = await joinHub(name, command.optsWithGlobals())
       await report(
         command,
@@ -44,7 +44,7 @@ function leaveCommand(): Command {
     .option('--keep-copies', 'leave the copies running; this also works for a lost cluster')
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
     .action(async (name: string, _: object, command: Command) => {
-      const { leaveHub } = await import('../../run/federation/leave.ts')
+      const { leaveHub } = await import('../../admin/federation/leave.ts')
       const json = await leaveHub(name, command.optsWithGlobals())
       const copies = json.keptCopies ? 'run on' : 'are deleted'
       await report(command, json, `the cluster ${name} has left; its copies ${copies}`)

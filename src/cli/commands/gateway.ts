@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseEndpoint } from '../../rpc/index.ts'
 import { duration } from '../flags/read-argument.ts'
-import type { Place } from '../../run/tcp-gateway.ts'
+import type { Place } from '../../run/gateway/tcp-gateway.ts'
 
 /** The defaults of `etcd gateway`. */
 const LISTEN = '127.0.0.1:23790'
@@ -44,7 +44,7 @@ async function startGateway(flags: GatewayFlags): Promise<void> {
     const found = await discover(discoverySrv, discoverySrvName, insecureDiscovery)
     endpoints = found.map(readPlace)
   }
-  await (await import('../../run/gateway.ts')).runGateway(endpoints, listenAddr, retryDelay)
+  await (await import('../../run/gateway/gateway.ts')).runGateway(endpoints, listenAddr, retryDelay)
 }
 
 function readStart(text: string): string {

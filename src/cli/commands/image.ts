@@ -6,7 +6,7 @@ import { parseImageReference } from '../../kube/api/objects/image-reference.ts'
 import type { ImageStore } from '../../kube/addons/images/store.ts'
 import type { NamedImage, RuntimeImages } from '../../run/containerd/images.ts'
 import { showProgress } from '../ctl/output/progress.ts'
-import { UP_DIR } from '../../run/machine/installed-dir.ts'
+import { UP_DIR } from '../../run/layout/installed-dir.ts'
 import { directory } from '../flags/read-argument.ts'
 import { show, write, type OutputForm, type View } from '../printer.ts'
 

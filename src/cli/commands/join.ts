@@ -3,8 +3,9 @@ import { resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, printable, UsageError } from '../../base/index.ts'
 import { splitToken } from '../../kube/api/objects/credentials/bootstrap-token.ts'
-import { CONFIG_FILE, type Machine } from '../../run/machine/machine.ts'
-import type { Prepared } from '../../run/machine/prepare.ts'
+import type { Machine } from '../../run/layout/machine.ts'
+import { CONFIG_FILE } from '../../run/settings/machine-paths.ts'
+import type { Prepared } from '../../run/machine/open-machine.ts'
 import {
   CONFIG_KEYS,
   INIT_SETTINGS,
@@ -61,11 +62,11 @@ export async function init(line: MachineSettings, wantsVolumes = false): Promise
     const file = line.config ?? CONFIG_FILE
     throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
   }
-  const { prepareInit } = await import('../../run/machine/init.ts')
+  const { prepareInit } = await import('../../admin/life/init.ts')
   const flags = readSettings(INIT_SETTINGS, given)
   const prepare = (typed: readonly string[]): Promise<Prepared> => prepareInit({ ...flags, typed })
   if (flags.restore === undefined) return launch('init', line, prepare)
-  const { finishRestore } = await import('../../run/machine/life/finish-restore.ts')
+  const { finishRestore } = await import('../../admin/life/finish-restore.ts')
   const finish = {
     // A running member is in its own directory.
     flags: {
@@ -94,7 +95,7 @@ export function joinCommand(): Command {
     const server = checkJoin(flags)
     // Before the member's code is loaded, which would grow the heap for good.
     if (flags.voteOnly) (await import('../../run/supervisor/tune-engine.ts')).tuneEngineForUp()
-    const { prepareJoin } = await import('../../run/machine/join.ts')
+    const { prepareJoin } = await import('../../admin/life/join.ts')
     await launch('join', line, (typed) => prepareJoin(server, { ...flags, typed }))
   })
 }
@@ -108,7 +109,7 @@ export function upgradeCommand(): Command {
 }
 
 async function upgrade({ force, output }: Output & { readonly force?: boolean }): Promise<void> {
-  const { upgrade: run } = await import('../../run/machine/life/upgrade.ts')
+  const { upgrade: run } = await import('../../admin/life/upgrade.ts')
   const json = await run(force ?? false, console.error)
   const done = `the ${json.voteOnly ? 'member' : 'node'} ${json.node} is ready with Keelson ${json.version}`
   await show({ json, head: ['done'], rows: [[done]] }, output)
@@ -138,7 +139,7 @@ async function launch(
     finish?.(prepared.machine).catch((error: unknown) => console.error(printable(errorText(error))))
     return runMachine(prepared)
   }
-  const { install } = await import('../../run/machine/life/install.ts')
+  const { install } = await import('../../admin/life/install.ts')
   let prepared: Prepared | undefined
   const prepare = async (): Promise<Prepared> => (prepared = await prepareWith(Object.keys(given)))
   // The Nodes of a backup are Ready for a while, although their machines may be gone.

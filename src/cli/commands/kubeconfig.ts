@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Command, InvalidArgumentError } from 'commander'
-import { upOrInstalledDir } from '../../run/machine/installed-dir.ts'
+import { upOrInstalledDir } from '../../run/layout/installed-dir.ts'
 import { between, directory, httpsUrl } from '../flags/read-argument.ts'
 
 const DAYS_MAX = 3650
@@ -57,7 +57,7 @@ async function write(flags: KubeconfigFlags): Promise<void> {
   }
   if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
   const dataDir = flags.dataDir ?? (await upOrInstalledDir())
-  const { issueForUser } = await import('../../run/control-plane/kubeconfigs.ts')
+  const { issueForUser } = await import('../../admin/access/kubeconfigs.ts')
   const text = await issueForUser({ name, groups, days }, { ...flags, dataDir })
   if (groups.includes('system:masters')) {
     console.error('warning: system:masters may do everything, and no binding can take that away')

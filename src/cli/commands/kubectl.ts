@@ -3,10 +3,10 @@ import { Command } from 'commander'
 import { errorText } from '../../base/index.ts'
 import { findProgram } from '../../os/index.ts'
 import { runInForeground } from '../../run/foreground.ts'
-import { ownCluster } from '../../run/own-cluster/index.ts'
+import { ownCluster } from '../../admin/target/index.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
-import { refuseVoteOnly } from '../../run/machine/machine.ts'
+import { refuseVoteOnly } from '../../run/layout/machine.ts'
 
 /** Runs `keelson kubectl` on a parser of its own, which leaves kubectl's flags to kubectl. */
 export function runKubectlCommand(args: readonly string[]): Promise<number> {
@@ -39,7 +39,7 @@ async function ownKubeconfig(dataDir: string | undefined): Promise<string> {
   const { kind, dir, kubeconfig } = await ownCluster(dataDir)
   if (existsSync(kubeconfig)) return kubeconfig
   if (kind === 'node') throw new Error('this machine is only a node; run this on a member')
-  const { readMemberRecord } = await import('../../run/machine/machine-dir.ts')
+  const { readMemberRecord } = await import('../../run/layout/machine-dir.ts')
   refuseVoteOnly(await readMemberRecord(dir))
   throw new Error(`the cluster in ${dir} has no Kubernetes API, or has never started`)
 }

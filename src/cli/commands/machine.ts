@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { RemoveFlags } from '../../run/machine/cluster/remove.ts'
-import type { TokenFlags } from '../../run/machine/tokens.ts'
+import type { RemoveFlags } from '../../admin/machines/remove.ts'
+import type { TokenFlags } from '../../admin/access/tokens.ts'
 import { confirmLosses } from '../confirm.ts'
 import { withMachineDir } from '../flags/machine-dir.ts'
 import { duration } from '../flags/read-argument.ts'
@@ -30,7 +30,7 @@ export function machineCommand(): Command {
 }
 
 async function listMachines(flags: TokenFlags & Output): Promise<void> {
-  const { listMachines: list } = await import('../../run/machine/cluster/list.ts')
+  const { listMachines: list } = await import('../../admin/machines/list.ts')
   const { machines, problem } = await list(flags)
   const head = ['name', 'address', 'role', 'state', 'version', 'keelson']
   const rows = machines.map(({ name, address, role, state, version, keelsonVersion }) =>
@@ -46,7 +46,7 @@ async function removeMachine(
   name: string,
   flags: RemoveFlags & Output & { readonly yes?: boolean },
 ): Promise<void> {
-  const { planRemoval } = await import('../../run/machine/cluster/remove.ts')
+  const { planRemoval } = await import('../../admin/machines/remove.ts')
   const removal = await planRemoval(name, flags)
   const losses = [...removal.losses]
   if (losses.length > 0 && removal.volumes.length > 0)

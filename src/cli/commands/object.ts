@@ -12,7 +12,7 @@ import { withSettings } from '../flags/setting-options.ts'
 const PREFIX_LENGTH_MAX = 59
 
 // The actions import what they need, because every command loads this file.
-const clients = () => import('../../run/control-plane/clients.ts')
+const clients = () => import('../../admin/target/api-clients.ts')
 
 /** `keelson object`: the parts of Kubernetes as separate processes. */
 export function objectCommand(): Command {
@@ -94,7 +94,7 @@ function nodeKubeconfigCommand(): Command {
     .requiredOption('--object-keys-dir <dir>', "directory of the API server's CA", directory)
     .action(async (flags: Record<'node' | 'address' | 'server' | 'objectKeysDir', string>) => {
       const { node: name, address, server, objectKeysDir: keysDir } = flags
-      const { issueForNode } = await import('../../run/control-plane/kubeconfigs.ts')
+      const { issueForNode } = await import('../../admin/access/kubeconfigs.ts')
       process.stdout.write(await issueForNode({ keysDir, server, name, address }))
     })
 }

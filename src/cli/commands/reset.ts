@@ -21,7 +21,7 @@ export function resetCommand(): Command {
 }
 
 async function run({ dataDir, config, yes = false, output }: ResetFlags): Promise<void> {
-  const { planReset, reset } = await import('../../run/machine/life/reset.ts')
+  const { planReset, reset } = await import('../../admin/life/reset.ts')
   const plan = await planReset({
     ...(dataDir !== undefined && { 'data-dir': [dataDir] }),
     ...(config !== undefined && { config: [config] }),

@@ -1,13 +1,13 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { Laggard } from '../../run/machine/settings/command.ts'
+import type { Laggard } from '../../admin/machines/settings.ts'
 import { withMachineDir } from '../flags/machine-dir.ts'
 import { show, type Output } from '../printer.ts'
 
 type Flags = Output & { readonly dataDir: string }
 
 /** Imported late, because every command loads this file. */
-const code = () => import('../../run/machine/settings/command.ts')
+const code = () => import('../../admin/machines/settings.ts')
 
 /** `keelson settings`: what all machines of a cluster follow. */
 export function settingsCommand(): Command {

@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { ownCluster } from '../../run/own-cluster/index.ts'
+import { ownCluster } from '../../admin/target/index.ts'
 import { reportJson } from '../ctl/index.ts'
 import { showFindings } from '../findings.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
@@ -26,7 +26,7 @@ export function statusCommand(): Command {
 async function showStatus(flags: Flags): Promise<void> {
   const cluster = await ownCluster(flags.dataDir)
   // Imported late, because every command loads this file.
-  const { readHealth } = await import('../../run/own-cluster/status.ts')
+  const { readHealth } = await import('../../admin/health/status.ts')
   const { findings, members, nodes, survives = null, claims = null } = await readHealth(cluster)
   const report = {
     dataDir: cluster.dir,

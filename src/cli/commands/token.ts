@@ -3,7 +3,7 @@ import { printable } from '../../base/index.ts'
 import { show, type Output } from '../printer.ts'
 import { duration, httpsUrl } from '../flags/read-argument.ts'
 import { withMachineDir } from '../flags/machine-dir.ts'
-import type * as Tokens from '../../run/machine/tokens.ts'
+import type * as Tokens from '../../admin/access/tokens.ts'
 
 /** `keelson token`: the bootstrap tokens with which machines join. */
 export function tokenCommand(): Command {
@@ -62,7 +62,7 @@ function subcommand(name: string, description: string): Command {
 
 /** Imported late, because every command loads this file. */
 function load(): Promise<typeof Tokens> {
-  return import('../../run/machine/tokens.ts')
+  return import('../../admin/access/tokens.ts')
 }
 
 function ttl(text: string): number {

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
 import { UP_SETTINGS, type UpSettings } from '../../run/settings/up.ts'
+import type { RestoreVolumes } from '../../run/up/run-up.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import type { Output } from '../printer.ts'
 
@@ -22,5 +23,10 @@ export async function up(
   const { runUp } = await import('../../run/up/run-up.ts')
   const { UpScreen } = await import('../up-screen.ts')
   const screen = new UpScreen(resolve(settings.dataDir), settings.json || output === 'json')
-  process.exitCode = await runUp(settings, screen, wantsVolumes)
+  const restoreVolumes: RestoreVolumes = async (objects, signal) => {
+    const { restoreUpVolumes } = await import('../../admin/restores/volumes/up-volumes.ts')
+    await restoreUpVolumes(settings, objects, (text) => screen.warn(text), signal)
+  }
+  const hasVolumes = wantsVolumes && settings.backupPasswordFile !== ''
+  process.exitCode = await runUp(settings, screen, hasVolumes ? restoreVolumes : undefined)
 }

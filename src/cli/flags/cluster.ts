@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { InvalidArgumentError, type Command } from 'commander'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import type { Transport } from '../../kube/client/transport.ts'
-import { findOwnCluster } from '../../run/own-cluster/index.ts'
+import { findOwnCluster } from '../../admin/target/index.ts'
 
 /** kubectl's flags that choose a cluster and a namespace. */
 export interface ClusterFlags {

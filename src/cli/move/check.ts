@@ -1,6 +1,6 @@
 import { UsageError } from '../../base/index.ts'
 import { checkSettings } from '../../run/member/check-settings.ts'
-import { dataDirOf } from '../../run/member/member-options.ts'
+import { dataDirOf } from '../../run/member-options/member-options.ts'
 import { checkMove } from '../../run/move/check.ts'
 import { showFindings } from '../findings.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'

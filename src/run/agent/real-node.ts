@@ -43,7 +43,7 @@ import type { NodeSettings } from '../settings/node.ts'
 import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { KEELSON_VERSION } from '../version.ts'
 import { awaitSocket, describeMachine, podsShare } from './host.ts'
-import { serveShutdown } from './shutdown.ts'
+import { serveShutdown } from '../layout/shutdown.ts'
 import { leave } from '../../kube/network/failover/presence.ts'
 import { VolumeTransfers } from './volume-transfers.ts'
 

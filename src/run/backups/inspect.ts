@@ -1,9 +1,9 @@
 import { BackupFile, EtcdBackup } from '../../backup/index.ts'
 import { bytesToLatin1, decodeJson, unlessThrown } from '../../base/index.ts'
 import { ENCRYPTED } from '../../kube/apiserver/storage/encryption/encryption.ts'
-import { RANGES } from '../machine/published.ts'
-import type { Ranges } from '../machine/ranges.ts'
-import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../up/nodes/node-names.ts'
+import { RANGES } from '../layout/published.ts'
+import type { Ranges } from '../layout/ranges.ts'
+import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../layout/node-names.ts'
 import type { BackupContents } from './jobs.ts'
 
 const OBJECTS = '/registry/'

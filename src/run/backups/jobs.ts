@@ -1,7 +1,7 @@
 import type { BackupOrder, Location, Origin, Survey } from '../../backup/archive/index.ts'
 import type { RestoreOptions } from '../../backup/index.ts'
 import { RESTORE_BUMP } from '../../kube/api/objects/volume-phase.ts'
-import type { Ranges } from '../machine/ranges.ts'
+import type { Ranges } from '../layout/ranges.ts'
 import type { Verified, VerifyOrder } from './verify/scheduled.ts'
 import type { VolumesOrder } from './volumes/scheduled.ts'
 

@@ -6,7 +6,7 @@ import {
   type Environment,
 } from '../../backup/archive/index.ts'
 import { errorText, UsageError } from '../../base/index.ts'
-import { ENVIRONMENT_FILE } from '../machine/life/unit.ts'
+import { ENVIRONMENT_FILE } from '../layout/unit.ts'
 import { checkAccess, type BackupPlan } from './backup-plan.ts'
 
 /** Rejects unless a service with these variables could take the backups that this shell means. */

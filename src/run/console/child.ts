@@ -8,7 +8,7 @@ import { TlsAcceptor } from '../../rpc/index.ts'
 import { memberLog } from '../supervisor/member-log.ts'
 import { runChild, type Acceptors } from '../supervisor/run-child.ts'
 import { ask } from '../json-socket.ts'
-import { acceptorLog } from '../member/listener-options.ts'
+import { acceptorLog } from '../member-options/listener-options.ts'
 import { CONSOLE_SOCKET, type ConsoleSetup } from './setup.ts'
 
 /** The owner of the data directory can issue this certificate anyway. It outlasts a session. */

@@ -6,7 +6,7 @@ import { serveJson } from '../json-socket.ts'
 import { close, type Component } from '../supervisor/index.ts'
 import { superviseChild } from '../supervisor/member-child.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { browserTls } from '../member/server-tls.ts'
+import { browserTls } from '../member-options/server-tls.ts'
 import { Links } from './links.ts'
 import { CONSOLE_COMMAND, CONSOLE_SOCKET, type ConsoleSetup } from './setup.ts'
 

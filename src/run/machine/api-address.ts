@@ -14,9 +14,9 @@ import {
 import type { Member } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { MemberCompanion } from '../member/components.ts'
-import { commandClient } from './discovery.ts'
-import { readCa } from './machine-dir.ts'
-import { urlOf, type Machine } from './machine.ts'
+import { commandClient } from '../layout/discovery.ts'
+import { readCa } from '../layout/machine-dir.ts'
+import { urlOf, type Machine } from '../layout/machine.ts'
 
 const RENEW_MS = 1000
 /** A member that is killed or frozen loses the address after this long. */

@@ -6,9 +6,9 @@ import { hasStatus } from '../../kube/client/kube-client.ts'
 import { makeFolder, replaceFile } from '../../os/index.ts'
 import { flagsOf } from '../settings/setting.ts'
 import { seal, unseal } from './certificates/sealing.ts'
-import { commandClient, withToken, type Invitation } from './discovery.ts'
-import { FILES } from './machine-dir.ts'
-import type { MemberRecord } from './machine.ts'
+import { commandClient, withToken, type Invitation } from '../layout/discovery.ts'
+import { FILES } from '../layout/machine-dir.ts'
+import type { MemberRecord } from '../layout/machine.ts'
 
 /** What a new member gets from the member that made its token. */
 export interface KeyBundle extends Pick<MemberRecord, 'ip' | 'apiAddress'> {

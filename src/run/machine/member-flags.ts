@@ -7,9 +7,9 @@ import { historyGiven } from '../settings/history.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../settings/server-sources.ts'
 import { absoluteTexts, givenBy, joinGiven, readSettings, type Given } from '../settings/setting.ts'
-import { FILES } from './machine-dir.ts'
-import { urlOf, type MemberRecord } from './machine.ts'
-import { givenRanges, type Ranges } from './ranges.ts'
+import { FILES } from '../layout/machine-dir.ts'
+import { urlOf, type MemberRecord } from '../layout/machine.ts'
+import { givenRanges, type Ranges } from '../layout/ranges.ts'
 
 /** An operator may override these. Learners that failed joins left must not block later ones. */
 const DEFAULTS: Given = { ...historyGiven(), 'max-learners': ['8'] }

@@ -11,8 +11,8 @@ import { ApiAuthority, type KeyPair } from '../../kube/pki/authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
-import { urlOf, type Machine, type MemberRecord } from './machine.ts'
-import { FILES } from './machine-dir.ts'
+import { urlOf, type Machine, type MemberRecord } from '../layout/machine.ts'
+import { FILES } from '../layout/machine-dir.ts'
 
 /** The leader refuses changes until its peers have been connected for five seconds. */
 const HEALTHY_WAIT_MS = 30_000

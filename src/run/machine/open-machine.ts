@@ -17,10 +17,16 @@ import { NODE_SETTINGS } from '../settings/node.ts'
 import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
 import { absoluteTexts } from '../settings/setting.ts'
 import { assertNoClone } from './clones/find-original.ts'
-import { FILES, lockMachine, readMemberRecord, readNodeRecord, readPair } from './machine-dir.ts'
-import type { Machine, MemberRecord } from './machine.ts'
+import {
+  FILES,
+  lockMachine,
+  readMemberRecord,
+  readNodeRecord,
+  readPair,
+} from '../layout/machine-dir.ts'
+import type { Machine, MemberRecord } from '../layout/machine.ts'
 import { withSettings } from './settings/apply.ts'
-import { NO_SETTINGS } from './settings/values.ts'
+import { NO_SETTINGS } from '../settings/cluster-values.ts'
 
 const LATE_LINK_MS = 30_000
 const POLL_MS = 500
@@ -29,6 +35,12 @@ const POLL_MS = 500
 export interface OpenMachine {
   readonly machine: Machine
   readonly unlock: () => Promise<unknown>
+}
+
+/** A machine that belongs to a cluster, and can start. */
+export interface Prepared extends OpenMachine {
+  /** The API server that its node asks first. */
+  readonly url: string
 }
 
 /** A machine keeps the name under which it joined, even if its host name changes. */

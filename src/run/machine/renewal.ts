@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { backoffMs, errorText, isFarAhead, nap, type Backoff } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/pki/authority.ts'
 import type { ClientDeps } from '../../kube/client/deps.ts'
-import { writePair } from './machine-dir.ts'
+import { writePair } from '../layout/machine-dir.ts'
 
 /** Timers stand still while a machine is suspended, so the wall clock is read this often. */
 const CHECK_MS = 3_600_000

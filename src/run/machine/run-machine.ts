@@ -13,11 +13,11 @@ import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
 import { endClone } from './clones/end-clone.ts'
 import { cloneCause } from './clones/stand-back.ts'
 import type { AgentCalls } from './joined-node.ts'
-import { NODE_COMMAND, type Machine } from './machine.ts'
-import type { Prepared } from './prepare.ts'
+import { NODE_COMMAND, type Machine } from '../layout/machine.ts'
+import type { Prepared } from './open-machine.ts'
 import type { Running } from './running.ts'
 import { withSettings } from './settings/apply.ts'
-import type { KnownSettings } from './settings/values.ts'
+import type { KnownSettings } from '../settings/cluster-values.ts'
 
 const AGENT = "the node's agent"
 const STOP_GRACE_MS = 7000

@@ -1,7 +1,7 @@
 import type { Log } from '../../base/index.ts'
 import type { Ending } from '../supervisor/ending.ts'
 import type { Live } from '../supervisor/index.ts'
-import type { Machine } from './machine.ts'
+import type { Machine } from '../layout/machine.ts'
 
 /** What the components of a machine share. */
 export interface Running {

@@ -4,12 +4,12 @@ import { checkChoices, checkRanges } from '../control-plane/check-settings.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { refuseMoveFlags } from '../settings/move.ts'
 import { changed } from '../settings/setting.ts'
-import { refuseAuthFlags } from './auth-options.ts'
-import { refuseEngine } from './client-engine.ts'
+import { refuseAuthFlags } from '../member-options/auth-options.ts'
+import { refuseEngine } from '../settings/client-engine.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { refuseLogFlags } from '../log/server-log.ts'
-import { refuseTlsFlags } from './server-tls.ts'
-import { refuseUpkeepFlags } from './upkeep-options.ts'
+import { refuseTlsFlags } from '../member-options/server-tls.ts'
+import { refuseUpkeepFlags } from '../member-options/upkeep-options.ts'
 
 /** Settings with which a member can start. */
 export interface CheckedSettings {

@@ -27,14 +27,20 @@ import { changed, keyOf } from '../settings/setting.ts'
 import { close, task, type Live, type Supervisor } from '../supervisor/index.ts'
 import { collectYoungAtOnce } from '../supervisor/tune-engine.ts'
 import { KEELSON_VERSION } from '../version.ts'
-import { authOptions } from './auth-options.ts'
+import { authOptions } from '../member-options/auth-options.ts'
 import type { CheckedSettings } from './check-settings.ts'
-import { clientEngine, loadEngine } from './client-engine.ts'
+import { clientEngine, loadEngine } from '../settings/client-engine.ts'
 import { openClientSite } from './client-http.ts'
 import { crashPointWrappers } from './crash-points.ts'
 import { warnOfOpenFolders } from './folder-permissions.ts'
-import { acceptorOptions } from './listener-options.ts'
-import { callLimits, dataDirOf, keysDirOf, memberOptions, serverOptions } from './member-options.ts'
+import { acceptorOptions } from '../member-options/listener-options.ts'
+import {
+  callLimits,
+  dataDirOf,
+  keysDirOf,
+  memberOptions,
+  serverOptions,
+} from '../member-options/member-options.ts'
 import { startMove } from './start-move.ts'
 import { peerNetwork } from './peer-network.ts'
 

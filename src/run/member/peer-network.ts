@@ -4,9 +4,9 @@ import { parseRoutes, routed } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { RpcEngine } from '../../rpc/index.ts'
 import { grpcNetwork } from '../../raft/transport/index.ts'
-import { acceptorOptions } from './listener-options.ts'
+import { acceptorOptions } from '../member-options/listener-options.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { peerClientTls } from './server-tls.ts'
+import { peerClientTls } from '../member-options/server-tls.ts'
 
 /** Creates the peer transport. It uses TLS for the URLs whose scheme asks for it. */
 export async function peerNetwork(

@@ -10,7 +10,7 @@ import {
   type Survivor,
 } from '../../member/index.ts'
 import { damageText } from '../../raft/log/index.ts'
-import { MEMBER_FILES } from '../machine/machine.ts'
+import { MEMBER_FILES } from '../layout/machine.ts'
 
 /**
  * Why a recovery is refused:

@@ -16,7 +16,7 @@ import { notifyReady } from '../supervisor/notify-ready.ts'
 import { tuneEngine } from '../supervisor/tune-engine.ts'
 import { checkSettings } from './check-settings.ts'
 import { startComponents, type MemberPlan } from './components.ts'
-import { dataDirOf } from './member-options.ts'
+import { dataDirOf } from '../member-options/member-options.ts'
 
 /** After a fault, whatever has not closed within this time is left to process exit. */
 const CLOSE_LIMIT_MS = 5_000

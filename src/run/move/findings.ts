@@ -1,5 +1,5 @@
 import { bytesText } from '../../base/index.ts'
-import { verdictsOf, type Finding } from '../doctor/finding.ts'
+import { verdictsOf, type Finding } from '../host-checks/finding.ts'
 import type { FlagName, ServerSettings } from '../settings/server.ts'
 import type { KeySize } from './compare.ts'
 import { isSecure, portOf, type BindFailure, type Room, type SourceFacts } from './facts.ts'

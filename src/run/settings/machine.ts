@@ -1,4 +1,4 @@
-import { CONFIG_FILE, MACHINE_DIR } from '../machine/machine.ts'
+import { CONFIG_FILE, MACHINE_DIR } from './machine-paths.ts'
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { HISTORY_SETTINGS } from './history.ts'

@@ -1,5 +1,5 @@
 import { UsageError } from '../../base/index.ts'
-import { portsCanBeShared } from '../member/client-engine.ts'
+import { portsCanBeShared } from './client-engine.ts'
 import { ineffectiveGateWarnings } from './feature-gates.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_SETTINGS, type ServerSettings } from './server.ts'

@@ -5,7 +5,7 @@ import type { LocalCluster, MemberRecord } from '../local-cluster/index.ts'
 import { actOn } from './control/faults.ts'
 import { isIsolated, LocalMembers, LocalMembersError } from './control/local-members.ts'
 import { memberState } from './control/member-pid.ts'
-import type { NodeView } from './nodes/node-names.ts'
+import type { NodeView } from '../layout/node-names.ts'
 
 const FAULTS: readonly Fault[] = ['kill', 'start', 'pause', 'resume', 'isolate', 'heal']
 /** No event tells that another program has suspended or isolated a member. */

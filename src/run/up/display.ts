@@ -1,5 +1,5 @@
 import type { MemberView } from './cluster-watcher.ts'
-import type { NodeView } from './nodes/node-names.ts'
+import type { NodeView } from '../layout/node-names.ts'
 import type { NodePlan } from './nodes/node-runtime.ts'
 import type { SmokeReport } from './smoke-test.ts'
 

@@ -5,7 +5,7 @@ import { UsageError } from '../../base/index.ts'
 import { ENDING_SIGNALS, stderrLog } from '../../os/index.ts'
 import { checkChoices } from '../control-plane/check-settings.ts'
 import { LocalCluster, readRecord } from '../local-cluster/index.ts'
-import { rangesGiven } from '../machine/ranges.ts'
+import { rangesGiven } from '../layout/ranges.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { historyGiven } from '../settings/history.ts'
 import { argumentsOf, flagsOf } from '../settings/setting.ts'
@@ -17,7 +17,7 @@ import { ClusterWatcher, type MemberView } from './cluster-watcher.ts'
 import { serveControlSocket } from './control/control-socket.ts'
 import { findMembers } from './control/member-pid.ts'
 import { listNodes } from './control/node-control.ts'
-import type { UpDisplay } from './display.ts'
+import type { ObjectsView, UpDisplay } from './display.ts'
 import { controlPlaneFlags } from './member-flags.ts'
 import { keepRanges, upRanges } from './up-ranges.ts'
 import { planNodes } from './nodes/node-runtime.ts'
@@ -31,14 +31,17 @@ const CLIENT_PORTS = [2379, 22379, 32379]
 const STOP_GRACE_MS = 10_000
 const REFRESH_MS = 500
 
+/** Brings back the volumes of the backup from which the store was restored. It never rejects. */
+export type RestoreVolumes = (objects: ObjectsView, signal: AbortSignal) => Promise<void>
+
 /** A cluster that is planned, and has not started. */
 interface Plan {
   readonly cluster: LocalCluster
   readonly objects: UpKube | undefined
   readonly settings: UpSettings
   readonly screen: UpDisplay
-  /** Whether the volumes of a restored backup come back before the cluster counts as ready. */
-  readonly restoresVolumes: boolean
+  /** It runs before the cluster counts as ready. */
+  readonly restoreVolumes: RestoreVolumes | undefined
   /** Resolves with the first signal that asks the process to stop. */
   readonly signalled: Promise<NodeJS.Signals>
 }
@@ -53,7 +56,7 @@ interface Parts {
 export async function runUp(
   settings: UpSettings,
   screen: UpDisplay,
-  wantsVolumes = false,
+  restoreVolumes?: RestoreVolumes,
 ): Promise<number> {
   if (!settings.objects && (settings.nodes ?? 0) > 0) {
     throw new UsageError('--nodes needs the Kubernetes API: remove --no-objects')
@@ -64,9 +67,8 @@ export async function runUp(
     for (const signal of ENDING_SIGNALS) process.on(signal, resolve)
   })
   tuneEngineForUp()
-  const restoresVolumes = wantsVolumes && settings.backupPasswordFile !== ''
   const planned = await planCluster(settings, screen, signalled)
-  const plan = { ...planned, settings, screen, signalled, restoresVolumes }
+  const plan = { ...planned, settings, screen, signalled, restoreVolumes }
   // Any exit stops the members too, such as the one after stdout was closed.
   process.once('exit', () => void plan.cluster.stop(STOP_GRACE_MS))
   const supervisor = new Supervisor(stderrLog('keelson up'))
@@ -183,7 +185,7 @@ async function startComponents(
 }
 
 async function showStatus(
-  { cluster, objects, settings, screen, signalled, restoresVolumes }: Plan,
+  { cluster, objects, settings, screen, signalled, restoreVolumes }: Plan,
   { watcher, web }: Parts,
   { views: firstViews, report }: Started,
 ): Promise<NodeJS.Signals> {
@@ -197,11 +199,10 @@ async function showStatus(
   }
   await update(firstViews)
   void objects?.nodes.startOnceUsed(firstViews.map(({ client }) => client))
-  if (objects !== undefined && restoresVolumes) {
-    const { restoreUpVolumes } = await import('./restore/up-volumes.ts')
+  if (objects !== undefined && restoreVolumes !== undefined) {
     const stopping = new AbortController()
     void signalled.then(() => stopping.abort())
-    await restoreUpVolumes(settings, objects, (text) => screen.warn(text), stopping.signal)
+    await restoreVolumes(objects, stopping.signal)
     if (stopping.signal.aborted) return signalled
   }
   const kubernetes = objects && {

@@ -11,10 +11,10 @@ import {
   networksIn,
   RANGE_FLAGS,
   type Ranges,
-} from '../machine/ranges.ts'
+} from '../layout/ranges.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
-import { RANGES_FILE } from './nodes/node-names.ts'
+import { RANGES_FILE } from '../layout/node-names.ts'
 
 const DEFAULTS = {
   IPv4: { pods: '10.244.0.0/16', services: '10.0.0.0/24' },

@@ -7,8 +7,8 @@ import {
   delegatingAncestor,
   mountScript,
   parseHierarchies,
-} from '../../../src/run/up/lan/cgroups.ts'
-import { subordinateRange } from '../../../src/run/up/lan/namespaces.ts'
+} from '../../../src/run/isolation/cgroups.ts'
+import { subordinateRange } from '../../../src/run/isolation/namespaces.ts'
 import { runcWrapper } from '../../../src/run/up/lan/runc-wrapper.ts'
 import { keelson } from '../../cli/run-keelson.ts'
 import { startKeelson, temporaryDir } from '../processes.ts'

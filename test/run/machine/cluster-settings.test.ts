@@ -4,20 +4,20 @@ import { join } from 'node:path'
 import t from 'tap'
 import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
 import { SETTINGS } from '../../../src/kube/api/objects/revocations.ts'
-import { createKeys } from '../../../src/run/machine/init.ts'
-import { readMemberRecord, writeMachine } from '../../../src/run/machine/machine-dir.ts'
-import type { Machine } from '../../../src/run/machine/machine.ts'
-import { withMember } from '../../../src/run/machine/prepare.ts'
-import { unfitRanges } from '../../../src/run/machine/ranges.ts'
+import { createKeys } from '../../../src/admin/life/init.ts'
+import { readMemberRecord, writeMachine } from '../../../src/run/layout/machine-dir.ts'
+import type { Machine } from '../../../src/run/layout/machine.ts'
+import { withMember } from '../../../src/admin/life/prepare.ts'
+import { unfitRanges } from '../../../src/run/layout/ranges.ts'
 import { withSettings } from '../../../src/run/machine/settings/apply.ts'
-import { assignments, defaultsOf } from '../../../src/run/machine/settings/command.ts'
+import { assignments, defaultsOf } from '../../../src/admin/machines/settings.ts'
 import { publishSettings, settingsIn } from '../../../src/run/machine/settings/stored.ts'
 import {
   inForce,
   newest,
   NO_SETTINGS,
   type KnownSettings,
-} from '../../../src/run/machine/settings/values.ts'
+} from '../../../src/run/settings/cluster-values.ts'
 import { INIT_SETTINGS } from '../../../src/run/settings/machine.ts'
 import { givenBy, readSettings } from '../../../src/run/settings/setting.ts'
 import { Live } from '../../../src/run/supervisor/index.ts'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { lockMachine } from '../../../src/run/machine/machine-dir.ts'
+import { lockMachine } from '../../../src/run/layout/machine-dir.ts'
 import { temporaryDir } from '../../cluster/processes.ts'
 
 const skip = process.platform !== 'linux' && 'NOT TRIED: it needs Linux'

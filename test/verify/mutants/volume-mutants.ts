@@ -58,7 +58,7 @@ export const VOLUMES: readonly Mutant[] = [
   // What is called saved can be restored.
   mutant(
     'prunes the last backup of a volume',
-    'run/backups/volumes/retention',
+    'run/backups/repository/retention',
     '!needed.has(`${backup}/${volume}`) &&',
     '',
   ),

@@ -1,8 +1,8 @@
 import { Command } from 'commander'
 import { printable } from '../../../base/index.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
-import type { BackupChoice } from '../../../run/own-cluster/backup.ts'
-import { findOwnCluster, ownCluster } from '../../../run/own-cluster/index.ts'
+import type { BackupChoice } from '../../../admin/backups/backup.ts'
+import { findOwnCluster, ownCluster } from '../../../admin/target/index.ts'
 import { S3_HELP } from '../../../run/settings/backups.ts'
 import { processIo, runCtl } from '../../ctl/index.ts'
 import { withClusterDir } from '../../flags/machine-dir.ts'
@@ -27,7 +27,7 @@ source, and checks the checksum of each file. keelson status shows the result.
 Exit status: 0 all is proven; 1 something is damaged or could not be checked.`
 
 // Imported late, because every command loads this file.
-const load = () => import('../../../run/own-cluster/backup.ts')
+const load = () => import('../../../admin/backups/backup.ts')
 
 /** `keelson backup`: saves the cluster that runs on this host, and lists what is saved. */
 export function backupCommand(): Command {
@@ -78,7 +78,7 @@ async function backUp(flags: Flags): Promise<void> {
 async function verifyBackups(flags: Flags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
   const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
-  const code = await import('../../../run/own-cluster/verify.ts')
+  const code = await import('../../../admin/backups/verify.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.verifyBackups(cluster, flags, { tell, signal: abortOnSignals() })
   const files = json.damage.map(({ text }) => ['damaged', 'files', '', text])

@@ -3,7 +3,7 @@ import { showId, UsageError } from '../../../base/index.ts'
 import type { Candidate, Finding, Unreadable } from '../../../run/member/recover.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, write, type OutputForm, type View } from '../../printer.ts'
-import { installedDir } from '../../../run/machine/installed-dir.ts'
+import { installedDir } from '../../../run/layout/installed-dir.ts'
 
 const REMOVED = ', removed from the cluster'
 
@@ -54,7 +54,7 @@ async function recover(best: Candidate): Promise<readonly string[]> {
   const { dir, survivor } = best
   const { continueAlone, isOfMachine } = await import('../../../run/member/recover.ts')
   if (isOfMachine(dir)) {
-    return (await import('../../../run/machine/life/recover.ts')).recoverMachine(best)
+    return (await import('../../../admin/life/recover.ts')).recoverMachine(best)
   }
   const removed = await continueAlone(dir)
   if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED

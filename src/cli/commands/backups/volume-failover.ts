@@ -10,7 +10,7 @@ type Flags = ClusterFlags & Output & { readonly to?: string; readonly yes?: bool
 const CLAIM = ['<claim>', 'NAME, or NAMESPACE/NAME'] as const
 
 // Imported late, because every command loads this file.
-const load = () => import('../../../run/volumes/failover.ts')
+const load = () => import('../../../admin/volumes/failover.ts')
 
 /** `keelson volume promote`. */
 export function promoteCommand(): Command {

@@ -11,15 +11,15 @@ import {
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { restic, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
-import { REPOSITORY_FOLDER } from '../volumes/repository-files.ts'
-import { findFalseData, hasDuplicates } from './duplicates.ts'
-import { checkFile, listBulk, listIds, listVital, partsOf, pathOf } from './files.ts'
-import { changeLedger, readLedger } from './ledger-file.ts'
-import { currentProofs, DAY_MS, troubleOf } from './ledger.ts'
-import type { Damage, Ledger, VolumeProof } from './ledger.ts'
-import { inScratch } from './scratch.ts'
+import { REPOSITORY_FOLDER } from '../repository/repository-files.ts'
+import { findFalseData, hasDuplicates } from '../repository/duplicates.ts'
+import { checkFile, listBulk, listIds, listVital, partsOf, pathOf } from '../repository/files.ts'
+import { changeLedger, readLedger } from '../repository/ledger-file.ts'
+import { currentProofs, DAY_MS, troubleOf } from '../repository/ledger.ts'
+import type { Damage, Ledger, VolumeProof } from '../repository/ledger.ts'
+import { inScratch } from '../repository/scratch.ts'
 import { proveKeys, proveStore, STORE_ROOM_FACTOR } from './store.ts'
-import { firstLines, proveVolume, sizeOf, type Outcome } from './volume.ts'
+import { firstLines, proveVolume, sizeOf, type Outcome } from '../repository/volume.ts'
 
 /** After a volume's newest snapshot has failed, the next ones are tried, up to this many in all. */
 const ATTEMPTS_MAX = 3

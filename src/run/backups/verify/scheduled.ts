@@ -2,7 +2,7 @@
 import { type Location } from '../../../backup/archive/index.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
 import { markVolumes } from '../volumes/marks.ts'
-import { repositoryAt } from '../volumes/repository.ts'
+import { repositoryAt } from '../repository/repository.ts'
 import { connectToOwnApi } from '../volumes/scheduled.ts'
 import { placeProofOf, publishPlaceProof, type PlaceProof } from './publish.ts'
 import { verifyPlace } from './round.ts'

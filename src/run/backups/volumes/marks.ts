@@ -3,10 +3,10 @@ import { PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../../kube/api/objects/volume-backup.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import { readLedger } from '../verify/ledger-file.ts'
+import { readLedger } from '../repository/ledger-file.ts'
 import { localVolumes, type LocalVolume, type Session } from './cluster.ts'
-import { placeOf } from './repository-files.ts'
-import { nextSaved, type Holdings } from './retention.ts'
+import { placeOf } from '../repository/repository-files.ts'
+import { nextSaved, type Holdings } from '../repository/retention.ts'
 
 const ATTEMPTS_MAX = 5
 

@@ -2,13 +2,13 @@
 // without reading it. Any node can add a copy with false bytes, and so have the true one deleted.
 import { listSaved, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
-import { listIds } from '../verify/files.ts'
-import { changeLedger, readLedger } from '../verify/ledger-file.ts'
-import { DAY_MS } from '../verify/ledger.ts'
-import { findFalseData, hasDuplicates } from '../verify/duplicates.ts'
-import type { Bench } from '../verify/volume.ts'
-import { folderIn, placeOf } from './repository-files.ts'
-import { expiredSnapshots, type Retention } from './retention.ts'
+import { listIds } from '../repository/files.ts'
+import { changeLedger, readLedger } from '../repository/ledger-file.ts'
+import { DAY_MS } from '../repository/ledger.ts'
+import { findFalseData, hasDuplicates } from '../repository/duplicates.ts'
+import type { Bench } from '../repository/volume.ts'
+import { folderIn, placeOf } from '../repository/repository-files.ts'
+import { expiredSnapshots, type Retention } from '../repository/retention.ts'
 
 /**
  * Two nodes that save the same bytes at once make duplicates too, so some clusters always have

@@ -7,8 +7,15 @@ import { ArchiveError, type Pieces, type Place } from '../../../backup/archive/i
 import { errorText } from '../../../base/index.ts'
 import type { Repository } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { ifExists, realClock } from '../../../os/index.ts'
-import { readLedger } from '../verify/ledger-file.ts'
-import { checkedAs, FILE_ID, folderIn, folderOf, placeOf, WrongHash } from './repository-files.ts'
+import { readLedger } from '../repository/ledger-file.ts'
+import {
+  checkedAs,
+  FILE_ID,
+  folderIn,
+  folderOf,
+  placeOf,
+  WrongHash,
+} from '../repository/repository-files.ts'
 
 const LISTED = new Set(['index', 'keys', 'locks', 'snapshots'])
 /** A new key would let a node in after the password has changed. */

@@ -1,14 +1,14 @@
 import type { Result, Work } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
-import { listIds } from '../verify/files.ts'
-import { changeLedger } from '../verify/ledger-file.ts'
-import { proveRepaired, repairIfNeeded } from '../verify/repair.ts'
-import { defaultScratch } from '../verify/scratch.ts'
+import { listIds } from '../repository/files.ts'
+import { changeLedger } from '../repository/ledger-file.ts'
+import { proveRepaired, repairIfNeeded } from '../repository/repair.ts'
+import { defaultScratch } from '../repository/scratch.ts'
 import { askAgent, report, type LocalVolume, type Report, type Session } from './cluster.ts'
 import { markVolumes } from './marks.ts'
-import { folderIn, placeOf } from './repository-files.ts'
-import { prepareRepository, repositoryForNodes } from './repository.ts'
+import { folderIn, placeOf } from '../repository/repository-files.ts'
+import { prepareRepository, repositoryForNodes } from '../repository/repository.ts'
 
 /** Each node has five uploads in flight, and the caller holds a part of each in memory. */
 const NODES_AT_ONCE = 4

@@ -4,10 +4,10 @@ import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.t
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { realClock } from '../../../os/index.ts'
-import { commandClient } from '../../machine/discovery.ts'
+import { commandClient } from '../../layout/discovery.ts'
 import { localVolumes, type LocalVolume } from './cluster.ts'
 import { pruneVolumes } from './prune.ts'
-import { repositoryAt } from './repository.ts'
+import { repositoryAt } from '../repository/repository.ts'
 import { saveVolumes } from './save.ts'
 
 /** The first backup of a member begins before its API server listens. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { UsageError } from '../../../base/index.ts'
 import { timeText } from '../../../kube/api/times.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
-import { FILES } from '../machine-dir.ts'
+import { FILES } from '../../layout/machine-dir.ts'
 import { readRotation, type Phase } from './order.ts'
 
 const LISTED = [

@@ -7,8 +7,8 @@ import { REVOCATION_LIST } from '../../../kube/node/streams/revoked-callers.ts'
 import { PodTokens } from '../../../kube/node/volumes/token.ts'
 import type { KeyPair } from '../../../kube/pki/authority.ts'
 import { replaceFile, textOrEmpty } from '../../../os/index.ts'
-import { FILES, readPair } from '../machine-dir.ts'
-import type { Machine, MemberRecord } from '../machine.ts'
+import { FILES, readPair } from '../../layout/machine-dir.ts'
+import type { Machine, MemberRecord } from '../../layout/machine.ts'
 import {
   caOf,
   isAfter,

@@ -8,7 +8,7 @@ import { ApiAuthority, BRIDGE_FILE, type KeyPair } from '../../../kube/pki/autho
 import { keyText, newKeys } from '../../../kube/pki/certificates.ts'
 import { replaceFile } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
-import { FILES } from '../machine-dir.ts'
+import { FILES } from '../../layout/machine-dir.ts'
 import { pemOf, trustedIn, type NewKeys, type Order, type Phase } from './order.ts'
 
 /** The name of each CA, by its folder within `keys/`. */

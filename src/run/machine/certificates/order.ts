@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import type { KeyPair } from '../../../kube/pki/authority.ts'
 import { replaceFile } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
-import { FILES, parseFile } from '../machine-dir.ts'
-import type { ClusterSettings } from '../settings/values.ts'
+import { FILES, parseFile } from '../../layout/machine-dir.ts'
+import type { ClusterSettings } from '../../settings/cluster-values.ts'
 
 /** The annotation of a Node that holds its machine's {@link Report}. */
 export const REPORT = 'keelson.io/certificates'

@@ -1,11 +1,11 @@
 import { errorText, type Log } from '../../../base/index.ts'
-import type { Machine } from '../machine.ts'
+import type { Machine } from '../../layout/machine.ts'
 import { cloneCause } from './stand-back.ts'
 
 /** Ends the pods that a marked machine has started, and keeps their volumes. Always rejects. */
 export async function endClone({ dir, name, flags }: Machine, log: Log): Promise<never> {
   const cause = cloneCause(dir)
-  const { removePods } = await import('../life/remove-pods.ts')
+  const { removePods } = await import('../remove-pods.ts')
   const warn = (error: unknown): void =>
     log.warn('cannot end the pods', { error: errorText(error) })
   await removePods({ ...flags, name }, undefined, warn).catch(warn)

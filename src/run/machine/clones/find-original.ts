@@ -9,9 +9,15 @@ import { hostAddresses, textOrEmpty } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
 import { knownApiServers } from '../../agent/api-servers.ts'
 import type { NodeSettings } from '../../settings/node.ts'
-import { commandClient } from '../discovery.ts'
-import { FILES, readCa, readMemberRecord, readNodeRecord, readPair } from '../machine-dir.ts'
-import { PORTS, urlOf } from '../machine.ts'
+import { commandClient } from '../../layout/discovery.ts'
+import {
+  FILES,
+  readCa,
+  readMemberRecord,
+  readNodeRecord,
+  readPair,
+} from '../../layout/machine-dir.ts'
+import { PORTS, urlOf } from '../../layout/machine.ts'
 import { cloneCause, markClone, reportClone, type Clone } from './stand-back.ts'
 
 /** A kernel accepts at once, however busy its programs are. A machine that has moved waits this. */

@@ -6,7 +6,7 @@ import type { ClientDeps } from '../../../kube/client/deps.ts'
 import { hasStatus } from '../../../kube/client/kube-client.ts'
 import { syncOnDemand } from '../../../kube/network/sync-on-demand.ts'
 import { textOrEmpty } from '../../../os/index.ts'
-import type { Machine } from '../machine.ts'
+import type { Machine } from '../../layout/machine.ts'
 import { CLAIM, claimStep, parseClaim, type Claim } from './claim.ts'
 import { markClone, reportClone } from './stand-back.ts'
 

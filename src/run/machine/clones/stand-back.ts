@@ -4,8 +4,8 @@ import { Event, Node } from '../../../kube/api/generated/core.ts'
 import { timeText } from '../../../kube/api/times.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock, replaceFile, textOrEmpty } from '../../../os/index.ts'
-import { FILES } from '../machine-dir.ts'
-import type { Machine } from '../machine.ts'
+import { FILES } from '../../layout/machine-dir.ts'
+import type { Machine } from '../../layout/machine.ts'
 
 /** A machine, and the address of the one that ran first. */
 export type Clone = Pick<Machine, 'dir' | 'name' | 'ip'> & { readonly holderIp: string }

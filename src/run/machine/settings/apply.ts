@@ -3,9 +3,9 @@ import { errorText } from '../../../base/index.ts'
 import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../settings/machine.ts'
 import { NODE_SETTINGS } from '../../settings/node.ts'
 import { readSettings } from '../../settings/setting.ts'
-import type { Machine } from '../machine.ts'
+import type { Machine } from '../../layout/machine.ts'
 import { memberBackupSettings, memberSetup, rangesOf } from '../member-flags.ts'
-import { inForce, overruled, type KnownSettings } from './values.ts'
+import { inForce, overruled, type KnownSettings } from '../../settings/cluster-values.ts'
 
 /** The machine with these settings of its cluster in force. Throws for a bad value. */
 export function withSettings<Own extends Machine>(machine: Own, settings: KnownSettings): Own {

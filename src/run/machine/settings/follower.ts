@@ -4,12 +4,12 @@ import { ConfigMap, Node } from '../../../kube/api/generated/core.ts'
 import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
 import { narrowed, type KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { assertNoOtherNetwork } from '../../agent/host.ts'
-import { commandClient } from '../discovery.ts'
-import { writeMachine } from '../machine-dir.ts'
-import type { Machine } from '../machine.ts'
+import { commandClient } from '../../layout/discovery.ts'
+import { writeMachine } from '../../layout/machine-dir.ts'
+import type { Machine } from '../../layout/machine.ts'
 import { checkBackupAccess, checkMember, withSettings } from './apply.ts'
 import { publishSettings, SETTINGS_REPORT, settingsIn, type SettingsReport } from './stored.ts'
-import { newest, type ClusterSettings, type KnownSettings } from './values.ts'
+import { newest, type ClusterSettings, type KnownSettings } from '../../settings/cluster-values.ts'
 
 const STORED = narrowed(ConfigMap, {
   namespace: SETTINGS.namespace,

@@ -6,7 +6,7 @@ import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
 import { signed, verified } from '../certificates/order.ts'
-import { newest, type ClusterSettings, type KnownSettings } from './values.ts'
+import { newest, type ClusterSettings, type KnownSettings } from '../../settings/cluster-values.ts'
 
 /** The annotation of a Node that holds its machine's {@link SettingsReport}. */
 export const SETTINGS_REPORT = 'keelson.io/settings'

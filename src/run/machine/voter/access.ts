@@ -3,8 +3,8 @@ import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
 import type { ApiAccess, Credentials } from '../../../kube/client/access.ts'
 import { ApiAuthority } from '../../../kube/pki/authority.ts'
 import { realClock } from '../../../os/index.ts'
-import { FILES } from '../machine-dir.ts'
-import type { Machine } from '../machine.ts'
+import { FILES } from '../../layout/machine-dir.ts'
+import type { Machine } from '../../layout/machine.ts'
 
 /** A certificate this young follows a rotation, a revocation and a corrected clock by itself. */
 const REUSE_MS = 5000

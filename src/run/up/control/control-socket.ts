@@ -3,7 +3,7 @@ import type { LanMachine } from '../lan/machine.ts'
 import type { LocalCluster } from '../../local-cluster/index.ts'
 import type { ConsoleLink } from '../../console/links.ts'
 import { serveJson } from '../../json-socket.ts'
-import type { NodeView } from '../nodes/node-names.ts'
+import type { NodeView } from '../../layout/node-names.ts'
 
 /** The socket's file name in the cluster's directory. */
 export const CONTROL_SOCKET = 'control.sock'

@@ -8,15 +8,25 @@ import { errorText } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, GATEWAYS, LAN_CIDRS, macOf } from './addresses.ts'
-import { delegateControllers, makeCgroup, planCgroups, removalScript } from './cgroups.ts'
+import {
+  delegateControllers,
+  makeCgroup,
+  planCgroups,
+  removalScript,
+} from '../../isolation/cgroups.ts'
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { LanMachine, type LanMachineHost, type LanMachineSpec } from './machine.ts'
-import { openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
+import {
+  openNamespaces,
+  runIp,
+  type IdMapping,
+  type Namespaces,
+} from '../../isolation/namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
-import { programDirs, type Script } from './script.ts'
+import { programDirs, type Script } from '../../isolation/script.ts'
 import { SocketMaker } from './socket-maker.ts'
 
 const KEEP_ALIVE_MS = 60_000

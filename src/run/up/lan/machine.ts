@@ -12,13 +12,13 @@ import {
   removalScript,
   thawScript,
   type CgroupPlan,
-} from './cgroups.ts'
+} from '../../isolation/cgroups.ts'
 import { containerdConfigFile, writeContainerdConfig } from './containerd-config.ts'
 import { initScript, pidFile } from './init-script.ts'
 import { keepRotating } from './log-rotation.ts'
-import { runIp, userFlags, type Namespaces } from './namespaces.ts'
+import { runIp, userFlags, type Namespaces } from '../../isolation/namespaces.ts'
 import { describeExit, processesBelow } from './processes.ts'
-import { Script, withProgramDirs } from './script.ts'
+import { Script, withProgramDirs } from '../../isolation/script.ts'
 
 const NAMESPACES = ['--net', '--mount', '--uts', '--ipc', '--cgroup', '--pid']
 

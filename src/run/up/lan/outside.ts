@@ -1,10 +1,10 @@
 import { access, constants, readFile } from 'node:fs/promises'
 import { transact } from '../../../kube/network/nft.ts'
 import { findProgram } from '../../../os/index.ts'
-import { hostManager, installCommand } from '../../doctor/programs.ts'
+import { hostManager, installCommand } from '../../host-checks/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
-import type { Namespaces } from './namespaces.ts'
-import { Script } from './script.ts'
+import type { Namespaces } from '../../isolation/namespaces.ts'
+import { Script } from '../../isolation/script.ts'
 
 const TAP = 'tap0'
 const MASQUERADE = `table ip outside {

@@ -1,5 +1,5 @@
-import { findingText } from '../../doctor/finding.ts'
-import { checkForRealNodes } from '../../doctor/up-checks.ts'
+import { findingText } from '../../host-checks/finding.ts'
+import { checkForRealNodes } from '../../host-checks/up-checks.ts'
 
 /** Why this host cannot run machines, and what changes that; undefined if it can. */
 export async function findObstacle(): Promise<string | undefined> {

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { Child, serveParent } from '../../../os/index.ts'
 import { MAIN, SOCKET_MAKER_COMMAND } from '../../program-path.ts'
-import { cleanEnvironment } from './script.ts'
+import { cleanEnvironment } from '../../isolation/script.ts'
 
 const IDLE_MS = 5000
 const CONNECT_TIMEOUT_MS = 10_000

@@ -3,7 +3,12 @@ import { join } from 'node:path'
 import { hasCode } from '../../../os/index.ts'
 import { EGRESS_SOCKET } from '../lan/addresses.ts'
 import { removeLanDir, removeLeftovers } from '../lan/leftovers.ts'
-import { MACHINES_DIR, NODE_COUNT_FILE, REAL_NODE_PREFIX, REGISTRY_DIR } from './node-names.ts'
+import {
+  MACHINES_DIR,
+  NODE_COUNT_FILE,
+  REAL_NODE_PREFIX,
+  REGISTRY_DIR,
+} from '../../layout/node-names.ts'
 
 const MACHINE = new RegExp(`^${REAL_NODE_PREFIX}\\d+$`)
 /** A LAN writes this file before any other. */

@@ -6,7 +6,7 @@ import {
   nodeNames,
   REAL_NODE_PREFIX,
   SIMULATED_NODE_PREFIX,
-} from './node-names.ts'
+} from '../../layout/node-names.ts'
 
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16

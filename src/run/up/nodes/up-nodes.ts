@@ -11,7 +11,7 @@ import { realClock, stderrLog } from '../../../os/index.ts'
 import { remoteDeps } from '../../control-plane/remote-deps.ts'
 import { createFileLog } from '../../log/server-log.ts'
 import { provideBalancerPool } from './balancer-pool.ts'
-import { NODES_LOG, OWN_LABEL } from './node-names.ts'
+import { NODES_LOG, OWN_LABEL } from '../../layout/node-names.ts'
 import type { RealNodes } from './real-nodes.ts'
 
 const RETRY = { firstMs: 250, maxMs: 10_000 }

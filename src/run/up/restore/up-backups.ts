@@ -9,7 +9,7 @@ import { LocalCluster, type LocalClusterOptions } from '../../local-cluster/inde
 import { BACKUP_SETTINGS } from '../../settings/backups.ts'
 import { changed } from '../../settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
-import { REGISTRY_DIR } from '../nodes/node-names.ts'
+import { REGISTRY_DIR } from '../../layout/node-names.ts'
 import { KEYS_DIR, RestoreFolder } from './restore-folder.ts'
 
 /** What `--restore` means for the start of `keelson up`. */

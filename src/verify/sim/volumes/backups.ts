@@ -4,7 +4,7 @@ import { newestComplete, type Saved } from '../../../kube/addons/local-volumes/b
 import { Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../../kube/api/objects/volume-backup.ts'
-import { expiredSnapshots, nextSaved } from '../../../run/backups/volumes/retention.ts'
+import { expiredSnapshots, nextSaved } from '../../../run/backups/repository/retention.ts'
 import type { TakenBackup, Writes } from './judge.ts'
 import { AT, LATE_MS_MAX, type StoreBackup } from './sim-api.ts'
 import type { Surroundings, VolumeNode } from './volume-node.ts'

@@ -26,8 +26,8 @@ import { BackgroundVolumes } from '../../../../src/run/backups/volumes/backgroun
 import {
   prepareRepository,
   repositoryForNodes,
-} from '../../../../src/run/backups/volumes/repository.ts'
-import { expiredSnapshots } from '../../../../src/run/backups/volumes/retention.ts'
+} from '../../../../src/run/backups/repository/repository.ts'
+import { expiredSnapshots } from '../../../../src/run/backups/repository/retention.ts'
 import { temporaryDir } from '../../../cluster/processes.ts'
 
 const deps = { clock: realClock, log: SILENT_LOG }

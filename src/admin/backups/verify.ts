@@ -1,0 +1,66 @@
+// `keelson backup verify`: restores the backups at a place, and tells the cluster what came of it.
+import { listBackups, openPlace } from '../../backup/archive/index.ts'
+import { errorText } from '../../base/index.ts'
+import { ifExists } from '../../os/index.ts'
+import { originNow } from './over-client.ts'
+import type { Source } from '../../run/backups/repository/files.ts'
+import { placeProofOf, publishPlaceProof } from '../../run/backups/verify/publish.ts'
+import { verifyPlace, type RoundReport } from '../../run/backups/verify/round.ts'
+import { defaultScratch } from '../../run/backups/repository/scratch.ts'
+import { markVolumes } from '../../run/backups/volumes/marks.ts'
+import { repositoryAt } from '../../run/backups/repository/repository.ts'
+import { chooseTarget, type BackupChoice, type Progress } from './backup.ts'
+import { adminClient, storeAccess, withStore } from '../target/clients.ts'
+import type { OwnCluster } from '../target/find.ts'
+
+/** The JSON of `keelson backup verify`. */
+export interface Verification extends Pick<RoundReport, 'checks' | 'damage' | 'files'> {
+  readonly ok: boolean
+  readonly place: string
+}
+
+/** It needs no cluster. Rejects if the place cannot be read, or the password is wrong. */
+export async function verifyBackups(
+  cluster: OwnCluster | undefined,
+  choice: BackupChoice & { readonly scratch?: string },
+  { tell, signal }: Progress,
+): Promise<Verification> {
+  const { location, passwordFile } = await chooseTarget(cluster, choice)
+  const place = openPlace(location, process.env, signal)
+  if ((await ifExists(place.list())) === undefined) throw new Error(`there is no ${location.url}`)
+  const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
+  const { scratch = defaultScratch() } = choice
+  const report = await verifyPlace({ location, repository, passwordFile, scratch, tell, signal })
+  if (cluster !== undefined && cluster.kind !== 'node') {
+    await tellCluster(cluster, location.url, { place, repository, signal }, report).catch(
+      (error: unknown) => {
+        tell(`warning: keelson status does not show this result: ${errorText(error)}`)
+      },
+    )
+  }
+  const { checks, damage, files } = report
+  const ok = damage.length === 0 && checks.every(({ outcome }) => outcome === 'proven')
+  return { ok, place: location.url, checks, damage, files }
+}
+
+async function tellCluster(
+  cluster: OwnCluster,
+  url: string,
+  { place, repository, signal }: Source,
+  report: RoundReport,
+): Promise<void> {
+  const access = await storeAccess(cluster)
+  await withStore(access, async (store) => {
+    const client = await adminClient(cluster, store)
+    if (client === undefined) return
+    const { saved, ledger } = report
+    const held = repository && saved && { place: repository.url, saved, ...ledger }
+    const hasVolumes = held && (await markVolumes(client, held, { repository, signal }))
+    const { clusterId } = originNow(await store.status(access.endpoints[0] ?? ''))
+    const hasStore = (await listBackups(place)).some(
+      ({ origin }) => origin?.clusterId === clusterId,
+    )
+    // The backups of another cluster say nothing about this one.
+    if (hasStore || hasVolumes) await publishPlaceProof(client, placeProofOf(url, report))
+  })
+}

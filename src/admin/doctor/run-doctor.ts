@@ -1,0 +1,188 @@
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { errorText, unlessThrown, UsageError } from '../../base/index.ts'
+import { textOrEmpty } from '../../os/index.ts'
+import { defaultAddress } from '../../run/agent/host.ts'
+import {
+  FILES,
+  readMemberRecord,
+  readNodeRecord,
+  type NodeRecord,
+} from '../../run/layout/machine-dir.ts'
+import { rangesOf } from '../../run/machine/member-flags.ts'
+import { hostNetworks } from '../../run/layout/ranges.ts'
+import { inForce, NO_SETTINGS, overruled } from '../../run/settings/cluster-values.ts'
+import { DOCTOR_SETTINGS, type DoctorSettings } from '../../run/settings/doctor.ts'
+import { readMachineConfig } from '../../run/settings/machine-config.ts'
+import { refuseVoteOnly, urlOf, type MemberRecord } from '../../run/layout/machine.ts'
+import { CONFIG_FILE } from '../../run/settings/machine-paths.ts'
+import { CONFIG_KEYS } from '../../run/settings/machine.ts'
+import { readSettings } from '../../run/settings/setting.ts'
+import { planCgroups } from '../../run/isolation/cgroups.ts'
+import { isRoot } from '../../run/isolation/namespaces.ts'
+import { judgeNewRanges, judgeRanges } from '../../run/host-checks/addresses.ts'
+import { gatherAgent, judgeAgent } from '../health/agent.ts'
+import { gatherDisk, judgeDisk } from '../../run/host-checks/disk.ts'
+import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import {
+  clientOf,
+  gatherCertificates,
+  gatherReach,
+  judgeCertificates,
+  judgeReach,
+} from '../health/joined.ts'
+import { checkHost, checkNewHost, checkVoterHost } from '../../run/host-checks/machine-checks.ts'
+import { gatherKernel, judgeKernel, judgeResolver } from '../../run/host-checks/system.ts'
+import { gatherTrials, judgeTrials } from '../../run/host-checks/trials.ts'
+import { checkForRealNodes, NOT_LINUX } from '../../run/host-checks/up-checks.ts'
+import { checkStore, type StoreHealth } from '../health/store-health.ts'
+
+/** What was checked, and what was found. */
+export interface Diagnosis {
+  /** The command for which the host was checked, or `machine` if it belongs to a cluster. */
+  readonly subject: 'up' | 'init' | 'join' | 'machine'
+  readonly findings: readonly Finding[]
+  /** The file that `--bundle` has written. */
+  readonly bundle?: string
+}
+
+/** `keelson doctor`: runs the checks that concern this host. */
+export async function runDoctor(
+  flags: DoctorSettings,
+  tell: (progress: string) => void,
+): Promise<Diagnosis> {
+  const { subject, findings: found } = await diagnose(flags)
+  const findings = [...found]
+  const dir = resolve((subject === 'machine' ? await withConfig(flags) : flags).dataDir)
+  if (flags.try) {
+    if (subject !== 'machine') throw new UsageError('--try needs root on a machine of init or join')
+    refuseVoteOnly(await readMemberRecord(dir))
+    tell('trying pods; a check that fails takes 90 s or more')
+    findings.push(...(await (await import('./self-test.ts')).proveMachine(dir, 'cluster')))
+  }
+  if (!flags.bundle) return { subject, findings }
+  const bundle = resolve(
+    `keelson-bundle-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz`,
+  )
+  await (await import('./bundle.ts')).writeBundle(bundle, dir, findings)
+  tell(`wrote ${bundle}; it has names and addresses, so read it before you share it`)
+  return { subject, findings, bundle }
+}
+
+async function diagnose(flags: DoctorSettings): Promise<Diagnosis> {
+  const subject = flags.for ?? (isRoot() ? 'init' : 'up')
+  if (process.platform !== 'linux') return { subject, findings: [NOT_LINUX] }
+  if (subject === 'up') return { subject, findings: await checkForUp(flags) }
+  if (!isRoot()) {
+    const { failure } = verdictsOf('user')
+    return { subject, findings: [failure('a machine runs as root', 'run this command with sudo')] }
+  }
+  const configured = await withConfig(flags)
+  const dir = resolve(configured.dataDir)
+  return existsSync(join(dir, FILES.ca))
+    ? { subject: 'machine', findings: await checkMachine(dir, configured) }
+    : { subject, findings: await checkForMachine(dir, configured, subject === 'init') }
+}
+
+/** Reads the config file as `init` and `join` do. */
+async function withConfig({ config, given }: DoctorSettings): Promise<DoctorSettings> {
+  const keys = await readMachineConfig(config ?? CONFIG_FILE, CONFIG_KEYS)
+  if (keys === undefined && config !== undefined)
+    throw new UsageError(`there is no config file ${config}`)
+  return readSettings(DOCTOR_SETTINGS, { ...keys, ...given })
+}
+
+/** A machine that joins gets its cluster's ranges, which `join` itself compares with the host. */
+async function checkForMachine(
+  dir: string,
+  flags: DoctorSettings,
+  isFirst: boolean,
+): Promise<Finding[]> {
+  const { given } = flags
+  const wanted = {
+    ...(given['cluster-cidr'] && { pods: flags.clusterCidr }),
+    ...(given['service-cluster-ip-range'] && { services: flags.serviceClusterIpRange }),
+  }
+  // A missing `ip` is reported with the programs.
+  const { finding, ranges } = judgeNewRanges(wanted, await hostNetworks().catch(() => []))
+  const host = await checkNewHost({
+    dir,
+    ip: flags.nodeIp?.[0] ?? unlessThrown(defaultAddress),
+    isMember: isFirst,
+    podCidr: ranges?.pods ?? flags.clusterCidr,
+    hostRuntime: given['runtime-endpoint'] && flags.runtimeEndpoint,
+    flags,
+  })
+  return isFirst ? [...host, finding] : host
+}
+
+async function checkMachine(dir: string, given: DoctorSettings): Promise<Finding[]> {
+  const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
+  const certificates = judgeCertificates(gatherCertificates(dir), Date.now())
+  const store = member && (await checkOwnStore(dir, member))
+  const ofStore = store?.findings ?? []
+  if (member?.isVoteOnly) return [...(await checkVoterHost(dir)), ...ofStore, ...certificates]
+  const texts = overruled(DOCTOR_SETTINGS, given.given, inForce(node?.settings ?? NO_SETTINGS))
+  const flags = { ...readSettings(DOCTOR_SETTINGS, texts), ...node }
+  const ranges = member ? rangesOf(member.given) : { pods: flags.clusterCidr, services: '' }
+  const hostRuntime = existsSync(join(dir, FILES.containerd)) ? undefined : flags.runtimeEndpoint
+  const [host, networks, ofCluster] = await Promise.all([
+    checkHost({ dir, isMember: member !== undefined, podCidr: ranges.pods, hostRuntime, flags }),
+    hostNetworks().catch(() => []),
+    // Without a quorum, each question to the API would only time out.
+    store?.quorum === 'lost' ? ofStore : checkNode(dir, flags.rootDir, node),
+  ])
+  return [...host, ...judgeRanges(ranges, networks), ...ofCluster, ...certificates]
+}
+
+async function checkNode(
+  dir: string,
+  rootDir: string,
+  node: NodeRecord | undefined,
+): Promise<Finding[]> {
+  const reach = await gatherReach(dir, rootDir)
+  return [
+    ...judgeReach(reach),
+    ...(node ? judgeAgent(await gatherAgent(node, await clientOf(dir, reach))) : []),
+  ]
+}
+
+/** It uses the member's own certificate, since a check must create no key. */
+async function checkOwnStore(dir: string, { ip }: MemberRecord): Promise<StoreHealth> {
+  const own = urlOf(ip, 'client')
+  const pair = textOrEmpty(join(dir, FILES.storeCertificate))
+  const tls = { cert: pair, key: pair, ca: textOrEmpty(join(dir, FILES.storeKeys, 'ca.crt')) }
+  const { withStore } = await import('../target/clients.ts')
+  try {
+    return await withStore({ endpoints: [own], tls }, (store) => checkStore(store, own, true))
+  } catch (error) {
+    const finding = verdictsOf('members').warning('not checked', errorText(error))
+    return { findings: [finding], members: [], quorum: 'unknown' }
+  }
+}
+
+/** The nodes of `up` have their own namespaces, so the host's ports and firewall do not matter. */
+async function checkForUp({
+  dataDir,
+  given,
+  resolvConf,
+  clusterCidr,
+}: DoctorSettings): Promise<Finding[]> {
+  const { ok, warning } = verdictsOf('cgroups')
+  const [nodes, trials, { obstacle }, disk] = await Promise.all([
+    checkForRealNodes(),
+    gatherTrials(['containerd', 'runc', 'ip', 'nft'], clusterCidr),
+    planCgroups(process.geteuid?.() ?? 0),
+    gatherDisk(resolve(given['data-dir'] ? dataDir : '.')),
+  ])
+  return [
+    judgeKernel(gatherKernel()),
+    obstacle === undefined
+      ? ok('containers can have limits')
+      : warning(`containers get no limits: ${obstacle}`, 'use root, or have systemd delegate them'),
+    ...nodes,
+    ...judgeTrials(trials),
+    judgeResolver(resolvConf, textOrEmpty(resolvConf)),
+    ...judgeDisk(disk, 0),
+  ]
+}

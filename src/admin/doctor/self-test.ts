@@ -1,0 +1,55 @@
+import { errorText } from '../../base/index.ts'
+import { Node } from '../../kube/api/generated/core.ts'
+import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
+import { CriClient, hasStatus } from '../../kube/node/cri/client.ts'
+import { ownAccess } from '../../run/machine/certificates/member-credentials.ts'
+import { readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
+import { judgePaths } from '../health/agent.ts'
+import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { clientOf, gatherReach } from '../health/joined.ts'
+import { prove } from '../../run/self-test/prove.ts'
+import { askMember } from '../../run/self-test/request.ts'
+
+/** A registry that says that it lacks this tag answers, and nothing is downloaded. */
+const ABSENT_IMAGE = 'docker.io/library/busybox:keelson-doctor'
+const PULL_MS = 15_000
+
+/** Tries pods for the machine in `dir`. Only a member can try those of the whole cluster. */
+export async function proveMachine(dir: string, scope: 'node' | 'cluster'): Promise<Finding[]> {
+  const [member, node] = await Promise.all([readMemberRecord(dir), readNodeRecord(dir)])
+  const client = node && (await clientOf(dir, await gatherReach(dir, node.rootDir)))
+  const { failure } = verdictsOf('pods')
+  if (node === undefined || client === undefined) {
+    return [failure('none can be tried, since no API server answers', 'start Keelson')]
+  }
+  const { name } = node
+  const trying = member
+    ? prove(await ownAccess(dir, member), scope === 'node' ? name : undefined)
+    : askMember(client, name)
+  const [findings, registry] = await Promise.all([
+    trying.catch((error: unknown) => [failure(errorText(error), 'run keelson status')]),
+    checkRegistry(node.runtimeEndpoint),
+  ])
+  const hasFailed = scope === 'node' && findings.some(({ level }) => level === 'failure')
+  const own = hasFailed ? await client.get(Node, { name }).catch(() => undefined) : undefined
+  const problem = own && pathProblemOf(own)
+  return [...findings, ...(problem ? [judgePaths(name, problem)] : []), registry]
+}
+
+/** containerd asks, so that its mirrors, proxy and CAs count. */
+async function checkRegistry(socket: string): Promise<Finding> {
+  const { ok, warning } = verdictsOf('registry')
+  const cri = new CriClient(socket)
+  try {
+    await cri.call('PullImage', { image: { image: ABSENT_IMAGE } }, { timeoutMs: PULL_MS })
+  } catch (error) {
+    if (!hasStatus(error, 'NotFound')) {
+      const cause = errorText(error).replace(/^[^]*": /, '')
+      const remedy = 'pass --https-proxy or --registry-mirror, or use keelson image load'
+      return warning(`docker.io does not answer this node: ${cause}`, remedy)
+    }
+  } finally {
+    cri.close()
+  }
+  return ok('docker.io or its mirror answers this node')
+}

@@ -1,0 +1,199 @@
+// The checks of a machine that belongs to a cluster: its certificates, and the other machines.
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { errorText } from '../../base/index.ts'
+import { endpointUrl, hostAndPort, hostOfUrl } from '../../base/index.ts'
+import { familyOf } from '../../kube/api/addresses.ts'
+import { Node } from '../../kube/api/generated/core.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { addressOf } from '../../kube/network/pod-network/peers.ts'
+import { textOrEmpty } from '../../os/index.ts'
+import { knownApiServers } from '../../run/agent/api-servers.ts'
+import { commandClient } from '../../run/layout/discovery.ts'
+import { FILES, readCa, readMemberRecord, readPair } from '../../run/layout/machine-dir.ts'
+import { PORTS, urlOf, type MemberRecord } from '../../run/layout/machine.ts'
+import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { httpTransport } from '../../kube/client/http/http-transport.ts'
+
+const CONNECT_MS = 3000
+/** The API server first waits for the port, and then shakes hands inside the tunnel. */
+const TUNNEL_MS = 10_000
+const DAY_MS = 86_400_000
+/** A running machine has renewed each certificate before this share of its life is left. */
+const LIFE_LEFT_LEAST = 0.05
+const AUTHORITIES: readonly string[] = [FILES.ca, join(FILES.storeKeys, 'ca.crt')]
+
+/** A certificate's life in Unix milliseconds, or why its file cannot be read. */
+export type CertificateFact = { readonly file: string; readonly isAuthority: boolean } & (
+  { readonly from: number; readonly until: number } | { readonly error: string }
+)
+
+/** A port that this machine calls. */
+export interface Target {
+  readonly what: 'API server' | 'store peer' | 'agent'
+  readonly host: string
+  readonly port: number
+  /** The name of an agent's node. */
+  readonly node?: string
+}
+
+/** Whether a port took a connection. */
+export interface ReachFact extends Target {
+  readonly outcome: 'open' | 'refused' | 'silent'
+  /** The API server reaches this agent all the same, by a connection that the agent has opened. */
+  readonly isTunnelled?: boolean
+}
+
+/** Reads the certificates that a machine's directory has. */
+export function gatherCertificates(dir: string): CertificateFact[] {
+  const names = [...AUTHORITIES, FILES.client, FILES.serving, FILES.storeCertificate]
+  return names.flatMap((name): CertificateFact[] => {
+    const known = { file: join(dir, name), isAuthority: AUTHORITIES.includes(name) }
+    if (!existsSync(known.file)) return []
+    try {
+      const { validFrom, validTo } = new X509Certificate(textOrEmpty(known.file))
+      return [{ ...known, from: Date.parse(validFrom), until: Date.parse(validTo) }]
+    } catch (error) {
+      return [{ ...known, error: errorText(error) }]
+    }
+  })
+}
+
+/** Without a complaint, it names the certificate that ends first. */
+export function judgeCertificates(facts: readonly CertificateFact[], now: number): Finding[] {
+  const { ok, warning, failure } = verdictsOf('certificates')
+  const findings = facts.flatMap((fact) => {
+    const { file, isAuthority } = fact
+    if ('error' in fact)
+      return failure(`cannot read ${file}: ${fact.error}`, 'restore the file from a backup')
+    const { from, until } = fact
+    const remedy = isAuthority
+      ? 'run keelson certificate rotate on a member before the CA ends'
+      : 'restart Keelson, which renews it; a node whose own has ended needs a new token'
+    if (now < from) {
+      return failure(
+        `${file} is valid only from ${dateOf(from)}`,
+        'run sudo timedatectl set-ntp true',
+      )
+    }
+    if (now > until) return failure(`${file} ended on ${dateOf(until)}`, remedy)
+    // A CA starts in 1970, and lasts ten years from its creation.
+    if (until - now > Math.min(until - from, 3650 * DAY_MS) * LIFE_LEFT_LEAST) return []
+    return warning(`${file} ends in ${Math.floor((until - now) / DAY_MS)} days`, remedy)
+  })
+  if (findings.length > 0) return findings
+  const ends = facts.flatMap((fact) => ('until' in fact ? fact.until : []))
+  return [ok(`the first of ${ends.length} ends on ${dateOf(Math.min(...ends))}`)]
+}
+
+/** Connects to the known API servers and, from a member, to its peers and all agents. */
+export async function gatherReach(dir: string, rootDir: string): Promise<ReachFact[]> {
+  const member = await readMemberRecord(dir)
+  const origins = new Set([
+    ...(member ? [urlOf(member.ip, 'api')] : []),
+    ...knownApiServers(rootDir),
+  ])
+  const servers = [...origins].map((origin): Target => {
+    return {
+      what: 'API server',
+      host: hostOfUrl(origin),
+      port: Number(new URL(origin).port || 443),
+    }
+  })
+  const reached = await Promise.all(servers.map(reach))
+  if (member === undefined) return reached
+  const peers = servers.map(({ host }): Target => ({ what: 'store peer', host, port: PORTS.peer }))
+  const client = await clientOf(dir, reached)
+  const agents = client ? await agentsOf(client).catch(() => []) : []
+  const others = [...peers, ...agents].map(async (target) => {
+    const fact = await reach(target)
+    if (fact.node === undefined || fact.outcome === 'open') return fact
+    return { ...fact, isTunnelled: await answersApi(dir, member, fact.node).catch(() => false) }
+  })
+  return [...reached, ...(await Promise.all(others))]
+}
+
+/** A cluster works without some of its machines, but no node works without any API server. */
+export function judgeReach(facts: readonly ReachFact[]): Finding[] {
+  const { ok, warning, failure } = verdictsOf('machines')
+  if (facts.length === 0) {
+    return [
+      warning(
+        'the agent has never reached an API server',
+        'start keelson join, or pass its --root-dir',
+      ),
+    ]
+  }
+  const hasApi = facts.some(({ what, outcome }) => what === 'API server' && outcome === 'open')
+  const findings = facts.flatMap(({ what, host, port, outcome, isTunnelled }) => {
+    if (outcome === 'open') return []
+    const verdict = what === 'API server' && !hasApi ? failure : warning
+    const target = `the ${what} at ${hostAndPort(host, port)}`
+    if (isTunnelled) return []
+    return outcome === 'refused'
+      ? verdict(`${target} refuses connections`, `start Keelson on ${host}`)
+      : verdict(
+          `${target} does not answer`,
+          `check that ${host} is up, and run keelson doctor there`,
+        )
+  })
+  const hosts = new Set(facts.map(({ host }) => host))
+  return findings.length > 0
+    ? findings
+    : [ok(`${facts.length} ports of ${hosts.size} machines answer`)]
+}
+
+/** A client with the node's certificate, if it has one and an API server answers. */
+export async function clientOf(
+  dir: string,
+  reached: readonly ReachFact[],
+): Promise<KubeClient | undefined> {
+  const open = reached.find(({ what, outcome }) => what === 'API server' && outcome === 'open')
+  // A file that cannot be read is reported with the certificates.
+  const [ca, pair] = await Promise.all([readCa(dir), readPair(join(dir, FILES.client))]).catch(
+    () => [],
+  )
+  if (open === undefined || pair === undefined) return undefined
+  const url = endpointUrl(open.host, open.port, true)
+  return commandClient({ url, ca, credentials: { get: async () => pair } })
+}
+
+async function agentsOf(client: KubeClient): Promise<Target[]> {
+  const { items } = await client.list(Node)
+  return items.flatMap((node) => {
+    // An agent listens at its node's first address.
+    const host = addressOf(node, familyOf(node.status.addresses?.[0]?.address ?? ''))
+    const port = node.status.daemonEndpoints?.kubeletEndpoint?.Port
+    return host !== undefined && port
+      ? { what: 'agent' as const, host, port, node: node.metadata.name }
+      : []
+  })
+}
+
+async function answersApi(dir: string, member: MemberRecord, node: string): Promise<boolean> {
+  const { ownAccess } = await import('../../run/machine/certificates/member-credentials.ts')
+  const send = httpTransport(await ownAccess(dir, member))
+  const path = `/api/v1/nodes/${node}/proxy/healthz`
+  const signal = AbortSignal.timeout(TUNNEL_MS)
+  const { body } = await send({ method: 'GET', path, headers: {}, signal })
+  return (await text(body)) === 'ok'
+}
+
+/** Tries one connection. */
+export async function reach(target: Target): Promise<ReachFact> {
+  const socket = connect(target.port, target.host)
+  const outcome = await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).then(
+    () => 'open' as const,
+    ({ code }: NodeJS.ErrnoException) => (code === 'ECONNREFUSED' ? 'refused' : 'silent'),
+  )
+  socket.destroy()
+  return { ...target, outcome }
+}
+
+function dateOf(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 10)
+}

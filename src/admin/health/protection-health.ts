@@ -1,0 +1,108 @@
+// What `keelson status` says about the claims' backups, and about their proofs. Pure.
+import {
+  NEEDS_NO_BACKUP,
+  PROOF_AGE_MS_MAX,
+  type Protection,
+} from '../../kube/api/backups/protection.ts'
+import { durationText } from '../../kube/apiserver/tables/cells.ts'
+import type { PlaceProof } from '../../run/backups/verify/publish.ts'
+import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+
+const CLAIMS_MAX = 20
+const LEVELS = ['failure', 'warning', 'ok']
+const MEND = 'run keelson backup, which saves again what was lost, and then keelson backup verify'
+
+/** What the user expects of the backups. */
+export interface Expectation {
+  /** A cluster of `keelson up` without a schedule is not meant to outlive its disk. */
+  readonly wantsBackups: boolean
+  /** It is a cluster of `keelson up`, which has flags instead of settings. */
+  readonly isLocal?: boolean
+  /** Undefined unless a schedule is known to save the volumes. */
+  readonly intervalMs: number | undefined
+}
+
+/** One finding for each claim, the worst first. */
+export function judgeClaims(
+  claims: readonly Protection[],
+  expectation: Expectation,
+  now: number,
+): Finding[] {
+  const findings = claims
+    .map((claim) => judgeClaim(claim, expectation, now))
+    .toSorted((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level))
+  const [next] = findings.slice(CLAIMS_MAX)
+  if (next === undefined) return findings
+  const message = `${findings.length - CLAIMS_MAX} more claims; --output json has each`
+  return [...findings.slice(0, CLAIMS_MAX), { check: 'claims', level: next.level, message }]
+}
+
+/** Whether Keelson could save a claim that needs it, and has no intact backup of it. */
+export function isUnsaved({ foreignSource, needsBackup, savedAt }: Protection): boolean {
+  return needsBackup && foreignSource === undefined && savedAt === undefined
+}
+
+/** `hasBackups` is whether a schedule has taken one. */
+export function judgeProofs(
+  proofs: readonly PlaceProof[],
+  hasBackups: boolean,
+  now: number,
+): Finding[] {
+  const { ok, warning, failure } = verdictsOf('proofs')
+  const damaged = proofs.filter((proof) => proof.damaged > 0)
+  if (damaged.length > 0) {
+    return damaged.map(({ place, damaged: count, examples }) => {
+      const more = count > examples.length ? `; and ${count - examples.length} more` : ''
+      return failure(`the backups in ${place} are damaged: ${examples.join('; ')}${more}`, MEND)
+    })
+  }
+  const provenAt = Math.max(0, ...proofs.map(({ storeProvenAt }) => storeProvenAt))
+  if (now - provenAt < PROOF_AGE_MS_MAX) {
+    return [ok(`a backup of the store was restored ${durationText(now - provenAt)} ago`)]
+  }
+  const text = 'no backup of the store has been restored lately, so none is proven'
+  return hasBackups ? [warning(text, 'run keelson backup verify')] : []
+}
+
+function judgeClaim(claim: Protection, expectation: Expectation, now: number): Finding {
+  const { ok, warning, failure } = verdictsOf('claims')
+  const { foreignSource, needsBackup, savedAt, provenAt, damage } = claim
+  const { wantsBackups, isLocal, intervalMs } = expectation
+  const name = `${claim.namespace}/${claim.name}`
+  const ago = (time: number): string => `${durationText(now - time)} ago`
+  const advise = (text: string, remedy: string): Finding =>
+    wantsBackups && needsBackup ? warning(text, remedy) : ok(text)
+  if (foreignSource !== undefined) {
+    return advise(
+      `No backup covers ${name}, because Keelson cannot save a volume of ${foreignSource}.`,
+      `save it by other means, and annotate the claim with ${NEEDS_NO_BACKUP}=true`,
+    )
+  }
+  const loss = `Losing its node would lose ${lossText(claim)}.`
+  if (damage !== undefined) {
+    const rest =
+      savedAt === undefined ? 'No intact one is known.' : `That of ${ago(savedAt)} is intact.`
+    return failure(`The newest backup of ${name} is damaged (${damage}). ${rest} ${loss}`, MEND)
+  }
+  const backUp = `keelson backup${isLocal ? ' --to PLACE --password-file FILE' : ''}`
+  const readLog = `run ${backUp}; the claim's Events and the leader's log have each failure`
+  const schedule = isLocal
+    ? `run ${backUp}; a schedule saves volumes only with keelson up --backup-volumes`
+    : `run keelson settings set backup-volumes=true, and then ${backUp}`
+  const remedy = intervalMs === undefined ? schedule : readLog
+  if (savedAt === undefined) return advise(`No backup has ${name}. ${loss}`, remedy)
+  const proof = provenAt === undefined ? 'is not proven' : `was proven ${ago(provenAt)}`
+  const text = `${name} was saved ${ago(savedAt)}, and ${proof}. ${loss}`
+  if (intervalMs === undefined || now - savedAt > 2 * intervalMs) return advise(text, remedy)
+  if (now - (provenAt ?? 0) < PROOF_AGE_MS_MAX) return ok(text)
+  return advise(
+    text,
+    'run keelson backup verify; the schedule proves what fits backup-verify-budget',
+  )
+}
+
+function lossText({ lossMs, fallback }: Protection): string {
+  if (lossMs === undefined) return 'all its files'
+  const since = fallback === 'replica' ? 'that its replica may lack' : 'since its backup'
+  return `the ${durationText(lossMs)} of writes ${since}`
+}

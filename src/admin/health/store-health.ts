@@ -1,0 +1,51 @@
+// What `status` and `doctor` ask the members of the store.
+import { errorText } from '../../base/index.ts'
+import { ClientError, type Client, type MemberInfo } from '../../client/index.ts'
+import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { askMember, hasQuorum } from './members.ts'
+import { judgeMembers, judgeQuorum, type MemberFact } from './judgements.ts'
+
+/** The verdicts on the members and their quorum. */
+export interface StoreHealth {
+  readonly findings: readonly Finding[]
+  /** The member of this host comes first. */
+  readonly members: readonly MemberFact[]
+  /** `unknown` if that member does not answer. */
+  readonly quorum: 'held' | 'lost' | 'unknown'
+}
+
+/** `own` is the endpoint of a member on this host. */
+export async function checkStore(
+  store: Client,
+  own: string,
+  isMachine: boolean,
+): Promise<StoreHealth> {
+  let known: readonly MemberInfo[]
+  try {
+    known = await store.members({ serializable: true })
+  } catch (error) {
+    return withoutStore(own, error)
+  }
+  const [members, isHeld] = await Promise.all([
+    Promise.all(known.map((member) => askMember(store, member))),
+    hasQuorum(store),
+  ])
+  const rank = ({ endpoint }: MemberFact): number => Number(endpoint !== own)
+  members.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name))
+  const findings = [...judgeMembers(members), judgeQuorum(members, isHeld, isMachine)]
+  return { findings, members, quorum: isHeld ? 'held' : 'lost' }
+}
+
+function withoutStore(endpoint: string, cause: unknown): StoreHealth {
+  const { failure } = verdictsOf('members')
+  const error = errorText(cause)
+  const finding =
+    cause instanceof ClientError && cause.code === 'refused'
+      ? failure(`the store refuses: ${error}`, 'run keelson status --cluster --user NAME')
+      : failure(
+          `this host's member does not answer at ${endpoint}, so the others were not checked`,
+          'start it, or read its log; for a service, run journalctl -u keelson',
+        )
+  const members = [{ name: '', endpoint, isLearner: false, error }]
+  return { findings: [finding], members, quorum: 'unknown' }
+}

@@ -1,0 +1,102 @@
+// `keelson init`: makes a new cluster, unless this machine is a member already.
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { ApiAuthority } from '../../kube/pki/authority.ts'
+import { isWithin, replaceFile } from '../../os/index.ts'
+import { BACKUP_SETTINGS } from '../../run/settings/backups.ts'
+import { CLUSTER_SETTINGS, type InitSettings } from '../../run/settings/machine.ts'
+import { flagsOf, type Given } from '../../run/settings/setting.ts'
+import { FILES, readUnfinishedRestore } from '../../run/layout/machine-dir.ts'
+import type { Machine } from '../../run/layout/machine.ts'
+import { memberGivenOf, rangesOf } from '../../run/machine/member-flags.ts'
+import { apiAddressOf, checkNewMember, claimNewMachine, prepare } from './prepare.ts'
+import type { Prepared } from '../../run/machine/open-machine.ts'
+import type { Order } from './prepare.ts'
+import { assertFree, chooseRanges, givenRanges, hostNetworks } from '../../run/layout/ranges.ts'
+import { RANGE_FLAGS, rangesGiven, widens, type Ranges } from '../../run/layout/ranges.ts'
+import { withSettings } from '../../run/machine/settings/apply.ts'
+import { NO_SETTINGS, valuesIn, type Values } from '../../run/settings/cluster-values.ts'
+import { describePorts } from '../../run/layout/ports.ts'
+
+/** These are remembered like an operator's flags, so that older clusters stay as they are. */
+const NEW_CLUSTER: Given = { addons: ['*'] }
+
+/** A restored cluster keeps its own. */
+const NEW_SETTINGS: Values = { 'pod-network': 'auto', 'node-load-balancers': 'true' }
+
+/** A restored cluster may be a drill, whose backups must not mix with those of its original. */
+const NO_BACKUP_SETTINGS: Values = Object.fromEntries(
+  Object.keys(BACKUP_SETTINGS).map((name) => [name, null]),
+)
+
+/** Resolves with the first machine of a cluster. */
+export async function prepareInit(flags: Order<InitSettings>): Promise<Prepared> {
+  if (flags.restore !== undefined && existsSync(join(flags.dataDir, FILES.member))) {
+    await assertUnfinished(flags.restore, flags.dataDir)
+    console.error('the store is restored already, so this goes on with the rest')
+  }
+  return prepare(flags, undefined, (machine) => createCluster(machine, flags))
+}
+
+/** Rejects unless a restore from this backup has made the member, and has not ended. */
+async function assertUnfinished(restore: string, dir: string): Promise<void> {
+  const from = (await readUnfinishedRestore(dir))?.from
+  if (from === restore || from === resolve(restore)) return
+  const other = isWithin(resolve(restore), resolve(dir))
+    ? 'keelson reset deletes the volumes and that backup, so copy it elsewhere first'
+    : 'keelson reset deletes the volumes too'
+  const advice = `keelson restore machine --keep-volumes sets its store aside, while ${other}`
+  throw new Error(`${dir} holds a member, and a restore never overwrites data; ${advice}`)
+}
+
+/** Creates the keys of a new cluster. */
+export async function createKeys(dir: string): Promise<void> {
+  const keysDir = join(dir, FILES.keys)
+  const { cert } = await ApiAuthority.open(keysDir)
+  await Promise.all([ApiAuthority.frontProxy(keysDir), ApiAuthority.tokenKey(keysDir)])
+  await replaceFile(join(dir, FILES.ca), Buffer.from(cert))
+}
+
+async function createCluster(opened: Machine, flags: InitSettings): Promise<Machine> {
+  const { dir, name, ip } = opened
+  if (existsSync(join(dir, FILES.client))) {
+    throw new Error(`${dir} belongs to a node of a cluster; run keelson reset first`)
+  }
+  const chosen = await memberGivenOf(flags)
+  const apiAddress = await apiAddressOf(opened, flags.apiAddress)
+  const { openRestore } = await import('./restore.ts')
+  const backup = await openRestore(opened, flags, chosen, console.error)
+  const ranges = backup?.contents.hasObjects
+    ? await restoredRanges(backup.contents.ranges, chosen)
+    : chooseRanges(givenRanges(chosen), await hostNetworks())
+  const given = { ...NEW_CLUSTER, ...chosen }
+  const member = { name, ip, given, apiAddress, peers: [], isLearner: false }
+  const asked = valuesIn(CLUSTER_SETTINGS, { ...flags.given, ...chosen })
+  const pending = {
+    ...(!backup?.contents.hasObjects && NEW_SETTINGS),
+    ...(backup && NO_BACKUP_SETTINGS),
+    ...asked,
+    ...valuesIn(CLUSTER_SETTINGS, rangesGiven(ranges)),
+  }
+  const machine = withSettings({ ...opened, member }, { ...NO_SETTINGS, asked, pending })
+  await claimNewMachine(machine)
+  await backup?.restoreKeys()
+  await checkNewMember(machine, flags)
+  await backup?.restoreStore()
+  await createKeys(dir)
+  console.error(describePorts(machine))
+  return machine
+}
+
+/** The objects of a backup have addresses of its ranges, so the cluster keeps those. */
+async function restoredRanges(stored: Ranges | undefined, chosen: Given): Promise<Ranges> {
+  let ranges = rangesOf({ ...(stored && rangesGiven(stored)), ...chosen })
+  if (stored === undefined) {
+    console.error(`the backup names no ranges; using ${flagsOf(rangesGiven(ranges)).join(' ')}`)
+  } else if (!widens(ranges.pods, stored.pods)) {
+    console.error(`the cluster keeps its --${RANGE_FLAGS.pods} ${stored.pods}`)
+    ranges = { ...ranges, pods: stored.pods }
+  }
+  await assertFree(ranges)
+  return ranges
+}

@@ -1,0 +1,132 @@
+// `keelson join`, from its line to a machine that can start. A machine that has joined needs no
+// token.
+import { join } from 'node:path'
+import { UsageError } from '../../base/index.ts'
+import { ConfigMap } from '../../kube/api/generated/core.ts'
+import { SETTINGS } from '../../kube/api/objects/revocations.ts'
+import { hasStatus } from '../../kube/client/kube-client.ts'
+import { realClock, textOrEmpty } from '../../os/index.ts'
+import { prepareMachine } from '../../run/agent/host.ts'
+import type { JoinSettings } from '../../run/settings/machine.ts'
+import { givenBy } from '../../run/settings/setting.ts'
+import {
+  commandClient,
+  discoverCa,
+  hasCa,
+  withToken,
+  type Invitation,
+} from '../../run/layout/discovery.ts'
+import { fetchBundle, unpackBundle } from '../../run/machine/key-bundle.ts'
+import { FILES, readCa, readPair, writeMachine } from '../../run/layout/machine-dir.ts'
+import type { Machine } from '../../run/layout/machine.ts'
+import { rangesOf } from '../../run/machine/member-flags.ts'
+import { apiAddressOf, checkNewMember, claimNewMachine, prepare, withMember } from './prepare.ts'
+import type { Prepared } from '../../run/machine/open-machine.ts'
+import type { Order } from './prepare.ts'
+import { readRanges } from '../../run/layout/published.ts'
+import { assertFree } from '../../run/layout/ranges.ts'
+import { expiryOf } from '../../run/machine/renewal.ts'
+import { withSettings } from '../../run/machine/settings/apply.ts'
+import { settingsIn } from '../../run/machine/settings/stored.ts'
+import { newest } from '../../run/settings/cluster-values.ts'
+
+const EXPIRED =
+  "the node's certificate has expired by this machine's clock; " +
+  'if the clock is right, delete the Node and join with a new --token'
+
+/** Loaded late: a node that resumes needs no X.509 library. */
+const enrolment = () => import('./enrol.ts')
+
+/** Resolves with a machine of the cluster whose API server is at `url`. */
+export async function prepareJoin(url: string, given: Order<JoinSettings>): Promise<Prepared> {
+  const { token, caHash = '', certificateKey, ...others } = given
+  const { token: _, 'certificate-key': __, ...texts } = given.given
+  const flags = { ...others, given: texts }
+  const known = await readCa(flags.dataDir)
+  // The config file keeps the hash with which the machine has joined.
+  const former = textOrEmpty(join(flags.dataDir, FILES.formerCas))
+  if (known !== undefined && !hasCa(known + former, caHash)) {
+    const advice = 'check --ca-hash, or run keelson reset to join anew'
+    throw new Error(`${flags.dataDir} belongs to a cluster with another CA; ${advice}`)
+  }
+  return prepare(flags, url, async (opened) => {
+    const client = await readPair(join(opened.dir, FILES.client))
+    const isEnrolled = client !== undefined && expiryOf(client) > realClock.wallTime()
+    // Not at each boot, when the API may be down for long.
+    if (isEnrolled && token !== undefined && (flags.install || flags.controlPlane)) {
+      await (await enrolment()).assertStillEnrolled(url, known ?? '', client)
+    }
+    // At a boot the clock may be ahead, and the node goes on when that is corrected.
+    const waits = !isEnrolled && client !== undefined && token === undefined && !flags.install
+    if (waits) console.error(EXPIRED)
+    if ((isEnrolled || waits) && !flags.controlPlane) {
+      await prepareMachine(opened.flags)
+      return opened
+    }
+    if (token === undefined) {
+      throw new UsageError('this machine needs a --token; keelson token create prints the line')
+    }
+    const invitation = { url, token, ca: await discoverCa(url, caHash) }
+    if (flags.voteOnly && certificateKey !== undefined) {
+      const { joinAsVoter } = await import('./join-voter.ts')
+      return joinAsVoter(opened, invitation, { ...flags, certificateKey })
+    }
+    const machine = await withClusterSettings(opened, invitation)
+    if (certificateKey === undefined) return joinAsNode(machine, invitation)
+    return joinAsMember(machine, invitation, { ...flags, certificateKey, isEnrolled })
+  })
+}
+
+/** An older cluster has none, and does not let a token ask. */
+async function withClusterSettings(machine: Machine, invitation: Invitation): Promise<Machine> {
+  const stored = await withToken(invitation, (access) =>
+    commandClient(access)
+      .get(ConfigMap, SETTINGS)
+      .catch((error: unknown) => {
+        if (!hasStatus(error, 403)) throw error
+        return undefined
+      }),
+  )
+  const { settings } = machine
+  const published = settingsIn(stored, invitation.ca)
+  return withSettings(machine, { ...settings, ...newest(settings, published, 0) })
+}
+
+async function joinAsNode(opened: Machine, invitation: Invitation): Promise<Machine> {
+  const ranges = await withToken(invitation, readRanges)
+  if (ranges !== undefined) await assertFree(ranges)
+  const clusterCidr = ranges?.pods ?? opened.flags.clusterCidr
+  const machine = { ...opened, flags: { ...opened.flags, clusterCidr } }
+  await claimNewMachine(machine)
+  // Once it has a certificate, the machine resumes without asking for the ranges again.
+  await writeMachine(machine)
+  await (await enrolment()).enrol(machine, invitation)
+  console.error(`this machine has joined as the node ${machine.name}`)
+  return machine
+}
+
+/** All that can be checked comes before the first change to the cluster. */
+async function joinAsMember(
+  opened: Machine,
+  invitation: Invitation,
+  flags: Order & { readonly certificateKey: string; readonly isEnrolled: boolean },
+): Promise<Machine> {
+  const { dir, name, ip } = opened
+  const bundle = await fetchBundle(invitation, flags.certificateKey)
+  const apiAddress = await apiAddressOf(opened, flags.apiAddress, bundle.apiAddress)
+  const given = givenBy(bundle.serverFlags)
+  const machine = await withMember(
+    opened,
+    { name, ip, given, apiAddress, peers: [], isLearner: true },
+    { ...flags, isJoining: true },
+  )
+  if (!flags.isEnrolled) await assertFree(rangesOf(machine.member.given))
+  await claimNewMachine(machine)
+  if (!flags.isEnrolled) await (await enrolment()).enrol(machine, invitation)
+  await unpackBundle(dir, bundle)
+  await checkNewMember(machine, flags)
+  const peers = await (
+    await import('../../run/machine/membership.ts')
+  ).addLearner(machine, bundle.ip)
+  return { ...machine, member: { ...machine.member, peers } }
+}

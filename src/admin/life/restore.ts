@@ -1,0 +1,73 @@
+// `init --restore`: makes the first member of a cluster from a backup.
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { UsageError } from '../../base/index.ts'
+import { makeFolder } from '../../os/index.ts'
+import type { BackupContents } from '../../run/backups/jobs.ts'
+import { NEW_KEYS, openBackup, restoreLocation } from '../../run/backups/restore.ts'
+import type { InitSettings } from '../../run/settings/machine.ts'
+import type { Given } from '../../run/settings/setting.ts'
+import { FILES, writeUnfinishedRestore } from '../../run/layout/machine-dir.ts'
+import { urlOf, type Machine } from '../../run/layout/machine.ts'
+import { givenRanges } from '../../run/layout/ranges.ts'
+
+/** The steps of a restore, between which `init` checks the member's files. */
+export interface Restore {
+  readonly contents: BackupContents
+  restoreKeys(): Promise<void>
+  restoreStore(): Promise<void>
+}
+
+/**
+ * Undefined without `--restore`. The folder `restoring` stays until the member's record is written.
+ * It shows that a store beside it has never run, and so may be replaced by the next attempt.
+ */
+export async function openRestore(
+  { dir, name, ip }: Machine,
+  flags: InitSettings,
+  ofMember: Given,
+  tell: (text: string) => void,
+): Promise<Restore | undefined> {
+  const stage = join(dir, FILES.restoring)
+  const dataDir = join(dir, FILES.store)
+  const isRepeated = existsSync(stage)
+  if (flags.restore === undefined) {
+    if (!isRepeated) return undefined
+    throw new Error(`a restore into ${dir} has not finished; run it again, or run keelson reset`)
+  }
+  const from = restoreLocation(flags.restore, flags)
+  if (existsSync(dataDir) && !isRepeated) {
+    throw new Error(`${dataDir} exists, and a restore never overwrites data`)
+  }
+  const backup = await openBackup({
+    from,
+    stage,
+    hasEncryption: 'encryption-provider-config' in ofMember,
+    passwordFile: flags.backupPasswordFile,
+    tell,
+    signal: new AbortController().signal,
+  })
+  const { contents } = backup
+  const keysDir = join(dir, FILES.keys)
+  const { pods, services } = givenRanges(ofMember)
+  if (contents.hasEncryptedRanges && (pods === undefined || services === undefined)) {
+    const advice = "pass the cluster's --cluster-cidr and --service-cluster-ip-range"
+    throw new UsageError(`the backup's address ranges are encrypted; ${advice}`)
+  }
+  return {
+    contents,
+    async restoreKeys() {
+      await makeFolder(stage)
+      if (await backup.restoreKeys(keysDir)) return
+      tell(existsSync(join(keysDir, 'ca.key')) ? `using the keys in ${keysDir}` : NEW_KEYS)
+    },
+    async restoreStore() {
+      await rm(dataDir, { recursive: true, force: true })
+      await backup.restoreMembers([{ name, dataDir, peer: urlOf(ip, 'peer') }])
+      const isFile = from.url.endsWith(`/${backup.name}`)
+      await writeUnfinishedRestore(dir, { from: from.url, isFile })
+      tell('images, --api-address and the settings of backups are not restored; give them again')
+    },
+  }
+}

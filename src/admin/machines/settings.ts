@@ -1,0 +1,225 @@
+// `keelson settings`: shows and changes what all machines of a cluster follow.
+import { errorText, sleep, UsageError } from '../../base/index.ts'
+import { ConfigMap, Node } from '../../kube/api/generated/core.ts'
+import { isReady } from '../../kube/api/objects/pods.ts'
+import { SETTINGS } from '../../kube/api/objects/revocations.ts'
+import { splitKubeletVersion } from '../../kube/api/version.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { realClock } from '../../os/index.ts'
+import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../run/settings/machine.ts'
+import { absoluteTexts, readSettings, type Given, type Table } from '../../run/settings/setting.ts'
+import { ownAccess } from '../../run/machine/certificates/member-credentials.ts'
+import { REPORT } from '../../run/machine/certificates/order.ts'
+import { commandClient } from '../../run/layout/discovery.ts'
+import { readCa, readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
+import type { MemberRecord } from '../../run/layout/machine.ts'
+import { checkMemberHere, memberSetup, rangesOf } from '../../run/machine/member-flags.ts'
+import { assertFree, familiesOf, RANGE_FLAGS, unfitRanges } from '../../run/layout/ranges.ts'
+import { serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
+import { publishSettings, reportOf, settingsIn } from '../../run/machine/settings/stored.ts'
+import {
+  isOfBackups,
+  newest,
+  NO_SETTINGS,
+  overruled,
+  valuesIn,
+  withOwnBackups,
+} from '../../run/settings/cluster-values.ts'
+import type { ClusterSettings, KnownSettings, Values } from '../../run/settings/cluster-values.ts'
+import { offerOf } from '../../kube/network/pod-network/paths/offer.ts'
+
+const TABLE: Table = CLUSTER_SETTINGS
+/** The default of `keelson server` is not that of a cluster of machines for these. */
+const DEFAULTS: Values = {
+  addons: '*',
+  'node-failover-time': '5m50s',
+  'pod-network': 'auto',
+  'node-load-balancers': 'true',
+}
+const DOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
+const FOLLOW_MS = 15_000
+/** An API server of a slow machine is back within this time. */
+const API_RESTART_MS = 60_000
+const POLL_MS = 250
+const NO_ANSWER = 'it has not answered, and follows when it is back'
+
+/** One row of `keelson settings list`. */
+export interface SettingView {
+  readonly name: string
+  readonly value: string
+  /** `machine`: the cluster has no value, so each machine goes by its own flag. */
+  readonly source: 'cluster' | 'machine' | 'default'
+}
+
+/** A machine that does not follow the newest settings. */
+export interface Laggard {
+  readonly name: string
+  readonly reason: string
+  /** Whether it has seen them, and cannot run with them. */
+  readonly hasRefused: boolean
+}
+
+interface OwnMember {
+  readonly dir: string
+  readonly ca: string
+  readonly member: MemberRecord
+  readonly known: KnownSettings
+  readonly client: KubeClient
+}
+
+/** The settings as this member has or is about to get them, and the machines that lag behind. */
+export async function listSettings(
+  dir: string,
+): Promise<{ readonly settings: readonly SettingView[]; readonly behind: readonly Laggard[] }> {
+  const { client, ca, known, member } = await openMember(dir)
+  const published = settingsIn(await client.get(ConfigMap, SETTINGS), ca)
+  const { values } = newest(known, published, 0)
+  const given = overruled(MEMBER_MACHINE_SETTINGS, member.given, values)
+  const own = { ...known.asked, ...valuesIn(TABLE, given) }
+  const used = valuesIn(TABLE, (await memberSetup(dir, { ...member, given })).flags.given)
+  const settings = Object.entries(TABLE).map(([name, row]): SettingView => {
+    const chosen = name in values ? values[name] : own[name]
+    const source = name in values ? 'cluster' : 'machine'
+    if (typeof chosen === 'string') return { name, value: chosen, source }
+    return { name, value: used[name] ?? row.default ?? '', source: 'default' }
+  })
+  return { settings, behind: await laggards(client, published?.changedAt ?? 0) }
+}
+
+/** Reads `NAME=VALUE` words. Throws a `UsageError`. */
+export function assignments(words: readonly string[]): Values {
+  const pairs = words.map((word) => {
+    const [, name = word, text] = /^(?:--)?([^=]*)=(.*)$/s.exec(word) ?? []
+    assertKnown(name)
+    if (text === undefined) throw new UsageError(`${name} needs a value: write ${name}=VALUE`)
+    return [name, [text]] as const
+  })
+  const given: Given = Object.fromEntries(pairs)
+  if (!DOMAIN.test(readSettings(CLUSTER_SETTINGS, given).clusterDomain)) {
+    throw new UsageError('cluster-domain must be a DNS name in lower case')
+  }
+  return valuesIn(TABLE, absoluteTexts(TABLE, given))
+}
+
+/** The values that put settings back to their defaults. Throws a `UsageError`. */
+export function defaultsOf(names: readonly string[]): Values {
+  for (const name of names) {
+    assertKnown(name)
+    const isRange = Object.values<string>(RANGE_FLAGS).includes(name)
+    if (isRange) throw new UsageError(`${name} was chosen for this cluster, and has no default`)
+  }
+  return Object.fromEntries(names.map((name) => [name, DEFAULTS[name] ?? null]))
+}
+
+/** Checks and stores a change. Resolves with the machines that have not followed it in time. */
+export async function changeSettings(
+  dir: string,
+  changes: Values,
+  tell: (progress: string) => void,
+): Promise<readonly Laggard[]> {
+  await untilFlagsAreStored(dir)
+  const own = await openMember(dir)
+  if (changes['pod-network'] === 'wireguard') await assertWireguard(own)
+  const current = newest(
+    own.known,
+    settingsIn(await own.client.get(ConfigMap, SETTINGS), own.ca),
+    0,
+  )
+  const known = withOwnBackups({ ...current, pending: changes }, valuesIn(TABLE, own.member.given))
+  const check = (wanted: ClusterSettings): Promise<void> => checkChange(own, wanted, changes)
+  const { changedAt, values } = await publishSettings(own.client, { ...own, known }, check)
+  for (const [name, text] of Object.entries(known.pending)) {
+    if (!(name in changes)) tell(`this member's ${name}=${text} now counts for all members too`)
+  }
+  if (changes['backup-to'] && !values['backup-keys']) {
+    tell("warning: without backup-keys=true, these backups lack the Kubernetes API's keys")
+  }
+  tell('the cluster has stored the settings; waiting for the machines')
+  // The API servers restart for some settings.
+  for (const end = realClock.now() + FOLLOW_MS; ; await sleep(realClock, POLL_MS)) {
+    const isLate = realClock.now() > end
+    const behind = await laggards(own.client, changedAt).catch((cause: unknown) => {
+      if (realClock.now() < end + API_RESTART_MS) return
+      throw new Error(`cannot tell which machines follow: ${errorText(cause)}`, { cause })
+    })
+    if (behind && (isLate || behind.every(({ reason }) => reason !== NO_ANSWER))) return behind
+  }
+}
+
+/** The agent stores what the member's flags have changed, and would do so over a later change. */
+async function untilFlagsAreStored(dir: string): Promise<void> {
+  for (const end = realClock.now() + API_RESTART_MS; ; await sleep(realClock, POLL_MS)) {
+    if (Object.keys((await readNodeRecord(dir))?.settings?.pending ?? {}).length === 0) return
+    if (realClock.now() < end) continue
+    throw new Error("the cluster has not stored this member's own flags yet; see keelson status")
+  }
+}
+
+/** A node without it would lose its path to all others. */
+async function assertWireguard({ client }: OwnMember): Promise<void> {
+  const lacking = (await client.list(Node)).items.filter((node) => offerOf(node)?.key === undefined)
+  if (lacking.length === 0) return
+  const names = lacking.map(({ metadata }) => metadata.name).join(', ')
+  throw new UsageError(
+    `WireGuard is missing on ${names}; install wireguard-tools, and restart Keelson`,
+  )
+}
+
+function assertKnown(name: string): void {
+  if (Object.hasOwn(TABLE, name)) return
+  const advice = 'keelson settings list shows them, and all others are flags of each machine'
+  throw new UsageError(`${JSON.stringify(name)} is no setting of the cluster; ${advice}`)
+}
+
+async function openMember(dir: string): Promise<OwnMember> {
+  const [member, node, ca] = await Promise.all([
+    readMemberRecord(dir),
+    readNodeRecord(dir),
+    readCa(dir),
+  ])
+  if (member === undefined || ca === undefined) {
+    throw new UsageError(`${dir} holds no member of keelson init or join; run this as root on one`)
+  }
+  const client = commandClient(await ownAccess(dir, member))
+  return { dir, ca, member, known: node?.settings ?? NO_SETTINGS, client }
+}
+
+/** What would keep this member from starting would keep all of them. */
+async function checkChange(
+  { dir, member }: OwnMember,
+  { values }: ClusterSettings,
+  changes: Values,
+): Promise<void> {
+  const given = overruled(MEMBER_MACHINE_SETTINGS, member.given, values)
+  const before = rangesOf(member.given)
+  const after = rangesOf(given)
+  const [unfit] = unfitRanges(after, before)
+  if (unfit !== undefined) {
+    const rule = `${RANGE_FLAGS[unfit]} must ${unfit === 'pods' ? 'hold' : 'begin with'} ${before[unfit]}`
+    throw new UsageError(`${unfit} keep their addresses, so ${rule}`)
+  }
+  if (after.pods !== before.pods || after.services !== before.services) {
+    familiesOf(after)
+    await assertFree(after)
+  }
+  const hasBackups = Object.keys(changes).some(isOfBackups)
+  const backups = hasBackups && ((await serviceVariablesIfInstalled()) ?? 'here')
+  await checkMemberHere(dir, { ...member, given }, backups)
+}
+
+async function laggards(client: KubeClient, changedAt: number): Promise<readonly Laggard[]> {
+  return (await client.list(Node)).items.flatMap((node): Laggard[] => {
+    const { name, annotations = {} } = node.metadata
+    const report = reportOf(node)
+    if ((report?.changedAt ?? 0) >= changedAt) {
+      return report?.problem ? [{ name, reason: report.problem, hasRefused: true }] : []
+    }
+    return [{ name, reason: reasonOf(node, REPORT in annotations), hasRefused: false }]
+  })
+}
+
+function reasonOf(node: Node, isMachine: boolean): string {
+  const { keelson } = splitKubeletVersion(node.status?.nodeInfo?.kubeletVersion ?? '')
+  if (!isMachine || keelson === '') return 'only a machine of init or join from 0.4.0 on follows'
+  return isReady(node) ? NO_ANSWER : 'it is not ready, and follows when it is back'
+}

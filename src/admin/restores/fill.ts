@@ -1,0 +1,124 @@
+// Has an agent build the files of a point on its disk, where no pod uses them yet.
+import { randomUUID } from 'node:crypto'
+import { bytesText, errorText, sleep } from '../../base/index.ts'
+import type { Repository, Result, Work } from '../../kube/addons/local-volumes/backups/orders.ts'
+import { idOf } from '../../kube/addons/local-volumes/backups/restic.ts'
+import type { Destination } from '../../kube/addons/local-volumes/restores/requests.ts'
+import { realClock } from '../../os/index.ts'
+import { askAgent, type Session } from '../../run/backups/volumes/cluster.ts'
+import {
+  repositoryForNodes,
+  withDerivedPassword,
+  withKeyOf,
+} from '../../run/backups/repository/repository.ts'
+import { AgentRefusal } from './agents.ts'
+import type { Point } from './points.ts'
+import type { RestoreSession } from './session.ts'
+
+const PROGRESS_MS = 5000
+const RETRY_MS = 1000
+/** An agent that restarts answers again within this time. */
+const PATIENCE_MS = 30_000
+/** How restic reports a folder or a bucket that takes no write. */
+const READ_ONLY = /read-only file system|permission denied|access ?denied/i
+
+const keys = new WeakMap<Repository, Promise<Repository>>()
+
+/** A point on a node can be built only on that node. */
+export async function fillFromPoint(
+  session: RestoreSession,
+  point: Point,
+  node: string,
+  to: Destination,
+): Promise<void> {
+  if (point.saved === undefined) return copyOnNode(session, node, point.address, to)
+  const { id: snapshot, version } = point.saved
+  const result = await restoreOnNode(session, node, { ...to, type: 'restore', snapshot, version })
+  if (result.outcome === 'failed') throw new Error(result.error)
+  if (result.outcome !== 'restored') throw new Error(`${node} has a volume ${to.volume} already`)
+}
+
+/** Has an agent restore from the repository, and tells the user how far it is. */
+export async function restoreOnNode(
+  session: RestoreSession,
+  node: string,
+  work: Work & { readonly type: 'restore' },
+): Promise<Result> {
+  const { agents, repository, tell } = session
+  const { volume } = work
+  if (repository === undefined) throw new Error('a restore from a backup needs --password-file')
+  const ending = new AbortController()
+  const follow = async (): Promise<void> => {
+    for (;;) {
+      await sleep(realClock, PROGRESS_MS, ending.signal)
+      const { bytes } = await agents.ask(node, 'progress', { volume })
+      if (bytes) tell(`${node} has restored ${bytesText(bytes)}`)
+    }
+  }
+  follow().catch(() => undefined)
+  try {
+    const own = { ...session, repository }
+    const ask = async (lent: Repository): Promise<Result> => {
+      const [result] = await askAgent(own, node, work, lent)
+      return result ?? { volume, outcome: 'failed', error: `${node} has given no result` }
+    }
+    const result = await ask(await keyForNodes(repository))
+    const lacksKey = result.outcome === 'failed' && result.error.includes('wrong password')
+    return lacksKey ? await ask(await readableForNodes(own)) : result
+  } finally {
+    ending.abort()
+  }
+}
+
+/**
+ * The repository with the nodes' password. Each start of restic spends about a second on a
+ * password, so this is worked out once, and may be begun before it is needed.
+ */
+export function keyForNodes(repository: Repository): Promise<Repository> {
+  const derive = async (): Promise<Repository> => {
+    const id = await idOf(repository, new AbortController().signal)
+    return withKeyOf('nodes', withDerivedPassword(repository, id))
+  }
+  const key = keys.get(repository) ?? derive()
+  keys.set(repository, key)
+  key.catch(() => keys.delete(repository))
+  return key
+}
+
+/** A repository of Keelson 0.3 has no key for nodes, and cannot get one where it is read-only. */
+async function readableForNodes({
+  repository,
+  signal,
+  tell,
+}: Session): Promise<Session['repository']> {
+  try {
+    return (await repositoryForNodes(repository, signal)).repository
+  } catch (error) {
+    if (!READ_ONLY.test(errorText(error))) throw error
+    tell(`warning: the nodes get the password itself, for want of their own: ${errorText(error)}`)
+    return repository
+  }
+}
+
+async function copyOnNode(
+  { agents, signal, tell }: RestoreSession,
+  node: string,
+  point: (Point & { readonly saved?: undefined })['address'],
+  to: Destination,
+): Promise<void> {
+  const request = { id: randomUUID(), point, to }
+  for (let answeredAt = realClock.now(); ;) {
+    signal.throwIfAborted()
+    try {
+      if ((await agents.ask(node, 'copy', request)).isDone) return
+      answeredAt = realClock.now()
+      tell(`${node} is still copying`)
+    } catch (cause) {
+      if (cause instanceof AgentRefusal) throw cause
+      if (realClock.now() - answeredAt > PATIENCE_MS) {
+        throw new Error(`cannot call the node ${node}: ${errorText(cause)}`, { cause })
+      }
+      await sleep(realClock, RETRY_MS, signal)
+    }
+  }
+}

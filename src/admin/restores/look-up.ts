@@ -1,0 +1,64 @@
+// The points of a claim for the commands that only read. Those also work without a cluster.
+import { UsageError } from '../../base/index.ts'
+import type { View } from '../../kube/client/cache/view.ts'
+import { hasStatus } from '../../kube/client/kube-client.ts'
+import { abortOnSignals } from '../../run/control-plane/remote-deps.ts'
+import { readVolumes } from '../volumes/move.ts'
+import { pointOf } from './claim.ts'
+import type { PointFiles } from './extract.ts'
+import { filesOfBackup, filesOnNode } from './point-files.ts'
+import { newestFirst, type Point } from './points.ts'
+import { openBackups, openCluster, sessionFor } from './session.ts'
+import type { AccessFlags, Backups, RestoreSession } from './session.ts'
+import { backupPoints, surveyClaim, type ClaimName, type Survey } from './survey.ts'
+
+const NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
+
+/** What was found of a claim. */
+export interface LookUp {
+  readonly source: ClaimName
+  readonly survey: Survey
+  readonly backups: Backups | undefined
+  /** Why the survey has only backups. */
+  readonly clusterFailure: unknown
+  /** The point with this id, or else the one that a restore would take. */
+  open(id: string | undefined): { readonly point: Point; readonly files: PointFiles }
+}
+
+/** Reads `NAME`, `pvc/NAME` or `NAMESPACE/NAME`. */
+export function parseClaim(text: string, usual: string): ClaimName {
+  const parts = text.replace(/^(pvc|persistentvolumeclaims?)\//, '').split('/')
+  const [name = '', namespace = usual] = parts.toReversed()
+  if (parts.length <= 2 && NAME.test(name) && NAME.test(namespace)) return { namespace, name }
+  throw new UsageError(`want a claim as NAME or NAMESPACE/NAME, not ${JSON.stringify(text)}`)
+}
+
+export async function lookUp(text: string, flags: AccessFlags): Promise<LookUp> {
+  let source = parseClaim(text, flags.namespace ?? 'default')
+  const backups = await openBackups(flags)
+  let cluster: { readonly session: RestoreSession; readonly view: View } | undefined
+  let clusterFailure: unknown
+  try {
+    const { client, namespace } = await openCluster(flags)
+    source = parseClaim(text, namespace)
+    cluster = { view: await readVolumes(client), session: sessionFor(client, backups) }
+  } catch (error) {
+    if (backups === undefined || hasStatus(error, 403)) throw error
+    clusterFailure = error
+  }
+  const survey = cluster
+    ? await surveyClaim(cluster.session, cluster.view, source, backups)
+    : { points: newestFirst(backupPoints(backups, source)), unasked: [] }
+  const filesOf = (point: Point): PointFiles => {
+    const { repository } = backups ?? {}
+    const signal = cluster?.session.signal ?? abortOnSignals()
+    if (point.saved && repository) return filesOfBackup(repository, point.saved.id, signal)
+    if (!point.saved && cluster) return filesOnNode(cluster.session, point.node, point.address)
+    throw new Error(`the point ${point.id} is out of reach`)
+  }
+  const open = (id: string | undefined) => {
+    const point = pointOf(cluster?.view, survey, backups, { source, point: id })
+    return { point, files: filesOf(point) }
+  }
+  return { source, survey, backups, clusterFailure, open }
+}

@@ -1,0 +1,99 @@
+// What the commands for points and restores work with, from their flags.
+import type { Location } from '../../backup/archive/index.ts'
+import { errorText, printable, UsageError } from '../../base/index.ts'
+import type { Repository } from '../../kube/addons/local-volumes/backups/orders.ts'
+import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
+import { httpTransport } from '../../kube/client/http/http-transport.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { contextNamespace, loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
+import type { Transport } from '../../kube/client/transport.ts'
+import { repositoryAt, withKeyOf } from '../../run/backups/repository/repository.ts'
+import { abortOnSignals } from '../../run/control-plane/remote-deps.ts'
+import { commandClient } from '../../run/layout/discovery.ts'
+import { backupSettingsOf } from '../target/backup-settings.ts'
+import { chooseTarget } from '../backups/backup.ts'
+import { findOwnCluster } from '../target/index.ts'
+import { Agents } from './agents.ts'
+import { listWithDamage } from './known-damage.ts'
+
+const NO_REPOSITORY = /Is there a repository at the following location/
+
+/** The flags that choose a cluster and a place of backups. */
+export interface AccessFlags {
+  readonly dataDir?: string
+  readonly kubeconfig?: string
+  readonly namespace?: string
+  readonly from?: string
+  readonly passwordFile?: string
+  readonly s3Endpoint?: string
+  readonly s3Region?: string
+}
+
+/** A place of backups, and the volumes that are saved there. */
+export interface Backups {
+  readonly location: Location
+  readonly repository: Repository | undefined
+  readonly saved: readonly Saved[]
+  /** Why the saved volumes cannot be listed. The points on nodes can be used all the same. */
+  readonly failure?: Error | undefined
+}
+
+/** What a restore works with. */
+export interface RestoreSession {
+  readonly client: KubeClient
+  readonly agents: Agents
+  /** With the user's password. Undefined if no place or no password is known. */
+  readonly repository: Repository | undefined
+  readonly signal: AbortSignal
+  readonly tell: (progress: string) => void
+}
+
+/** The cluster of the flags, and the namespace of a claim that is named without one. */
+export async function openCluster(
+  flags: AccessFlags,
+): Promise<{ client: KubeClient; transport: Transport; namespace: string }> {
+  const own = await findOwnCluster(flags.dataDir)
+  const file = flags.kubeconfig ?? (own?.kind === 'node' ? undefined : own?.kubeconfig)
+  const options = { file, env: process.env }
+  const access = await loadKubeconfig(options)
+  const namespace = flags.namespace ?? (await contextNamespace(options))
+  return { client: commandClient(access), transport: httpTransport(access), namespace }
+}
+
+/**
+ * The place of the flags, or else that of this member's schedule, if there is either. `onOpen`
+ * may begin other work on the repository while it is listed.
+ */
+export async function openBackups(
+  flags: AccessFlags,
+  onOpen?: (repository: Repository) => unknown,
+): Promise<Backups | undefined> {
+  const own = await findOwnCluster(flags.dataDir)
+  if (flags.from === undefined && (await backupSettingsOf(own)).backupTo === '') {
+    if (flags.passwordFile === undefined) return undefined
+    throw new UsageError('--password-file needs --from, since this host has no schedule of backups')
+  }
+  const choice = { ...flags, to: flags.from, volumes: false }
+  const { location, passwordFile } = await chooseTarget(own, choice)
+  if (!passwordFile) return { location, repository: undefined, saved: [] }
+  try {
+    const repository = await withKeyOf('user', await repositoryAt(location, passwordFile))
+    onOpen?.(repository)
+    return { location, repository, saved: await listWithDamage(repository, tell) }
+  } catch (cause) {
+    // A schedule makes the repository with its first volume.
+    const isEmpty = flags.from === undefined && NO_REPOSITORY.test(errorText(cause))
+    const text = `cannot read the saved volumes in ${location.url}: ${errorText(cause)}`
+    const failure = isEmpty ? undefined : new Error(text, { cause })
+    return { location, repository: undefined, saved: [], failure }
+  }
+}
+
+export function sessionFor(client: KubeClient, backups: Backups | undefined): RestoreSession {
+  const { repository } = backups ?? {}
+  return { client, agents: new Agents(client), repository, signal: abortOnSignals(), tell }
+}
+
+function tell(text: string): void {
+  console.error(printable(text))
+}

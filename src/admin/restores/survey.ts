@@ -1,0 +1,151 @@
+// Finds the points of a claim, in the cluster and in the backups.
+import { errorText } from '../../base/index.ts'
+import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
+import type { PointCalls } from '../../kube/addons/local-volumes/restores/requests.ts'
+import { VolumeSnapshot, VolumeSnapshotContent } from '../../kube/addons/snapshots/resources.ts'
+import { Node, PersistentVolume, PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
+import { keyOf } from '../../kube/api/objects/resource.ts'
+import type { KubeObject, Resource } from '../../kube/api/objects/resource.ts'
+import { isSimulated } from '../../kube/api/objects/simulated.ts'
+import type { View } from '../../kube/client/cache/view.ts'
+import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
+import { localVolumeOf, type LocalVolume } from '../../run/backups/volumes/cluster.ts'
+import type { Absence } from './agents.ts'
+import { backupPoint, newestFirst, nodePoint, type Point, type PointKind } from './points.ts'
+import type { RestoreSession } from './session.ts'
+
+export type ClaimName = Readonly<Record<'namespace' | 'name', string>>
+
+/** What there is of a claim's files. */
+export interface Survey {
+  /** The newest first. */
+  readonly points: readonly Point[]
+  /** The nodes that may have more. */
+  readonly unasked: readonly Absence[]
+}
+
+/** The saved volumes at a place. */
+export interface SavedAt {
+  readonly saved: readonly Saved[]
+  readonly location: { readonly url: string }
+}
+
+/** The local volume to which a claim is bound now. */
+export function boundVolume(view: View, at: ClaimName): LocalVolume | undefined {
+  const name = view.get(PersistentVolumeClaim, at)?.spec.volumeName ?? ''
+  const volume = view.get(PersistentVolume, { name })
+  const local = volume && localVolumeOf(volume)
+  return local?.claim === keyOf(at) ? local : undefined
+}
+
+/** The backups of a claim. One of Keelson 0.3 does not name the claim, but only its volume. */
+export function backupPoints(
+  backups: SavedAt | undefined,
+  at: ClaimName,
+  handles: readonly string[] = [],
+): readonly Point[] {
+  if (backups === undefined) return []
+  return backups.saved
+    .filter(({ claim, volume }) => claim === keyOf(at) || handles.includes(volume))
+    .map((one) => backupPoint(one, backups.location.url))
+}
+
+/** Asks all nodes, since the store may have forgotten where the files are. */
+export async function surveyClaim(
+  session: RestoreSession,
+  view: View,
+  at: ClaimName,
+  backups: SavedAt | undefined,
+): Promise<Survey> {
+  const claim = keyOf(at)
+  const all = view.list(PersistentVolume).flatMap((one) => localVolumeOf(one) ?? [])
+  const own = all.filter((one) => one.claim === claim)
+  const handles = own.map(({ handle }) => handle)
+  const saved = backupPoints(backups, at, handles)
+  const snapshots = await snapshotsOf(session.client, at)
+  const volumes = [...new Set([...handles, ...[...saved, ...snapshots].map((one) => one.volume)])]
+  const known = { own, live: boundVolume(view, at) }
+  const { points, unasked } = await askNodes(session, view, { volumes, claim }, known)
+  // An administrator may have given an earlier volume of this claim to another.
+  const foreign = all.filter((one) => one.claim !== '' && one.claim !== claim)
+  const named = points
+    .filter(({ volume }) => foreign.every(({ handle }) => handle !== volume))
+    .map((one) => {
+      return { ...one, name: snapshots.find(({ handle }) => handle === one.name)?.name ?? one.name }
+    })
+  return { points: newestFirst([...named, ...saved]), unasked }
+}
+
+/** The points of one volume on the nodes. */
+export async function surveyVolume(
+  session: RestoreSession,
+  view: View,
+  volume: LocalVolume,
+): Promise<Survey> {
+  const request = { volumes: [volume.handle], claim: '' }
+  const { points, unasked } = await askNodes(session, view, request, {
+    own: [volume],
+    live: volume,
+  })
+  return { points: newestFirst(points), unasked }
+}
+
+/** `own` are the volumes that the store knows, and `live` is the one that pods use. */
+async function askNodes(
+  { agents }: RestoreSession,
+  view: View,
+  request: PointCalls['points']['request'],
+  { own, live }: { readonly own: readonly LocalVolume[]; readonly live: LocalVolume | undefined },
+): Promise<Survey> {
+  const kindOf = (handle: string, node: string): PointKind => {
+    if (!own.some((one) => one.handle === handle && one.node === node)) return 'orphan'
+    return handle === live?.handle ? 'live' : 'retained'
+  }
+  const real = view.list(Node).filter((one) => !isSimulated(one))
+  const nodes = new Set([...own.map(({ node }) => node), ...real.map((one) => one.metadata.name)])
+  const answers = [...nodes].map(async (node): Promise<Survey> => {
+    const absence = await agents.absenceOf(node)
+    if (absence !== undefined) return { points: [], unasked: [absence] }
+    try {
+      const found = (await agents.ask(node, 'points', request)).points
+      const points = found.map((one) => nodePoint(one, node, kindOf(one.volume, node)))
+      return { points, unasked: [] }
+    } catch (error) {
+      return { points: [], unasked: [{ node, state: 'unreachable', why: errorText(error) }] }
+    }
+  })
+  const surveys = await Promise.all(answers)
+  // The primary comes first, so a snapshot that its replica has too is taken from there.
+  const reversed = surveys.flatMap(({ points }) => points).toReversed()
+  const points = [...new Map(reversed.map((one) => [one.id, one])).values()]
+  return { points, unasked: surveys.flatMap(({ unasked }) => unasked) }
+}
+
+/** A claim's VolumeSnapshots, which outlive it, with the driver's names for them. */
+async function snapshotsOf(
+  client: KubeClient,
+  at: ClaimName,
+): Promise<readonly Readonly<Record<'name' | 'handle' | 'volume', string>>[]> {
+  const snapshots = await listIfServed(client, VolumeSnapshot, at.namespace)
+  const own = snapshots.filter(({ spec }) => spec.source.persistentVolumeClaimName === at.name)
+  const contents = own.length === 0 ? [] : await listIfServed(client, VolumeSnapshotContent)
+  return own.flatMap(({ metadata: { name, uid } }) => {
+    const content = contents.find(({ spec }) => spec.volumeSnapshotRef.uid === uid)
+    const handle = content?.status?.snapshotHandle
+    const volume = content?.spec.source.volumeHandle
+    return handle && volume ? { name, handle, volume } : []
+  })
+}
+
+async function listIfServed<Type extends KubeObject>(
+  client: KubeClient,
+  resource: Resource<Type>,
+  namespace?: string,
+): Promise<readonly Type[]> {
+  try {
+    return (await client.list(resource, { namespace })).items
+  } catch (error) {
+    if (hasStatus(error, 404)) return []
+    throw error
+  }
+}

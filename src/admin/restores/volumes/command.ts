@@ -1,0 +1,75 @@
+// `keelson volume`.
+import { isS3Url } from '../../../backup/archive/index.ts'
+import { listSaved, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import { realClock } from '../../../os/index.ts'
+import { abortOnSignals } from '../../../run/control-plane/remote-deps.ts'
+import { commandClient } from '../../../run/layout/discovery.ts'
+import { adoptKeys, serviceVariablesIfInstalled } from '../../../run/layout/service-environment.ts'
+import { findOwnCluster } from '../../target/index.ts'
+import { locationOf } from '../../../run/backups/backup-plan.ts'
+import { localVolumes, type Report, type Session } from '../../../run/backups/volumes/cluster.ts'
+import { moveOn } from './move-on.ts'
+import { repositoryAt } from '../../../run/backups/repository/repository.ts'
+import { restoreVolumes, type RestoreChoice } from './restore.ts'
+import { saveVolumes } from '../../../run/backups/volumes/save.ts'
+
+/** The flags that all its subcommands have. */
+export interface VolumeFlags {
+  readonly dataDir?: string
+  readonly kubeconfig?: string
+  readonly passwordFile: string
+  readonly s3Endpoint?: string
+  readonly s3Region?: string
+}
+
+/** Saves all local volumes now. No schedule deletes such a backup. */
+export async function backUp(place: string, flags: VolumeFlags): Promise<readonly Report[]> {
+  const session = await open(place, flags)
+  const stamp = new Date(realClock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  session.tell(`the name of this backup is manual-${stamp}`)
+  return saveVolumes(session, `manual-${stamp}`, await localVolumes(session.client))
+}
+
+/** Brings back the local volumes that their nodes lack. */
+export async function restore(
+  place: string,
+  flags: VolumeFlags,
+  choice: RestoreChoice,
+): Promise<readonly Report[]> {
+  const given = {
+    '--from': place,
+    '--password-file': flags.passwordFile,
+    '--s3-endpoint': flags.s3Endpoint,
+    '--s3-region': flags.s3Region,
+    '--kubeconfig': flags.kubeconfig,
+    '--data-dir': flags.dataDir,
+  }
+  const accessFlags = Object.entries(given).flatMap(([flag, value]) => (value ? [flag, value] : []))
+  const session = await open(place, flags)
+  return moveOn(session, choice.moves, await restoreVolumes(session, { ...choice, accessFlags }))
+}
+
+/** The saved volumes at a place. It needs no cluster. */
+export async function list(place: string, flags: VolumeFlags): Promise<readonly Saved[]> {
+  return listSaved(await repositoryOf(place, flags))
+}
+
+async function repositoryOf(place: string, flags: VolumeFlags): Promise<Session['repository']> {
+  if (isS3Url(place)) adoptKeys((await serviceVariablesIfInstalled()) ?? {})
+  const s3 = { backupS3Endpoint: flags.s3Endpoint ?? '', backupS3Region: flags.s3Region ?? '' }
+  return repositoryAt(locationOf(place, s3), flags.passwordFile)
+}
+
+/** The administrator's client of the cluster that the flags choose. */
+export async function clientOf(flags: VolumeFlags): Promise<Session['client']> {
+  const own = await findOwnCluster(flags.dataDir)
+  const file = flags.kubeconfig ?? (own?.kind === 'node' ? undefined : own?.kubeconfig)
+  return commandClient(await loadKubeconfig({ file, env: process.env }))
+}
+
+async function open(place: string, flags: VolumeFlags): Promise<Session> {
+  const repository = await repositoryOf(place, flags)
+  const client = await clientOf(flags)
+  return { client, repository, signal: abortOnSignals(), tell: console.error }
+}

@@ -1,0 +1,43 @@
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { isS3Url, splitLocation } from '../../../backup/archive/index.ts'
+import { errorText } from '../../../base/index.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import { restoreLocation } from '../../../run/backups/restore.ts'
+import { conclude, restoreAfterStore } from './after-store.ts'
+import { repositoryAt } from '../../../run/backups/repository/repository.ts'
+import { commandClient } from '../../../run/layout/discovery.ts'
+import type { UpSettings } from '../../../run/settings/up.ts'
+import type { ObjectsView } from '../../../run/up/display.ts'
+
+/** Restores the volumes of `keelson restore local`. A failure leaves the cluster running. */
+export async function restoreUpVolumes(
+  settings: UpSettings,
+  { kubeconfig, plan }: ObjectsView,
+  tell: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  if (plan.runtime === 'simulated') return
+  try {
+    const from = restoreLocation(settings.restore ?? '', settings)
+    const isFile = isS3Url(from.url) ? from.url.endsWith('.db') : (await stat(from.url)).isFile()
+    const [place, backup] = isFile ? splitLocation(from) : [from, undefined]
+    const client = commandClient(await loadKubeconfig({ file: kubeconfig, env: {} }))
+    const repository = await repositoryAt(place, settings.backupPasswordFile)
+    const results = await restoreAfterStore(
+      { client, repository, signal, tell },
+      {
+        own: plan.names,
+        dir: resolve(settings.dataDir),
+        startedAt: performance.timeOrigin,
+        backup,
+        // The nodes of another local cluster are in a network of their own.
+        answers: async () => false,
+      },
+    )
+    conclude(results, tell)
+  } catch (error) {
+    const why = signal.aborted ? 'it was interrupted' : errorText(error)
+    tell(`not all volumes are restored: ${why}; keelson restore volumes goes on with them`)
+  }
+}

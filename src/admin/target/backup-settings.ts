@@ -1,0 +1,13 @@
+import { serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
+import { readMemberRecord } from '../../run/layout/machine-dir.ts'
+import { memberBackupSettings } from '../../run/machine/member-flags.ts'
+import { BACKUP_SETTINGS, type BackupSettings } from '../../run/settings/backups.ts'
+import { readSettings } from '../../run/settings/setting.ts'
+import type { OwnCluster } from './find.ts'
+
+/** What a member machine's schedule runs with. `keelson up` does not remember its flags. */
+export async function backupSettingsOf(cluster: OwnCluster | undefined): Promise<BackupSettings> {
+  const record = cluster && (await readMemberRecord(cluster.dir))
+  if (cluster === undefined || record === undefined) return readSettings(BACKUP_SETTINGS)
+  return memberBackupSettings(cluster.dir, record, await serviceVariablesIfInstalled())
+}

@@ -1,0 +1,143 @@
+// Tries the host's programs with a node's own commands. Links and rules are made in a network
+// namespace that ends with the try.
+import { setTimeout as wait } from 'node:timers/promises'
+import { errorText } from '../../base/index.ts'
+import { NFT, transact } from '../../kube/network/nft.ts'
+import { podRules } from '../../kube/network/pod-network/node-config.ts'
+import { policySteps } from '../../kube/network/policy/tables.ts'
+import { hookCommands, tableCommands } from '../../kube/network/proxy/layout.ts'
+import { parseClusterCidrs, type Subnet } from '../../kube/network/subnets.ts'
+import { findProgram, runProgram } from '../../os/index.ts'
+import { isRoot } from '../isolation/namespaces.ts'
+import { verdictsOf, type Finding } from './finding.ts'
+import type { Program } from './programs.ts'
+
+/** The kernel may have to load modules first, on a slow board. */
+const PATIENCE_MS = 60_000
+const BY_KERNEL =
+  "check that the kernel's modules are installed, and reboot after an upgrade of them"
+
+/** What a program was asked to do, and how that went. */
+export interface TrialFact {
+  readonly program: string
+  readonly task: string
+  /** Whether a node cannot work without it. */
+  readonly isVital: boolean
+  readonly remedy: string
+  /** The program's own words, if it failed. */
+  readonly error: string | undefined
+}
+
+type Trial = Omit<TrialFact, 'error'> & { readonly run: () => Promise<unknown> }
+
+/** Tries those of the programs that are installed. `podCidr` is the range of all pods. */
+export async function gatherTrials(
+  programs: readonly Program[],
+  podCidr: string,
+): Promise<TrialFact[]> {
+  const apart = ['unshare', '--net', ...(isRoot() ? [] : ['--map-root-user'])]
+  const isolation = await attempt({
+    program: 'unshare',
+    task: 'make a network namespace, so ip and nft were not tried',
+    isVital: false,
+    remedy: 'install util-linux, or use a privileged container',
+    run: () => runProgram([...apart, 'true']),
+  })
+  const trials = [
+    ...['containerd', 'runc'].map(startTrial),
+    ...(isolation.error === undefined ? networkTrials(apart, parseClusterCidrs(podCidr)) : []),
+  ]
+  const wanted = trials.filter(
+    ({ program }) => programs.some((name) => name === program) && findProgram(program),
+  )
+  const facts = await Promise.all(wanted.map(attempt))
+  return isolation.error === undefined ? facts : [...facts, isolation]
+}
+
+/** A finding for each program that failed, in its own words. */
+export function judgeTrials(facts: readonly TrialFact[]): Finding[] {
+  const { ok, warning, failure } = verdictsOf('trial')
+  const findings = facts.flatMap(({ program, task, isVital, remedy, error }) => {
+    if (error === undefined) return []
+    return (isVital ? failure : warning)(`${program} cannot ${task}: ${error}`, remedy)
+  })
+  if (findings.length > 0 || facts.length === 0) return findings
+  const programs = new Set(facts.map(({ program }) => program))
+  return [ok(`${[...programs].join(', ')} took a node's commands; no container was started`)]
+}
+
+async function attempt({ run, ...trial }: Trial): Promise<TrialFact> {
+  // nft repeats the failed command in further lines.
+  const wordsOf = (cause: unknown) => errorText(cause).replace(/^\S+ failed: |\n[^]*/g, '')
+  const silence = wait(PATIENCE_MS, 'it does not answer', { ref: false })
+  return { ...trial, error: await Promise.race([run().then(() => undefined, wordsOf), silence]) }
+}
+
+function startTrial(program: string): Trial {
+  const run = async (): Promise<void> => {
+    const said = await runProgram([program, '--version'], {
+      signal: AbortSignal.timeout(PATIENCE_MS),
+    })
+    // Ubuntu 22.04 has 1.5 until it is updated.
+    const old = /^containerd \S+ v?(1\.[0-5]\.\d+)/.exec(said)?.[1]
+    if (old !== undefined) throw new Error(`version ${old} lacks CRI v1, which came with 1.6`)
+  }
+  return {
+    program,
+    task: 'serve a node',
+    isVital: true,
+    remedy: 'install its current version',
+    run,
+  }
+}
+
+function networkTrials(apart: readonly string[], subnets: readonly Subnet[]): Trial[] {
+  const services = subnets.flatMap((subnet) => {
+    const table = `${NFT[subnet.family].ip} keelson-services`
+    return [
+      podRules(subnet, subnet, false),
+      tableCommands(table, subnet),
+      hookCommands(table, subnet.family),
+    ]
+  })
+  const policies = policySteps(
+    'keelson-policies',
+    subnets.map((subnet) => {
+      return { subnet, pods: [], attachments: [], hasTunnel: true, isBridgeFiltered: false }
+    }),
+  )
+  const input = 'link add cni0 type bridge\nlink add veth0 master cni0 type veth peer name eth0\n'
+  return [
+    {
+      program: 'ip',
+      task: "make a pod's links",
+      isVital: true,
+      remedy: BY_KERNEL,
+      run: () => runProgram([...apart, findProgram('ip') ?? 'ip', '-batch', '-'], { input }),
+    },
+    {
+      program: 'wg',
+      task: 'get a WireGuard link',
+      isVital: true,
+      remedy: 'install wireguard-go',
+      run: async () => {
+        if (findProgram('wireguard-go') !== undefined) return
+        await runProgram([...apart, findProgram('ip') ?? 'ip', 'link', 'add', 'type', 'wireguard'])
+      },
+    },
+    {
+      program: 'nft',
+      task: 'write the rules for pods and Services',
+      isVital: true,
+      remedy: BY_KERNEL,
+      run: () => transact(services, apart),
+    },
+    {
+      program: 'nft',
+      task: 'write the rules for network policies',
+      isVital: false,
+      remedy: BY_KERNEL,
+      run: () => transact(policies, apart),
+    },
+  ]
+}

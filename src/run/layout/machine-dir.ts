@@ -1,0 +1,157 @@
+import { createHash, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { errorText } from '../../base/index.ts'
+import type { KeyPair } from '../../kube/pki/authority.ts'
+import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
+import { anchorsIn } from '../../rpc/index.ts'
+import { ISSUED_USERS_FILE } from './issued-users.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import { flagsOf, givenBy } from '../settings/setting.ts'
+import { MEMBER_FILES, type Machine, type MemberRecord } from './machine.ts'
+import type { KnownSettings } from '../settings/cluster-values.ts'
+
+/** The names in a machine's data directory. A `.pem` file holds a certificate and its key. */
+export const FILES = {
+  ca: 'ca.crt',
+  client: 'node-client.pem',
+  previousClient: 'node-client-previous.pem',
+  clone: 'cloned',
+  serving: 'node-serving.pem',
+  storeKeys: 'keys/store',
+  storeCertificate: 'store.pem',
+  removedMachines: 'removed-machines.json',
+  sealingKey: 'sealing.key',
+  rotation: 'rotation.json',
+  formerCas: 'former-cas.crt',
+  node: 'node.json',
+  containerd: 'node-runtime',
+  backups: 'backups',
+  restoring: 'restoring',
+  unfinishedRestore: 'unfinished-restore.json',
+  nextStore: 'next-store',
+  formerStores: 'former-stores',
+  upgrades: 'upgrades',
+  issuedUsers: ISSUED_USERS_FILE,
+  ...MEMBER_FILES,
+} as const
+
+/** A member in its file, which keeps the form that all releases read, for a rollback. */
+type StoredMember = Omit<MemberRecord, 'given'> & { readonly serverFlags: readonly string[] }
+
+/** Where a machine's node keeps things, so that other commands need none of its flags. */
+export interface NodeRecord extends Pick<
+  NodeSettings,
+  'rootDir' | 'podLogsDir' | 'cniConfDir' | 'runtimeEndpoint' | 'clusterCidr' | 'clusterDns'
+> {
+  readonly name: string
+  readonly foundIp?: string | undefined
+  /** Missing before 0.4.0, and after a rollback. */
+  readonly settings?: KnownSettings
+}
+
+/**
+ * Rejects if another process runs a machine in one of these directories. A lock is a socket without
+ * a file, so the kernel releases it when this process ends. Resolves with a function that does so
+ * sooner.
+ */
+export async function lockMachine(...dirs: readonly string[]): Promise<() => Promise<unknown>> {
+  const unlocks: (() => Promise<unknown>)[] = []
+  for (const dir of new Set(dirs)) unlocks.push(await lockDir(dir))
+  return () => Promise.all(unlocks.map((unlock) => unlock()))
+}
+
+async function lockDir(dir: string): Promise<() => Promise<unknown>> {
+  const address = `\0keelson-${createHash('sha256').update(dir).digest('hex')}`
+  const lock = createServer((socket) => socket.destroy()).unref()
+  await once(lock.listen(address), 'listening').catch((cause: unknown) => {
+    if (!hasCode(cause, 'EADDRINUSE')) throw cause
+    throw new Error(`keelson init or join already runs in ${dir}; stop it first`)
+  })
+  return () => once(lock.close(), 'close')
+}
+
+/** Undefined if the machine is no member. */
+export function readMemberRecord(dir: string): Promise<MemberRecord | undefined> {
+  return parseFile(join(dir, FILES.member), (text) => {
+    const { serverFlags, ...member } = JSON.parse(text) as StoredMember
+    return { ...member, given: givenBy(serverFlags) }
+  })
+}
+
+/** Undefined if the machine has not started since Keelson 0.2. */
+export function readNodeRecord(dir: string): Promise<NodeRecord | undefined> {
+  return parseFile(join(dir, FILES.node), (text) => JSON.parse(text) as NodeRecord)
+}
+
+/** The restore that has made a member, and has not ended. */
+export interface UnfinishedRestore {
+  /** The absolute path or the URL that the user has named. */
+  readonly from: string
+  readonly isFile: boolean
+}
+
+export function readUnfinishedRestore(dir: string): Promise<UnfinishedRestore | undefined> {
+  const file = join(dir, FILES.unfinishedRestore)
+  return parseFile(file, (text) => JSON.parse(text) as UnfinishedRestore)
+}
+
+export function writeUnfinishedRestore(dir: string, restore: UnfinishedRestore): Promise<void> {
+  return writeJson(join(dir, FILES.unfinishedRestore), restore)
+}
+
+/** Stores a machine durably. Its member goes last, since that file makes the machine a member. */
+export async function writeMachine(machine: Machine): Promise<void> {
+  const { dir, name, flags, member, settings, foundIp } = machine
+  const { rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns } = flags
+  const node = { name, rootDir, podLogsDir, cniConfDir, runtimeEndpoint, clusterCidr, clusterDns }
+  await writeJson(join(dir, FILES.node), { ...node, foundIp, settings } satisfies NodeRecord)
+  if (member !== undefined) await writeMemberRecord(dir, member)
+}
+
+export async function writeMemberRecord(dir: string, member: MemberRecord): Promise<void> {
+  const { given, ...others } = member
+  const stored: StoredMember = { ...others, serverFlags: flagsOf(given) }
+  await writeJson(join(dir, FILES.member), stored)
+}
+
+function writeJson(file: string, value: object): Promise<void> {
+  return replaceFile(file, Buffer.from(`${JSON.stringify(value, null, 2)}\n`))
+}
+
+/** The cluster's CA as PEM, or both of a rotation. Undefined if the machine has not joined. */
+export function readCa(dir: string): Promise<string | undefined> {
+  return parseFile(join(dir, FILES.ca), (text) => {
+    return (anchorsIn(text).length > 1 ? anchorsIn(text) : [new X509Certificate(text)]).join('')
+  })
+}
+
+/** Undefined if there is no such file. */
+export function readPair(file: string): Promise<KeyPair | undefined> {
+  return parseFile(file, (text) => {
+    const cert = new X509Certificate(text).toString()
+    const [key] = /-----BEGIN [A-Z ]+KEY-----[^]+KEY-----/.exec(text) ?? []
+    if (key === undefined) throw new Error('there is no key')
+    return { cert, key }
+  })
+}
+
+/** One file holds both, so that no crash can leave a certificate with another's key. */
+export function writePair(file: string, { cert, key }: KeyPair): Promise<void> {
+  return replaceFile(file, Buffer.from(`${cert.trim()}\n${key.trim()}\n`))
+}
+
+/** Undefined if there is no such file. Rejects with its name if `parse` throws. */
+export async function parseFile<Value>(
+  file: string,
+  parse: (text: string) => Value,
+): Promise<Value | undefined> {
+  const text = await ifExists(readFile(file, 'utf8'))
+  try {
+    return text === undefined ? undefined : parse(text)
+  } catch (cause) {
+    throw new Error(`${file} is damaged: ${errorText(cause)}`, { cause })
+  }
+}

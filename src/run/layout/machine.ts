@@ -1,0 +1,69 @@
+import { endpointUrl, UsageError } from '../../base/index.ts'
+import type { NodeSettings } from '../settings/node.ts'
+import type { RuntimeSettings } from '../settings/runtime.ts'
+import type { Given } from '../settings/setting.ts'
+import type { KnownSettings } from '../settings/cluster-values.ts'
+
+/** The internal `keelson` command with which a machine starts the agent of its node. */
+export const NODE_COMMAND = '__node'
+/** The internal `keelson` command that systemd runs before it stops the service. */
+export const STOP_COMMAND = '__stop'
+
+/** The one record of a machine that is, or is about to be, a part of a cluster. */
+export interface Machine {
+  /** The data directory, as an absolute path. */
+  readonly dir: string
+  readonly name: string
+  readonly ip: string
+  /** Equal to `ip` if that is the address from which a node reaches its cluster. */
+  readonly foundIp?: string | undefined
+  /** The settings in force. `flags.given` has only the machine's own. */
+  readonly flags: NodeSettings & RuntimeSettings
+  /** The folder of the machine's own containerd. Undefined if it uses the host's. */
+  readonly containerdDir: string | undefined
+  /** Undefined if the machine is only a node. */
+  readonly member: MemberRecord | undefined
+  readonly settings: KnownSettings
+}
+
+/** What a machine that is a member needs to start it again. */
+export interface MemberRecord {
+  readonly name: string
+  readonly ip: string
+  /** The settings of `keelson server` that were chosen here, on an earlier member or for all. */
+  readonly given: Given
+  /** The members that this one joined. The first machine has none. */
+  readonly peers: readonly { readonly name: string; readonly ip: string }[]
+  /** The virtual IP of the API, if the cluster has one. */
+  readonly apiAddress?: string | undefined
+  /** Whether it still has to be promoted. */
+  readonly isLearner: boolean
+  /** Whether the machine runs nothing but this member. It never changes. */
+  readonly isVoteOnly?: boolean
+}
+
+/** A machine that runs a member. */
+export type MemberMachine = Machine & { readonly member: MemberRecord }
+
+/** Where a member's data directory has its record, its kubeconfig, the API's keys and its store. */
+export const MEMBER_FILES = {
+  member: 'member.json',
+  kubeconfig: 'admin.kubeconfig',
+  keys: 'keys',
+  store: 'store',
+} as const
+
+/** The ports of a member. They are the same on every machine. */
+export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
+
+/** The URL of one of a member's ports. */
+export function urlOf(ip: string, port: keyof typeof PORTS): string {
+  return endpointUrl(ip, PORTS[port], true)
+}
+
+/** Throws on a vote-only machine, for a command that needs a node or an API server here. */
+export function refuseVoteOnly(member: MemberRecord | undefined): void {
+  if (!member?.isVoteOnly) return
+  const advice = 'run this on another member'
+  throw new UsageError(`this machine only votes, and has no node and no API server; ${advice}`)
+}

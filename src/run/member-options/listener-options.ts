@@ -1,0 +1,44 @@
+import { ThrottledLog, type Clock, type Log } from '../../base/index.ts'
+import { realClock } from '../../os/index.ts'
+import type { AcceptorEvent, AcceptorOptions } from '../../rpc/index.ts'
+import { portsCanBeShared } from '../settings/client-engine.ts'
+import type { ServerSettings } from '../settings/server.ts'
+import { serverTls } from './server-tls.ts'
+
+/** The options of the client or peer listeners: TLS, event logging and port sharing. */
+export async function acceptorOptions(
+  flags: ServerSettings,
+  side: 'client' | 'peer',
+  dataDir: string,
+  log: Log,
+): Promise<AcceptorOptions> {
+  const tls = await serverTls(flags, side, dataDir, log)
+  return {
+    ...(tls === undefined ? {} : { tls }),
+    onAcceptorEvent: acceptorLog(side, realClock, log),
+    isOwnerOnly: flags.ownerOnly,
+    sharesPorts: flags.socketReusePort && portsCanBeShared(process.versions.node),
+  }
+}
+
+/** Logs certificate reloads and rejected connections. Tools match on etcd's text for the latter. */
+export function acceptorLog(
+  side: 'client' | 'peer' | 'console',
+  clock: Clock,
+  log: Log,
+): (event: AcceptorEvent) => void {
+  const throttled = new ThrottledLog(clock, log)
+  const refused = `rejected connection on ${side} endpoint`
+  return (event) => {
+    if (event.type === 'reloaded') return log.info(`reloaded the ${side} certificates`)
+    if (event.type === 'notReloaded') {
+      const text = `cannot reload the ${side} certificates; keeping the previous ones`
+      return log.warn(text, { error: event.reason })
+    }
+    const { peer, reason, detail, silent } = event
+    const error = detail === undefined ? reason : `${reason}: ${detail}`
+    const fields = { 'remote-addr': peer, error }
+    if (silent) log.debug(refused, fields)
+    else throttled.warn(refused, fields, reason)
+  }
+}

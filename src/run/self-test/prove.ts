@@ -1,0 +1,176 @@
+import { errorText, sleep } from '../../base/index.ts'
+import { SERVED } from '../../kube/addons/images/pause-program.ts'
+import { Node } from '../../kube/api/generated/core.ts'
+import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
+import { isReady } from '../../kube/api/objects/pods.ts'
+import type { ApiAccess } from '../../kube/client/access.ts'
+import { realClock } from '../../os/index.ts'
+import { commandClient } from '../layout/discovery.ts'
+import { verdictsOf, type Finding } from '../host-checks/finding.ts'
+import { execIn, readLog } from './pod-calls.ts'
+import { PROOF_IMAGE } from './request.ts'
+import { Stage, VOLUME_DIR, type Subject } from './stage.ts'
+import { isTrue } from '../../kube/api/objects/conditions.ts'
+
+/** A first pod may be slow on a board. A first path through a NAT takes about 15 s. */
+const PATIENCE_MS = { start: 300_000, check: 90_000 }
+const RETRY_MS = 500
+const LOG_THERE = 'see journalctl -u keelson on that node'
+const OPEN_IT = "doctor's warning about it has the commands"
+const PRESSURES = ['DiskPressure', 'MemoryPressure']
+const DOCTOR_THERE = 'run keelson doctor on that node'
+
+/** Something that is done with each pod, until it gives the answer. */
+interface Check {
+  readonly name: string
+  /** What holds if it passes. */
+  readonly claim: string
+  readonly ask: (pod: Subject, next: Subject) => Promise<string>
+  readonly answer: (next: Subject) => string
+  readonly remedy?: string
+  readonly patienceMs?: number
+}
+
+/** Tries pods on all nodes, or on one and a neighbour. `access` must be an administrator's. */
+export async function prove(access: ApiAccess, only?: string): Promise<Finding[]> {
+  const client = commandClient(access)
+  const { items } = await client.list(Node)
+  const meant = items.filter(({ metadata }) => (only ?? metadata.name) === metadata.name)
+  const skipped = meant.flatMap((node) => obstacleOf(node) ?? [])
+  const nodes = meant.filter((node) => obstacleOf(node) === undefined)
+  const [first] = nodes
+  if (first === undefined) return skipped
+  if (nodes.length === 1) nodes.push(neighbourOf(first, items))
+  const stage = await Stage.open(client)
+  const findings = await tryOn(stage, nodes, access).catch((error: unknown) => [
+    verdictsOf('pods').failure(`cannot make them: ${errorText(error)}`, 'run keelson status'),
+  ])
+  await stage.close()
+  if ((await insist(() => stage.isGone().then(String), 'true')) !== 'true') {
+    const why = `run keelson why namespace/${stage.namespace}`
+    findings.push(verdictsOf('pods').warning('they or their volumes are not removed yet', why))
+  }
+  return [...findings, ...skipped]
+}
+
+function obstacleOf(node: Node): Finding | undefined {
+  const { warning } = verdictsOf('pods')
+  const { name, annotations } = node.metadata
+  if (!isReady(node)) return warning(`not tried on ${name}, which is not Ready`, DOCTOR_THERE)
+  if (annotations?.[PROOF_IMAGE]) return undefined
+  const needs =
+    "it needs Keelson's own containerd and sandbox image, from a release or a C compiler"
+  return warning(`not tried on ${name}`, needs)
+}
+
+/** A sound one, so that a failure is more likely this node's. A lone node gets two pods. */
+function neighbourOf(node: Node, all: readonly Node[]): Node {
+  const fit = all.filter((other) => other !== node && obstacleOf(other) === undefined)
+  const calm = fit.filter(({ status }) => !PRESSURES.some((one) => isTrue(status.conditions, one)))
+  return calm.find((other) => pathProblemOf(other) === undefined) ?? calm[0] ?? node
+}
+
+async function tryOn(stage: Stage, nodes: readonly Node[], access: ApiAccess): Promise<Finding[]> {
+  let pods: Subject[] = []
+  for (const [at, node] of nodes.entries()) pods.push(await stage.add(node, `pod-${at + 1}`))
+  const findings: Finding[] = []
+  /** Resolves with the pods that pass. Each one calls the next in a ring. */
+  const run = async (check: Check): Promise<Subject[]> => {
+    const { name, claim, ask, answer, patienceMs, remedy = LOG_THERE } = check
+    const { ok, failure } = verdictsOf(name)
+    const tries = pods.map(async (pod, at) => {
+      const next = pods[(at + 1) % pods.length] ?? pod
+      const got = await insist(() => ask(pod, next), answer(next), patienceMs)
+      if (got === answer(next)) return [pod]
+      findings.push(failure(`${pod.node} fails the check "${claim}": ${got}`, remedy))
+      return []
+    })
+    const passed = (await Promise.all(tries)).flat()
+    const places = new Set(passed.map(({ node }) => node))
+    const where = places.size > 3 ? `${places.size} nodes` : [...places].join(', ')
+    if (passed.length > 0 && passed.length === pods.length) findings.push(ok(`${claim} (${where})`))
+    return passed
+  }
+  const checks = checksOf(stage, access)
+  pods = await run(checks.start)
+  await run(checks.logs)
+  pods = await run(checks.exec)
+  await run(checks.dns)
+  if (stage.storageClass !== undefined) await run(checks.volume)
+  else findings.push(notTried('volume', 'no class of local volumes has the reclaim policy Delete'))
+  const connected = await run(checks.service)
+  if (connected.length < Math.max(pods.length, 2)) {
+    return [...findings, notTried('policy', 'it needs pods that reach each other')]
+  }
+  await stage.isolate()
+  await run(checks.policy)
+  return findings
+}
+
+function checksOf(stage: Stage, access: ApiAccess) {
+  const exec = (pod: Subject, ...args: string[]) => execIn(access, pod, ['/pause', ...args])
+  const fetch: Check['ask'] = (pod, next) => exec(pod, 'fetch', next.clusterIp)
+  return {
+    start: {
+      name: 'pods',
+      claim: 'a pod starts',
+      ask: (pod) => stage.stateOf(pod),
+      answer: () => 'ready',
+      patienceMs: PATIENCE_MS.start,
+    },
+    logs: {
+      name: 'logs',
+      claim: 'its log can be read',
+      ask: (pod) => readLog(access, pod),
+      answer: () => 'serving',
+    },
+    exec: {
+      name: 'exec',
+      claim: 'a command runs in it',
+      ask: (pod) => exec(pod, 'resolve', '127.0.0.1'),
+      answer: () => '127.0.0.1',
+    },
+    dns: {
+      name: 'dns',
+      remedy: `that node's firewall may drop input from pods; ${OPEN_IT}`,
+      claim: 'it finds a Service by name',
+      ask: (pod, next) => exec(pod, 'resolve', `${next.name}.${next.namespace}`),
+      answer: (next) => next.clusterIp,
+    },
+    volume: {
+      name: 'volume',
+      claim: 'it writes and reads a local volume',
+      ask: (pod) => exec(pod, 'store', `${VOLUME_DIR}/file`),
+      answer: () => 'stored',
+    },
+    service: {
+      name: 'service',
+      remedy: `a firewall on either node may drop forwarded packets; ${OPEN_IT}`,
+      claim: 'it gets 1 MiB from the next pod through a Service',
+      ask: fetch,
+      answer: () => `${SERVED.bytes} bytes`,
+    },
+    policy: {
+      name: 'policy',
+      claim: 'a NetworkPolicy stops that',
+      ask: fetch,
+      answer: () => 'no connection',
+    },
+  } satisfies Record<string, Check>
+}
+
+function notTried(check: string, reason: string): Finding {
+  return verdictsOf(check).warning('not tried', reason)
+}
+
+/** Asks until the answer comes or the time is up. Resolves with the last answer or error. */
+async function insist(
+  ask: () => Promise<string>,
+  answer: string,
+  patienceMs: number = PATIENCE_MS.check,
+): Promise<string> {
+  for (const end = realClock.now() + patienceMs; ; await sleep(realClock, RETRY_MS)) {
+    const got = await ask().catch(errorText)
+    if (got === answer || realClock.now() > end) return got
+  }
+}

@@ -1,0 +1,144 @@
+// The objects of one try.
+import { SERVED } from '../../kube/addons/images/pause-program.ts'
+import { LOCAL_DRIVER } from '../../kube/addons/local-volumes/names.ts'
+import {
+  Event,
+  Namespace,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  Service,
+  ServiceAccount,
+} from '../../kube/api/generated/core.ts'
+import type { Node, PodSpec } from '../../kube/api/generated/core.ts'
+import { NetworkPolicy } from '../../kube/api/generated/networking.ts'
+import { StorageClass } from '../../kube/api/generated/storage.ts'
+import { settingKey } from '../../kube/api/objects/local-volumes.ts'
+import { isReady } from '../../kube/api/objects/pods.ts'
+import type { Draft } from '../../kube/api/objects/resource.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { PROOF_IMAGE } from './request.ts'
+
+/** Where a pod has its volume. */
+export const VOLUME_DIR = '/data'
+
+const LABEL = 'keelson.io/try'
+/** What an interrupted try leaves ends after this time, and the next try removes it. */
+const LIFE_SECONDS = 900
+const ACCOUNT = 'try'
+const USER = 65_535
+
+/** A pod on a node, behind a Service of its name. */
+export interface Subject {
+  readonly namespace: string
+  readonly name: string
+  readonly node: string
+  readonly clusterIp: string
+}
+
+/** The namespace of a try. */
+export class Stage {
+  /** A class of local volumes that deletes them, if the cluster has one. */
+  readonly storageClass: string | undefined
+  readonly namespace: string
+  readonly #client: KubeClient
+
+  private constructor(client: KubeClient, namespace: string, storageClass: string | undefined) {
+    this.#client = client
+    this.namespace = namespace
+    this.storageClass = storageClass
+  }
+
+  static async open(client: KubeClient): Promise<Stage> {
+    const { items: earlier } = await client.list(Namespace, { labelSelector: LABEL })
+    const { metadata: own } = await client.create(Namespace, {
+      metadata: { generateName: 'keelson-try-', labels: { [LABEL]: 'true' } },
+    })
+    for (const { metadata } of earlier) {
+      const ageMs =
+        Date.parse(own.creationTimestamp ?? '') - Date.parse(metadata.creationTimestamp ?? '')
+      if (ageMs > LIFE_SECONDS * 1000)
+        await client.delete(Namespace, metadata).catch(() => undefined)
+    }
+    await client.create(ServiceAccount, { metadata: { namespace: own.name, name: ACCOUNT } })
+    const local = (await client.list(StorageClass)).items.find(
+      (one) =>
+        one.provisioner === LOCAL_DRIVER &&
+        one.parameters?.['replicated'] !== 'true' &&
+        one.reclaimPolicy === 'Delete' &&
+        one.volumeBindingMode === 'WaitForFirstConsumer',
+    )
+    return new Stage(client, own.name, local?.metadata.name)
+  }
+
+  async add(node: Node, name: string): Promise<Subject> {
+    const { namespace, storageClass: storageClassName } = this
+    const metadata = { namespace, name, labels: { [LABEL]: name } }
+    if (storageClassName !== undefined) {
+      const resources = { requests: { storage: '1Mi' } }
+      const spec = { storageClassName, accessModes: ['ReadWriteOnce' as const], resources }
+      const scratch = { ...metadata, annotations: { [settingKey('erase-at-once')]: 'true' } }
+      await this.#client.create(PersistentVolumeClaim, { metadata: scratch, spec })
+    }
+    await this.#client.create(Pod, { metadata, spec: podSpec(node, storageClassName && name) })
+    const spec = { selector: metadata.labels, ports: [{ port: SERVED.port }] }
+    const service = await this.#client.create(Service, { metadata, spec })
+    return { namespace, name, node: node.metadata.name, clusterIp: service.spec.clusterIP ?? '' }
+  }
+
+  /** `ready`, or the last warning about the pod or its claim. */
+  async stateOf({ namespace, name }: Subject): Promise<string> {
+    const pod = await this.#client.get(Pod, { namespace, name })
+    if (pod !== undefined && isReady(pod)) return 'ready'
+    const fieldSelector = `type=Warning,involvedObject.name=${name}`
+    const { items } = await this.#client.list(Event, { namespace, fieldSelector })
+    return items.at(-1)?.message ?? `it is ${pod?.status.phase ?? 'gone'}`
+  }
+
+  /** Forbids all connections to the pods. */
+  async isolate(): Promise<void> {
+    const metadata = { namespace: this.namespace, name: 'deny' }
+    await this.#client.create(NetworkPolicy, { metadata, spec: { podSelector: {} } })
+  }
+
+  async close(): Promise<void> {
+    await this.#client.delete(Namespace, { name: this.namespace })
+  }
+
+  async isGone(): Promise<boolean> {
+    if (await this.#client.get(Namespace, { name: this.namespace })) return false
+    const { items } = await this.#client.list(PersistentVolume)
+    return !items.some(({ spec }) => spec.claimRef?.namespace === this.namespace)
+  }
+}
+
+/** It passes Pod Security's level `restricted`, and goes through the scheduler. */
+function podSpec({ metadata }: Node, claimName: string | undefined): Draft<PodSpec> {
+  const matchFields = [{ key: 'metadata.name', operator: 'In' as const, values: [metadata.name] }]
+  const required = { nodeSelectorTerms: [{ matchFields }] }
+  return {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
+    tolerations: [{ operator: 'Exists' }],
+    activeDeadlineSeconds: LIFE_SECONDS,
+    serviceAccountName: ACCOUNT,
+    automountServiceAccountToken: false,
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: USER,
+      fsGroup: USER,
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
+    volumes: claimName ? [{ name: 'data', persistentVolumeClaim: { claimName } }] : [],
+    containers: [
+      {
+        name: 'main',
+        image: metadata.annotations?.[PROOF_IMAGE],
+        imagePullPolicy: 'Never',
+        command: ['/pause', 'serve', '$(ADDRESS)'],
+        env: [{ name: 'ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }],
+        volumeMounts: claimName ? [{ name: 'data', mountPath: VOLUME_DIR }] : [],
+        securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+      },
+    ],
+  }
+}

@@ -1,0 +1,136 @@
+import t from 'tap'
+import { judgeAgent } from '../../../src/admin/health/agent.ts'
+import { judgeDisk } from '../../../src/run/host-checks/disk.ts'
+import type { Finding } from '../../../src/run/host-checks/finding.ts'
+import { judgeFirewall } from '../../../src/run/host-checks/firewall.ts'
+import { judgeCertificates, judgeReach } from '../../../src/admin/health/joined.ts'
+import { judgeNamespaces } from '../../../src/run/host-checks/namespaces.ts'
+import { judgePrograms } from '../../../src/run/host-checks/programs.ts'
+import { judgeRuntime } from '../../../src/run/host-checks/runtime.ts'
+import {
+  judgeCgroups,
+  judgeClock,
+  judgeKernel,
+  judgeResolver,
+} from '../../../src/run/host-checks/system.ts'
+
+const GIB = 2 ** 30
+const DAY_MS = 86_400_000
+const NEEDS = { podCidr: '10.244.0.0/16', ports: [{ number: 6443, protocol: 'tcp' as const }] }
+
+const levels = (findings: readonly Finding[]): string => findings.map(({ level }) => level).join()
+const remedies = (findings: readonly Finding[]) => findings.flatMap(({ remedy }) => remedy ?? [])
+
+void t.test('only what is missing is installed', async (t) => {
+  const besideDocker = { required: ['the CNI plugins'], optional: ['conntrack'] } as const
+  t.strictSame(remedies(judgePrograms({ ...besideDocker, manager: 'apt' })), [
+    'run sudo apt-get install containernetworking-plugins conntrack',
+  ])
+  const tools = judgePrograms({
+    required: ['unshare', 'setpriv', 'ip'],
+    optional: [],
+    manager: 'dnf',
+  })
+  t.strictSame(remedies(tools), ['run sudo dnf install util-linux iproute'])
+  t.equal(
+    levels(judgePrograms({ required: [], optional: ['iptables'], manager: 'apt' })),
+    'warning',
+  )
+})
+
+void t.test('a refused user namespace is explained by its cause', async (t) => {
+  const apparmor = { 'kernel.apparmor_restrict_unprivileged_userns': '1' }
+  const judge = (sysctls: Record<string, string>, more = {}) =>
+    judgeNamespaces({ error: 'EPERM', isRoot: false, executable: '/opt/node', sysctls, ...more })
+  t.match(judge(apparmor), {
+    level: 'failure',
+    message: 'because AppArmor allows them only to programs with a profile',
+    remedy: /profile keelson "\/opt\/node" flags=\(unconfined\) \{ userns, \}.* apparmor_parser -r/,
+  })
+  t.match(judge({ ...apparmor, 'user.max_user_namespaces': '0' }).remedy, 'sysctl -w user.max_')
+  t.equal(judge(apparmor, { isRoot: true }).remedy, 'use a privileged container')
+  t.equal(judge(apparmor, { error: undefined }).level, 'ok', 'a profile is in place')
+})
+
+void t.test('ufw and firewalld get their own commands', async (t) => {
+  const ufw = `-P INPUT DROP
+-P FORWARD DROP
+-A INPUT -j ufw-before-input
+-A FORWARD -j ufw-before-forward
+-A ufw-before-input -i lo -j ACCEPT
+`
+  t.strictSame(remedies(judgeFirewall({ iptables: ufw, tables: {} }, NEEDS)), [
+    'run sudo ufw allow from 10.244.0.0/16',
+    'run sudo ufw allow 6443/tcp',
+    'run sudo ufw route allow from 10.244.0.0/16 && sudo ufw route allow to 10.244.0.0/16',
+  ])
+  const opened = `${ufw}-A ufw-user-forward -s 10.244.0.0/16 -j ACCEPT
+-A ufw-user-input -s 10.244.0.0/16 -j ACCEPT
+-A ufw-user-input -p tcp -m tcp --dport 6443 -j ACCEPT
+`
+  t.equal(levels(judgeFirewall({ iptables: opened, tables: {} }, NEEDS)), 'ok')
+
+  const firewalld = (rules: string) =>
+    judgeFirewall({ iptables: '', tables: { 'inet firewalld': rules } }, NEEDS)
+  t.match(remedies(firewalld('tcp dport 22 accept')), [
+    '--zone=trusted --add-source=10.244.0.0/16 && sudo firewall-cmd --reload',
+    '--add-port=6443/tcp',
+  ])
+  const trusted = 'ip saddr 10.244.0.0/16 goto filter_IN_trusted\ntcp dport 6443 accept'
+  t.equal(levels(firewalld(trusted)), 'ok')
+})
+
+void t.test("the host's containerd must read the agent's network", async (t) => {
+  const network = { confDir: '/etc/cni/net.d', pluginDir: '/usr/lib/cni' }
+  const up = { state: 'up', version: 'containerd 1.7', confDir: '/etc/cni/net.d/' } as const
+  const ubuntu = { ...up, binDirs: ['/opt/cni/bin'], findsPlugins: false }
+  t.match(judgeRuntime('/s', ubuntu, network), [
+    { level: 'failure', remedy: 'bin_dir to /usr/lib/cni' },
+  ])
+  t.equal(levels(judgeRuntime('/s', ubuntu, undefined)), 'ok', 'an add-on brings its own plugins')
+  t.equal(levels(judgeRuntime('/s', { ...ubuntu, findsPlugins: true }, network)), 'ok')
+})
+
+void t.test('only what certainly fails is a failure', async (t) => {
+  const disk = { dir: '/d', freeBytes: 50 * GIB, totalBytes: 100 * GIB, sync: { ms: 2 } }
+  t.equal(levels(judgeDisk(disk, 0.15)), 'ok')
+  t.match(judgeDisk({ ...disk, freeBytes: 10 * GIB, sync: { ms: 40 } }, 0.15), [
+    { level: 'warning', message: '10.0 GiB free (10 %)' },
+    { level: 'warning', message: 'a sync takes 40.0 ms' },
+  ])
+  t.equal(judgeKernel({ release: '6.1', hasBridgeFilter: false }).level, 'warning')
+  t.equal(levels([true, undefined, false].map(judgeClock)), 'ok,ok,warning')
+  t.equal(judgeResolver('/r', 'search lan').level, 'warning')
+  t.equal(judgeResolver('/r', 'nameserver 127.0.0.53').level, 'ok')
+  t.match(judgeCgroups({ version: 2, controllers: ['cpu', 'pids'] }), {
+    level: 'failure',
+    remedy: 'cgroup_enable=memory',
+  })
+})
+
+void t.test('a certificate is reported when its renewal is overdue', async (t) => {
+  const fact = { file: 'node.pem', isAuthority: false, from: 0, until: 365 * DAY_MS }
+  const on = (day: number) => judgeCertificates([fact], day * DAY_MS)
+  t.equal(levels([-1, 330, 355, 366].flatMap(on)), 'failure,ok,warning,failure')
+  t.equal(on(355)[0]?.message, 'node.pem ends in 10 days')
+})
+
+void t.test('a node fails only without any API server', async (t) => {
+  const server = { what: 'API server', host: '10.0.0.1', port: 6443 } as const
+  const silent = { ...server, outcome: 'silent' } as const
+  t.equal(levels(judgeReach([silent, { ...server, outcome: 'open' }])), 'warning')
+  t.equal(levels(judgeReach([silent, { ...server, what: 'agent', outcome: 'open' }])), 'failure')
+})
+
+void t.test('a node is fine only if it is Ready, and no program fails for it', async (t) => {
+  const ready = { name: 'one', failures: [], node: { isReady: true, message: '' } }
+  t.equal(levels(judgeAgent(ready)), 'ok')
+  t.match(judgeAgent({ ...ready, node: { isReady: false, message: 'no network' } }), [
+    { level: 'failure', message: 'one is not Ready: no network' },
+  ])
+  const failures = ['cannot update the rules: nft failed: no\nadd rule\n^^^']
+  t.match(judgeAgent({ name: 'one', failures, node: { error: 'no API server answers' } }), [
+    { level: 'failure', message: /^the agent cannot update the rules: nft failed: no$/ },
+    { level: 'warning', message: 'cannot tell whether one is Ready' },
+  ])
+})

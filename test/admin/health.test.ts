@@ -1,0 +1,133 @@
+// The verdicts of `keelson status`. cli/own-cluster and cluster/machines have real clusters.
+import t from 'tap'
+import { protectionsOf } from '../../src/kube/api/backups/protection.ts'
+import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
+import { judgeClaims } from '../../src/admin/health/protection-health.ts'
+import type { MemberStatus } from '../../src/client/index.ts'
+import { findingText, type Finding } from '../../src/run/host-checks/finding.ts'
+import {
+  judgeBackups,
+  judgeMembers,
+  judgeNodes,
+  judgeQuorum,
+  judgeSurvival,
+} from '../../src/admin/health/judgements.ts'
+import { survivalOf } from '../../src/insight/plan/survival/judge.ts'
+
+const HOUR = 3_600_000
+const NOW = 1000 * HOUR
+
+const said = (finding: Finding) => `${finding.level}: ${findingText(finding)}`
+const down = { name: 'm', endpoint: 'https://m', isLearner: false }
+const up = (more: Partial<MemberStatus> = {}) => {
+  return { ...down, status: { leader: 1n, errors: [], ...more } as MemberStatus }
+}
+
+void t.test('neither a learner nor a member that is cut off is a spare vote', async (t) => {
+  t.match(said(judgeQuorum([up(), up(), up()], true)), /^ok: .*loss of 1$/)
+  for (const third of [down, up({ leader: 0n }), { ...up(), isLearner: true }]) {
+    t.match(said(judgeQuorum([up(), up(), third], true)), /^warning: 2 of .*next loss/)
+  }
+  t.match(said(judgeQuorum([up(), up(), up()], false)), /^failure/, 'the read decides')
+})
+
+void t.test('a replica on a node that is down is no spare', async (t) => {
+  const conditions = [{ type: 'Ready', status: 'True' }]
+  const status = { phase: 'Running', conditions, allocatable: { pods: '9' } }
+  const object = (kind: string, name: string, spec = {}, more = {}) => {
+    const metadata = { name, uid: name, resourceVersion: '1', creationTimestamp: '', ...more }
+    return { apiVersion: 'v1', kind, metadata, spec, status }
+  }
+  const owner = { kind: 'ReplicationController', name: 'web', uid: 'web', controller: true }
+  const owned = { namespace: 'shop', ownerReferences: [owner] }
+  const objects = [
+    object(owner.kind, 'web', {}, { namespace: 'shop' }),
+    ...['a', 'b'].flatMap((nodeName) => [
+      object('Node', nodeName),
+      object('Pod', `web-${nodeName}`, { nodeName }, owned),
+    ]),
+  ]
+  const lines = (...silent: string[]) =>
+    judgeSurvival(survivalOf(objects, { votes: [], silent }), false).map(said)
+  t.same(lines(), ['ok: the loss of any one machine'])
+  t.match(lines('b'), [
+    /b is down, so its pods \(1\)/,
+    /^warning: not a: it has every ready pod .* shop.web; .* it may run on no other node$/,
+  ])
+  const lone = (...names: string[]) => {
+    const holder = { ...object('Node', 'a'), status: { ...status, images: [{ names }] } }
+    const pod = object(
+      'Pod',
+      'web-a',
+      { nodeName: 'a', containers: [{ image: 'web:1', resources: {} }] },
+      owned,
+    )
+    const all = [
+      object(owner.kind, 'web', {}, { namespace: 'shop' }),
+      holder,
+      object('Node', 'b'),
+      pod,
+    ]
+    return judgeSurvival(survivalOf(all, { votes: [] }), false).map(said)
+  }
+  const tag = 'docker.io/library/web:1'
+  t.match(lone('docker.io/library/web@sha256:0', tag), [/^ok: a, after an outage/])
+  t.match(lone(tag), [/^warning: not a: .*the image web:1 is only on a, and was not pulled$/])
+})
+
+void t.test('an alarm is a failure', async (t) => {
+  t.match(judgeMembers([up({ errors: ['alarm:NOSPACE'] })]).map(said), [/^failure: .*NOSPACE/])
+})
+
+void t.test('a node that is Ready but silent does not count', async (t) => {
+  const alive = { name: 'a', isReady: true, renewedAt: NOW - 9000 }
+  const dead = { name: 'b', isReady: true, renewedAt: NOW - 30_000 }
+  t.equal(said(judgeNodes([alive], NOW)), 'ok: 1 of 1 are ready')
+  t.match(said(judgeNodes([alive, dead], NOW)), /^warning: 1 of 2 .*b has not reported for 30s/)
+  const many = Array.from({ length: 500 }, () => ({ ...alive, isReady: false }))
+  t.match(said(judgeNodes(many, NOW)), /^failure: 0 of 500 .{0,120}and 495 more/)
+})
+
+void t.test('backups are good only if they are recent, whole and elsewhere', async (t) => {
+  const good = { newestAt: NOW - HOUR, intervalMs: HOUR, failures: 0 }
+  const judge = (facts: (typeof good)[], areOnOwnDisk = false) =>
+    said(judgeBackups(facts, { isMachine: true, areOnOwnDisk }, NOW))
+  t.match(judge([good, { ...good, newestAt: 0 }]), /^ok: .* 60m old$/, 'one has never led')
+  t.match(judge([]), /^warning: none are scheduled/)
+  t.match(judge([{ ...good, newestAt: 0 }]), /^warning: no scheduled backup has succeeded/)
+  t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^warning: .*is missing/)
+  t.match(judge([{ ...good, failures: 2 }]), /^warning: .*failed attempts/)
+  t.match(judge([good], true), /^warning: .*own disk/)
+})
+
+void t.test('a claim is safe by its replica and by what the repository holds', async (t) => {
+  const claim = { metadata: { namespace: 'shop', name: 'db', uid: 'c' }, spec: { volumeName: 'v' } }
+  const judge = (saved?: object, nodes?: object, wantsBackups = true): string => {
+    const annotations = saved && { [VOLUME_MARKS.saved]: JSON.stringify({ backup: 'b', ...saved }) }
+    const spec = {
+      claimRef: claim.metadata,
+      csi: { driver: LOCAL_DRIVER },
+      nodeAffinity: affinityTo('a'),
+    }
+    const volumes = [{ metadata: { name: 'v', uid: 'u', annotations }, spec }]
+    const placed = { volumeUid: 'u', holder: 'a', receiver: 'b', epoch: 'e', replication: {} }
+    const placements = nodes ? [{ spec: placed, status: { nodes } }] : []
+    const claims = protectionsOf({ claims: [claim], volumes, placements } as never, NOW)
+    return judgeClaims(claims, { wantsBackups, intervalMs: HOUR }, NOW).map(said).join()
+  }
+  const proven = { time: NOW - HOUR, provenAt: NOW - HOUR }
+  t.match(judge(), /^warning: No backup has shop.db. .* all its files/)
+  t.match(judge(undefined, undefined, false), /^ok: No backup has shop.db/)
+  t.match(judge(proven), /^ok: shop.db was saved 60m ago, and was proven .* 60m of writes since/)
+  t.match(judge({ time: NOW - HOUR }), /^warning: .* is not proven/)
+  t.match(judge({ ...proven, time: NOW - 3 * HOUR }), /^warning: shop.db was saved 3h ago/)
+  t.match(judge({ time: NOW, damage: 'torn' }), /^failure: .*\(torn\).* all its files/)
+  const b = { has: 'copy' }
+  t.match(
+    judge(proven, { a: { epoch: 'e', term: 'b/1' }, b }),
+    /the 10s of writes that its replica/,
+  )
+  t.match(judge(proven, { a: { copiedAt: NOW - 60_000 }, b }), /the 60s of writes that its replica/)
+  t.match(judge(proven, { a: { copiedAt: NOW - 2 * HOUR }, b }), /60m of writes since its backup/)
+  t.match(judge(undefined, { b }), /all its files/, 'a copy of an unknown age promises nothing')
+})
