@@ -40,3 +40,10 @@ export const CTL_COMMANDS: Readonly<Record<string, Readonly<Record<string, strin
     version: 'print the versions of Keelson and of the etcdctl that it matches',
   },
 }
+
+/** `status` is one of them, although `keelson help all` lists it with Keelson's own. */
+export function isCtlCommand(word: string): boolean {
+  return (
+    word === 'status' || Object.values(CTL_COMMANDS).some((group) => Object.hasOwn(group, word))
+  )
+}

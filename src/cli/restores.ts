@@ -16,7 +16,12 @@ import * as namespaces from '../admin/restores/namespace.ts'
 import type { Restored } from '../admin/restores/perform.ts'
 import type { ClaimPlan } from '../admin/restores/plan.ts'
 import { hasTime, isNewest, pointText, type Point } from '../admin/restores/points.ts'
-import { openBackups, openCluster, sessionFor, type AccessFlags } from '../admin/restores/session.ts'
+import {
+  openBackups,
+  openCluster,
+  sessionFor,
+  type AccessFlags,
+} from '../admin/restores/session.ts'
 import { confirm } from './confirm.ts'
 import { show, write, type Output } from './printer.ts'
 import { planOf } from './rewind.ts'
@@ -89,7 +94,7 @@ export async function restoreClaim(
   flags: RestoreFlags & { readonly point?: string },
 ): Promise<void> {
   const time = timeOf(flags.to)
-  const { client, namespace } = await openCluster(flags)
+  const { client, namespace } = await openCluster(flags, { writes: !flags.dryRun })
   const source = parseClaim(text, namespace)
   const as = flags.as === undefined ? undefined : parseClaim(flags.as, source.namespace)
   const backups = await openBackups(flags, keyForNodes)
@@ -109,7 +114,7 @@ export async function restoreNamespace(
   const time = timeOf(flags.to)
   const backups = await openBackups(flags, keyForNodes)
   if (backups === undefined) throw new UsageError('name the place of the backups by --from')
-  const { client, transport } = await openCluster(flags)
+  const { client, transport, named } = await openCluster(flags, { writes: !flags.dryRun })
   const session = sessionFor(client, backups)
   const restore = await namespaces.prepareNamespace(session, backups, { ...flags, name, time })
   const { backup, rewind, plans } = restore
@@ -123,7 +128,7 @@ export async function restoreNamespace(
   if (!(await isAgreed(restore.lines, json, flags))) return
   const result = await namespaces.restoreNamespace(session, restore)
   const done = result.claims.map((one) => resultOf(one, flags))
-  const point = ['--to', `${result.undoRevision}`, ...clusterWords({ ...flags, dataDir: '' })]
+  const point = ['--to', `${result.undoRevision}`, ...clusterWords(named)]
   const isUndoable = isRisky && result.undoRevision !== undefined
   const undo = isUndoable
     ? shellLine(['keelson', 'rewind', `namespace/${namespace}`, ...point])
@@ -172,7 +177,7 @@ function resultLines({ claim, node, aside, undo }: Result): readonly string[] {
 }
 
 /** An undo names the cluster as this command did, so that it cannot reach another. */
-function clusterWords({ kubeconfig, dataDir }: Flags): readonly string[] {
+function clusterWords({ kubeconfig, dataDir }: AccessFlags): readonly string[] {
   const flags = Object.entries({ '--kubeconfig': kubeconfig, '--data-dir': dataDir })
   return flags.flatMap(([flag, value]) => (value ? [flag, value] : []))
 }

@@ -19,10 +19,10 @@ import { realClock } from '../os/index.ts'
 import type { BackupFlags } from '../admin/backups/read-past.ts'
 import { sectionsText } from './commands/plan.ts'
 import { confirm } from './confirm.ts'
-import { connect, type ClusterFlags } from './flags/cluster.ts'
+import { clusterWords, connect, type TargetFlags } from './flags/cluster.ts'
 import { write, type Output } from './printer.ts'
 
-type PastFlags = ClusterFlags & BackupFlags & Output & { readonly fromBackup?: string }
+type PastFlags = TargetFlags & BackupFlags & Output & { readonly fromBackup?: string }
 type HistoryFlags = PastFlags & { readonly all?: boolean; readonly limit: number }
 type RewindFlags = PastFlags & {
   readonly to?: string
@@ -59,7 +59,7 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
       '--with-data takes no backup; keelson restore namespace brings its files back',
     )
   }
-  const { client, transport, namespace } = await connect(flags)
+  const { client, transport, namespace, named } = await connect(flags, { writes: !flags.dryRun })
   const target = await resolveTarget(client.api, text, namespace)
   const backup = await backupOf(target, flags)
   const order = {
@@ -68,7 +68,7 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
     target,
     when,
     backup,
-    kubectlFlags: clusterWords(flags),
+    kubectlFlags: clusterWords(named),
   }
   const data = flags.withData ? await planData(order) : undefined
   const prepared = await prepareRewind(
@@ -97,14 +97,14 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
   const point = data
     ? [new Date(undoTime).toISOString(), '--with-data']
     : [`${result.undoRevision}`]
-  const undo = rewindLine(text, target, point, flags)
+  const undo = rewindLine(text, target, point, named)
   // The files go last, so that a newer program cannot change them again.
   if (data) {
     console.error(`The files go back even if you end this command. To undo: ${undo}`)
     await rewindData(order, data, undoTime, (line) => console.error(printable(line)))
   }
   const isBack = !backup && result.changes.every(({ error }) => error === undefined)
-  const next = isBack ? await nextCommands(order, prepared, flags) : []
+  const next = isBack ? await nextCommands(order, prepared, named) : []
   const json = { ...report, plan, ...result, undo, next, isWritten: true }
   await print(isJson ? [JSON.stringify(json)] : resultLines(result, undo, data?.files.length))
   if (!isJson && next.length > 0)
@@ -155,22 +155,17 @@ function rewindLine(
   text: string,
   { namespace }: Target,
   point: readonly string[],
-  flags: ClusterFlags,
+  flags: TargetFlags,
 ): string {
   const place = namespace === undefined ? [] : ['-n', namespace]
   return shellLine(['keelson', 'rewind', text, '--to', ...point, ...place, ...clusterWords(flags)])
-}
-
-function clusterWords({ kubeconfig, context }: ClusterFlags): readonly string[] {
-  const flags = Object.entries({ '--kubeconfig': kubeconfig, '--context': context })
-  return flags.flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]))
 }
 
 /** The rewinds of a restored definition's objects. A failure here must not hide the undo. */
 async function nextCommands(
   order: RewindOrder,
   { steps, report: { revision } }: Rewind,
-  flags: ClusterFlags,
+  flags: TargetFlags,
 ): Promise<readonly string[]> {
   try {
     const objects = await objectsLeftBehind(order, steps, revision)

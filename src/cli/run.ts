@@ -2,7 +2,7 @@ import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { PATIENT_DIALING } from '../base/index.ts'
 import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
 import { BACKUP_JOB_COMMAND } from '../run/backups/jobs.ts'
-import { CTL_COMMANDS } from './ctl-commands.ts'
+import { isCtlCommand } from './ctl-commands.ts'
 import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
@@ -10,10 +10,6 @@ import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/layout/machine.ts'
 import { DNS_STAND_IN_COMMAND, SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
 
-const ETCDCTL = new Set([
-  'status',
-  ...Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)),
-])
 const EXIT_USAGE = 2
 
 /** The commands of the child processes, which take their orders from a parent. */
@@ -99,8 +95,8 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
 async function isForCtl(args: readonly string[]): Promise<boolean> {
   const [first = '', ...rest] = afterOutputFlag(args)
   if (first === 'status') return !(await (await import('./status-route.ts')).asksForHealth(args))
-  if (ETCDCTL.has(first)) return true
-  return first.startsWith('--') && first !== '--help' && rest.some((arg) => ETCDCTL.has(arg))
+  if (isCtlCommand(first)) return true
+  return first.startsWith('--') && first !== '--help' && rest.some(isCtlCommand)
 }
 
 /** All commands have that flag, so the word after it decides. */

@@ -1,4 +1,4 @@
-import { findOwnCluster, isUpRunning } from '../admin/target/index.ts'
+import { isUpRunning, ownClusters } from '../admin/target/index.ts'
 
 /** Only the view of health has these. */
 const OWN_FLAG = /^(--data-dir(=.*)?|--strict|--help|-h)$/s
@@ -14,7 +14,7 @@ export async function asksForHealth(args: readonly string[]): Promise<boolean> {
   if (args.some((arg) => OWN_FLAG.test(arg))) return true
   const isAimed = Object.keys(process.env).some((name) => CTL_VARIABLE.test(name))
   if (isAimed || !PLAIN.test(args.join(' '))) return false
-  const cluster = await findOwnCluster()
+  const cluster = (await ownClusters()).at(-1)
   if (cluster?.kind !== 'up') return cluster !== undefined
   // Beside the directory of a stopped `up`, the user means what serves etcd's port.
   return isUpRunning(cluster.dir)

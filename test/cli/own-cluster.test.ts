@@ -1,5 +1,13 @@
 // `status`, `kubectl`, `backup` and `restore` beside a `keelson up`, without flags to find it.
-import { chownSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  chownSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../../src/os/index.ts'
@@ -8,6 +16,9 @@ import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
 
 const PATIENCE_MS = 90_000
+const OTHER_CLUSTER = `current-context: prod
+contexts: [{ name: prod, context: { cluster: prod } }]
+clusters: [{ name: prod, cluster: { server: 'https://127.0.0.1:1' } }]`
 const skip = findProgram('kubectl') ? false : 'kubectl is not installed'
 
 void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
@@ -54,6 +65,31 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(await run('why node/sim-1 -o json'), { code: 0, out: /^\{/ })
   })
 
+  await t.test('a command refuses if kubectl means another cluster', async (t) => {
+    const ofKubectl = join(cwd, '.kube/config')
+    mkdirSync(join(cwd, '.kube'), { recursive: true })
+    writeFileSync(ofKubectl, OTHER_CLUSTER)
+    await run('kubectl patch cm/kept --patch={"data":{"a":"new"}}')
+    const both =
+      /pass --data-dir \S+data for the cluster in .*--kubeconfig \S+config for the context prod/
+    for (const line of ['rewind cm/kept --yes', 'why', 'volume list'])
+      t.match(await run(line), { code: 2, err: both }, line)
+    const dead = { code: 1, err: /the context prod of \S+ \(https:\S+\) does not answer/ }
+    t.match(await run('why --context=prod'), dead)
+    t.match(await run('volume list', { KUBECONFIG: ofKubectl }), dead)
+    t.match(await run('rewind cm/kept --yes --data-dir=data'), {
+      code: 0,
+      err: /^Using the cluster in \S+data \(https:/,
+      out: /To undo: .* --kubeconfig \S+data.kubeconfig/,
+    })
+    t.equal((await run('kubectl get cm/kept -o=jsonpath={.data.a}')).out, 'b')
+
+    copyFileSync(join(cwd, 'data/kubeconfig'), ofKubectl)
+    t.match(await run('history cm/kept'), { code: 0 }, 'a copy is the same cluster')
+    rmSync(ofKubectl)
+    t.match(await run('volume list'), { code: 0 })
+  })
+
   await t.test('status says what the cluster would survive, as plan --lose does', async (t) => {
     await statusShows(/^ok +survives +the loss of any one machine$/m)
     await run('kubectl create deployment web --image=web')
@@ -82,6 +118,11 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
       /m1 does not answer[^]*2 of 3 members vote; the next loss[^]*not m2: .*quorum/,
     )
     t.equal((await run('status --strict')).code, 1)
+    const key = await run('get /registry/configmaps/default/kept --keys-only')
+    // Another test may serve etcd's port, and the command then shows both.
+    const members = up.endpoints.slice(1).map((url) => new URL(url).host)
+    if (key.code === 0) t.match(key.out, /kept/, 'ctl reaches the other members')
+    else t.match(key, { code: 128, err: `--endpoints=${members.join()}` })
     await run('cluster kill m2')
     t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*nodes +not checked/m })
   })
@@ -97,6 +138,7 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(listed, [{ status: 'ok' }, { status: 'ok', name: JSON.parse(saved.out).name }])
     await up.program.end('SIGINT')
     t.match(await run('backup --to=saved'), { code: 1, err: /is stopped/ })
+    t.match(await run('why'), { code: 1, err: /the cluster in \S+data is stopped/ })
 
     const restore = 'restore local saved --data-dir=new --members=1 --json --offline'
     t.match(await run(restore), { code: 1, err: /keys are encrypted/ })

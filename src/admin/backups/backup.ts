@@ -14,7 +14,7 @@ import { saveVolumes } from '../../run/backups/volumes/save.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
 import { backupSettingsOf } from '../target/backup-settings.ts'
 import { adminClient, storeAccess, withStore, type StoreAccess } from '../target/clients.ts'
-import type { OwnCluster } from '../target/find.ts'
+import type { OwnCluster } from '../target/own-cluster.ts'
 
 const NO_KEYS =
   "warning: the Kubernetes API's keys are not saved, so a restore ends all kubeconfigs; " +

@@ -11,7 +11,7 @@ import { markVolumes } from '../../run/backups/volumes/marks.ts'
 import { repositoryAt } from '../../run/backups/repository/repository.ts'
 import { chooseTarget, type BackupChoice, type Progress } from './backup.ts'
 import { adminClient, storeAccess, withStore } from '../target/clients.ts'
-import type { OwnCluster } from '../target/find.ts'
+import type { OwnCluster } from '../target/own-cluster.ts'
 
 /** The JSON of `keelson backup verify`. */
 export interface Verification extends Pick<RoundReport, 'checks' | 'damage' | 'files'> {

@@ -3,13 +3,11 @@ import type { Location } from '../../backup/archive/index.ts'
 import { errorText, printable, UsageError } from '../../base/index.ts'
 import type { Repository } from '../../kube/addons/local-volumes/backups/orders.ts'
 import type { Saved } from '../../kube/addons/local-volumes/backups/restic.ts'
-import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { contextNamespace, loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import type { Transport } from '../../kube/client/transport.ts'
 import { repositoryAt, withKeyOf } from '../../run/backups/repository/repository.ts'
 import { abortOnSignals } from '../../run/control-plane/remote-deps.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
+import { openTarget, type OpenTarget, type Purpose, type TargetFlags } from '../target/api.ts'
 import { backupSettingsOf } from '../target/backup-settings.ts'
 import { chooseTarget } from '../backups/backup.ts'
 import { findOwnCluster } from '../target/index.ts'
@@ -19,10 +17,7 @@ import { listWithDamage } from './known-damage.ts'
 const NO_REPOSITORY = /Is there a repository at the following location/
 
 /** The flags that choose a cluster and a place of backups. */
-export interface AccessFlags {
-  readonly dataDir?: string
-  readonly kubeconfig?: string
-  readonly namespace?: string
+export interface AccessFlags extends TargetFlags {
   readonly from?: string
   readonly passwordFile?: string
   readonly s3Endpoint?: string
@@ -48,16 +43,13 @@ export interface RestoreSession {
   readonly tell: (progress: string) => void
 }
 
-/** The cluster of the flags, and the namespace of a claim that is named without one. */
+/** The cluster of the flags, as its administrator if it is this host's. */
 export async function openCluster(
-  flags: AccessFlags,
-): Promise<{ client: KubeClient; transport: Transport; namespace: string }> {
-  const own = await findOwnCluster(flags.dataDir)
-  const file = flags.kubeconfig ?? (own?.kind === 'node' ? undefined : own?.kubeconfig)
-  const options = { file, env: process.env }
-  const access = await loadKubeconfig(options)
-  const namespace = flags.namespace ?? (await contextNamespace(options))
-  return { client: commandClient(access), transport: httpTransport(access), namespace }
+  flags: TargetFlags,
+  purpose?: Purpose,
+): Promise<OpenTarget & { readonly client: KubeClient }> {
+  const target = await openTarget(flags, { ...purpose, needsAdministrator: true })
+  return { ...target, client: commandClient(target.access, target.transport) }
 }
 
 /**

@@ -3,7 +3,7 @@ import { readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { memberBackupSettings } from '../../run/machine/member-flags.ts'
 import { BACKUP_SETTINGS, type BackupSettings } from '../../run/settings/backups.ts'
 import { readSettings } from '../../run/settings/setting.ts'
-import type { OwnCluster } from './find.ts'
+import type { OwnCluster } from './own-cluster.ts'
 
 /** What a member machine's schedule runs with. `keelson up` does not remember its flags. */
 export async function backupSettingsOf(cluster: OwnCluster | undefined): Promise<BackupSettings> {

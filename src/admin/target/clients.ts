@@ -10,7 +10,7 @@ import { readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { refuseVoteOnly, urlOf } from '../../run/layout/machine.ts'
 import { storeIdentity } from '../../run/machine/membership.ts'
 import { findMembers } from '../../run/up/control/member-pid.ts'
-import type { OwnCluster } from './find.ts'
+import type { OwnCluster } from './own-cluster.ts'
 
 const CALL_MS = 5000
 

@@ -2,17 +2,8 @@ import { existsSync, lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { installedDir, UP_DIR, UP_FILES } from '../../run/layout/installed-dir.ts'
 import { MEMBER_FILES } from '../../run/layout/machine.ts'
-
-/** A cluster of `keelson up`, or a machine of `init` or `join`. All paths are absolute. */
-export interface OwnCluster {
-  /** A `node` is a machine without a member. It has neither of the two files. */
-  readonly kind: 'up' | 'member' | 'node'
-  readonly dir: string
-  /** The administrator's. */
-  readonly kubeconfig: string
-  /** The keys of the Kubernetes API. */
-  readonly keysDir: string
-}
+import { ambiguity } from './choice.ts'
+import type { OwnCluster } from './own-cluster.ts'
 
 /** The file by which each kind of directory is known. A member also has that of a node. */
 const MARKS = [
@@ -21,13 +12,30 @@ const MARKS = [
   ['node', 'node-client.pem'],
 ] as const
 
-/** The cluster in a directory. Without one: a running `up` in `./data`, or the machine's. */
+/** The cluster in a directory. Without one: that of `./data`, and that of this machine. */
+export async function ownClusters(dir?: string): Promise<readonly OwnCluster[]> {
+  const found =
+    dir === undefined ? [upClusterHere(), clusterIn(await installedDir())] : [clusterIn(dir)]
+  // A machine's directory may be called `data`.
+  const isFirst = (one: OwnCluster): boolean => found.find((any) => any?.dir === one.dir) === one
+  return found.filter((one) => one !== undefined).filter(isFirst)
+}
+
+/** The cluster in `./data`. */
+export function upClusterHere(): OwnCluster | undefined {
+  return isCallers(UP_DIR) ? clusterIn(UP_DIR) : undefined
+}
+
+/** The one of {@link ownClusters}. Rejects if `up` runs in `./data` on a machine of a cluster. */
 export async function findOwnCluster(dir?: string): Promise<OwnCluster | undefined> {
-  if (dir !== undefined) return clusterIn(dir)
-  const local = isCallers(UP_DIR) ? clusterIn(UP_DIR) : undefined
-  const machine = clusterIn(await installedDir())
-  if (local === undefined || machine === undefined) return local ?? machine
-  return (await isUpRunning(local.dir)) ? local : machine
+  const found = await ownClusters(dir)
+  const [local, machine] = found
+  if (local === undefined || machine === undefined) return local
+  if (!(await isUpRunning(local.dir))) return machine
+  throw ambiguity([
+    [['--data-dir', local.dir], 'that of keelson up'],
+    [['--data-dir', machine.dir], "this machine's"],
+  ])
 }
 
 /** Whether a member of `keelson up` has a process. */
@@ -40,10 +48,15 @@ export async function isUpRunning(dir: string): Promise<boolean> {
 /** As {@link findOwnCluster}, but rejects if there is none. */
 export async function ownCluster(dir?: string): Promise<OwnCluster> {
   const found = await findOwnCluster(dir)
-  if (found !== undefined) return found
+  if (found === undefined) throw await noClusterIn(dir)
+  return found
+}
+
+/** The error that says where a command has looked. */
+export async function noClusterIn(dir: string | undefined): Promise<Error> {
   const where = dir ?? `./${UP_DIR} or ${await installedDir()}`
   const advice = 'pass --data-dir, and on a machine of init or join run this as root'
-  throw new Error(`there is no cluster in ${where}; ${advice}`)
+  return new Error(`there is no cluster in ${where}; ${advice}`)
 }
 
 /** A kubeconfig can run a program, so another user's directory must be named to be used. */

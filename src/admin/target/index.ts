@@ -1,7 +1,9 @@
 /**
- * own-cluster: the cluster that runs on this host, whether `up`, `init` or `join` has started it.
+ * target: which cluster a command means, and the clients for it.
  *
- * `keelson status`, `backup` and `kubectl` find it by its directory, and so need no flags. Nothing
- * here starts a part of the cluster, or wakes a Kubernetes API that has never been used.
+ * A flag or a variable wins. Without either, a command means the cluster of this folder, of this
+ * machine or of kubectl, and refuses if two of these differ. Nothing here starts a part of a
+ * cluster, or wakes a Kubernetes API that has never been used.
  */
-export { findOwnCluster, isUpRunning, ownCluster, type OwnCluster } from './find.ts'
+export { findOwnCluster, isUpRunning, ownCluster, ownClusters } from './find.ts'
+export type { OwnCluster } from './own-cluster.ts'

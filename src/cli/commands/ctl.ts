@@ -1,9 +1,16 @@
 import { readFileSync } from 'node:fs'
+import { printable, UsageError } from '../../base/index.ts'
+import { isCtlCommand } from '../ctl-commands.ts'
+import { EXIT_CODES } from '../ctl/ctl-error.ts'
 import { processIo, runCtl, textOf } from '../ctl/index.ts'
 import { realClock, realRandom } from '../../os/index.ts'
 
 /** The commands that write keys are left out: those keys are a cluster's objects. */
 const ON_MACHINE = 'status top snapshot member endpoint alarm defrag move-leader'.split(' ')
+/** These act on each endpoint, or want exactly one. */
+const PER_ENDPOINT = 'status top snapshot endpoint defrag'.split(' ')
+/** These reach no cluster. */
+const OFFLINE = 'hashkv completion options version'.split(' ')
 
 /** Runs one of etcdctl's commands and resolves with its exit code. */
 export async function runCtlHere(args: readonly string[]): Promise<number> {
@@ -15,17 +22,42 @@ export async function runCtlHere(args: readonly string[]): Promise<number> {
     for (const line of own ?? []) await io.write(`${line}\n`)
     if (own !== undefined && words.length > 1) return 0
   }
-  const flags = await machineFlags(args)
+  let flags: readonly string[]
+  try {
+    flags = await targetFlags(args)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    console.error(`Error: ${printable(error.message)}`)
+    return EXIT_CODES.badArguments
+  }
   return runCtl([...flags, ...wholeArguments(args)], io, { clock: realClock, random: realRandom() })
 }
 
-/** On a member machine, the commands that operate a cluster reach that member by default. */
-async function machineFlags(args: readonly string[]): Promise<readonly string[]> {
+/** Without endpoints, a command reaches the `up` of this folder, or this machine's member. */
+async function targetFlags(args: readonly string[]): Promise<readonly string[]> {
   const isAimed =
     args.some((arg) => /^(--endpoints|--discovery-srv|-d)/.test(arg)) ||
     Object.keys(process.env).some((name) => /^(ETCDCTL|KEELSON)_(ENDPOINTS|DISCOVERY)/.test(name))
-  if (isAimed || !ON_MACHINE.includes(args[0] ?? '')) return []
-  return (await import('../../admin/target/store-flags.ts')).storeFlags()
+  const [command = '', ...rest] = args.slice(args.findIndex(isCtlCommand))
+  const isOffline =
+    !isCtlCommand(command) ||
+    OFFLINE.includes(command) ||
+    (command === 'snapshot' && !rest.includes('save')) ||
+    args.some((arg) =>
+      ['--help', '-h', '--data-dir', '__complete'].includes(arg.split('=')[0] ?? ''),
+    )
+  if (isAimed || isOffline) return []
+  const { machineStoreFlags, upEndpoints } = await import('../../admin/target/store-flags.ts')
+  const ofMachine = ON_MACHINE.includes(args[0] ?? '') ? await machineStoreFlags() : []
+  const endpoints = await upEndpoints()
+  if (endpoints.length === 0) return ofMachine
+  const ofUp = `--endpoints=${PER_ENDPOINT.includes(command) ? endpoints[0] : endpoints.join()}`
+  if (ofMachine.length === 0) return [ofUp]
+  const { ambiguity } = await import('../../admin/target/choice.ts')
+  throw ambiguity([
+    [[ofUp], 'that of keelson up'],
+    [ofMachine, "this machine's"],
+  ])
 }
 
 /** Node replaces invalid UTF-8 in arguments, which keys may contain. Linux has the raw bytes. */

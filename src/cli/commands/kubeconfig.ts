@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Command, InvalidArgumentError } from 'commander'
-import { upOrInstalledDir } from '../../run/layout/installed-dir.ts'
+import { findOwnCluster } from '../../admin/target/index.ts'
+import { UP_DIR } from '../../run/layout/installed-dir.ts'
 import { between, directory, httpsUrl } from '../flags/read-argument.ts'
 
 const DAYS_MAX = 3650
@@ -56,7 +57,7 @@ async function write(flags: KubeconfigFlags): Promise<void> {
     throw new InvalidArgumentError('--object-keys-dir needs --server')
   }
   if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
-  const dataDir = flags.dataDir ?? (await upOrInstalledDir())
+  const dataDir = flags.dataDir ?? (await findOwnCluster())?.dir ?? UP_DIR
   const { issueForUser } = await import('../../admin/access/kubeconfigs.ts')
   const text = await issueForUser({ name, groups, days }, { ...flags, dataDir })
   if (groups.includes('system:masters')) {

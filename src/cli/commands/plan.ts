@@ -7,10 +7,10 @@ import { UsageError } from '../../base/index.ts'
 import type { PlanSection } from '../../insight/plan/index.ts'
 import { HAZARDS } from '../../insight/plan/model/index.ts'
 import type { Manifest } from '../../kube/client/manifests/parse.ts'
-import { connect, withCluster, type ClusterFlags } from '../flags/cluster.ts'
+import { connect, withCluster, type TargetFlags } from '../flags/cluster.ts'
 import { colors, write, type Output } from '../printer.ts'
 
-interface Flags extends ClusterFlags, Output {
+interface Flags extends TargetFlags, Output {
   readonly filename?: readonly string[]
   readonly release?: string
   readonly partial?: boolean

@@ -1,10 +1,10 @@
 import { Command } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
 import type { ExplainOptions, Report } from '../../insight/why/index.ts'
-import { connect, withCluster, type ClusterFlags } from '../flags/cluster.ts'
+import { connect, withCluster, type TargetFlags } from '../flags/cluster.ts'
 import { write, type Output } from '../printer.ts'
 
-interface WhyFlags extends ClusterFlags {
+interface WhyFlags extends TargetFlags {
   readonly allNamespaces?: boolean
   readonly from?: string
   readonly to?: string
@@ -54,14 +54,14 @@ async function answer(words: readonly string[], flags: WhyFlags): Promise<Report
   // Imported late, because every command loads this file.
   const why = await import('../../insight/why/index.ts')
   const { historyOf } = await import('../../insight/rewind/index.ts')
-  const { client, transport, namespace } = await connect(flags)
+  const { client, transport, namespace, named } = await connect(flags)
   const options: ExplainOptions = {
     transport,
     history: (resource, at) => historyOf(client, resource, at),
     // A pasted command must reach the cluster that was asked.
     kubectlFlags: (['kubeconfig', 'context'] as const)
-      .filter((name) => flags[name] !== undefined)
-      .map((name) => `--${name}=${flags[name]}`),
+      .filter((name) => named[name] !== undefined)
+      .map((name) => `--${name}=${named[name]}`),
   }
   return why.ask(client, { ...flags, words, namespace }, options)
 }

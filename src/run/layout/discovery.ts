@@ -4,6 +4,7 @@ import { ConfigMap } from '../../kube/api/generated/core.ts'
 import { CLUSTER_INFO } from '../../kube/api/objects/credentials/bootstrap-token.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { ApiClient, ApiRefusal } from '../../kube/client/api-client.ts'
+import type { Transport } from '../../kube/client/transport.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { hasStatus, KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
@@ -19,8 +20,10 @@ export interface Invitation {
 }
 
 /** A client for the few calls of a command, which gives up sooner than a component's. */
-export function commandClient(access: ApiAccess): KubeClient {
-  const transport = httpTransport(access)
+export function commandClient(
+  access: ApiAccess,
+  transport: Transport = httpTransport(access),
+): KubeClient {
   return new KubeClient(
     new ApiClient({ transport, clock: realClock, name: 'keelson', callMs: CALL_MS }),
   )

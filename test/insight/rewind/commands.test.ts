@@ -166,7 +166,11 @@ void t.test('a namespace goes back to a time, and comes back after its deletion'
   })
   t.match((await run(t, 'history ns/shop')).out, /deleted\n.*deletionTimestamp/)
   const restored = await run(t, 'rewind ns/shop --yes')
-  t.match(restored, { out: 'service/web: its address or a node port is taken', err: /^$/, code: 0 })
+  t.match(restored, {
+    out: 'service/web: its address or a node port is taken',
+    err: /^Using the context .*\n$/,
+    code: 0,
+  })
   t.notMatch(restored.out, /\+ (replicaset|pod\/web|configmap\/kube-root)/)
   t.equal((await kube.get(Secret, at('db')))?.data?.['password'], btoa(PASSWORD))
   t.strictSame((await kube.get(ServiceAccount, at('default')))?.imagePullSecrets, [{ name: 'db' }])

@@ -1,12 +1,10 @@
 // `keelson volume`.
 import { isS3Url } from '../../../backup/archive/index.ts'
 import { listSaved, type Saved } from '../../../kube/addons/local-volumes/backups/restic.ts'
-import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
 import { realClock } from '../../../os/index.ts'
 import { abortOnSignals } from '../../../run/control-plane/remote-deps.ts'
-import { commandClient } from '../../../run/layout/discovery.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../../run/layout/service-environment.ts'
-import { findOwnCluster } from '../../target/index.ts'
+import { openCluster } from '../session.ts'
 import { locationOf } from '../../../run/backups/backup-plan.ts'
 import { localVolumes, type Report, type Session } from '../../../run/backups/volumes/cluster.ts'
 import { moveOn } from './move-on.ts'
@@ -61,15 +59,8 @@ async function repositoryOf(place: string, flags: VolumeFlags): Promise<Session[
   return repositoryAt(locationOf(place, s3), flags.passwordFile)
 }
 
-/** The administrator's client of the cluster that the flags choose. */
-export async function clientOf(flags: VolumeFlags): Promise<Session['client']> {
-  const own = await findOwnCluster(flags.dataDir)
-  const file = flags.kubeconfig ?? (own?.kind === 'node' ? undefined : own?.kubeconfig)
-  return commandClient(await loadKubeconfig({ file, env: process.env }))
-}
-
 async function open(place: string, flags: VolumeFlags): Promise<Session> {
   const repository = await repositoryOf(place, flags)
-  const client = await clientOf(flags)
+  const { client } = await openCluster(flags, { writes: true })
   return { client, repository, signal: abortOnSignals(), tell: console.error }
 }

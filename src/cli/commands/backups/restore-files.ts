@@ -1,7 +1,7 @@
 // The commands that list a claim's points, and bring its files back.
 import { Command, Option } from 'commander'
 import { S3_HELP } from '../../../run/settings/backups.ts'
-import { namespaceName } from '../../flags/cluster.ts'
+import { KUBECONFIG_FLAG, namespaceName } from '../../flags/cluster.ts'
 import { withClusterDir } from '../../flags/machine-dir.ts'
 import { directory } from '../../flags/read-argument.ts'
 
@@ -72,7 +72,7 @@ function withClaim(command: Command): Command {
 
 function withBackups(command: Command): Command {
   return withClusterDir(command)
-    .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
+    .option(...KUBECONFIG_FLAG)
     .option(
       '--from <place>',
       "a folder, or s3://BUCKET/PREFIX (default: the schedule's)",

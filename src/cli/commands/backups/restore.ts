@@ -5,7 +5,7 @@ import { toggle } from '../../../run/settings/kinds.ts'
 import { INIT_SETTINGS } from '../../../run/settings/machine.ts'
 import { readSettings, without, type Given, type Table } from '../../../run/settings/setting.ts'
 import { UP_SETTINGS } from '../../../run/settings/up.ts'
-import { withClusterDir, withMachineDir } from '../../flags/machine-dir.ts'
+import { withMachineDir } from '../../flags/machine-dir.ts'
 import { withSettings } from '../../flags/setting-options.ts'
 import type { Output } from '../../printer.ts'
 import { init } from '../join.ts'
@@ -83,7 +83,7 @@ export function restoreCommand(): Command {
     .addCommand(machine)
     .addCommand(member)
     .addCommand(local)
-    .addCommand(restoreVolumesCommand('volumes', withClusterDir))
+    .addCommand(restoreVolumesCommand('volumes'))
     .addCommand(restoreClaimCommand())
     .addCommand(restoreNamespaceCommand())
     .addHelpText('after', HELP)

@@ -2,10 +2,10 @@ import { Command } from 'commander'
 import { printable } from '../../../base/index.ts'
 import type { ObjectName } from '../../../kube/api/objects/resource.ts'
 import { confirmLosses } from '../../confirm.ts'
-import { connect, withCluster, type ClusterFlags } from '../../flags/cluster.ts'
+import { connect, withCluster, type TargetFlags } from '../../flags/cluster.ts'
 import { show, type Output } from '../../printer.ts'
 
-type Flags = ClusterFlags & Output & { readonly to?: string; readonly yes?: boolean }
+type Flags = TargetFlags & Output & { readonly to?: string; readonly yes?: boolean }
 
 const CLAIM = ['<claim>', 'NAME, or NAMESPACE/NAME'] as const
 
@@ -35,7 +35,7 @@ export function dismissCommand(): Command {
 }
 
 async function promote(text: string, flags: Flags): Promise<void> {
-  const { client, namespace } = await connect(flags)
+  const { client, namespace } = await connect(flags, { writes: true })
   const promotion = await (await load()).planPromotion(client, claimAt(text, namespace), flags.to)
   await confirmLosses(promotion.losses, flags.yes === true)
   await promotion.run()
@@ -45,7 +45,7 @@ async function promote(text: string, flags: Flags): Promise<void> {
 }
 
 async function dismiss(text: string, flags: Flags): Promise<void> {
-  const { client, namespace } = await connect(flags)
+  const { client, namespace } = await connect(flags, { writes: true })
   const notice = await (await load()).dismissLosses(client, claimAt(text, namespace))
   const line =
     notice === undefined ? `${text} has no notice of lost writes` : `dismissed: ${notice}`

@@ -3,8 +3,8 @@ import { printable, UsageError } from '../../../base/index.ts'
 import type { Report } from '../../../run/backups/volumes/cluster.ts'
 import type { VolumeFlags } from '../../../admin/restores/volumes/command.ts'
 import { S3_HELP } from '../../../run/settings/backups.ts'
-import { withCluster } from '../../flags/cluster.ts'
-import { withMachineDir } from '../../flags/machine-dir.ts'
+import { KUBECONFIG_FLAG, withCluster } from '../../flags/cluster.ts'
+import { withClusterDir } from '../../flags/machine-dir.ts'
 import { duration } from '../../flags/read-argument.ts'
 import { show, type Output } from '../../printer.ts'
 import { extractCommand, pointsCommand } from './restore-files.ts'
@@ -42,7 +42,7 @@ function listCommand(): Command {
     .description("list the cluster's local volumes, also deleted ones, or those saved at a place")
     .argument('[place]', PLACE_HELP)
     .option(...PASSWORD)
-  return withAccess(withMachineDir(command)).action(async (place: string | undefined) => {
+  return withAccess(command).action(async (place: string | undefined) => {
     const flags = command.optsWithGlobals<Flags>()
     if (place === undefined) return (await loadLive()).showVolumes(flags)
     if (!flags.passwordFile) throw new UsageError('the backups at a place need --password-file')
@@ -67,12 +67,12 @@ function moveCommand(): Command {
 }
 
 /** `keelson restore volumes`, and `keelson volume restore`. */
-export function restoreVolumesCommand(name: string, withDir = withMachineDir): Command {
+export function restoreVolumesCommand(name: string): Command {
   const restore = async (place: string, flags: Flags): Promise<void> => {
     const choice = { backup: flags.backup, moves: flags.move ?? new Map() }
     await showReports(await (await load()).restore(place, flags, choice), flags)
   }
-  return subcommand(name, 'bring back lost local volumes', restore, withDir)
+  return subcommand(name, 'bring back lost local volumes', restore)
     .option('--backup <name>', 'the backup to restore (default: the newest complete one)')
     .option('--move <old=new>', 'put the volumes of a lost node on another; repeatable', readMove)
 }
@@ -81,16 +81,15 @@ function subcommand(
   name: string,
   description: string,
   run: (place: string, flags: Flags) => Promise<void>,
-  withDir = withMachineDir,
 ): Command {
-  return withAccess(withDir(new Command(name).description(description)).requiredOption(...PASSWORD))
+  return withAccess(new Command(name).description(description).requiredOption(...PASSWORD))
     .argument('<place>', PLACE_HELP)
     .action((place: string, _: object, command: Command) => run(place, command.optsWithGlobals()))
 }
 
 function withAccess(command: Command): Command {
-  return command
-    .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
+  return withClusterDir(command)
+    .option(...KUBECONFIG_FLAG)
     .option('--s3-endpoint <url>', S3_HELP.endpoint)
     .option('--s3-region <name>', S3_HELP.region)
 }

@@ -6,5 +6,6 @@
  * plugins. A setting that decides where requests go or who sends them is applied or refused, never
  * ignored. Errors name the file and the field, and never quote a secret.
  */
-export { contextNamespace, loadKubeconfig, type KubeconfigOptions } from './resolve.ts'
+export { loadKubeconfig, summarizeContext } from './resolve.ts'
+export type { ContextSummary, KubeconfigOptions } from './resolve.ts'
 export { KubeconfigError } from './errors.ts'

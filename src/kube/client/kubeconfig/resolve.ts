@@ -44,10 +44,29 @@ export async function loadKubeconfig(options: KubeconfigOptions): Promise<ApiAcc
   return { ...server, credentials, headers: impersonationHeaders(user) }
 }
 
-/** The namespace of a context, in which kubectl looks when it is given none. */
-export async function contextNamespace(options: KubeconfigOptions): Promise<string> {
+/** What tells one context from another. It has no credentials. */
+export interface ContextSummary {
+  readonly files: readonly string[]
+  /** Undefined for a file without contexts. */
+  readonly name: string | undefined
+  readonly url: string
+  readonly ca: string | undefined
+  /** In this one, kubectl looks when it is given none. */
+  readonly namespace: string
+}
+
+/** Reads a context without its user. Rejects with `KubeconfigError`. */
+export async function summarizeContext(options: KubeconfigOptions): Promise<ContextSummary> {
   const config = await readKubeconfigFiles(options.file, options.env)
-  return selectContext(config, options.context).text('namespace') || 'default'
+  const context = selectContext(config, options.context)
+  const cluster = config.clusters.get(context.text('cluster') ?? '')
+  return {
+    files: config.files,
+    name: options.context || config.currentContext,
+    url: cluster?.text('server') ?? '',
+    ca: await cluster?.pem('certificate-authority'),
+    namespace: context.text('namespace') || 'default',
+  }
 }
 
 function selectContext(config: Kubeconfig, chosen: string | undefined): Section {

@@ -1,0 +1,99 @@
+// The one way in which a command finds the Kubernetes API that it means.
+import { existsSync } from 'node:fs'
+import { printable } from '../../base/index.ts'
+import type { ApiAccess } from '../../kube/client/access.ts'
+import { httpTransport } from '../../kube/client/http/http-transport.ts'
+import { loadKubeconfig, summarizeContext } from '../../kube/client/kubeconfig/index.ts'
+import type { Transport } from '../../kube/client/transport.ts'
+import { chooseAmong, targetText, type Target } from './choice.ts'
+import { isUpRunning, noClusterIn, ownClusters } from './find.ts'
+import type { OwnCluster } from './own-cluster.ts'
+
+const UNREACHABLE = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND'])
+
+/** The flags that choose a cluster and a namespace. */
+export interface TargetFlags {
+  readonly dataDir?: string | undefined
+  readonly kubeconfig?: string | undefined
+  readonly context?: string | undefined
+  readonly namespace?: string | undefined
+}
+
+/** What a command does with its cluster. */
+export interface Purpose {
+  /** It names its cluster on stderr before it does anything. */
+  readonly writes?: boolean
+  readonly needsAdministrator?: boolean
+}
+
+/** The API that a command has chosen. */
+export interface OpenTarget {
+  readonly access: ApiAccess
+  /** Its errors name the cluster that does not answer. */
+  readonly transport: Transport
+  /** The flag's, or else the context's. */
+  readonly namespace: string
+  /** With these flags, a command that the user pastes into kubectl or Keelson reaches it too. */
+  readonly named: Pick<TargetFlags, 'kubeconfig' | 'context'>
+}
+
+/** Chooses the cluster and loads its kubeconfig. It sends no request. */
+export async function openTarget(flags: TargetFlags, purpose: Purpose = {}): Promise<OpenTarget> {
+  const target = await findTarget(flags, purpose.needsAdministrator === true)
+  const { own } = target
+  if (target.isStopped) {
+    const advice = 'start it with keelson up, or pass --kubeconfig for another'
+    throw new Error(`the cluster in ${own?.dir} is stopped; ${advice}`)
+  }
+  const named = { kubeconfig: own?.kubeconfig ?? flags.kubeconfig, context: flags.context }
+  // This host's own cluster is never behind a proxy.
+  const usesProxy = own === undefined
+  const options = { file: named.kubeconfig, context: flags.context, env: process.env, usesProxy }
+  const access = await loadKubeconfig(options)
+  if (purpose.writes) console.error(printable(`Using ${targetText(target)}.`))
+  const direct = httpTransport(access)
+  const transport: Transport = (request) =>
+    direct(request).catch((error: NodeJS.ErrnoException) => {
+      if (!UNREACHABLE.has(error.code ?? '')) throw error
+      const advice = own ? 'run keelson status' : 'pass --kubeconfig or --context for another'
+      throw new Error(`${targetText(target)} does not answer (${error.code}); ${advice}`)
+    })
+  return { access, transport, named, namespace: flags.namespace ?? target.context.namespace }
+}
+
+async function findTarget(flags: TargetFlags, needsAdministrator: boolean): Promise<Target> {
+  const { kubeconfig, context, dataDir } = flags
+  const ofFile = async (file: string | undefined): Promise<Target> => ({
+    context: await summarizeContext({ file, context, env: process.env }),
+  })
+  const ofOwn = async (own: OwnCluster): Promise<Target> => ({
+    ...(await ofFile(own.kubeconfig)),
+    own,
+    isStopped: own.kind === 'up' && !(await isUpRunning(own.dir)),
+  })
+  if (kubeconfig !== undefined) return ofFile(kubeconfig)
+  const hasVariable = Boolean(process.env['KUBECONFIG'])
+  const found = await ownClusters(dataDir)
+  // A node and a member that only votes have no kubeconfig.
+  const withApi = found.filter((one) => existsSync(one.kubeconfig))
+  if (dataDir !== undefined) {
+    if (withApi[0] !== undefined) return ofOwn(withApi[0])
+    if (found.length === 0 && !hasVariable) throw await noClusterIn(dataDir)
+    return ofFile(undefined)
+  }
+  if (hasVariable && !needsAdministrator) return ofFile(undefined)
+  const [ofKubectl, ...own] = await Promise.allSettled([ofFile(undefined), ...withApi.map(ofOwn)])
+  if (ofKubectl.status === 'fulfilled' && context !== undefined) return ofKubectl.value
+  const chosen = chooseAmong(
+    {
+      own: own.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])),
+      ofKubectl: ofKubectl.status === 'fulfilled' ? ofKubectl.value : undefined,
+      hasVariable,
+    },
+    needsAdministrator,
+  )
+  if (chosen !== undefined) return chosen
+  const failure = [...own, ofKubectl].find((one) => one.status === 'rejected')?.reason as Error
+  if (found.length > 0) throw failure
+  throw new Error(`${failure.message}; and ${(await noClusterIn(undefined)).message}`)
+}
