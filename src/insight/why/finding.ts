@@ -7,11 +7,22 @@ export interface Suspect extends ObjectName {
   readonly resource: Resource
 }
 
+/** The object that a cause lies in. It may not exist. */
+export interface Subject {
+  readonly kind: string
+  readonly name: string
+  /** Such as a key or a port. */
+  readonly part?: string | undefined
+}
+
 /** A cause, and the way from a symptom to it. */
 export interface Finding {
   /** A stable name for programs. {@link IN_PROGRESS} says that nothing has failed yet. */
   readonly code: string
+  /** For people. Programs branch on `code` and `subject`. */
   readonly cause: string
+  /** Set where the cause is a node, or something that is missing. */
+  readonly subject?: Subject | undefined
   /** From the symptom on. */
   readonly chain?: readonly string[] | undefined
   /** Would mend the cause. A word in capitals is for the user to fill in. */
@@ -62,6 +73,11 @@ export function worstOf<Item>(
     waiting ??= finding
   }
   return waiting
+}
+
+/** A node as the subject of a cause. */
+export function ofNode(name = ''): Subject {
+  return { kind: 'Node', name }
 }
 
 /** An object as a suspect. */

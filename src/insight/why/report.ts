@@ -3,6 +3,7 @@ import type { FieldChange } from '../../kube/api/history/index.ts'
 import type { ObjectName } from '../../kube/api/objects/resource.ts'
 import type { Change } from './change.ts'
 import type { Severity } from './diagnose.ts'
+import type { Subject } from './finding.ts'
 
 /** The answer of `keelson why`, as plain JSON. Its texts are not yet safe for a terminal. */
 export interface Report {
@@ -32,6 +33,7 @@ export interface Report {
 export interface Trouble extends Pick<Report, 'summary' | 'chain' | 'fix' | 'look'> {
   readonly severity: Severity
   readonly code: string
+  readonly subject?: Subject | undefined
   readonly objects: readonly (ObjectName & Readonly<Record<'apiVersion' | 'kind', string>>)[]
 }
 

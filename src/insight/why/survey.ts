@@ -121,7 +121,7 @@ function troublesOf(
   )
   const troubles = [...groupBy(sorted, keyOfCause)].flatMap(([, some]) => {
     if (some[0] === undefined) return []
-    const { severity, code, cause: summary, chain = [], fix, look } = some[0].finding
+    const { severity, code, subject, cause: summary, chain = [], fix, look } = some[0].finding
     const objects = [...new Set(some.map(({ object }) => object))].map(
       ({ apiVersion, kind, metadata: { namespace, name } }) => ({
         apiVersion,
@@ -134,7 +134,7 @@ function troublesOf(
       fix: fix && commandText(fix, flags),
       look: look && commandText(look, flags),
     }
-    return { severity, code, summary, objects, chain, ...commands }
+    return { severity, code, subject, summary, objects, chain, ...commands }
   })
   return troubles.toSorted(
     (a, b) =>
@@ -146,7 +146,7 @@ function troublesOf(
 
 /** Most texts mean the same only within a namespace. A node is the same for all. */
 function keyOfCause({ object, finding }: Found): string {
-  const isOfNode = finding.cause.startsWith('The node ')
+  const isOfNode = finding.subject?.kind === 'Node'
   return `${isOfNode ? '' : object.metadata.namespace} ${finding.cause}`
 }
 

@@ -25,10 +25,10 @@ export function newFindings(
   course: Course,
   { unread }: ClusterCopy,
 ): readonly NewFinding[] {
-  const isReal = ({ severity, code, summary }: Trouble): boolean =>
+  const isReal = ({ severity, code, subject }: Trouble): boolean =>
     severity !== 'waiting' &&
     !OF_THE_SANDBOX.has(code) &&
-    !summary.includes(`${ROOT_CA} does not exist`) &&
+    !(code === 'ConfigMapMissing' && subject?.name === ROOT_CA) &&
     !(code === 'KindUnknown' && unread.has('customresourcedefinitions.apiextensions.k8s.io'))
   const old = before.filter(isReal)
   const known = new Set(old.flatMap((one) => one.objects.map((ref) => identityOf(one, ref))))
@@ -53,10 +53,10 @@ export function newFindings(
   })
 }
 
-/** Most summaries have names of pods or counts, which change while the cause stays. */
-function identityOf({ code, summary }: Trouble, ref: Ref): string {
-  const subject = /Missing$|^TargetPortWrong$/.test(code) ? summary.replace(/,.*|\.$/, '') : ''
-  return `${refText(ref)} ${code} ${subject}`
+/** A pod may come to another node in the sandbox, while its trouble stays the same. */
+function identityOf({ code, subject }: Trouble, ref: Ref): string {
+  const what = subject?.kind === 'Node' ? [] : [subject?.kind, subject?.name, subject?.part]
+  return [refText(ref), code, ...what].join(' ').trimEnd()
 }
 
 function byName({ objects }: Moment): ReadonlyMap<string, KubeObject> {

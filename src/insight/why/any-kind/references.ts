@@ -48,6 +48,7 @@ export function missing(resource: Resource, at: ObjectName, evidence: Evidence):
   const where = namespace === undefined ? '' : ` in the namespace ${namespace}`
   return {
     code: `${kind.replace('PersistentVolumeClaim', 'Claim')}Missing`,
+    subject: { kind, name },
     cause: `The ${kind} ${name} does not exist${where}${near ? `, but ${near} does` : ''}.`,
     ...(creation
       ? { fix: kubectl(namespace, 'create', ...creation) }
@@ -91,6 +92,7 @@ export function keyMissing(
   const change = JSON.stringify({ [isConfig ? 'data' : 'stringData']: { [key]: 'VALUE' } })
   return {
     code: 'KeyMissing',
+    subject: { kind, name, part: key },
     cause: `The ${kind} ${name} has no key ${key}.`,
     fix: on({ apiVersion: 'v1', kind, metadata: at }, 'patch', '-p', change),
     suspects: isConfig ? [suspect(ConfigMap, at)] : [],

@@ -62,6 +62,7 @@ export function unknownName({ namespace, name }: ObjectName, evidence: Evidence)
     : elsewhere || `, which has ${someOf(neighbours) || 'none'}`
   return {
     code: 'ServiceMissing',
+    subject: { kind: Service.kind, name },
     cause: `The Service ${name} does not exist in the namespace ${namespace}${hint}.`,
     look: kubectl(undefined, 'get', 'services', '--all-namespaces'),
     suspects: [suspect(Service, { namespace, name })],

@@ -207,6 +207,7 @@ function missingPort(service: Service, wanted: string): Finding {
   const ports = (spec.ports ?? []).map((one) => `${one.protocol} ${one.port}`).join(', ')
   return {
     code: 'ServicePortMissing',
+    subject: { kind: service.kind, name: metadata.name, part: wanted },
     cause: `The Service ${metadata.name} has no port ${wanted}, only ${ports}.`,
     look: on(service, 'describe'),
     suspects: [suspect(Service, metadata)],

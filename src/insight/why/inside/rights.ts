@@ -59,6 +59,7 @@ function refusalIn(message: string, clue: Clue): Finding | undefined {
   const user = `--as=system:serviceaccount:${namespace}:${account}`
   return {
     code: 'RightMissing',
+    subject: { kind: 'ServiceAccount', name: account ?? '', part: `${verb} ${what}` },
     cause: `The pod's ServiceAccount ${account} may not ${verb} ${what} ${where}: ${hint}.`,
     chain: [`it needs ${JSON.stringify({ ...rule, resourceNames: undefined })}`],
     fix,

@@ -40,6 +40,7 @@ export function claimsFinding(pod: Pod, evidence: Evidence): Finding | undefined
     const state = claim ? 'is being deleted' : 'is not made yet'
     return {
       code: volume.ephemeral ? IN_PROGRESS : 'ClaimMissing',
+      subject: { kind: PersistentVolumeClaim.kind, name },
       cause: `The PersistentVolumeClaim ${name} ${state}.`,
       look: kubectl(namespace, 'get', 'pvc'),
       suspects: [suspect(PersistentVolumeClaim, { namespace, name })],
@@ -65,6 +66,7 @@ function namedVolume(claim: Claim, name: string, evidence: Evidence): Finding {
   if (volume !== undefined) return unfit(claim, volume) ?? binding(claim)
   return {
     code: 'VolumeMissing',
+    subject: { kind: PersistentVolume.kind, name },
     cause: `The claim's PersistentVolume ${name} does not exist.`,
     look: kubectl(undefined, 'get', 'pv'),
     suspects: [suspect(PersistentVolume, { name })],
@@ -101,6 +103,7 @@ function anyVolume(claim: Claim, evidence: Evidence): Finding | undefined {
   const source = set ? [`the claim comes from the volumeClaimTemplates of ${nameOf(set)}`] : []
   return {
     code: 'StorageClassMissing',
+    subject: { kind: 'StorageClass', name: name ?? '' },
     cause: name
       ? `The StorageClass ${name} does not exist.`
       : 'The claim has no StorageClass, and no PersistentVolume without one is available.',

@@ -37,6 +37,7 @@ const REFUSALS: readonly Reading[] = [
     /serviceaccount "([^"]+)" not found/,
     (namespace, name) => ({
       code: 'ServiceAccountMissing',
+      subject: { kind: ServiceAccount.kind, name },
       cause: `The ServiceAccount ${name} does not exist in the namespace ${namespace}.`,
       fix: kubectl(namespace, 'create', 'serviceaccount', name),
       suspects: [suspect(ServiceAccount, { namespace, name })],
@@ -54,6 +55,7 @@ const REFUSALS: readonly Reading[] = [
     /no PriorityClass with name (\S+)/,
     (_, name) => ({
       code: 'PriorityClassMissing',
+      subject: { kind: 'PriorityClass', name },
       cause: `The PriorityClass ${name} does not exist.`,
       fix: kubectl(undefined, 'create', 'priorityclass', name, '--value=NUMBER'),
     }),

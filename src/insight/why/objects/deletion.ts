@@ -13,7 +13,7 @@ import { isDeleting, keyOf, type KubeObject } from '../../../kube/api/objects/re
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import { kubectl, on, patch } from '../commands.ts'
 import { firstOf, type Evidence } from '../evidence.ts'
-import { IN_PROGRESS, nameOf, someOf, via, worstOf, type Finding } from '../finding.ts'
+import { IN_PROGRESS, nameOf, someOf, via, worstOf, ofNode, type Finding } from '../finding.ts'
 import { outageOf } from './node.ts'
 
 /** Owners may refer to each other in a circle, so a search remembers what it has passed. */
@@ -95,7 +95,7 @@ function stopping(pod: Pod, evidence: Evidence): Finding | undefined {
     return { code: IN_PROGRESS, cause, fix: on(pod, 'delete', '--now') }
   }
   const cause = `The node ${name} has not stopped the pod within its grace period.`
-  return { code: 'PodNotStopped', cause, look: on(pod, 'describe') }
+  return { code: 'PodNotStopped', subject: ofNode(name), cause, look: on(pod, 'describe') }
 }
 
 function claimInUse({ metadata }: KubeObject, search: Search): Finding | undefined {

@@ -43,7 +43,13 @@ export function backendFinding(
   }
   const numbers = ports.map((one) => one.port).join(', ')
   const cause = `The Service ${name} has no port ${wanted}, only ${numbers}.`
-  return { code: 'ServicePortMissing', cause, fix: on(ingress, 'edit'), suspects }
+  return {
+    code: 'ServicePortMissing',
+    subject: { kind: 'Service', name, part: `${wanted}` },
+    cause,
+    fix: on(ingress, 'edit'),
+    suspects,
+  }
 }
 
 /** A probe that passes shows what a port speaks. Without one, its name is the best hint. */

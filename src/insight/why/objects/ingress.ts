@@ -64,6 +64,7 @@ function classFinding(ingress: Ingress, evidence: Evidence): Finding | undefined
   const ingressClassName = usual ?? names[0]
   return via(link, {
     code: 'IngressClassMissing',
+    subject: { kind: 'IngressClass', name: name ?? '' },
     cause: name
       ? `The IngressClass ${name} does not exist.`
       : 'The Ingress names no class, and no IngressClass is the default.',

@@ -7,7 +7,7 @@ import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { kubectl, on } from '../commands.ts'
 import { oncePerList, timeOf, type Evidence } from '../evidence.ts'
-import { nameOf, suspect, via, worstOf, type Finding } from '../finding.ts'
+import { nameOf, suspect, via, worstOf, ofNode, type Finding } from '../finding.ts'
 import { POD_NETWORK_DEGRADED } from '../../../kube/api/objects/pod-network.ts'
 
 const TROUBLES = [
@@ -47,6 +47,7 @@ export function outageOf(node: Node): Finding | undefined {
   const last = ready?.lastHeartbeatTime ? `; its last status is of ${ready.lastHeartbeatTime}` : ''
   return {
     code: isSilent ? 'NodeSilent' : 'NodeNotReady',
+    subject: ofNode(name),
     cause: isSilent
       ? `The node ${name} does not report: its agent is down or cannot reach the API server.`
       : `The node ${name} is not ready: ${ready.message ?? ready.reason}`,
@@ -62,6 +63,7 @@ export function silenceOf(name: string | undefined, evidence: Evidence): Finding
   if (last?.reason !== 'NodeSilent' || evidence.now - timeOf(last) > SUSPICION_MS) return undefined
   return {
     code: 'NodeSilent',
+    subject: ofNode(name),
     cause: `The node ${name} does not answer the other nodes: it is down or cut off.`,
     look: kubectl(undefined, 'describe', `node/${name}`),
   }
@@ -90,6 +92,7 @@ export function troubleOf(node: Node): Finding | undefined {
   return (
     found && {
       code: found.type,
+      subject: ofNode(node.metadata.name),
       cause: `The node ${node.metadata.name} has ${found.type}: ${detail}`,
       look: on(node, 'describe'),
       since: found.lastTransitionTime,
@@ -101,6 +104,7 @@ export function troubleOf(node: Node): Finding | undefined {
 export function cordonOf(node: Node): Finding {
   return {
     code: 'NodeCordoned',
+    subject: ofNode(node.metadata.name),
     cause: `The node ${node.metadata.name} is cordoned.`,
     fix: on(node, 'uncordon'),
     suspects: [suspect(Node, node.metadata)],

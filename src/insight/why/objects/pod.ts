@@ -5,7 +5,7 @@ import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting, type ObjectName } from '../../../kube/api/objects/resource.ts'
 import { on } from '../commands.ts'
 import { eventsOf, firstOf, type Evidence } from '../evidence.ts'
-import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from '../finding.ts'
+import { IN_PROGRESS, nameOf, via, worstOf, ofNode, type Finding } from '../finding.ts'
 import { errorLines, excerpt, keyLine } from '../key-line.ts'
 import { containerFinding, isFlapping } from './container.ts'
 import { deletionFinding } from './deletion.ts'
@@ -56,7 +56,7 @@ function rejection(pod: Pod): Finding | undefined {
   const { phase, reason, message = '' } = pod.status
   if (phase !== 'Failed' || reason === undefined) return undefined
   const cause = `The node ${pod.spec.nodeName} has ended the pod with ${reason}: ${message.trim()}`
-  return { code: 'PodEnded', cause, look: on(pod, 'describe') }
+  return { code: 'PodEnded', subject: ofNode(pod.spec.nodeName), cause, look: on(pod, 'describe') }
 }
 
 /** The status of a pod on a node that is down says nothing about the present. */

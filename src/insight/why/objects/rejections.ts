@@ -134,7 +134,7 @@ function amountText(name: string, amount: number): string {
 
 function tooManyPods({ state: { name, node, allocatable } }: Obstacle): Finding {
   const cause = `The node ${name} already runs its maximum of ${allocatable.get('pods')} pods.`
-  return { code: 'NoRoom', cause, look: on(node, 'describe') }
+  return { code: 'NoRoom', subject: { kind: node.kind, name }, cause, look: on(node, 'describe') }
 }
 
 function hostPort({ info, state: { name, pods } }: Obstacle): Finding {

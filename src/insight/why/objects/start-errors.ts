@@ -4,7 +4,7 @@ import { ConfigMap, Secret, type Container, type Pod } from '../../../kube/api/g
 import { keyMissing, missing } from '../any-kind/references.ts'
 import { kubectl, on } from '../commands.ts'
 import { isAbsent, type Evidence } from '../evidence.ts'
-import type { Finding } from '../finding.ts'
+import { ofNode, type Finding } from '../finding.ts'
 import { changeContainer, changeImage, changeSpec, type Origin } from './origin.ts'
 
 /** A container with where it comes from. */
@@ -127,7 +127,7 @@ export function imageError(
   }
   if (UNREACHABLE.test(message)) {
     const cause = `The node ${pod.spec.nodeName} cannot reach the registry of the image ${image}.`
-    return { code: 'RegistryUnreachable', cause, chain, fix }
+    return { code: 'RegistryUnreachable', subject: ofNode(pod.spec.nodeName), cause, chain, fix }
   }
   // containerd ends this message with "not found" too.
   if (/no match for platform|no matching manifest for/.test(message)) {
@@ -153,6 +153,7 @@ function pullSecretMissing(
   const login = ['--docker-server=HOST', '--docker-username=USER', '--docker-password=PASSWORD']
   return {
     code: 'SecretMissing',
+    subject: { kind: Secret.kind, name },
     cause: `The pull Secret ${name} does not exist in the namespace ${namespace}.`,
     chain,
     fix: kubectl(namespace, 'create', 'secret', 'docker-registry', name, ...login),

@@ -46,7 +46,14 @@ export function targetPortFinding(route: Route, evidence: Evidence): Finding | u
   }
   if (finding.code !== 'ListensElsewhere') return finding
   const fix = retarget(service, port, listenersOf(pod, evidence)?.[0]?.port)
-  return undeclaredPort(route) ?? { code: 'TargetPortWrong', cause: finding.cause, fix }
+  return (
+    undeclaredPort(route) ?? {
+      code: 'TargetPortWrong',
+      subject: { kind: service.kind, name: metadata.name, part: `${port.targetPort}` },
+      cause: finding.cause,
+      fix,
+    }
+  )
 }
 
 /**
@@ -78,6 +85,7 @@ function undeclaredPort({ service, port, pods }: Route): Finding | undefined {
   )
   return {
     code: 'TargetPortWrong',
+    subject: { kind: service.kind, name: service.metadata.name, part: `${targetPort}` },
     cause:
       `The Service ${service.metadata.name} has the targetPort ${targetPort}, ` +
       `but its pods declare ${[...new Set(texts)].join(', ') || `no ${protocol} port`}.`,
