@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
+import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
 import { commandText } from '../../src/insight/why/commands.ts'
 import { explain, parseDestination, reportLines, survey } from '../../src/insight/why/index.ts'
@@ -18,6 +19,7 @@ import { Ingress } from '../../src/kube/api/generated/networking.ts'
 import type { Resource } from '../../src/kube/api/objects/resource.ts'
 import { ApiRefusal } from '../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../src/kube/client/kube-client.ts'
+import type { Transport } from '../../src/kube/client/transport.ts'
 import type { JsonObject } from '../../src/proto/index.ts'
 
 const NOW = Date.parse('2026-01-01T12:00:00Z')
@@ -82,6 +84,22 @@ function event(reason: string, message: string, age = 5, type = 'Warning'): Stor
   const involvedObject = { uid: 'web', fieldPath: 'spec.containers{main}' }
   return stored(Event, reason, { involvedObject, type, reason, message, lastTimestamp: ago(age) })
 }
+
+void t.test('a node that is too slow leaves the verdict open', async (t) => {
+  const conditions = [{ type: 'Ready', status: 'True' }]
+  const ready = pod({ ready: true, state: { running: {} } }, { phase: 'Running', conditions })
+  t.match(await why([ready, NODE]), { verdict: 'healthy' })
+  const transport: Transport = async ({ path, signal }) => {
+    if (path.includes('sinceSeconds')) await setTimeout(60_000, undefined, { signal })
+    return { status: 200, headers: {}, body: Readable.from(['']) }
+  }
+  const target = { resource: Pod, ...ready.object.metadata }
+  t.match(await explain(clientOf([ready, NODE]), target, { now: NOW, transport }), {
+    verdict: 'undecided',
+    summary: /node\/n1 did not answer in time/,
+    unanswered: ['node/n1'],
+  })
+})
 
 void t.test("the kubelet's reports", async (t) => {
   const backOff = waiting('ImagePullBackOff', 'Back-off pulling image "shop/web:1"')

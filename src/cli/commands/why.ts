@@ -19,7 +19,7 @@ Examples:
   keelson why --from pod/a --to service/b:80
   keelson why --from deploy/web --to db.other-namespace:5432
 
-Exit status: 0 no finding; 3 a finding; 1 a failure, or too few rights to tell; 2 usage error.`
+Exit status: 0 no finding; 3 a finding; 1 a failure, or not all could be checked; 2 usage error.`
 
 /** `keelson why`: the cause of a symptom, on any Kubernetes. */
 export function whyCommand(): Command {

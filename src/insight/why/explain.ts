@@ -18,7 +18,7 @@ import { ownChecksOf } from './objects/kinds.ts'
 import { deletedPodFinding } from './objects/pod.ts'
 import { PodReads, UNREAD_LOGS } from './reading/pod-reads.ts'
 import { Reader } from './reading/reader.ts'
-import type { Report } from './report.ts'
+import { withoutFinding, type Report } from './report.ts'
 import { judgeStock, takeStock } from './survey.ts'
 
 /** What an explanation can use besides the client. */
@@ -165,13 +165,12 @@ async function investigate(
   diagnose: (evidence: Evidence) => Diagnosis,
 ): Promise<Report> {
   const { history, kubectlFlags } = options
-  const { value, unread, unchecked } = await readerOf(client, options).run(diagnose)
-  const { steps = [], finding, ifHealthy, checked } = value ?? {}
+  const reader = readerOf(client, options)
+  const { value, unread, unchecked } = await reader.run(diagnose)
+  const { steps = [], finding, ifHealthy = '', checked } = value ?? {}
   if (finding === undefined) {
-    const rest = { chain: steps, unread }
-    return unread.length === 0
-      ? { verdict: 'healthy', summary: `No finding: ${ifHealthy}.`, checked, unchecked, ...rest }
-      : { verdict: 'undecided', summary: 'No finding in what you may read.', ...rest }
+    const verdict = withoutFinding(ifHealthy, unread, reader.unanswered)
+    return { ...verdict, ...(unread.length === 0 && { checked, unchecked }), chain: steps, unread }
   }
   const { code, cause, chain = [], fix, look } = finding
   return {

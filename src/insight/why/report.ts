@@ -7,7 +7,7 @@ import type { Subject } from './finding.ts'
 
 /** The answer of `keelson why`, as plain JSON. Its texts are not yet safe for a terminal. */
 export interface Report {
-  /** `undecided`: nothing was found, but the user may not read all that would decide it. */
+  /** `undecided`: nothing was found, but not all that would decide it could be read. */
   readonly verdict: 'healthy' | 'finding' | 'undecided'
   /** The cause of a finding, or else what was not found. */
   readonly summary: string
@@ -22,6 +22,8 @@ export interface Report {
   readonly change?: Change | undefined
   /** The reads that the server refused. */
   readonly unread: readonly string[]
+  /** The nodes that did not give their pods' logs or sockets in time. Missing if there is none. */
+  readonly unanswered?: readonly string[] | undefined
   /** What a report without a finding rests on, and what it leaves open. */
   readonly checked?: readonly string[] | undefined
   readonly unchecked?: readonly string[] | undefined
@@ -39,6 +41,22 @@ export interface Trouble extends Pick<Report, 'summary' | 'chain' | 'fix' | 'loo
 
 const VALUE_LENGTH_MAX = 60
 const ITEMS_MAX = 8
+
+/** The verdict of a report without a finding. `ifHealthy` is its summary if all could be read. */
+export function withoutFinding(
+  ifHealthy: string,
+  unread: readonly string[],
+  unanswered: readonly string[],
+): Pick<Report, 'verdict' | 'summary' | 'unanswered'> {
+  if (unanswered.length > 0) {
+    const gap = `${unanswered.join(', ')} did not answer in time`
+    const summary = `No finding so far, but ${gap}, so the logs and sockets of pods were not checked.`
+    return { verdict: 'undecided', summary, unanswered }
+  }
+  if (unread.length > 0)
+    return { verdict: 'undecided', summary: 'No finding in what you may read.' }
+  return { verdict: 'healthy', summary: `No finding: ${ifHealthy}.` }
+}
 
 /** A report for a terminal. The first line is the cause. */
 export function reportLines(report: Report, now: number): readonly string[] {

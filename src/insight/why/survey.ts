@@ -16,7 +16,7 @@ import type { Evidence } from './evidence.ts'
 import { IN_PROGRESS, nameOf } from './finding.ts'
 import { ownChecksOf } from './objects/kinds.ts'
 import type { Outcome, Reader } from './reading/reader.ts'
-import type { Report, Trouble } from './report.ts'
+import { withoutFinding, type Report, type Trouble } from './report.ts'
 
 /** Kinds of many objects that no check reads. */
 const UNUSED = /^(events\.events|endpoints\.$|leases\.coord|controllerrevisions\.|ipaddresses\.net)/
@@ -103,9 +103,7 @@ export async function judgeStock(
     const { summary, code, chain, fix, look } = worst
     return { verdict: 'finding', ...rest, summary, code, chain, fix, look }
   }
-  if (unread.length === 0)
-    return { verdict: 'healthy', summary: `No finding: all ${place} looks healthy.`, ...rest }
-  return { verdict: 'undecided', summary: 'No finding in what you may read.', ...rest }
+  return { ...withoutFinding(`all ${place} looks healthy`, unread, reader.unanswered), ...rest }
 }
 
 function troublesOf(

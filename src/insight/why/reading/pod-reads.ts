@@ -12,7 +12,7 @@ import { collectionPath, selectionByName } from '../../../kube/client/kube-clien
 import type { Transport } from '../../../kube/client/transport.ts'
 import type { History } from '../change.ts'
 
-const PATIENCE_MS = 3000
+const PATIENCE_MS = 5000
 /** The log of a failing pod is the answer, and a node with many such pods is slow. */
 const FAILING_LOG_MS = 15_000
 /** A Java trace with its causes is this long. */
@@ -25,7 +25,7 @@ export const PODS_MAX = 50
 /** Stands among what was not checked. */
 export const UNREAD_LOGS = 'logs that could not be read'
 
-/** Reads what nodes have of pods. That only adds detail, so any failure gives undefined. */
+/** Reads what nodes have of pods. A read that fails gives undefined. */
 export class PodReads {
   readonly #transport: Transport
   readonly #history: History | undefined
@@ -33,9 +33,16 @@ export class PodReads {
   /** The last revision of each deleted pod, by its uid. */
   readonly #revisions = new Map<string, number>()
 
+  readonly #unanswered = new Set<string>()
+
   constructor(transport: Transport, history: History | undefined) {
     this.#transport = transport
     this.#history = history
+  }
+
+  /** The nodes that were too slow. Unlike a refusal, that may hide what a second try finds. */
+  get unanswered(): readonly string[] {
+    return [...this.#unanswered].toSorted()
   }
 
   /** Whether the pod is among those that may be read. */
@@ -50,7 +57,7 @@ export class PodReads {
     const run = isReady(pod) && !isPrevious ? `sinceSeconds=${RECENT_S}` : `previous=${isPrevious}`
     const which = revision === undefined ? run : `${REVISION_PARAMETER}=${revision}`
     const patienceMs = isReady(pod) ? PATIENCE_MS : FAILING_LOG_MS
-    const log = await this.#get(`${logPath(pod, container)}&${which}&${TAIL}`, patienceMs)
+    const log = await this.#get(`${logPath(pod, container)}&${which}&${TAIL}`, pod, patienceMs)
     // A kubelet sends this with the status 200.
     if (log?.startsWith('unable to retrieve container logs')) return undefined
     return log?.split('\n').map((line) => line.slice(0, LINE_LENGTH_MAX))
@@ -59,7 +66,10 @@ export class PodReads {
   async observations(pod: Pod): Promise<Observations | undefined> {
     const path = logPath(pod, pod.spec.containers[0]?.name ?? '')
     // Another server answers with the log, which these limits keep from passing for a record.
-    const body = await this.#get(`${path}&${OBSERVATIONS_PARAMETER}=true&tailLines=0&limitBytes=1`)
+    const body = await this.#get(
+      `${path}&${OBSERVATIONS_PARAMETER}=true&tailLines=0&limitBytes=1`,
+      pod,
+    )
     return parseRecord(body ?? '') as Observations | undefined
   }
 
@@ -74,13 +84,14 @@ export class PodReads {
     return pod && { ...pod, apiVersion: Pod.apiVersion, kind: Pod.kind }
   }
 
-  async #get(path: string, patienceMs = PATIENCE_MS): Promise<string | undefined> {
+  async #get(path: string, pod?: Pod, patienceMs = PATIENCE_MS): Promise<string | undefined> {
     const signal = AbortSignal.timeout(patienceMs)
     try {
       const { status, body } = await this.#transport({ method: 'GET', path, headers: {}, signal })
       const answer = await text(body as AsyncIterable<Uint8Array>)
       return status === 200 ? answer : undefined
     } catch {
+      if (signal.aborted && pod?.spec.nodeName) this.#unanswered.add(`node/${pod.spec.nodeName}`)
       return undefined
     }
   }

@@ -61,6 +61,11 @@ export class Reader {
     this.#pods = pods
   }
 
+  /** The nodes that have not answered in time, in any run so far. */
+  get unanswered(): readonly string[] {
+    return this.#pods?.unanswered ?? []
+  }
+
   /** Rejects if a read fails for another reason than a refusal. */
   async run<Value>(diagnose: (evidence: Evidence) => Value): Promise<Outcome<Value>> {
     for (;;) {
