@@ -22,6 +22,7 @@ import { isSilent, judgeBackups, judgeNodes, judgeSurvival } from './judgements.
 import type { BackupFact, MemberFact, NodeFact } from './judgements.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
 import { judgePaths } from './agent.ts'
+import { checkManifests } from './manifests.ts'
 import { checkSpace } from './space.ts'
 import { isUnsaved, judgeClaims, judgeProofs } from './protection-health.ts'
 import { checkStore } from './store-health.ts'
@@ -137,6 +138,7 @@ async function checkNodes(
         ...items.flatMap(judgePool),
         ...(await checkSpace(items, cluster.kind === 'node' ? undefined : client)),
         ...(cluster.kind === 'node' ? [] : await checkFailovers(client)),
+        ...(cluster.kind === 'node' ? [] : await checkManifests(client)),
       ],
       nodes,
       survives: survival?.survives,

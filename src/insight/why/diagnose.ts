@@ -2,11 +2,13 @@
 import type { Job } from '../../kube/api/generated/batch.ts'
 import { PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'
 import { isActive, isReady, isTerminal } from '../../kube/api/objects/pods.ts'
+import { manifestProblemText } from '../../kube/api/objects/reports/manifests.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../kube/api/objects/resource.ts'
 import { isOfKubernetes } from '../../kube/api/references/index.ts'
 import { statusFinding } from './any-kind/conditions.ts'
 import { referenceFindings } from './any-kind/references.ts'
 import { warningFinding } from './any-kind/warnings.ts'
+import { on } from './commands.ts'
 import type { Evidence } from './evidence.ts'
 import { IN_PROGRESS, nameOf, via, worstOf, type Finding } from './finding.ts'
 import { deepened, loggedFinding, runningFinding } from './inside/deepen.ts'
@@ -38,6 +40,7 @@ export function* findingsOf(object: KubeObject, evidence: Evidence): Iterable<Gr
     const held = isOf(Pod, object) ? inClaims(object, evidence, holdFinding) : undefined
     return yield* graded('degraded', held ?? deletionFinding(object, evidence))
   }
+  yield* graded('degraded', manifestsFinding(object))
   const checks = ownChecksOf(object)
   const found = evidence.ifReadable(() => checks?.diagnose(object, evidence))
   const own = found ? deepened(found, evidence) : onSilentNode(object, evidence)
@@ -114,6 +117,12 @@ function volumeFindings(object: KubeObject, evidence: Evidence): readonly Graded
     ...graded('warning', kill),
     ...graded('degraded', other?.code === full?.code ? undefined : other),
   ]
+}
+
+function manifestsFinding(object: KubeObject): Finding | undefined {
+  const cause = manifestProblemText(object)
+  if (cause === undefined) return undefined
+  return { code: 'ManifestsNotApplied', cause, look: on(object, 'get', '-o', 'yaml') }
 }
 
 function isOf<Type extends KubeObject>(kind: Resource<Type>, object: KubeObject): object is Type {

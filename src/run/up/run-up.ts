@@ -180,6 +180,15 @@ async function startComponents(
     await supervisor.start({ name: 'the Kubernetes API', start: () => objects, stop: close })
     await objects.open()
   }
+  if (objects !== undefined && settings.manifests !== '') {
+    const { warnOfManifests } = await import('./manifest-warnings.ts')
+    const watching = new AbortController()
+    await supervisor.start({
+      name: 'the watch of the manifests',
+      start: () => warnOfManifests(objects.kubeconfig, warn, watching.signal),
+      stop: async () => watching.abort(),
+    })
+  }
   await writeScrapeTargets(cluster, objects?.servers ?? [])
   return { watcher, web }
 }

@@ -4,6 +4,7 @@ import { DgramSocket } from 'node-unix-socket'
 import t from 'tap'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { freePort } from '../../../src/os/index.ts'
+import { keelson } from '../../cli/run-keelson.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { ask, placeOf } from './object-client.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
@@ -138,4 +139,10 @@ void t.test('a folder of manifests is applied without a client, followed and pru
   await until('the first is pruned', () => logs().includes('"pruned an object"'), 60_000)
   const text = JSON.stringify(await ask(placeOf(dir, join(dir, 'kubeconfig')), 'GET', MAPS))
   t.same(text.match(/"(first|second)"/g), ['"second"'])
+
+  writeFileSync(join(manifests, 'tab.yaml'), 'kind: ConfigMap\nmetadata:\n\tname: shop\n')
+  const named = /differs from the manifests in .*tab\.yaml/
+  await until('up names a broken file', () => named.test(up.stderr), 60_000)
+  for (const command of [['status'], ['why', '-A']])
+    t.match((await keelson(t, [...command, `--data-dir=${dir}`])).out, named, command.join(' '))
 })

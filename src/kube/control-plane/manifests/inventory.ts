@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
 import { ConfigMap } from '../../api/generated/core.ts'
 import { groupVersion } from '../../api/kinds.ts'
+import { INVENTORIES } from '../../api/objects/reports/manifests.ts'
 import type { ObjectName, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { groupResource } from '../../client/discovery.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 
-const LABEL = 'keelson.io/manifests'
-const NAMESPACE = 'kube-system'
+const { namespace: NAMESPACE, labelSelector: LABEL } = INVENTORIES
 
 /** An object that a folder has applied. */
 export interface Entry extends ObjectName {
@@ -82,8 +82,7 @@ export class Inventory {
 
   /** What all folders of the cluster declare. */
   async declaredByAny(): Promise<readonly Entry[]> {
-    const selection = { namespace: NAMESPACE, labelSelector: LABEL }
-    const { items } = await this.#client.list(ConfigMap, selection)
+    const { items } = await this.#client.list(ConfigMap, INVENTORIES)
     return items.flatMap(({ data }) => [...parseEntries(data?.['declared']).values()])
   }
 }
