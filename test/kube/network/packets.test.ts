@@ -5,6 +5,7 @@ import { EndpointSlice, type Endpoint } from '../../../src/kube/api/generated/di
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import type { Backend } from '../../../src/kube/network/pod-network/backends.ts'
 import { DNS_LISTEN_PORT } from '../../../src/kube/network/pod-network/node-config.ts'
+import { tunnelMac } from '../../../src/kube/network/pod-network/routes.ts'
 import { startApi } from '../apiserver/api-rig.ts'
 import { httpClient } from '../client/http-client.ts'
 import { eventually, worldOf } from '../client/world-rig.ts'
@@ -54,6 +55,23 @@ async function addNode(client: KubeClient, number: number, address: string): Pro
     spec: { podCIDR: `10.244.${number}.0/24` },
     status: { addresses: [{ type: 'InternalIP', address }] },
   })
+}
+
+/** A host of the LAN sets up the tunnel of node-2, and sends datagrams to a closed port of a pod. */
+async function checkTunnelGuard(t: Test, { one, a, c, outside }: Cluster): Promise<void> {
+  const arrivals = async (): Promise<number> => {
+    const counters = await a.call('run', ['cat', '/proc/net/snmp'])
+    return Number(/^Udp: \d+ (\d+)/m.exec(counters)?.[1])
+  }
+  const send = `echo >/dev/udp/${a.address}/9`
+  const before = await arrivals()
+  const forge = `ip link add forged type vxlan id 1 remote ${one.address} dstport 4789
+ip address add 10.244.2.99/16 dev forged; ip link set forged up
+ip neigh add ${a.address} lladdr ${tunnelMac(one.address)} dev forged; ${send}; ${send}`
+  await outside.call('run', ['bash', '-ec', forge])
+  await c.call('run', ['bash', '-ec', send])
+  await eventually("the pod's datagram arrives", async () => (await arrivals()) > before)
+  t.equal(await arrivals(), before + 1)
 }
 
 let markers = 0
@@ -286,6 +304,7 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     const cluster = await startCluster(t, 'vxlan', 20)
     t.match(await cluster.a.call('run', ['ip', 'link', 'show', 'eth0']), 'mtu 1450')
     await checkPaths(t, cluster)
+    await t.test('only a node can send into the tunnel', (t) => checkTunnelGuard(t, cluster))
     await checkRemovals(t, cluster, {
       'ip neigh del 10.244.1.0 dev keelson-vxlan': 'the routes to other nodes',
       'ip link del keelson-vxlan': 'link keelson-vxlan',

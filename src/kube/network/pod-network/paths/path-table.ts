@@ -10,11 +10,11 @@ export const PATH_TABLE = 'inet keelson-paths'
 
 /** The commands that fill the table, or none if it is not needed. */
 export function pathRules(self: Self, plans: readonly PeerPlan[]): string[] {
-  if (!isSteered(self.backend)) return []
   const tunnelled = plans.flatMap(({ peer, open }) => (open.includes('vxlan') ? peer.address : []))
+  const isNarrow = isSteered(self.backend) && plans.some(({ path }) => path.mtu < self.mtu)
   const chains = [
-    ...(plans.some(({ path }) => path.mtu < self.mtu) ? clampSegments(self) : []),
-    ...(tunnelled.length > 0 ? guardVxlan(self, tunnelled) : []),
+    ...(isNarrow ? clampSegments(self) : []),
+    ...(self.backend === 'vxlan' || tunnelled.length > 0 ? guardVxlan(self, tunnelled) : []),
   ]
   return chains.length === 0 ? [] : [`add table ${PATH_TABLE}`, ...chains]
 }
@@ -32,10 +32,12 @@ function clampSegments({ clusters }: Self): string[] {
 function guardVxlan({ clusters: [{ family }] }: Self, peers: readonly string[]): string[] {
   const ours = `udp dport ${TUNNELS.vxlan.port} @th,96,24 1`
   const known = `${NFT[family].ip} saddr { ${[...new Set(peers)].toSorted().join(', ')} }`
+  // nft takes no empty set, and a node without peers has its port open too.
+  const admitted = peers.length > 0 ? [`${ours} ${known} accept`] : []
   const hook = (name: string, rules: readonly string[]): string[] =>
     chain(PATH_TABLE, `vxlan-${name}`, rules, ` { type filter hook ${name} priority -150; }`)
   return [
-    ...hook('input', [`${ours} ${known} accept`, `${ours} drop`]),
+    ...hook('input', [...admitted, `${ours} drop`]),
     ...hook('forward', [`iifname "${BRIDGE}" ${ours} drop`]),
   ]
 }
