@@ -1,5 +1,5 @@
 import { printable } from '../base/index.ts'
-import type { Finding } from '../run/host-checks/finding.ts'
+import type { Finding } from '../run/finding.ts'
 import { colors, show, write, type Output } from './printer.ts'
 
 const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }

@@ -4,7 +4,7 @@ import { protectionsOf } from '../../src/kube/api/backups/protection.ts'
 import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
 import { judgeClaims } from '../../src/admin/health/protection-health.ts'
 import type { MemberStatus } from '../../src/client/index.ts'
-import { findingText, type Finding } from '../../src/run/host-checks/finding.ts'
+import { findingText, type Finding } from '../../src/run/finding.ts'
 import {
   judgeBackups,
   judgeMembers,

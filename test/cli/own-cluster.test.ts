@@ -11,6 +11,7 @@ import {
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../../src/os/index.ts'
+import type { Finding } from '../../src/run/finding.ts'
 import { startUp } from '../cluster/start-up.ts'
 import { startKeelson, temporaryDir, until } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
@@ -125,6 +126,9 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     else t.match(key, { code: 128, err: `--endpoints=${members.join()}` })
     await run('cluster kill m2')
     t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*nodes +not checked/m })
+    const { findings } = JSON.parse((await run('status -o json')).out) as { findings: Finding[] }
+    const codes = findings.map(({ check, code }) => `${check} ${code}`)
+    t.match(codes.join(), /^members MemberSilent,.*quorum QuorumLost,nodes NotChecked/)
   })
 
   await t.test("the survivor's backup restores the cluster with its keys", async (t) => {

@@ -23,7 +23,7 @@ import { isRoot } from '../../run/isolation/namespaces.ts'
 import { judgeNewRanges, judgeRanges } from '../../run/host-checks/addresses.ts'
 import { gatherAgent, judgeAgent } from '../health/agent.ts'
 import { gatherDisk, judgeDisk } from '../../run/host-checks/disk.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../../run/finding.ts'
 import {
   clientOf,
   gatherCertificates,
@@ -75,7 +75,10 @@ async function diagnose(flags: DoctorSettings): Promise<Diagnosis> {
   if (subject === 'up') return { subject, findings: await checkForUp(flags) }
   if (!isRoot()) {
     const { failure } = verdictsOf('user')
-    return { subject, findings: [failure('a machine runs as root', 'run this command with sudo')] }
+    return {
+      subject,
+      findings: [failure('NotRoot', 'a machine runs as root', 'run this command with sudo')],
+    }
   }
   const configured = await withConfig(flags)
   const dir = resolve(configured.dataDir)
@@ -156,7 +159,7 @@ async function checkOwnStore(dir: string, { ip }: MemberRecord): Promise<StoreHe
   try {
     return await withStore({ endpoints: [own], tls }, (store) => checkStore(store, own, true))
   } catch (error) {
-    const finding = verdictsOf('members').warning('not checked', errorText(error))
+    const finding = verdictsOf('members').warning(NOT_CHECKED, 'not checked', errorText(error))
     return { findings: [finding], members: [], quorum: 'unknown' }
   }
 }
@@ -179,7 +182,11 @@ async function checkForUp({
     judgeKernel(gatherKernel()),
     obstacle === undefined
       ? ok('containers can have limits')
-      : warning(`containers get no limits: ${obstacle}`, 'use root, or have systemd delegate them'),
+      : warning(
+          'NoCgroups',
+          `containers get no limits: ${obstacle}`,
+          'use root, or have systemd delegate them',
+        ),
     ...nodes,
     ...judgeTrials(trials),
     judgeResolver(resolvConf, textOrEmpty(resolvConf)),

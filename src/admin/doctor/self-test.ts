@@ -5,7 +5,7 @@ import { CriClient, hasStatus } from '../../kube/node/cri/client.ts'
 import { ownAccess } from '../../run/machine/certificates/member-credentials.ts'
 import { readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
 import { judgePaths } from '../health/agent.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../../run/finding.ts'
 import { clientOf, gatherReach } from '../health/joined.ts'
 import { prove } from '../../run/self-test/prove.ts'
 import { askMember } from '../../run/self-test/request.ts'
@@ -20,14 +20,18 @@ export async function proveMachine(dir: string, scope: 'node' | 'cluster'): Prom
   const client = node && (await clientOf(dir, await gatherReach(dir, node.rootDir)))
   const { failure } = verdictsOf('pods')
   if (node === undefined || client === undefined) {
-    return [failure('none can be tried, since no API server answers', 'start Keelson')]
+    return [
+      failure('ApiUnreachable', 'none can be tried, since no API server answers', 'start Keelson'),
+    ]
   }
   const { name } = node
   const trying = member
     ? prove(await ownAccess(dir, member), scope === 'node' ? name : undefined)
     : askMember(client, name)
   const [findings, registry] = await Promise.all([
-    trying.catch((error: unknown) => [failure(errorText(error), 'run keelson status')]),
+    trying.catch((error: unknown) => [
+      failure('SelfTestFailed', errorText(error), 'run keelson status'),
+    ]),
     checkRegistry(node.runtimeEndpoint),
   ])
   const hasFailed = scope === 'node' && findings.some(({ level }) => level === 'failure')
@@ -46,7 +50,7 @@ async function checkRegistry(socket: string): Promise<Finding> {
     if (!hasStatus(error, 'NotFound')) {
       const cause = errorText(error).replace(/^[^]*": /, '')
       const remedy = 'pass --https-proxy or --registry-mirror, or use keelson image load'
-      return warning(`docker.io does not answer this node: ${cause}`, remedy)
+      return warning('RegistryUnreachable', `docker.io does not answer this node: ${cause}`, remedy)
     }
   } finally {
     cri.close()

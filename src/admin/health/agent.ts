@@ -4,8 +4,8 @@ import { Node } from '../../kube/api/generated/core.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { readFailures } from '../../kube/network/host/failures.ts'
 import type { NodeRecord } from '../../run/layout/machine-dir.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
-import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../../run/finding.ts'
+import { pathProblemOf, POD_NETWORK_DEGRADED } from '../../kube/api/objects/pod-network.ts'
 
 const READ_LOG = "see the agent's log: journalctl -u keelson"
 
@@ -49,16 +49,25 @@ export async function gatherAgent(
 export function judgeAgent({ name, failures, pathProblem, node }: AgentFacts): Finding[] {
   const { ok, warning, failure } = verdictsOf('node')
   const failed = failures.map((text) =>
-    failure(`the agent ${text.replace(/\n[^]*/, '')}`, READ_LOG),
+    failure('AgentFails', `the agent ${text.replace(/\n[^]*/, '')}`, READ_LOG),
   )
   if (pathProblem !== undefined) failed.push(judgePaths(name, pathProblem))
   if ('error' in node)
-    return [...failed, warning(`cannot tell whether ${name} is Ready: ${node.error}`, READ_LOG)]
-  if (!node.isReady) return [...failed, failure(`${name} is not Ready: ${node.message}`, READ_LOG)]
+    return [
+      ...failed,
+      warning(NOT_CHECKED, `cannot tell whether ${name} is Ready: ${node.error}`, READ_LOG),
+    ]
+  if (!node.isReady)
+    return [...failed, failure('NodeNotReady', `${name} is not Ready: ${node.message}`, READ_LOG)]
   return failed.length > 0 ? failed : [ok(`${name} is Ready`)]
 }
 
 /** The finding for a Node's own words about its paths, which have their remedy in them. */
 export function judgePaths(name: string, problem: string): Finding {
-  return { check: 'network', level: 'failure', message: `${name}: ${problem}` }
+  return {
+    check: 'network',
+    level: 'failure',
+    code: POD_NETWORK_DEGRADED,
+    message: `${name}: ${problem}`,
+  }
 }

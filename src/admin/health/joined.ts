@@ -16,7 +16,7 @@ import { knownApiServers } from '../../run/agent/api-servers.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import { FILES, readCa, readMemberRecord, readPair } from '../../run/layout/machine-dir.ts'
 import { PORTS, urlOf, type MemberRecord } from '../../run/layout/machine.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../../run/finding.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 
 const CONNECT_MS = 3000
@@ -69,21 +69,31 @@ export function judgeCertificates(facts: readonly CertificateFact[], now: number
   const findings = facts.flatMap((fact) => {
     const { file, isAuthority } = fact
     if ('error' in fact)
-      return failure(`cannot read ${file}: ${fact.error}`, 'restore the file from a backup')
+      return failure(
+        'CertificateUnreadable',
+        `cannot read ${file}: ${fact.error}`,
+        'restore the file from a backup',
+      )
     const { from, until } = fact
     const remedy = isAuthority
       ? 'run keelson certificate rotate on a member before the CA ends'
       : 'restart Keelson, which renews it; a node whose own has ended needs a new token'
     if (now < from) {
       return failure(
+        'CertificateNotYetValid',
         `${file} is valid only from ${dateOf(from)}`,
         'run sudo timedatectl set-ntp true',
       )
     }
-    if (now > until) return failure(`${file} ended on ${dateOf(until)}`, remedy)
+    if (now > until)
+      return failure('CertificateExpired', `${file} ended on ${dateOf(until)}`, remedy)
     // A CA starts in 1970, and lasts ten years from its creation.
     if (until - now > Math.min(until - from, 3650 * DAY_MS) * LIFE_LEFT_LEAST) return []
-    return warning(`${file} ends in ${Math.floor((until - now) / DAY_MS)} days`, remedy)
+    return warning(
+      'CertificateExpiresSoon',
+      `${file} ends in ${Math.floor((until - now) / DAY_MS)} days`,
+      remedy,
+    )
   })
   if (findings.length > 0) return findings
   const ends = facts.flatMap((fact) => ('until' in fact ? fact.until : []))
@@ -123,6 +133,7 @@ export function judgeReach(facts: readonly ReachFact[]): Finding[] {
   if (facts.length === 0) {
     return [
       warning(
+        'ApiNeverReached',
         'the agent has never reached an API server',
         'start keelson join, or pass its --root-dir',
       ),
@@ -135,8 +146,9 @@ export function judgeReach(facts: readonly ReachFact[]): Finding[] {
     const target = `the ${what} at ${hostAndPort(host, port)}`
     if (isTunnelled) return []
     return outcome === 'refused'
-      ? verdict(`${target} refuses connections`, `start Keelson on ${host}`)
+      ? verdict('PortRefuses', `${target} refuses connections`, `start Keelson on ${host}`)
       : verdict(
+          'PortSilent',
           `${target} does not answer`,
           `check that ${host} is up, and run keelson doctor there`,
         )

@@ -6,7 +6,7 @@ import {
 } from '../../kube/api/backups/protection.ts'
 import { durationText } from '../../kube/apiserver/tables/cells.ts'
 import type { PlaceProof } from '../../run/backups/verify/publish.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../../run/finding.ts'
 
 const CLAIMS_MAX = 20
 const LEVELS = ['failure', 'warning', 'ok']
@@ -34,7 +34,10 @@ export function judgeClaims(
   const [next] = findings.slice(CLAIMS_MAX)
   if (next === undefined) return findings
   const message = `${findings.length - CLAIMS_MAX} more claims; --output json has each`
-  return [...findings.slice(0, CLAIMS_MAX), { check: 'claims', level: next.level, message }]
+  return [
+    ...findings.slice(0, CLAIMS_MAX),
+    { check: 'claims', level: next.level, code: 'MoreFindings', message },
+  ]
 }
 
 /** Whether Keelson could save a claim that needs it, and has no intact backup of it. */
@@ -53,7 +56,11 @@ export function judgeProofs(
   if (damaged.length > 0) {
     return damaged.map(({ place, damaged: count, examples }) => {
       const more = count > examples.length ? `; and ${count - examples.length} more` : ''
-      return failure(`the backups in ${place} are damaged: ${examples.join('; ')}${more}`, MEND)
+      return failure(
+        'BackupDamaged',
+        `the backups in ${place} are damaged: ${examples.join('; ')}${more}`,
+        MEND,
+      )
     })
   }
   const provenAt = Math.max(0, ...proofs.map(({ storeProvenAt }) => storeProvenAt))
@@ -61,7 +68,7 @@ export function judgeProofs(
     return [ok(`a backup of the store was restored ${durationText(now - provenAt)} ago`)]
   }
   const text = 'no backup of the store has been restored lately, so none is proven'
-  return hasBackups ? [warning(text, 'run keelson backup verify')] : []
+  return hasBackups ? [warning('BackupNotProven', text, 'run keelson backup verify')] : []
 }
 
 function judgeClaim(claim: Protection, expectation: Expectation, now: number): Finding {
@@ -70,10 +77,11 @@ function judgeClaim(claim: Protection, expectation: Expectation, now: number): F
   const { wantsBackups, isLocal, intervalMs } = expectation
   const name = `${claim.namespace}/${claim.name}`
   const ago = (time: number): string => `${durationText(now - time)} ago`
-  const advise = (text: string, remedy: string): Finding =>
-    wantsBackups && needsBackup ? warning(text, remedy) : ok(text)
+  const advise = (code: string, text: string, remedy: string): Finding =>
+    wantsBackups && needsBackup ? warning(code, text, remedy) : ok(text)
   if (foreignSource !== undefined) {
     return advise(
+      'VolumeOfOtherDriver',
       `No backup covers ${name}, because Keelson cannot save a volume of ${foreignSource}.`,
       `save it by other means, and annotate the claim with ${NEEDS_NO_BACKUP}=true`,
     )
@@ -82,7 +90,11 @@ function judgeClaim(claim: Protection, expectation: Expectation, now: number): F
   if (damage !== undefined) {
     const rest =
       savedAt === undefined ? 'No intact one is known.' : `That of ${ago(savedAt)} is intact.`
-    return failure(`The newest backup of ${name} is damaged (${damage}). ${rest} ${loss}`, MEND)
+    return failure(
+      'VolumeBackupDamaged',
+      `The newest backup of ${name} is damaged (${damage}). ${rest} ${loss}`,
+      MEND,
+    )
   }
   const backUp = `keelson backup${isLocal ? ' --to PLACE --password-file FILE' : ''}`
   const readLog = `run ${backUp}; the claim's Events and the leader's log have each failure`
@@ -90,12 +102,15 @@ function judgeClaim(claim: Protection, expectation: Expectation, now: number): F
     ? `run ${backUp}; a schedule saves volumes only with keelson up --backup-volumes`
     : `run keelson settings set backup-volumes=true, and then ${backUp}`
   const remedy = intervalMs === undefined ? schedule : readLog
-  if (savedAt === undefined) return advise(`No backup has ${name}. ${loss}`, remedy)
+  if (savedAt === undefined)
+    return advise('VolumeNotSaved', `No backup has ${name}. ${loss}`, remedy)
   const proof = provenAt === undefined ? 'is not proven' : `was proven ${ago(provenAt)}`
   const text = `${name} was saved ${ago(savedAt)}, and ${proof}. ${loss}`
-  if (intervalMs === undefined || now - savedAt > 2 * intervalMs) return advise(text, remedy)
+  if (intervalMs === undefined || now - savedAt > 2 * intervalMs)
+    return advise('VolumeBackupTooOld', text, remedy)
   if (now - (provenAt ?? 0) < PROOF_AGE_MS_MAX) return ok(text)
   return advise(
+    'VolumeBackupNotProven',
     text,
     'run keelson backup verify; the schedule proves what fits backup-verify-budget',
   )

@@ -3,6 +3,7 @@ import { PersistentVolume, type Node } from '../../kube/api/generated/core.ts'
 import { conditionOf, isTrue } from '../../kube/api/objects/conditions.ts'
 import {
   DISK_FILLING,
+  fullnessCode,
   fullnessText,
   fullVolumesOf,
   roomierSize,
@@ -10,7 +11,7 @@ import {
 import { nodeOfVolume } from '../../kube/api/objects/local-volumes.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../../run/finding.ts'
 
 const FINDINGS_MAX = 10
 const { warning } = verdictsOf('space')
@@ -34,7 +35,7 @@ export function judgeSpace(
   const all = [...ready.flatMap(judgeDisk), ...ready.flatMap((node) => judgeVolumes(node, volumes))]
   if (all.length <= FINDINGS_MAX) return all
   const more = `${all.length - FINDINGS_MAX} more disks or volumes are filling up`
-  return [...all.slice(0, FINDINGS_MAX), warning(more, 'run keelson why -A')]
+  return [...all.slice(0, FINDINGS_MAX), warning('MoreFindings', more, 'run keelson why -A')]
 }
 
 function judgeDisk({ metadata: { name }, status: { conditions } }: Node): Finding | [] {
@@ -43,10 +44,14 @@ function judgeDisk({ metadata: { name }, status: { conditions } }: Node): Findin
     const remedy = 'stop that pod, or give it a limit of ephemeral-storage or a larger claim'
     return filling === undefined
       ? []
-      : warning(`the disk of ${name} is filling: ${filling}`, remedy)
+      : warning(DISK_FILLING, `the disk of ${name} is filling: ${filling}`, remedy)
   }
   const state = `the disk of ${name} is nearly full, so it evicts pods and takes no new ones`
-  return warning(filling === undefined ? state : `${state}: ${filling}`, 'free space on it')
+  return warning(
+    'DiskPressure',
+    filling === undefined ? state : `${state}: ${filling}`,
+    'free space on it',
+  )
 }
 
 function judgeVolumes(node: Node, volumes: readonly PersistentVolume[]): Finding[] {
@@ -58,6 +63,7 @@ function judgeVolumes(node: Node, volumes: readonly PersistentVolume[]): Finding
     const { namespace, name } = volume.spec.claimRef ?? {}
     const patch = { spec: { resources: { requests: { storage: roomierSize(fullness) } } } }
     return warning(
+      fullnessCode(fullness),
       `the volume of the claim ${namespace}/${name} ${fullnessText(fullness)}`,
       `run kubectl -n ${namespace} patch pvc/${name} -p '${JSON.stringify(patch)}'`,
     )

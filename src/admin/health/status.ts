@@ -10,7 +10,7 @@ import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
 import { readPlaceProofs, type PlaceProof } from '../../run/backups/verify/publish.ts'
 import { readProtections } from '../../run/backups/volumes/protections.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../../run/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from './joined.ts'
 import { FILES, readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
 import { reportOf } from '../../run/machine/settings/stored.ts'
@@ -101,7 +101,7 @@ async function seenByNode(cluster: OwnCluster): Promise<Health> {
 }
 
 function notChecked(check: string, reason: string): Finding {
-  return verdictsOf(check).warning('not checked', reason)
+  return verdictsOf(check).warning(NOT_CHECKED, 'not checked', reason)
 }
 
 async function checkNodes(
@@ -145,7 +145,7 @@ async function checkNodes(
     }
   } catch (error) {
     const message = `the Kubernetes API does not list them: ${errorText(error)}`
-    return { findings: [failure(message, 'run keelson doctor')], nodes: [] }
+    return { findings: [failure('ApiUnreachable', message, 'run keelson doctor')], nodes: [] }
   }
 }
 
@@ -182,7 +182,7 @@ function checkSettings(nodes: readonly Node[]): Finding[] {
   return nodes.flatMap((node) => {
     const problem = reportOf(node)?.problem
     const remedy = 'mend that machine, or change the setting with keelson settings'
-    return problem ? warning(`${node.metadata.name}: ${problem}`, remedy) : []
+    return problem ? warning('SettingNotFollowed', `${node.metadata.name}: ${problem}`, remedy) : []
   })
 }
 

@@ -1,7 +1,7 @@
 // What `status` and `doctor` ask the members of the store.
 import { errorText } from '../../base/index.ts'
 import { ClientError, type Client, type MemberInfo } from '../../client/index.ts'
-import { verdictsOf, type Finding } from '../../run/host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../../run/finding.ts'
 import { askMember, hasQuorum } from './members.ts'
 import { judgeMembers, judgeQuorum, type MemberFact } from './judgements.ts'
 
@@ -41,8 +41,13 @@ function withoutStore(endpoint: string, cause: unknown): StoreHealth {
   const error = errorText(cause)
   const finding =
     cause instanceof ClientError && cause.code === 'refused'
-      ? failure(`the store refuses: ${error}`, 'run keelson status --cluster --user NAME')
+      ? failure(
+          'StoreRefuses',
+          `the store refuses: ${error}`,
+          'run keelson status --cluster --user NAME',
+        )
       : failure(
+          'MemberSilent',
           `this host's member does not answer at ${endpoint}, so the others were not checked`,
           'start it, or read its log; for a service, run journalctl -u keelson',
         )

@@ -28,7 +28,7 @@ import {
   UNIT_FILE,
   unitText,
 } from '../../run/layout/unit.ts'
-import { findingText } from '../../run/host-checks/finding.ts'
+import { findingText } from '../../run/finding.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const READY_MS = 600_000

@@ -1,6 +1,6 @@
 import { errorText } from '../../base/index.ts'
 import { chooseRanges, clashesOf, type HostNetwork, type Ranges } from '../layout/ranges.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 const { ok, warning } = verdictsOf('addresses')
 
@@ -13,7 +13,14 @@ export function judgeNewRanges(
     const ranges = chooseRanges(given, host)
     return { ranges, finding: ok(`pods would get ${ranges.pods}, and Services ${ranges.services}`) }
   } catch (error) {
-    return { finding: { check: 'addresses', level: 'failure', message: errorText(error) } }
+    return {
+      finding: {
+        check: 'addresses',
+        level: 'failure',
+        code: 'RangeOverlaps',
+        message: errorText(error),
+      },
+    }
   }
 }
 
@@ -22,6 +29,6 @@ export function judgeRanges(ranges: Ranges, host: readonly HostNetwork[]): Findi
   const clashes = clashesOf(ranges, host)
   if (clashes.length === 0) return [ok("the cluster's ranges hide no network of the host")]
   return clashes.map((clash) =>
-    warning(`the cluster's ${clash}`, 'give that network another range'),
+    warning('RangeOverlaps', `the cluster's ${clash}`, 'give that network another range'),
   )
 }

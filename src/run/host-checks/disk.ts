@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { open, statfs, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../base/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 const SYNCS = 9
 /** etcd's advice for the sync of its log. */
@@ -40,16 +40,21 @@ export function judgeDisk(
   leastFree: number,
 ): Finding[] {
   const elsewhere = 'pass --data-dir with a directory on another disk'
-  if ('error' in sync) return [warning(`cannot write in ${dir}: ${sync.error}`, elsewhere)]
+  if ('error' in sync)
+    return [warning('DiskNotWritable', `cannot write in ${dir}: ${sync.error}`, elsewhere)]
   const free = `${dir} has ${(freeBytes / GIB).toFixed(1)} GiB free`
   const time = `a sync takes ${sync.ms.toFixed(1)} ms`
   const findings: Finding[] = []
   if (freeBytes < Math.max(GIB, totalBytes * leastFree)) {
     const share = `${Math.floor((100 * freeBytes) / totalBytes)} %`
-    findings.push(warning(`${free} (${share}), so pods may be evicted`, 'free some space'))
+    findings.push(
+      warning('DiskLow', `${free} (${share}), so pods may be evicted`, 'free some space'),
+    )
   }
   if (sync.ms > SYNC_MS_MAX) {
-    findings.push(warning(`${time} in ${dir}, and each write of a member waits for one`, elsewhere))
+    findings.push(
+      warning('DiskSlow', `${time} in ${dir}, and each write of a member waits for one`, elsewhere),
+    )
   }
   return findings.length > 0 ? findings : [ok(`${free}, and ${time}`)]
 }

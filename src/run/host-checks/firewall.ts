@@ -4,7 +4,7 @@
 import { errorText } from '../../base/index.ts'
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../finding.ts'
 
 /** The rules of other programs. */
 export interface FirewallFacts {
@@ -85,18 +85,18 @@ export function judgeFirewall(facts: FirewallFacts, { podCidr, ports }: Firewall
     const found: Finding[] = []
     if (podCidr !== undefined && !names(podCidr) && !names(BRIDGE)) {
       const message = `${name} has no ${hook} rule for ${podCidr}, so ${LOSSES[hook]}`
-      found.push(warning(message, remedy(filter.allowPods(podCidr))))
+      found.push(warning('FirewallBlocksPods', message, remedy(filter.allowPods(podCidr))))
     }
     const closed = hook === 'input' ? ports.filter(({ number }) => !names(`${number}`)) : []
     if (closed.length > 0) {
       const message = `${name} has no rule for ${closed.map(portText).join(', ')}, which other machines call`
-      found.push(warning(message, remedy(closed.map(filter.allowPort))))
+      found.push(warning('FirewallBlocksPorts', message, remedy(closed.map(filter.allowPort))))
     }
     return found
   })
   if (facts.problem !== undefined) {
     const remedy = 'check by hand that no firewall drops the packets of pods'
-    findings.push(warning(`cannot list all rules: ${facts.problem}`, remedy))
+    findings.push(warning(NOT_CHECKED, `cannot list all rules: ${facts.problem}`, remedy))
   }
   if (findings.length > 0) return findings
   const names = [...new Set(filters.map(({ name }) => name))]

@@ -2,7 +2,7 @@ import { errorText, quote } from '../../base/index.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 import { isRoot } from '../isolation/namespaces.ts'
 import { withProgramDirs } from '../isolation/script.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 const APPARMOR = 'kernel.apparmor_restrict_unprivileged_userns'
 const PROFILE_FILE = '/etc/apparmor.d/keelson'
@@ -41,14 +41,20 @@ export function judgeNamespaces(facts: NamespaceFacts): Finding {
   const { error, sysctls, executable } = facts
   if (error === undefined) return ok('this process can make them')
   const refused = `this process may not create namespaces (${error})`
-  if (facts.isRoot) return failure(refused, 'use a privileged container')
+  if (facts.isRoot) return failure('NoNamespaces', refused, 'use a privileged container')
   const [name, value] = Object.entries(SWITCHES).find(([each]) => sysctls[each] === '0') ?? []
   if (name !== undefined) {
-    return failure(`${refused}, because ${name} is 0`, `run sudo sysctl -w ${name}=${value}`)
+    return failure(
+      'NoNamespaces',
+      `${refused}, because ${name} is 0`,
+      `run sudo sysctl -w ${name}=${value}`,
+    )
   }
-  if (sysctls[APPARMOR] !== '1') return failure(refused, 'allow user namespaces, or use root')
+  if (sysctls[APPARMOR] !== '1')
+    return failure('NoNamespaces', refused, 'allow user namespaces, or use root')
   const profile = `abi <abi/4.0>, profile keelson "${executable}" flags=(unconfined) { userns, }`
   return failure(
+    'NoNamespaces',
     `${refused}, because AppArmor allows them only to programs with a profile (${APPARMOR})`,
     `run echo ${quote(profile)} | sudo tee ${PROFILE_FILE} && sudo apparmor_parser -r ${PROFILE_FILE}`,
   )

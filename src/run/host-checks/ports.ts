@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { errorText } from '../../base/index.ts'
 import { hasCode } from '../../os/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 /** Whether a TCP port of the machine's address is free. */
 export interface PortFact {
@@ -13,7 +13,11 @@ export interface PortFact {
 const { ok, failure } = verdictsOf('ports')
 
 /** The finding where there is no address to listen on. */
-export const NO_ADDRESS: Finding = failure('this host has no default route', 'pass --node-ip')
+export const NO_ADDRESS: Finding = failure(
+  'NoDefaultRoute',
+  'this host has no default route',
+  'pass --node-ip',
+)
 
 /** Listens on each port for a moment. */
 export function gatherPorts(ip: string, ports: readonly number[]): Promise<PortFact[]> {
@@ -34,13 +38,21 @@ export function gatherPorts(ip: string, ports: readonly number[]): Promise<PortF
 export function judgePorts(ip: string, facts: readonly PortFact[]): Finding[] {
   if (facts.some(({ error }) => hasCode(error, 'EADDRNOTAVAIL'))) {
     return [
-      failure(`this host does not have the address ${ip}`, 'pass --node-ip with one of its own'),
+      failure(
+        'AddressMissing',
+        `this host does not have the address ${ip}`,
+        'pass --node-ip with one of its own',
+      ),
     ]
   }
   const findings = facts.flatMap(({ port, error }) => {
     if (error === undefined) return []
     const message = `cannot listen on ${ip}:${port}: ${errorText(error)}`
-    return failure(message, `run sudo ss -ltnp 'sport = :${port}', and stop that program`)
+    return failure(
+      'PortUnavailable',
+      message,
+      `run sudo ss -ltnp 'sport = :${port}', and stop that program`,
+    )
   })
   const free = `${facts.map(({ port }) => port).join(', ')} are free on ${ip}`
   return findings.length > 0 ? findings : [ok(free)]

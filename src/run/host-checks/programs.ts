@@ -1,6 +1,6 @@
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { findProgram } from '../../os/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 const INSTALL = {
   apt: 'sudo apt-get install',
@@ -93,10 +93,14 @@ export function installCommand(programs: readonly Program[], manager: Manager): 
 export function judgePrograms({ required, optional, manager }: ProgramFacts): Finding[] {
   if (required.length > 0) {
     const command = installCommand([...required, ...optional], manager)
-    return [failure(`this host lacks ${required.join(', ')}`, `run ${command}`)]
+    return [failure('ProgramMissing', `this host lacks ${required.join(', ')}`, `run ${command}`)]
   }
   if (optional.length === 0) return [ok('all are installed')]
   return optional.map((name) =>
-    warning(`without ${name}, ${LOSSES[name]}`, `run ${installCommand([name], manager)}`),
+    warning(
+      'OptionalProgramMissing',
+      `without ${name}, ${LOSSES[name]}`,
+      `run ${installCommand([name], manager)}`,
+    ),
   )
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { errorText, sleep } from '../../base/index.ts'
 import { CriClient, hasStatus } from '../../kube/node/cri/client.ts'
 import { findProgram, realClock } from '../../os/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 
 const TIMEOUT_MS = 10_000
 const RETRY_MS = 100
@@ -70,24 +70,32 @@ export function judgeRuntime(
 ): Finding[] {
   if (facts.state === 'down') {
     return [
-      failure(`${endpoint} does not answer: ${facts.error}`, 'run sudo systemctl start containerd'),
+      failure(
+        'RuntimeSilent',
+        `${endpoint} does not answer: ${facts.error}`,
+        'run sudo systemctl start containerd',
+      ),
     ]
   }
   if (facts.state === 'without CRI') {
     const message = `the containerd at ${endpoint} does not serve CRI, as when Docker installs it`
-    return [failure(message, `remove "cri" from disabled_plugins ${RESTART}`)]
+    return [failure('RuntimeWithoutCri', message, `remove "cri" from disabled_plugins ${RESTART}`)]
   }
   const { version, confDir, binDirs, findsPlugins } = facts
   const findings: Finding[] = []
   if (network !== undefined && binDirs.length > 0 && !findsPlugins) {
     const message = `containerd looks for the CNI plugins in ${binDirs.join(', ')}, where they are not`
     findings.push(
-      failure(message, `set bin_dir to ${network.pluginDir ?? 'their folder'} ${RESTART}`),
+      failure(
+        'CniPluginsElsewhere',
+        message,
+        `set bin_dir to ${network.pluginDir ?? 'their folder'} ${RESTART}`,
+      ),
     )
   }
   if (network !== undefined && confDir && resolve(confDir) !== resolve(network.confDir)) {
     const message = `containerd reads the CNI configuration in ${confDir}, not in ${network.confDir}`
-    findings.push(failure(message, `pass --cni-conf-dir ${confDir}`))
+    findings.push(failure('CniConfigElsewhere', message, `pass --cni-conf-dir ${confDir}`))
   }
   return findings.length > 0 ? findings : [ok(`${version} serves CRI`)]
 }

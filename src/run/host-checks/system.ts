@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { release } from 'node:os'
 import { isLoopback, parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../finding.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
 const MODULES_FILE = '/etc/modules-load.d/br_netfilter.conf'
@@ -32,6 +32,7 @@ export function judgeKernel({ release: version, hasBridgeFilter }: KernelFacts):
   const { ok, warning } = verdictsOf('kernel')
   if (hasBridgeFilter) return ok(`Linux ${version}, with br_netfilter`)
   return warning(
+    'NoBridgeFilter',
     'without br_netfilter, a pod under a network policy cannot talk to the pods of its node',
     `run sudo modprobe br_netfilter && echo br_netfilter | sudo tee ${MODULES_FILE}`,
   )
@@ -51,6 +52,7 @@ export function judgeCgroups({ version, controllers }: CgroupFacts): Finding {
   if (missing.length === 0) return ok(`version ${version}, with ${CONTROLLERS.join(' and ')}`)
   const boot = missing.map((name) => `cgroup_enable=${name}`).join(' ')
   return failure(
+    'CgroupControllerMissing',
     `cgroup v${version} lacks the controller ${missing.join(' and ')}`,
     `boot the kernel with ${boot}, or pass --no-cgroups to run pods without limits`,
   )
@@ -62,7 +64,7 @@ export function judgeResolver(path: string, text: string): Finding {
   const { servers } = parseResolvConf(text)
   if (servers.length === 0) {
     const message = `${path} names no server, so pods resolve only the cluster's names`
-    return warning(message, 'add a nameserver line, or pass --resolv-conf')
+    return warning('NoNameServer', message, 'add a nameserver line, or pass --resolv-conf')
   }
   const stub = servers.every(isLoopback) ? ', a stub that the agent asks for its pods' : ''
   return ok(`${servers.join(', ')}${stub}`)
@@ -78,8 +80,9 @@ export async function gatherClock(signal: AbortSignal): Promise<boolean | undefi
 /** Certificates and tokens are judged by each machine's own clock. */
 export function judgeClock(isSynchronized: boolean | undefined): Finding {
   const { ok, warning } = verdictsOf('clock')
-  if (isSynchronized === undefined) return ok('not checked, because timedatectl does not answer')
+  if (isSynchronized === undefined)
+    return { ...ok('not checked, because timedatectl does not answer'), code: NOT_CHECKED }
   if (isSynchronized) return ok('synchronized')
   const message = 'the clock is not synchronized, so other machines may refuse its certificates'
-  return warning(message, 'run sudo timedatectl set-ntp true')
+  return warning('ClockNotSynchronized', message, 'run sudo timedatectl set-ntp true')
 }

@@ -9,7 +9,7 @@ import { hookCommands, tableCommands } from '../../kube/network/proxy/layout.ts'
 import { parseClusterCidrs, type Subnet } from '../../kube/network/subnets.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { isRoot } from '../isolation/namespaces.ts'
-import { verdictsOf, type Finding } from './finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 import type { Program } from './programs.ts'
 
 /** The kernel may have to load modules first, on a slow board. */
@@ -59,7 +59,11 @@ export function judgeTrials(facts: readonly TrialFact[]): Finding[] {
   const { ok, warning, failure } = verdictsOf('trial')
   const findings = facts.flatMap(({ program, task, isVital, remedy, error }) => {
     if (error === undefined) return []
-    return (isVital ? failure : warning)(`${program} cannot ${task}: ${error}`, remedy)
+    return (isVital ? failure : warning)(
+      'ProgramFails',
+      `${program} cannot ${task}: ${error}`,
+      remedy,
+    )
   })
   if (findings.length > 0 || facts.length === 0) return findings
   const programs = new Set(facts.map(({ program }) => program))

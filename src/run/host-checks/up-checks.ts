@@ -1,5 +1,5 @@
 import { isRoot } from '../isolation/namespaces.ts'
-import type { Finding } from './finding.ts'
+import type { Finding } from '../finding.ts'
 import { gatherNamespaces, judgeNamespaces } from './namespaces.ts'
 import { gatherPrograms, judgePrograms } from './programs.ts'
 
@@ -7,6 +7,7 @@ import { gatherPrograms, judgePrograms } from './programs.ts'
 export const NOT_LINUX: Finding = {
   check: 'kernel',
   level: 'failure',
+  code: 'NotLinux',
   message: 'containers need Linux',
 }
 

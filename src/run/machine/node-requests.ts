@@ -8,7 +8,7 @@ import type { KubeDeps } from '../../kube/client/cache/informers.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
 import { syncOnDemand } from '../../kube/network/sync-on-demand.ts'
 import { HANDLERS, RUNTIME_LABEL } from '../containerd/runtimes.ts'
-import { verdictsOf } from '../host-checks/finding.ts'
+import { verdictsOf } from '../finding.ts'
 import { requestOf, writeRequest, type ProofRequest } from '../self-test/request.ts'
 import { commandClient } from '../layout/discovery.ts'
 import type { MemberRecord } from '../layout/machine.ts'
@@ -64,7 +64,11 @@ async function answerRequest(access: ApiAccess, name: string, taken: ProofReques
   const client = commandClient(access)
   const { prove } = await import('../self-test/prove.ts')
   const findings = await prove(access, name).catch((error: unknown) => [
-    verdictsOf('pods').failure(errorText(error), 'run keelson status on a member'),
+    verdictsOf('pods').failure(
+      'SelfTestFailed',
+      errorText(error),
+      'run keelson status on a member',
+    ),
   ])
   const isAwaited = requestOf(await client.get(Node, { name }))?.id === taken.id
   if (isAwaited) await writeRequest(client, { name }, { ...taken, findings })

@@ -10,7 +10,7 @@ import {
 import { realClock } from '../../os/index.ts'
 import { hostAddressesOf } from '../../rpc/index.ts'
 import { parseInitialCluster } from '../../state/membership/index.ts'
-import { verdictsOf, type Finding } from '../host-checks/finding.ts'
+import { verdictsOf, type Finding } from '../finding.ts'
 import { dataDirOf, memberOptions } from '../member-options/member-options.ts'
 import type { ServerSetup } from '../settings/server-sources.ts'
 import type { ServerSettings } from '../settings/server.ts'
@@ -40,11 +40,13 @@ export async function checkMove(
     const remedy = isKine
       ? 'a store such as kine moves by keelson migrate'
       : 'check the --move-from flags'
-    return [verdictsOf('etcd').failure(problemText(error), remedy)]
+    return [verdictsOf('etcd').failure('EtcdUnusable', problemText(error), remedy)]
   })
   return [
     ...findings,
-    ...warnings.map((text) => verdictsOf('flags').warning(text, 'the member starts all the same')),
+    ...warnings.map((text) =>
+      verdictsOf('flags').warning('FlagWarning', text, 'the member starts all the same'),
+    ),
     ...(following === undefined
       ? [...(await checkDataDir(flags)), ...(await checkInitialCluster(flags))]
       : []),
@@ -80,14 +82,20 @@ async function checkDataDir(flags: ServerSettings): Promise<readonly Finding[]> 
   const isEtcds = existsSync(join(folder, 'snap'))
   if (!isEtcds && (!(await isInitialised(disk)) || (await isMarkedMoved(disk)))) return []
   const text = `${dataDir} holds ${isEtcds ? "etcd's data" : 'a member already'}`
-  return [verdictsOf('data').failure(text, 'give an empty --data-dir')]
+  return [verdictsOf('data').failure('DataDirNotEmpty', text, 'give an empty --data-dir')]
 }
 
 /** These flags are often copied from etcd, where they describe another cluster. */
 async function checkInitialCluster(flags: ServerSettings): Promise<readonly Finding[]> {
   const { failure } = verdictsOf('flags')
   if (flags.initialClusterState === 'existing') {
-    return [failure('Keelson begins a new cluster', 'leave out --initial-cluster-state existing')]
+    return [
+      failure(
+        'InitialClusterWrong',
+        'Keelson begins a new cluster',
+        'leave out --initial-cluster-state existing',
+      ),
+    ]
   }
   if (flags.discoverySrv !== '' || flags.discoveryToken !== '') return []
   try {
@@ -99,6 +107,12 @@ async function checkInitialCluster(flags: ServerSettings): Promise<readonly Find
     )
     return []
   } catch (error) {
-    return [failure(errorText(error), "give Keelson's own peer URLs in --initial-cluster")]
+    return [
+      failure(
+        'InitialClusterWrong',
+        errorText(error),
+        "give Keelson's own peer URLs in --initial-cluster",
+      ),
+    ]
   }
 }

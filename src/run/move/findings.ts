@@ -1,5 +1,5 @@
 import { bytesText } from '../../base/index.ts'
-import { verdictsOf, type Finding } from '../host-checks/finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../finding.ts'
 import type { FlagName, ServerSettings } from '../settings/server.ts'
 import type { KeySize } from './compare.ts'
 import { isSecure, portOf, type BindFailure, type Room, type SourceFacts } from './facts.ts'
@@ -37,53 +37,73 @@ export function judgeSource(facts: SourceFacts): readonly Finding[] {
   const names = members.map(({ name }) => name).join(', ')
   const absent = members.flatMap(({ name, url, reach }) => {
     if (reach === 'answers') return []
-    if (reach === 'down') return warning(`${name} is down at ${url}`, 'keep it down, or start it')
+    if (reach === 'down')
+      return warning('EtcdMemberDown', `${name} is down at ${url}`, 'keep it down, or start it')
     const remedy = 'add a URL of its own to --move-from'
     return reach === 'silent'
       ? warning(
+          'EtcdMemberSilent',
           `${name} gives no answer at ${url}`,
           `${remedy}, or cut over with --silent-is-stopped`,
         )
-      : failure(`${url} does not lead to ${name}, so its stop could not be seen`, remedy)
+      : failure(
+          'EtcdMemberHidden',
+          `${url} does not lead to ${name}, so its stop could not be seen`,
+          remedy,
+        )
   })
   return [
     versions.some((version) => /^(2\.|3\.[0-3]\.)/.test(version))
-      ? failure(`etcd ${versions.join(', ')} is too old`, 'upgrade it to 3.4 or later')
+      ? failure(
+          'EtcdTooOld',
+          `etcd ${versions.join(', ')} is too old`,
+          'upgrade it to 3.4 or later',
+        )
       : ok(`version ${versions.join(', ')} at revision ${revision}; members: ${names}`),
     ...absent,
     ...(fenceExposesUsers
       ? [
           warning(
+            'EtcdUsersNotFenced',
             'while it is fenced, this etcd lets any client change its users',
             'keep that time short with --stop-etcd; Keelson takes no such change unasked',
           ),
         ]
       : []),
-    ...alarms.map((alarm) => failure(alarmText(alarm), 'remove its cause first')),
+    ...alarms.map((alarm) => failure('EtcdAlarm', alarmText(alarm), 'remove its cause first')),
   ]
 }
 
 export function judgeFlags({ args }: SourceFacts, flags: ServerSettings): readonly Finding[] {
   const { ok, warning, failure } = verdictsOf('flags')
   const byHand = "compare etcd's settings with this member's by hand"
-  if (args === undefined) return [warning('etcd does not show its command line', byHand)]
+  if (args === undefined)
+    return [warning(NOT_CHECKED, 'etcd does not show its command line', byHand)]
   const names = args
     .filter((arg) => !/=(false)?$/.test(arg))
     .flatMap((arg) => /^--?(?:experimental-)?([a-z][\w-]+)/.exec(arg)?.[1] ?? [])
   const lacks = (name: string): boolean => names.includes(name) && !(name in flags.given)
   const text = (name: string): string => `etcd runs with --${name}, and this member without it`
   const findings = [
-    ...GUARDS.filter(lacks).map((name) => failure(text(name), 'give it here too')),
-    ...NOTICED.filter(lacks).map((name) => warning(text(name), 'give it here too')),
+    ...GUARDS.filter(lacks).map((name) => failure('GuardMissing', text(name), 'give it here too')),
+    ...NOTICED.filter(lacks).map((name) => warning('FlagMissing', text(name), 'give it here too')),
   ]
   if (names.includes('enable-v2')) {
     findings.push(
-      warning('etcd serves the v2 API, whose keys do not move', 'move its clients to v3'),
+      warning(
+        'EtcdServesV2',
+        'etcd serves the v2 API, whose keys do not move',
+        'move its clients to v3',
+      ),
     )
   }
   if (!names.includes('data-dir') || names.includes('config-file')) {
     findings.push(
-      warning('etcd may have settings in a file or variables, which it does not show', byHand),
+      warning(
+        NOT_CHECKED,
+        'etcd may have settings in a file or variables, which it does not show',
+        byHand,
+      ),
     )
   }
   return findings.length > 0
@@ -103,14 +123,29 @@ export function judgeLimits(
   const findings: Finding[] = []
   if (largest !== undefined && largest.bytes > maxRequestBytes) {
     const text = `the key ${JSON.stringify(largest.key)} has ${largest.bytes} bytes`
-    findings.push(failure(`${text}, which no client could write with ${limit}`, 'raise that flag'))
+    findings.push(
+      failure(
+        'ValueTooLarge',
+        `${text}, which no client could write with ${limit}`,
+        'raise that flag',
+      ),
+    )
   }
-  if (source.takesLargerRequests) findings.push(failure(`etcd accepts more than ${limit}`, asEtcd))
+  if (source.takesLargerRequests)
+    findings.push(failure('RequestLimitLower', `etcd accepts more than ${limit}`, asEtcd))
   if (source.takesLongerTxns) {
-    findings.push(failure(`etcd accepts more than --max-txn-ops ${maxTxnOps}`, asEtcd))
+    findings.push(
+      failure('TxnLimitLower', `etcd accepts more than --max-txn-ops ${maxTxnOps}`, asEtcd),
+    )
   }
   if (source.quotaBytes !== undefined && source.quotaBytes > room.quotaBytes) {
-    findings.push(warning(`etcd has a higher --quota-backend-bytes, ${source.quotaBytes}`, asEtcd))
+    findings.push(
+      warning(
+        'QuotaLower',
+        `etcd has a higher --quota-backend-bytes, ${source.quotaBytes}`,
+        asEtcd,
+      ),
+    )
   }
   return findings.length > 0
     ? findings
@@ -124,11 +159,13 @@ export function judgeRoom(room: Room): Finding {
   const holds = `etcd holds ${bytesText(usedBytes)}`
   if (usedBytes > quotaBytes) {
     const text = `${holds}, more than the quota of ${bytesText(quotaBytes)}`
-    return failure(text, 'raise --quota-backend-bytes')
+    return failure('QuotaTooLow', text, 'raise --quota-backend-bytes')
   }
   const needed = fileBytes + Math.max(usedBytes - copiedBytes, 0) * DISK_FACTOR
   const text = `${holds}; the move needs ${bytesText(needed)} of ${bytesText(freeBytes)} free`
-  return needed <= freeBytes ? ok(text) : failure(text, 'free the disk, or give another --data-dir')
+  return needed <= freeBytes
+    ? ok(text)
+    : failure('DiskTooSmall', text, 'free the disk, or give another --data-dir')
 }
 
 /**
@@ -146,23 +183,41 @@ export function judgeCertificates(
   const asEtcd = 'give https URLs, and the --cert-file, --key-file and --trusted-ca-file of etcd'
   const isOpenToAll = plain.some((url) => !isLoopback(url) && !replacedUrls.includes(url))
   if (etcdUrls.every(isSecure) && (!hasTls || isOpenToAll)) {
-    return failure(`etcd serves TLS, and this member would serve ${plain.join(', ')}`, asEtcd)
+    return failure(
+      'TlsMissing',
+      `etcd serves TLS, and this member would serve ${plain.join(', ')}`,
+      asEtcd,
+    )
   }
   if (wantsClientCertificate && !flags.clientCertAuth && flags.trustedCaFile === '') {
-    return failure('etcd demands client certificates, and this member would not', asEtcd)
+    return failure(
+      'ClientAuthMissing',
+      'etcd demands client certificates, and this member would not',
+      asEtcd,
+    )
   }
   const openPeer = flags.listenPeerUrls.find((url) => !isSecure(url) && !isLoopback(url))
   if (openPeer !== undefined && members.every(({ peerUrls }) => peerUrls.every(isSecure))) {
     const text = `etcd's peers use TLS, and this member's would connect to ${openPeer}`
-    return failure(text, "give https URLs, and etcd's --peer-cert-file and related flags")
+    return failure(
+      'PeerAuthMissing',
+      text,
+      "give https URLs, and etcd's --peer-cert-file and related flags",
+    )
   }
   if (!hasTls) return ok('clients connect without TLS, as they do to etcd')
   if (!etcdUrls.some(isSecure)) {
     if (plain.length > 0) return ok('clients can connect without TLS, as they do to etcd')
-    return failure("etcd's clients use no TLS, which this member would demand", 'add an http URL')
+    return failure(
+      'TlsUnexpected',
+      "etcd's clients use no TLS, which this member would demand",
+      'add an http URL',
+    )
   }
-  if (flags.certFile === '') return warning('a certificate of --auto-tls was not tried', asEtcd)
-  if (handshake !== undefined) return failure(`a client of etcd would fail at ${handshake}`, asEtcd)
+  if (flags.certFile === '')
+    return warning(NOT_CHECKED, 'a certificate of --auto-tls was not tried', asEtcd)
+  if (handshake !== undefined)
+    return failure('HandshakeFails', `a client of etcd would fail at ${handshake}`, asEtcd)
   return ok('a client with the TLS files of --move-from can connect to this member')
 }
 
@@ -184,13 +239,20 @@ export function judgeAddresses(
   const findings = [
     ...dropped.map((url) =>
       failure(
+        'ClientUrlMissing',
         `etcd also serves ${url}, and this member would not`,
         'add it to --listen-client-urls',
       ),
     ),
-    ...blocked.map(({ message }) => failure(message, 'give other --listen-client-urls')),
+    ...blocked.map(({ message }) =>
+      failure('PortUnavailable', message, 'give other --listen-client-urls'),
+    ),
     ...failures.other.map(({ message }) => {
-      return failure(message, 'peers and metrics need ports that etcd does not use')
+      return failure(
+        'PortUnavailable',
+        message,
+        'peers and metrics need ports that etcd does not use',
+      )
     }),
   ]
   if (findings.length > 0) return findings
@@ -198,7 +260,7 @@ export function judgeAddresses(
   const taken = own.filter((url) => etcdUrls.includes(url))
   if (taken.length > 0) return [ok(`this member takes over ${taken.join(', ')} from etcd`)]
   const remedy = "add it to the clients' endpoints, or to a load balancer that checks by HTTP"
-  return [warning(`${own.join(', ')} is no address of etcd`, remedy)]
+  return [warning('ClientUrlDiffers', `${own.join(', ')} is no address of etcd`, remedy)]
 }
 
 function isLoopback(url: string): boolean {

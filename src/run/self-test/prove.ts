@@ -6,7 +6,7 @@ import { isReady } from '../../kube/api/objects/pods.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { realClock } from '../../os/index.ts'
 import { commandClient } from '../layout/discovery.ts'
-import { verdictsOf, type Finding } from '../host-checks/finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../finding.ts'
 import { execIn, readLog } from './pod-calls.ts'
 import { PROOF_IMAGE } from './request.ts'
 import { Stage, VOLUME_DIR, type Subject } from './stage.ts'
@@ -43,12 +43,22 @@ export async function prove(access: ApiAccess, only?: string): Promise<Finding[]
   if (nodes.length === 1) nodes.push(neighbourOf(first, items))
   const stage = await Stage.open(client)
   const findings = await tryOn(stage, nodes, access).catch((error: unknown) => [
-    verdictsOf('pods').failure(`cannot make them: ${errorText(error)}`, 'run keelson status'),
+    verdictsOf('pods').failure(
+      'SelfTestFailed',
+      `cannot make them: ${errorText(error)}`,
+      'run keelson status',
+    ),
   ])
   await stage.close()
   if ((await insist(() => stage.isGone().then(String), 'true')) !== 'true') {
     const why = `run keelson why namespace/${stage.namespace}`
-    findings.push(verdictsOf('pods').warning('they or their volumes are not removed yet', why))
+    findings.push(
+      verdictsOf('pods').warning(
+        'SelfTestLeftovers',
+        'they or their volumes are not removed yet',
+        why,
+      ),
+    )
   }
   return [...findings, ...skipped]
 }
@@ -56,11 +66,12 @@ export async function prove(access: ApiAccess, only?: string): Promise<Finding[]
 function obstacleOf(node: Node): Finding | undefined {
   const { warning } = verdictsOf('pods')
   const { name, annotations } = node.metadata
-  if (!isReady(node)) return warning(`not tried on ${name}, which is not Ready`, DOCTOR_THERE)
+  if (!isReady(node))
+    return warning(NOT_CHECKED, `not tried on ${name}, which is not Ready`, DOCTOR_THERE)
   if (annotations?.[PROOF_IMAGE]) return undefined
   const needs =
     "it needs Keelson's own containerd and sandbox image, from a release or a C compiler"
-  return warning(`not tried on ${name}`, needs)
+  return warning(NOT_CHECKED, `not tried on ${name}`, needs)
 }
 
 /** A sound one, so that a failure is more likely this node's. A lone node gets two pods. */
@@ -82,7 +93,9 @@ async function tryOn(stage: Stage, nodes: readonly Node[], access: ApiAccess): P
       const next = pods[(at + 1) % pods.length] ?? pod
       const got = await insist(() => ask(pod, next), answer(next), patienceMs)
       if (got === answer(next)) return [pod]
-      findings.push(failure(`${pod.node} fails the check "${claim}": ${got}`, remedy))
+      findings.push(
+        failure('SelfTestFailed', `${pod.node} fails the check "${claim}": ${got}`, remedy),
+      )
       return []
     })
     const passed = (await Promise.all(tries)).flat()
@@ -160,7 +173,7 @@ function checksOf(stage: Stage, access: ApiAccess) {
 }
 
 function notTried(check: string, reason: string): Finding {
-  return verdictsOf(check).warning('not tried', reason)
+  return verdictsOf(check).warning(NOT_CHECKED, 'not tried', reason)
 }
 
 /** Asks until the answer comes or the time is up. Resolves with the last answer or error. */

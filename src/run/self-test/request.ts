@@ -4,7 +4,7 @@ import { sleep, unlessThrown } from '../../base/index.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
-import { verdictsOf, type Finding } from '../host-checks/finding.ts'
+import { NOT_CHECKED, verdictsOf, type Finding } from '../finding.ts'
 
 /** The annotation of a Node that names the image which it has for these pods. */
 export const PROOF_IMAGE = 'keelson.io/pause-image'
@@ -45,12 +45,21 @@ export async function askMember(client: KubeClient, name: string): Promise<reado
   try {
     for (const began = realClock.now(); ; await sleep(realClock, POLL_MS)) {
       const request = requestOf(await client.get(Node, { name }))
-      if (request?.id === id && request.findings !== undefined) return request.findings
+      if (request?.id === id && request.findings !== undefined)
+        return request.findings.map(withCode)
       if (realClock.now() - began < PATIENCE_MS[request?.isTaken ? 'taken' : 'asked']) continue
       const remedy = 'run keelson doctor --try on a member'
-      return [verdictsOf('pods').warning('not tried, since no member has answered', remedy)]
+      return [
+        verdictsOf('pods').warning(NOT_CHECKED, 'not tried, since no member has answered', remedy),
+      ]
     }
   } finally {
     await writeRequest(client, { name }, undefined).catch(() => undefined)
   }
+}
+
+/** A member of Keelson 0.4 gives none. */
+function withCode(finding: Finding): Finding {
+  const code = { ok: 'Ok', warning: NOT_CHECKED, failure: 'SelfTestFailed' }[finding.level]
+  return { ...finding, code: finding.code ?? code }
 }

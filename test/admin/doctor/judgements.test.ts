@@ -1,7 +1,7 @@
 import t from 'tap'
 import { judgeAgent } from '../../../src/admin/health/agent.ts'
 import { judgeDisk } from '../../../src/run/host-checks/disk.ts'
-import type { Finding } from '../../../src/run/host-checks/finding.ts'
+import type { Finding } from '../../../src/run/finding.ts'
 import { judgeFirewall } from '../../../src/run/host-checks/firewall.ts'
 import { judgeCertificates, judgeReach } from '../../../src/admin/health/joined.ts'
 import { judgeNamespaces } from '../../../src/run/host-checks/namespaces.ts'
