@@ -89,14 +89,15 @@ void t.test('a node that is Ready but silent does not count', async (t) => {
 })
 
 void t.test('backups are good only if they are recent, whole and elsewhere', async (t) => {
-  const good = { newestAt: NOW - HOUR, intervalMs: HOUR, failures: 0 }
+  const good = { newestAt: NOW - HOUR, intervalMs: HOUR, failedAt: 0 }
   const judge = (facts: (typeof good)[], areOnOwnDisk = false) =>
     said(judgeBackups(facts, { isMachine: true, areOnOwnDisk }, NOW))
   t.match(judge([good, { ...good, newestAt: 0 }]), /^ok: .* 60m old$/, 'one has never led')
   t.match(judge([]), /^warning: none are scheduled/)
   t.match(judge([{ ...good, newestAt: 0 }]), /^warning: no scheduled backup has succeeded/)
   t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^warning: .*is missing/)
-  t.match(judge([{ ...good, failures: 2 }]), /^warning: .*failed attempts/)
+  t.match(judge([{ ...good, failedAt: NOW }]), /^warning: .*an attempt has failed/)
+  t.match(judge([good, { ...good, failedAt: NOW - 2 * HOUR }]), /^ok/, 'a later success ends that')
   t.match(judge([good], true), /^warning: .*own disk/)
 })
 

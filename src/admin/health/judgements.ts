@@ -30,8 +30,8 @@ export interface BackupFact {
   /** In Unix milliseconds, or 0 if the member knows of none. */
   readonly newestAt: number
   readonly intervalMs: number
-  /** Since the member's start. */
-  readonly failures: number
+  /** When an attempt last failed since the member's start, in Unix milliseconds. Else 0. */
+  readonly failedAt: number
 }
 
 /** What the verdict on the scheduled backups needs besides their metrics. */
@@ -47,16 +47,23 @@ export function judgeMembers(members: readonly MemberFact[]): Finding[] {
   const { ok, warning, failure } = verdictsOf('members')
   const findings = members.flatMap(({ name, endpoint, status }) => {
     if (status === undefined) {
-      return warning('MemberSilent', 
+      return warning(
+        'MemberSilent',
         `${name} does not answer at ${endpoint || 'any address'}`,
         'start it; while a quorum remains, a lost one can be removed',
       )
     }
     if (status.leader === 0n) {
-      return warning('MemberWithoutLeader', `${name} has no leader`, 'check that it reaches the other members')
+      return warning(
+        'MemberWithoutLeader',
+        `${name} has no leader`,
+        'check that it reaches the other members',
+      )
     }
     const errors = status.errors.join(', ')
-    return errors === '' ? [] : failure('MemberAlarm', `${name} reports ${errors}`, 'run keelson alarm list')
+    return errors === ''
+      ? []
+      : failure('MemberAlarm', `${name} reports ${errors}`, 'run keelson alarm list')
   })
   const roles = members.map(({ name, isLearner, status }) => {
     return status?.isLeader ? `${name} (leader)` : isLearner ? `${name} (learner)` : name
@@ -80,7 +87,8 @@ export function judgeQuorum(
     const wayOut = isMachine
       ? 'run systemctl stop keelson and keelson recover here, to go on with this data'
       : 'save this member with keelson backup --no-volumes, and then see keelson help restore'
-    return failure('QuorumLost', 
+    return failure(
+      'QuorumLost',
       `the store takes no writes: ${need}${cause}`,
       voters.length - lost.length >= majority
         ? 'check that the members reach each other, and read their logs'
@@ -92,7 +100,11 @@ export function judgeQuorum(
   const count = `${working.length} of ${voters.length} members vote`
   if (spare > 0) return ok(`${count}; the store survives the loss of ${spare}`)
   if (voters.length === 1) return ok('the store has one member, and stops with it')
-  return warning('QuorumAtRisk', `${count}; the next loss stops the store`, 'bring a member back, or add one')
+  return warning(
+    'QuorumAtRisk',
+    `${count}; the next loss stops the store`,
+    'bring a member back, or add one',
+  )
 }
 
 /** Whether a node has stopped renewing its Lease. */
@@ -107,7 +119,8 @@ export function judgeSurvival({ needed, down }: Survival, hasOneMember: boolean)
     .filter(({ pods }) => pods > 0)
     .slice(0, NAMES_MAX)
     .map(({ name, pods }) =>
-      verdictsOf('pods').warning('PodsOnDeadNode', 
+      verdictsOf('pods').warning(
+        'PodsOnDeadNode',
         `${name} is down, so its pods (${pods}) do not count as running, whatever kubectl shows`,
         'bring it back; before you remove it, see its volumes with keelson volume list',
       ),
@@ -141,7 +154,8 @@ export function judgeNodes(nodes: readonly NodeFact[], now: number): Finding {
   const more = troubles.length > NAMES_MAX ? [`and ${troubles.length - NAMES_MAX} more`] : []
   const code = nodes.some((node) => isSilent(node, now)) ? 'NodeSilent' : 'NodeNotReady'
   const verdict = troubles.length === nodes.length ? failure : warning
-  return verdict(code, 
+  return verdict(
+    code,
     `${count}: ${[...troubles.slice(0, NAMES_MAX), ...more].join(', ')}`,
     'check that each is up, and run keelson doctor there',
   )
@@ -157,22 +171,30 @@ export function judgeBackups(
   const choosePlace =
     'run keelson settings set backup-to=PLACE backup-keys=true backup-password-file=FILE'
   if (facts.length === 0) {
-    return isMachine ? warning('NoBackupSchedule', 'none are scheduled', choosePlace) : ok('none are scheduled')
+    return isMachine
+      ? warning('NoBackupSchedule', 'none are scheduled', choosePlace)
+      : ok('none are scheduled')
   }
   const readLog = "the leader's log has the cause; keelson backup takes one now"
   const newestAt = Math.max(...facts.map((fact) => fact.newestAt))
-  if (newestAt === 0) return warning('NoBackupYet', 'no scheduled backup has succeeded yet', readLog)
+  if (newestAt === 0)
+    return warning('NoBackupYet', 'no scheduled backup has succeeded yet', readLog)
   const age = `the newest that the schedule knows is ${durationText(now - newestAt)} old`
   // The same rule as the alert KeelsonBackupTooOld.
   if (facts.every(({ intervalMs }) => now - newestAt > 2 * intervalMs)) {
     return warning('BackupTooOld', `${age}, so at least one is missing`, readLog)
   }
-  const failures = facts.reduce((sum, fact) => sum + fact.failures, 0)
-  if (failures > 0) {
-    return warning('BackupFailed', `${age}; failed attempts since the members started: ${failures}`, readLog)
+  if (facts.some(({ failedAt }) => failedAt > newestAt)) {
+    return warning('BackupFailed', `${age}, and an attempt has failed since it began`, readLog)
   }
   if (unsaved > 0 && !areOnOwnDisk) {
-    return warning('VolumesNotSaved', `${age}, but no backup has ${unsaved} of the local volumes`, 'see the claims')
+    return warning(
+      'VolumesNotSaved',
+      `${age}, but no backup has ${unsaved} of the local volumes`,
+      'see the claims',
+    )
   }
-  return areOnOwnDisk ? warning('BackupsOnOwnDisk', `${age}, and lies on a member's own disk`, choosePlace) : ok(age)
+  return areOnOwnDisk
+    ? warning('BackupsOnOwnDisk', `${age}, and lies on a member's own disk`, choosePlace)
+    : ok(age)
 }

@@ -199,7 +199,10 @@ async function checkBackups(
     const read = (name: string): number => metricValue(text, `keelson_backup_${name}`) ?? 0
     const intervalMs = read('interval_seconds') * 1000
     const newestAt = read('last_success_timestamp_seconds') * 1000
-    return intervalMs === 0 ? [] : { newestAt, intervalMs, failures: read('failures_total') }
+    // Keelson 0.4 only counts its failures.
+    const failedAt =
+      read('failures_total') && (read('last_failure_timestamp_seconds') * 1000 || Infinity)
+    return intervalMs === 0 ? [] : { newestAt, intervalMs, failedAt }
   })
   const { backupTo, backupVolumes } = await backupSettingsOf(cluster)
   const areOnOwnDisk = backupTo === join(cluster.dir, FILES.backups)

@@ -25,6 +25,8 @@ export type LastBackup = Pick<GoodBackup, 'time' | 'bytes'>
 export class BackupScheduler {
   /** The attempts that have failed since this member started. */
   failures = 0
+  /** When the last of them failed, in Unix milliseconds. */
+  failedAt = 0
   last: LastBackup
   readonly #schedule: Schedule
   readonly #jobs: BackupJobs
@@ -76,6 +78,7 @@ export class BackupScheduler {
       } catch (error) {
         if (signal.aborted) return
         this.failures += 1
+        this.failedAt = this.#clock.wallTime()
         const text = errorText(error)
         if (this.#isNews(text)) this.#log.error('the backup failed; retrying', { error: text })
         const maxMs = Math.min(RETRY_MAX_MS, this.#schedule.longestGapMs)

@@ -144,6 +144,7 @@ async function startBackups(
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
       failures: scheduler.failures + volumes.failures,
+      lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
       lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
       damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
       intervalSeconds: schedule.longestGapMs / 1000,

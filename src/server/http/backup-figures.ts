@@ -5,6 +5,7 @@ export interface BackupFigures {
   readonly lastSuccessSeconds: number
   readonly lastSizeBytes: number
   readonly failures: number
+  readonly lastFailureSeconds: number
   readonly lastProofSeconds: number
   readonly damaged: number
   readonly intervalSeconds: number
@@ -30,6 +31,12 @@ export function backupFigures(read: () => BackupFigures): readonly Figure[] {
       type: 'counter',
       help: 'Number of attempts at a backup that have failed on this member.',
       read: () => read().failures,
+    },
+    {
+      name: 'keelson_backup_last_failure_timestamp_seconds',
+      type: 'gauge',
+      help: 'When an attempt at a backup last failed on this member; 0 if none has.',
+      read: () => read().lastFailureSeconds,
     },
     {
       name: 'keelson_backup_last_proof_timestamp_seconds',

@@ -1,9 +1,12 @@
 import { errorText, type Log } from '../../../base/index.ts'
+import { realClock } from '../../../os/index.ts'
 
 /** Saves volumes beside the store's backups, so that a job that hangs does not stop those. */
 export class BackgroundVolumes {
   /** The backups that lack volumes, since this member started. */
   failures = 0
+  /** When the last of them failed, in Unix milliseconds. */
+  failedAt = 0
   readonly #log: Log
   #running: { readonly file: string; readonly ended: Promise<void> } | undefined
 
@@ -32,6 +35,7 @@ export class BackgroundVolumes {
 
   #fail(file: string, error: string): void {
     this.failures += 1
+    this.failedAt = realClock.wallTime()
     this.#log.error('the backup lacks local volumes', { file, error })
   }
 }
