@@ -107,7 +107,8 @@ void t.test('a database survives its machines', await needsNodes(POSTGRES, 'rest
 
   await inPod(old, 'pgbench -U postgres -i postgres 2>&1')
   await inPod(old, 'pgbench -U postgres -c 4 -R 100 -T 300 postgres >/dev/null 2>&1 &')
-  const often = ['--backup-schedule=10s', '--backup-keep=1']
+  // Nothing is pruned while a proof reads the repository.
+  const often = ['--backup-schedule=10s', '--backup-keep=1', '--backup-verify-budget=0']
   await old.keelson('init', '--install', ...often)
   const logged = (): readonly string[] => {
     const lines = old.log().match(/.*saved the local volumes.*/g) ?? []

@@ -57,7 +57,7 @@ async function addNode(client: KubeClient, number: number, address: string): Pro
   })
 }
 
-/** A host of the LAN sets up the tunnel of node-2, and sends datagrams to a closed port of a pod. */
+/** A host of the LAN poses as node-2, and sends datagrams to a closed port of a pod. */
 async function checkTunnelGuard(t: Test, { one, a, c, outside }: Cluster): Promise<void> {
   const arrivals = async (): Promise<number> => {
     const counters = await a.call('run', ['cat', '/proc/net/snmp'])

@@ -81,31 +81,23 @@ void t.test('files that change under the copy', { skip }, async (t) => {
   t.notOk(existsSync(join(root, 'draft/probe')))
 })
 
-void t.test(
-  'a folder that is swapped for a link gives no file of the node',
-  { skip },
-  async (t) => {
-    const { root, from, to, begin, compare } = await setUp(t)
-    await shell(root, 'mkdir bin outside; for i in $(seq 300); do echo node >outside/$i; done')
-    await shell(from, 'for i in $(seq 300); do echo pod >swap/$i; done')
-    // Each copier starts under `unshare`. This one wins the race every time: the listing has had the
-    // folder, and the copier meets the link. The changes afterwards call for a further round.
-    const racer = `#!/bin/sh
+void t.test('a link in place of a folder gives no file of the node', { skip }, async (t) => {
+  const { root, from, to, begin, compare } = await setUp(t)
+  await shell(root, 'mkdir bin outside; for i in $(seq 300); do echo node >outside/$i; done')
+  await shell(from, 'for i in $(seq 300); do echo pod >swap/$i; done')
+  // Each copier starts under `unshare`. This one always wins the race: the listing has had the
+  // folder, and the copier meets the link. The changes afterwards call for a further round.
+  const racer = `#!/bin/sh
 cd ${from}; mv swap ../real; ln -s ../../outside swap
 ${findProgram('unshare')} "$@"; status=$?
 rm swap; mv ../real swap; touch swap/*; echo "$*" >>${root}/calls
 grep -rlx -D skip --exclude=sparse node ${to} >>${root}/leaks 2>/dev/null; exit $status`
-    writeFileSync(join(root, 'bin/unshare'), racer, { mode: 0o755 })
-    const path = process.env['PATH']
-    process.env['PATH'] = `${root}/bin:${path}`
-    const finish = await begin().finally(() => (process.env['PATH'] = path))
-    t.match(
-      readFileSync(join(root, 'calls'), 'latin1'),
-      /xargs -0 cp/,
-      'a round has named the files',
-    )
-    t.equal(readFileSync(join(root, 'leaks'), 'latin1'), '')
-    await finish()
-    await compare()
-  },
-)
+  writeFileSync(join(root, 'bin/unshare'), racer, { mode: 0o755 })
+  const path = process.env['PATH']
+  process.env['PATH'] = `${root}/bin:${path}`
+  const finish = await begin().finally(() => (process.env['PATH'] = path))
+  t.match(readFileSync(join(root, 'calls'), 'latin1'), /xargs -0 cp/, 'a round has named the files')
+  t.equal(readFileSync(join(root, 'leaks'), 'latin1'), '')
+  await finish()
+  await compare()
+})
