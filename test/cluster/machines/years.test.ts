@@ -249,7 +249,7 @@ void t.test('three machines', { skip }, async (t) => {
     await kubectl('create -f -', DATABASE)
     await kubectl(`wait statefulset/db --for=jsonpath={.status.readyReplicas}=1 ${WAIT}`)
     await kubectl(`uncordon ${kept.machine.name}`)
-    t.match(await kept.keelsonOutput('status'), /^warning +volumes +no schedule saves/m)
+    t.match(await kept.keelsonOutput('status'), /^warning +claims +No backup has shop/m)
     const pair = join(desk.machine.dir, 'node-client.pem')
     const ca = join(desk.machine.dir, 'ca.crt')
     const asNode = async (): Promise<string> => {
