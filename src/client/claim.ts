@@ -1,3 +1,4 @@
+import { checkedId, wrongType } from './checks.ts'
 import { compare } from './compare.ts'
 import type { Client } from './client.ts'
 import { ClientError, CompactedError } from './error.ts'
@@ -31,7 +32,7 @@ export async function claim(
   lease: bigint,
   options: { readonly value?: Bytes; readonly signal?: AbortSignal } = {},
 ): Promise<WonClaim> {
-  const key = `${name}/${BigInt.asUintN(64, lease).toString(16)}`
+  const key = queueOf(name) + BigInt.asUintN(64, checkedId(lease, 'lease')).toString(16)
   const { value = '', signal } = options
   const { succeeded, revision, results } = await client
     .txn()
@@ -59,13 +60,19 @@ export async function release(client: Client, { key, revision }: Claim): Promise
   await client.txn().if(held).then(op.delete(key)).commit()
 }
 
+/** The prefix of the claims to `name`. */
+function queueOf(name: string): string {
+  if (typeof name !== 'string') throw wrongType('the name of a claim', 'a string', name)
+  return `${name}/`
+}
+
 /** The oldest claim to `name`, with the store's revision. */
 async function holder(
   client: Client,
   name: string,
   signal: AbortSignal,
 ): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }> {
-  const { kvs, revision } = await client.range(prefix(`${name}/`), {
+  const { kvs, revision } = await client.range(prefix(queueOf(name)), {
     sortBy: 'createRevision',
     order: 'ascend',
     limit: 1,
@@ -86,7 +93,7 @@ export async function* observe(
   while (!signal.aborted) {
     const { kv, revision } = await holder(client, name, signal)
     if (kv !== undefined) yield kv
-    const keys = kv === undefined ? prefix(`${name}/`) : kv.key
+    const keys = kv === undefined ? prefix(queueOf(name)) : kv.key
     const watch = client.watch(keys, { startRevision: revision + 1, signal })
     try {
       changes: for await (const message of watch) {
@@ -111,7 +118,7 @@ async function waitForOlder(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   for (;;) {
-    const older = await client.range(prefix(`${name}/`), {
+    const older = await client.range(prefix(queueOf(name)), {
       sortBy: 'createRevision',
       order: 'descend',
       limit: 1,

@@ -28,7 +28,8 @@ export type GetOptions = RequestOptions & Pick<RangeOptions, 'revision' | 'seria
 
 /**
  * A client of an etcd v3 cluster. Calls fail over to other endpoints and are retried where that is
- * safe. They reject only with a ClientError, or with an EncodeError for a number out of range.
+ * safe. They reject only with a ClientError, with a TypeError for a key, value or id of a wrong
+ * type, or with an EncodeError for a number out of range.
  */
 export class Client {
   readonly lease: LeaseClient
@@ -54,7 +55,7 @@ export class Client {
   }
 
   /** Reads all keys that begin with `start`. */
-  getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
+  async getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
     return callRange(this.#caller, prefix(start), options)
   }
 

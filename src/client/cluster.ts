@@ -1,6 +1,7 @@
 import { method, type Member, type StatusResponse } from '../proto/index.ts'
 import { RpcError } from '../rpc/index.ts'
 import type { Caller, RequestOptions } from './caller.ts'
+import { checkedId } from './checks.ts'
 
 const memberListMethod = method('etcdserverpb.Cluster', 'MemberList')
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
@@ -71,12 +72,13 @@ export function callStatus(
 }
 
 /** Transfers leadership from the member at `endpoint`, which must be the leader, to `target`. */
-export function callMoveLeader(
+export async function callMoveLeader(
   caller: Caller,
   endpoint: string,
   target: bigint,
   options: RequestOptions,
 ): Promise<void> {
+  checkedId(target, 'member')
   const plan = { ...options, name: 'the leadership transfer', kind: 'write' } as const
   return caller.runAt(endpoint, plan, async (channel, call) => {
     await channel.unary(moveLeaderMethod, { targetID: target }, call)

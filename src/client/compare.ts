@@ -1,4 +1,5 @@
 import { CompareResult, CompareTarget, type Compare, type Init } from '../proto/index.ts'
+import { checkedId } from './checks.ts'
 import { toBytes, toSpan, type Bytes, type Keys } from './keys.ts'
 
 /** A condition of a transaction, made by {@link compare}. */
@@ -42,7 +43,7 @@ function comparison<T>(
  */
 export const compare = {
   value: (keys: Keys): Comparison<Bytes> =>
-    comparison(keys, CompareTarget.VALUE, (value) => ({ value: toBytes(value) })),
+    comparison(keys, CompareTarget.VALUE, (value) => ({ value: toBytes(value, 'value') })),
   version: (keys: Keys): Comparison<number> =>
     comparison(keys, CompareTarget.VERSION, (version) => ({ version })),
   createRevision: (keys: Keys): Comparison<number> =>
@@ -50,7 +51,7 @@ export const compare = {
   modRevision: (keys: Keys): Comparison<number> =>
     comparison(keys, CompareTarget.MOD, (modRevision) => ({ modRevision })),
   lease: (keys: Keys): Comparison<bigint> =>
-    comparison(keys, CompareTarget.LEASE, (lease) => ({ lease })),
+    comparison(keys, CompareTarget.LEASE, (lease) => ({ lease: checkedId(lease, 'lease') })),
   exists: (keys: Keys): Condition => compare.version(keys).greaterThan(0),
   missing: (keys: Keys): Condition => compare.version(keys).equals(0),
 }

@@ -26,7 +26,7 @@ export function deleteRequest(keys: Keys, options: DeleteOptions): Init<DeleteRa
 }
 
 /** Deletes keys. */
-export function callDelete(
+export async function callDelete(
   caller: Caller,
   keys: Keys,
   options: DeleteOptions & RequestOptions,

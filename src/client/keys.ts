@@ -1,3 +1,6 @@
+import { isUint8Array } from 'node:util/types'
+import { wrongType } from './checks.ts'
+
 /** A key or value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array
 
@@ -19,9 +22,16 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const ZERO = Uint8Array.of(0)
 const NO_END = new Uint8Array(0)
 
-/** The bytes of a key or value. */
-export function toBytes(given: Bytes): Uint8Array {
-  return typeof given === 'string' ? encoder.encode(given) : given
+/** The bytes of a key or value. Throws TypeError for anything else. */
+export function toBytes(given: Bytes, name: 'key' | 'value' = 'key'): Uint8Array {
+  if (typeof given === 'string') return encoder.encode(given)
+  if (isBytes(given)) return given
+  throw wrongType(`a ${name}`, 'a string or a Uint8Array', given)
+}
+
+/** `instanceof` is faster, but fails for the arrays of another realm, as under Jest. */
+function isBytes(given: unknown): given is Uint8Array {
+  return given instanceof Uint8Array || isUint8Array(given)
 }
 
 /** Decodes UTF-8. Invalid bytes become replacement characters. */
@@ -52,8 +62,9 @@ export function between(start: Bytes, end: Bytes): KeySpan {
   return { key: toBytes(start), rangeEnd: toBytes(end) }
 }
 
-/** `keys` as the two fields of a request; a single key has an empty end. */
+/** `keys` as the two fields of a request; a single key has an empty end. Throws TypeError. */
 export function toSpan(keys: Keys): KeySpan {
-  if (typeof keys === 'string' || keys instanceof Uint8Array) return between(keys, NO_END)
-  return keys
+  if (typeof keys === 'string' || isBytes(keys)) return between(keys, NO_END)
+  if (keys?.key === undefined) throw wrongType('a key', 'a string, a Uint8Array or a span', keys)
+  return between(keys.key, keys.rangeEnd ?? NO_END)
 }

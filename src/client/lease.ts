@@ -2,6 +2,7 @@ import { method, type LeaseKeepAliveResponse } from '../proto/index.ts'
 import { RpcError } from '../rpc/index.ts'
 import type { Random } from '../base/index.ts'
 import type { Caller, RequestOptions } from './caller.ts'
+import { checkedId } from './checks.ts'
 import { KeepAlive, type KeepAliveOptions, type RenewOptions } from './keep-alive.ts'
 import { toText } from './keys.ts'
 
@@ -44,12 +45,12 @@ export class LeaseClient {
    * Grants a lease of `ttl` seconds. Without an `id`, the client draws a random one. That makes the
    * grant safe to retry: if the lease exists by then, an earlier attempt created it.
    */
-  grant(
+  async grant(
     ttl: number,
     options: RequestOptions & { readonly id?: bigint | undefined } = {},
   ): Promise<GrantedLease> {
     const { id, ...rest } = options
-    const ID = id ?? BigInt.asUintN(63, this.#random.next64() | 1n)
+    const ID = checkedId(id ?? BigInt.asUintN(63, this.#random.next64() | 1n), 'lease')
     const kind = id === undefined ? 'repeatable' : 'write'
     return this.#caller.run({ ...rest, name: 'the grant', kind }, async (channel, call, again) => {
       try {
@@ -65,6 +66,7 @@ export class LeaseClient {
 
   /** Revokes a lease. Its keys are deleted in one revision. */
   async revoke(id: bigint, options: RequestOptions = {}): Promise<void> {
+    checkedId(id, 'lease')
     const plan = { ...options, name: 'the revoke', kind: 'repeatable' } as const
     await this.#caller.run(plan, async (channel, call, again) => {
       try {
@@ -76,10 +78,11 @@ export class LeaseClient {
     })
   }
 
-  timeToLive(
+  async timeToLive(
     id: bigint,
     options: RequestOptions & { readonly keys?: boolean | undefined } = {},
   ): Promise<LeaseState> {
+    checkedId(id, 'lease')
     const { keys, ...rest } = options
     const plan = { ...rest, name: 'the lease lookup', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
@@ -104,7 +107,8 @@ export class LeaseClient {
   }
 
   /** Like `renew`, but resolves with the raw response. */
-  renewal(id: bigint, options: RenewOptions = {}): Promise<LeaseKeepAliveResponse> {
+  async renewal(id: bigint, options: RenewOptions = {}): Promise<LeaseKeepAliveResponse> {
+    checkedId(id, 'lease')
     // A renewal is retried like a read: repeating it is harmless.
     const plan = { ...options, name: 'the renewal', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
@@ -119,7 +123,7 @@ export class LeaseClient {
    * Renews a lease now and then periodically, until the renewal is stopped or the lease is lost.
    */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
-    return new KeepAlive(this, this.#caller, id, options)
+    return new KeepAlive(this, this.#caller, checkedId(id, 'lease'), options)
   }
 }
 

@@ -1,6 +1,7 @@
 import { method, type MemberListResponse } from '../proto/index.ts'
 import type { CallOptions, Channel } from '../rpc/index.ts'
 import type { Caller, RequestOptions } from './caller.ts'
+import { checkedId } from './checks.ts'
 import { memberInfo, type MemberInfo } from './cluster.ts'
 
 const addMethod = method('etcdserverpb.Cluster', 'MemberAdd')
@@ -41,25 +42,28 @@ export class Membership {
   }
 
   /** Removes a member permanently. Its process exits. */
-  remove(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
+  async remove(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
+    checkedId(id, 'member')
     return this.#run('the removal', options, async (channel, call) =>
       changeIn(await channel.unary(removeMethod, { ID: id }, call)),
     )
   }
 
   /** Changes a member's peer URLs. */
-  update(
+  async update(
     id: bigint,
     peerUrls: readonly string[],
     options: RequestOptions = {},
   ): Promise<MembersChange> {
+    checkedId(id, 'member')
     return this.#run('the update', options, async (channel, call) =>
       changeIn(await channel.unary(updateMethod, { ID: id, peerURLs: peerUrls }, call)),
     )
   }
 
   /** Promotes a learner that has caught up to a voting member. */
-  promote(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
+  async promote(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
+    checkedId(id, 'member')
     return this.#run('the promotion', options, async (channel, call) =>
       changeIn(await channel.unary(promoteMethod, { ID: id }, call)),
     )

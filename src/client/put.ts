@@ -1,5 +1,6 @@
 import { method, type Init, type PutRequest } from '../proto/index.ts'
 import type { Caller, RequestOptions } from './caller.ts'
+import { checkedId } from './checks.ts'
 import { previousOf, type KeyValue } from './key-value.ts'
 import { toBytes, type Bytes } from './keys.ts'
 
@@ -27,11 +28,13 @@ export interface PutResult {
 /** Builds the protobuf request. */
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<PutRequest> {
   const { previous, ...rest } = options
-  return { key: toBytes(key), value: toBytes(value), prevKv: previous, ...rest }
+  if (rest.lease !== undefined) checkedId(rest.lease, 'lease')
+  const bytes = toBytes(rest.ignoreValue ? (value ?? '') : value, 'value')
+  return { key: toBytes(key), value: bytes, prevKv: previous, ...rest }
 }
 
 /** Writes one key. */
-export function callPut(
+export async function callPut(
   caller: Caller,
   key: Bytes,
   value: Bytes,

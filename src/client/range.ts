@@ -79,7 +79,7 @@ export function rangeResult(response: RangeResponse, revision: number): RangeRes
 }
 
 /** Reads keys. */
-export function callRange(
+export async function callRange(
   caller: Caller,
   keys: Keys,
   options: RangeCallOptions,

@@ -1,5 +1,6 @@
 import { method, type Init, type TxnRequest } from '../proto/index.ts'
 import type { Caller, RequestOptions } from './caller.ts'
+import { wrongType } from './checks.ts'
 import type { Condition } from './compare.ts'
 import { opResults, type Op, type OpResult } from './op.ts'
 
@@ -38,6 +39,7 @@ export class Txn {
 
   /** Adds conditions; all must hold. */
   if(...conditions: readonly Condition[]): Txn {
+    checkMadeBy('compare', conditions)
     return this.#with({ conditions: [...this.#parts.conditions, ...conditions] })
   }
 
@@ -46,11 +48,13 @@ export class Txn {
   then(...ops: readonly Op[]): Txn {
     // Awaiting the builder itself calls this method with two functions.
     if (typeof ops[0] === 'function') throw new TypeError('a transaction is sent by commit()')
+    checkMadeBy('op', ops)
     return this.#with({ success: [...this.#parts.success, ...ops] })
   }
 
   /** Adds operations to run when a condition fails. */
   else(...ops: readonly Op[]): Txn {
+    checkMadeBy('op', ops)
     return this.#with({ failure: [...this.#parts.failure, ...ops] })
   }
 
@@ -84,5 +88,11 @@ export class Txn {
 
   #with(parts: Partial<Parts>): Txn {
     return new Txn(this.#caller, { ...this.#parts, ...parts })
+  }
+}
+
+function checkMadeBy(maker: 'compare' | 'op', parts: readonly (Condition | Op)[]): void {
+  for (const part of parts) {
+    if (part?.wire === undefined) throw wrongType('each argument', `made by ${maker}`, part)
   }
 }

@@ -1,9 +1,14 @@
+import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { freePort, realClock, realRandom } from '../../src/os/index.ts'
 import {
+  between,
+  claim,
   ClientError,
   compare,
   connect,
+  fromKey,
+  observe,
   op,
   prefix,
   type OpenChannel,
@@ -353,4 +358,57 @@ t.test('put options and the members', async (t) => {
   member(1).state = 'refuses'
   const wanted = { code: 'unavailable', message: /status of http:\/\/m1:1/ }
   await t.rejects(clock.settle(client.status('http://m1:1')), wanted)
+})
+
+t.test('a key, value or id of a wrong type is a TypeError, and nothing is sent', async (t) => {
+  const { client, member } = world(1)
+  const { lease, membership } = client
+  const rejecting: ((wrong: never) => Promise<unknown>)[] = [
+    (key) => client.get(key),
+    (key) => client.getPrefix(key),
+    (key) => client.range(key),
+    (key) => client.put(key, 'v'),
+    (value) => client.put('k', value),
+    (key) => client.delete(key),
+    (id) => client.moveLeader('127.0.0.1:1', id),
+    (id) => lease.revoke(id),
+    (id) => lease.timeToLive(id),
+    (id) => lease.renew(id),
+    (id) => membership.remove(id),
+    (id) => membership.update(id, []),
+    (id) => membership.promote(id),
+    (name) => claim(client, name, 1n),
+    (id) => claim(client, 'lock', id),
+    (name) => observe(client, name, new AbortController().signal).next(),
+  ]
+  const throwing: ((wrong: never) => unknown)[] = [
+    prefix,
+    fromKey,
+    (key) => between('a', key),
+    (key) => client.watch(key),
+    (id) => lease.keepAlive(id),
+    (key) => op.get(key),
+    (key) => op.delete(key),
+    (value) => op.put('k', value),
+    (key) => compare.exists(key),
+    (value) => compare.value('k').equals(value),
+    (id) => compare.lease('k').equals(id),
+    (condition) => client.txn().if(condition),
+    (one) => client.txn().else(one),
+  ]
+  const refusal = { name: 'TypeError', message: /must be .*, but its type is \w+$/ }
+  for (const wrong of [5, true, { a: 1 }, ['x'], new Uint16Array(1), null, undefined] as never[]) {
+    for (const call of rejecting) await t.rejects(call(wrong), refusal, String(call))
+    for (const call of throwing) t.throws(() => call(wrong), refusal, String(call))
+  }
+  await t.rejects(client.put('k', 'v', { lease: { id: 1n } as never }), refusal)
+  await t.rejects(lease.grant(5, { id: 7 as never }), refusal)
+  await t.rejects(client.delete({ key: bytes('a'), rangeEnd: 5 as never }), refusal)
+  t.same(member(1).calls, [])
+})
+
+t.test("another realm's bytes are a key, and a put that ignores its value needs none", async (t) => {
+  const foreign = runInNewContext('Uint8Array.of(107)') as Uint8Array
+  t.equal(op.get(foreign).wire.requestRange?.key, foreign)
+  t.equal(op.put('k', undefined as never, { ignoreValue: true }).wire.requestPut?.value?.length, 0)
 })
