@@ -6,6 +6,7 @@
  * - grpc-js/: the reference engine, on @grpc/grpc-js.
  * - listener/: binding addresses and detecting each connection's protocol.
  * - dns/: lookups that bear a slow or dead name server.
+ * - proxy/: outgoing connections through an HTTP or SOCKS proxy.
  * - tls/: handshakes, certificate trust and reloading.
  *
  * Every call ends exactly once, with one status. Data queued for a slow peer is bounded in bytes,
@@ -35,6 +36,8 @@ export * from './listener/socket-path.ts'
 export * from './status.ts'
 export type * from './tls/options.ts'
 export { LINGER_MS, pipeBothWays } from './pipe-both-ways.ts'
+export { endpointOf, openTunnel } from './proxy/tunnel.ts'
+export * from './proxy/variables.ts'
 export * from './tls/client-files.ts'
 export * from './tls/pem-files.ts'
 export { strangerRefusal, type StrangerRefusal } from './listener/local-owner.ts'

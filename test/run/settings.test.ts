@@ -4,14 +4,18 @@ import t from 'tap'
 import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
 import { withSettings } from '../../src/cli/flags/setting-options.ts'
 import { buildProgram } from '../../src/cli/program.ts'
-import { parseVariables } from '../../src/run/layout/service-environment.ts'
+import { proxyFromEnv } from '../../src/rpc/index.ts'
+import { adoptKeys, parseVariables } from '../../src/run/layout/service-environment.ts'
 import { checkMemberHere, memberGivenOf, memberSetup } from '../../src/run/machine/member-flags.ts'
+import type { Machine } from '../../src/run/machine/machine.ts'
+import { keepClusterOffProxy } from '../../src/run/machine/settings/apply.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../src/run/settings/control-plane.ts'
 import { INIT_SETTINGS } from '../../src/run/settings/machine.ts'
 import { OBJECT_SERVE_SETTINGS } from '../../src/run/settings/object-serve.ts'
 import { givenBy, readSettings, type Settings, type Table } from '../../src/run/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 import { controlPlaneFlags } from '../../src/run/up/member-flags.ts'
+import { setVariables } from '../rpc/forward-proxy.ts'
 
 async function parse<Rows extends Table>(table: Rows, line: string): Promise<Settings<Rows>> {
   return new Promise((done, fail) => {
@@ -114,4 +118,18 @@ void t.test("up checks its agents' flags, and makes their paths absolute", async
     '--no-dns',
   ])
   t.throws(() => read('--system-reserved=memory=1GB'), /--system-reserved: want a quantity/)
+})
+
+void t.test("a command gets the service's proxy, and a machine keeps its cluster off it", async (t) => {
+  setVariables(t, { HTTPS_PROXY: '', NO_PROXY: '', no_proxy: 'own.test' })
+  for (const name of ['HTTPS_PROXY', 'https_proxy', 'NO_PROXY']) delete process.env[name]
+  adoptKeys({ https_proxy: 'proxy.test:3128', NO_PROXY: 'far.test' })
+  const given = { 'cluster-cidr': '10.8.0.0/16', 'service-cluster-ip-range': '10.9.0.0/16' }
+  const flags = { clusterDomain: 'home.test', clusterCidr: given['cluster-cidr'] }
+  keepClusterOffProxy({ ip: '192.0.2.1', flags, member: { given } } as unknown as Machine)
+  const inside = ['192.0.2.1', '10.8.1.1', '10.9.1.1', 's3.shop.svc', 's3.shop.svc.home.test']
+  const proxied = [...inside, 'own.test', 'far.test'].filter((host) =>
+    proxyFromEnv(new URL(`https://${host}`), process.env),
+  )
+  t.same(proxied, ['far.test'])
 })

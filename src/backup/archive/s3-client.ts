@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { AwsV4Signer } from 'aws4fetch'
 import { EMPTY_BYTES, errorText, printable, sleep } from '../../base/index.ts'
-import { sendHttp1, systemTrust } from '../../rpc/index.ts'
+import { proxyFromEnv, sendHttp1, systemTrust } from '../../rpc/index.ts'
 import { realClock } from '../../os/index.ts'
 import { ArchiveError, readAll, type Environment } from './place.ts'
 import type { S3Address } from './s3-address.ts'
@@ -89,8 +89,12 @@ export class S3Client {
     }).sign()
     const trust = url.protocol === 'https:' ? systemTrust() : {}
     const options = { method, headers: Object.fromEntries(headers), signal, timeout: IDLE_MS }
-    return sendHttp1(url, { ...options, ...trust }, body).catch((cause: NodeJS.ErrnoException) => {
-      const text = `cannot reach ${url.origin}: ${errorText(cause) || cause.code}`
+    const proxy = proxyFromEnv(url, this.#env)
+    const sent = sendHttp1(url, { ...options, ...trust, proxy }, body)
+    return sent.catch((cause: NodeJS.ErrnoException) => {
+      const why = errorText(cause) || `${cause.code}`
+      // An error of the way to the proxy names both.
+      const text = proxy && cause.cause ? why : `cannot reach ${url.origin}: ${why}`
       throw new ArchiveError('unreachable', text, { cause })
     })
   }

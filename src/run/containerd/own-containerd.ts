@@ -6,6 +6,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText, sleep, UsageError, type Log } from '../../base/index.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
+import { withoutProxyFor } from '../../rpc/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { RuntimeSettings } from '../settings/runtime.ts'
 import { keepRunning } from '../supervisor/index.ts'
@@ -99,9 +100,9 @@ export function keepContainerd(
   deps: { readonly log: Log; readonly signal: AbortSignal },
   level: 'warn' | 'fatal' = 'warn',
 ): Promise<void> {
-  const bypass = ['localhost', '127.0.0.0/8', ...proxyBypass].join()
-  const proxy = httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy, NO_PROXY: bypass }
-  const env = { ...process.env, ...proxy, NOTIFY_SOCKET: undefined }
+  const bypass = withoutProxyFor(proxyBypass, process.env)
+  const proxy = httpsProxy === undefined ? {} : { HTTPS_PROXY: httpsProxy, https_proxy: httpsProxy }
+  const env = { ...process.env, ...proxy, ...bypass, NOTIFY_SOCKET: undefined }
   const program = findProgram('containerd') ?? 'containerd'
   const run = async (): Promise<string> => {
     const args = ['--pdeathsig=TERM', program, '--config', configFile(dir), `--log-level=${level}`]

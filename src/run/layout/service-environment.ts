@@ -1,5 +1,6 @@
 // The variables with which systemd runs the service. The shell of `--install` has others.
 import { runProgram, textOrEmpty } from '../../os/index.ts'
+import { PROXY_VARIABLE } from '../../rpc/index.ts'
 import { ENVIRONMENT_FILE, isOwnUnit, UNIT, UNIT_FILE } from './unit.ts'
 
 type Variables = Readonly<Record<string, string>>
@@ -27,8 +28,11 @@ export async function serviceVariablesIfInstalled(): Promise<Variables | undefin
   return isOwnUnit(textOrEmpty(UNIT_FILE)) ? serviceVariables() : undefined
 }
 
-/** Gives this process the service's S3 keys. It may mean another bucket, so its own go first. */
+/** Gives this process the service's S3 keys and proxy. It may mean others, so its own go first. */
 export function adoptKeys(ofService: Variables): void {
+  for (const [name, value] of Object.entries(ofService)) {
+    if (PROXY_VARIABLE.test(name)) process.env[name.toUpperCase()] ??= process.env[name.toLowerCase()] ?? value
+  }
   if (Object.keys(process.env).some((name) => /^AWS_(ACCESS_KEY_ID|PROFILE)$/.test(name))) return
   for (const [name, value] of Object.entries(ofService)) {
     if (name.startsWith('AWS_')) process.env[name] ??= value

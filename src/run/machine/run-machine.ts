@@ -16,7 +16,7 @@ import type { AgentCalls } from './joined-node.ts'
 import { NODE_COMMAND, type Machine } from '../layout/machine.ts'
 import type { Prepared } from './open-machine.ts'
 import type { Running } from './running.ts'
-import { withSettings } from './settings/apply.ts'
+import { keepClusterOffProxy, withSettings } from './settings/apply.ts'
 import type { KnownSettings } from '../settings/cluster-values.ts'
 
 const AGENT = "the node's agent"
@@ -24,6 +24,7 @@ const STOP_GRACE_MS = 7000
 
 /** Runs the machine until a signal stops it, and then ends the process. Pods keep running. */
 export async function runMachine({ machine: first, url }: Prepared): Promise<never> {
+  keepClusterOffProxy(first)
   const log = kubeLog()
   const cwd = process.cwd()
   const supervisor = new Supervisor(log)

@@ -9,9 +9,11 @@ import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
 import { ImageStore } from '../../../src/kube/addons/images/store.ts'
 import { registryHandler } from '../../../src/kube/addons/registry/handler.ts'
 import { Pod, Secret } from '../../../src/kube/api/generated/core.ts'
+import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import { connectTo } from '../../harness/index.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { makeCertificates } from '../../rpc/certificates.ts'
+import { setVariables, startForwardProxy } from '../../rpc/forward-proxy.ts'
 import { LocalNodes } from '../machines/local-nodes.ts'
 import { moveToStandInHost, shell } from '../machines/stand-in-host.ts'
 import { temporaryDir } from '../processes.ts'
@@ -20,6 +22,8 @@ import { openBox } from './run-scenarios.ts'
 const skip = await moveToStandInHost()
 /** An address of the stand-in host itself, which has no route out. */
 const HOST = '192.0.2.3'
+/** No resolver knows this name, so only a proxy reaches it. */
+const FAR = 'far.test'
 const CA_FILE = '/etc/ssl/certs/stand-in.pem'
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
@@ -36,9 +40,9 @@ async function startRegistry(t: Test): Promise<Server> {
   const certificates = await makeCertificates()
   shell(`ip address add ${HOST}/32 dev lo; mkdir -p /etc/ssl/certs`)
   writeFileSync(CA_FILE, certificates.ca)
-  const options = { pullThrough: false, isReadOnly: true, ownHosts: [HOST], log: SILENT_LOG }
+  const options = { pullThrough: false, isReadOnly: true, ownHosts: [HOST, FAR], log: SILENT_LOG }
   const handler = registryHandler(store, options)
-  const server = createServer(await certificates.sign({ hosts: [HOST] }), (request, response) => {
+  const server = createServer(await certificates.sign({ hosts: [HOST, FAR] }), (request, response) => {
     const isKnown = request.headers.authorization === `Basic ${base64('user:right')}`
     if (isKnown || request.url?.startsWith('/v2/public/')) return handler(request, response)
     response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
@@ -52,6 +56,8 @@ void t.test('a private image needs its secret, and a public one is cached', { sk
   const registry = await startRegistry(t)
   const dir = temporaryDir(t)
   const nodes = new LocalNodes(t, dir)
+  const proxy = await startForwardProxy(t, 443, HOST)
+  setVariables(t, { https_proxy: proxy.url, http_proxy: proxy.url, no_proxy: '192.0.2.0/24' })
   await nodes.up('--nodes=2')
   const ending = new AbortController()
   t.teardown(() => ending.abort())
@@ -68,7 +74,8 @@ void t.test('a private image needs its secret, and a public one is cached', { sk
     imagePullSecrets: secret === undefined ? [] : [{ name: secret }],
   })
   for (const name of ['right', 'wrong']) {
-    const auths = { [HOST]: { auth: base64(`user:${name}`) } }
+    const login = { auth: base64(`user:${name}`) }
+    const auths = { [HOST]: login, [FAR]: login }
     const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) }
     await box.create(Secret, {
       metadata: { name },
@@ -95,6 +102,21 @@ void t.test('a private image needs its secret, and a public one is cached', { sk
   const listing = await nodes.run('image ls', '-w', 'table')
   t.match(listing, /192.0.2.3\/public\/app:1 .*cached/)
   t.notMatch(listing, 'private')
+  t.same(proxy.asked, [], 'neither the cluster nor a host of no_proxy is reached by the proxy')
+
+  for (const kind of ['public', 'private']) {
+    const containers = [{ name: 'main', image: `${FAR}/${kind}/app:1` }]
+    await box.finish(`far-${kind}`, { ...specOf(kind, 'node-1', 'right'), containers })
+    t.equal(await box.logs(`far-${kind}`), kind, `a ${kind} image comes through the proxy`)
+  }
+  t.match(await nodes.run('image ls', '-w', 'table'), /far.test\/public\/app:1 .*cached/)
+  t.same([...new Set(proxy.asked)], [`CONNECT ${FAR}:443`])
+  const request = `CONNECT ${FAR}:443 HTTP/1.1\\r\\nHost: ${FAR}\\r\\n\\r\\n`
+  const cmd = ['sh', '-c', `printf '${request}' | busybox nc ${GATEWAY_IP} 3128`]
+  const containers = [{ name: 'main', image: `${HOST}/public/app:1`, command: cmd }]
+  await box.finish('borrower', { nodeName: 'node-1', containers })
+  t.match(await box.logs('borrower'), /^HTTP\/1.1 407/, "a pod cannot use the nodes' proxy")
+
   const never = (image: string) => ({
     nodeName: 'node-2',
     containers: [{ name: 'main', image, imagePullPolicy: 'Never' } as const],

@@ -84,6 +84,8 @@ await t.test('the environment chooses as for kubectl', async (t) => {
     ['192.0.2.1', '192.0.2.2,192.0.2.0/99', true],
     ['127.0.0.2', '', false],
     ['[::1]', '', false],
+    ['[2001:db8::1]', '[2001:db8::1]:443', false],
+    ['[2001:db8::1]', '2001:db8::/32', false],
   ]
   for (const [host, NO_PROXY, isProxied] of cases) {
     const { proxy } = await load({ server: `https://${host}` }, { HTTPS_PROXY, NO_PROXY })

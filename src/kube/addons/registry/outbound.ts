@@ -2,7 +2,7 @@ import { lookup } from 'node:dns'
 import type { IncomingMessage } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import { BlockList, isIP, type LookupFunction } from 'node:net'
-import { sendHttp1, systemTrust } from '../../../rpc/index.ts'
+import { proxyFromEnv, sendHttp1, systemTrust } from '../../../rpc/index.ts'
 
 const MAX_REDIRECTS = 5
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
@@ -70,13 +70,16 @@ export async function fetchOutside(
   throw new Error('too many redirects')
 }
 
-function destination(url: URL, standIns?: StandIns): RequestOptions {
+function destination(url: URL, standIns?: StandIns): RequestOptions & { proxy?: string } {
   if (url.protocol !== 'https:') throw new Error(`${url.protocol}//${url.host} is not HTTPS`)
   const port = standIns?.ports.get(url.host)
   if (port !== undefined) return { hostname: '127.0.0.1', port, ca: standIns?.ca }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
   // Node does not look up an IP address.
   if (isIP(host) !== 0 && isForbiddenAddress(host)) throw forbidden(host)
+  // A proxy resolves the name itself. What it reaches must still have a certificate for that name.
+  const proxy = proxyFromEnv(url, process.env)
+  if (proxy !== undefined) return { proxy, ...systemTrust() }
   return { lookup: checkedLookup, ...systemTrust() }
 }
 

@@ -1,12 +1,9 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { Agent, type RequestOptions } from 'node:https'
-import type { Socket } from 'node:net'
-import { connect, type ConnectionOptions } from 'node:tls'
 import { sendHttp1, tlsClientOptions, type TlsClientOptions } from '../../../rpc/index.ts'
 import type { ApiAccess, Credentials } from '../access.ts'
 import type { HeaderMap, Transport, TransportRequest, TransportResponse } from '../transport.ts'
 import { Http2Pool } from './http2-pool.ts'
-import { endpointOf, openTunnel } from './tunnel.ts'
 
 /** How long an unused HTTP/1.1 connection is kept. */
 const IDLE_MS = 5000
@@ -66,23 +63,10 @@ async function sendOverHttp1(
   proxy: string | undefined,
 ): Promise<TransportResponse> {
   const options = { ...tls, method, path, signal, headers: headers as OutgoingHttpHeaders }
-  const route = proxy === undefined ? {} : await tunnelled(url, tls, proxy)
-  const response = await sendHttp1(url, { ...options, ...route }, body)
+  const response = await sendHttp1(url, { ...options, proxy }, body)
   const { statusCode: status = 500 } = response
   const socket = status === 101 ? response.socket : undefined
   return { status, headers: response.headers, body: response, socket }
-}
-
-/** The options of a request that has a tunnel of its own. */
-async function tunnelled(
-  url: URL,
-  tls: RequestOptions | undefined,
-  proxy: string,
-): Promise<RequestOptions> {
-  const socket = await openTunnel(proxy, url)
-  const createConnection = (): Socket =>
-    tls ? connect({ ...endpointOf(url), ...(tls as ConnectionOptions), socket }) : socket
-  return { agent: undefined, defaultPort: tls ? 443 : 80, createConnection }
 }
 
 /** Later maps win, and headers without a value are left out. */

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect, type ConnectionOptions } from 'node:tls'
+import { endpointOf, openTunnel } from '../../../rpc/index.ts'
 import { TransportError, type TransportRequest, type TransportResponse } from '../transport.ts'
 import { Http2Connection } from './http2-connection.ts'
-import { endpointOf, openTunnel } from './tunnel.ts'
 
 /** A TCP connect and a TLS handshake may take two ping intervals, and at least this long. */
 const CONNECT_LEAST_MS = 5000

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
+import { withoutProxyFor } from '../../../rpc/index.ts'
 import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../settings/machine.ts'
 import { NODE_SETTINGS } from '../../settings/node.ts'
 import { readSettings } from '../../settings/setting.ts'
@@ -32,6 +33,15 @@ export function withSettings<Own extends Machine>(machine: Own, settings: KnownS
     settings,
     flags: { ...flags, podNetwork, clusterDomain, clusterCidr, cniConfDir, nodeLoadBalancers },
   }
+}
+
+/** Keeps this process and its children from asking a proxy for an address inside the cluster. */
+export function keepClusterOffProxy({ ip, flags, member, settings }: Machine): void {
+  const services = member
+    ? rangesOf(member.given).services
+    : inForce(settings)['service-cluster-ip-range']
+  const inside = [ip, '.svc', flags.clusterDomain, flags.clusterCidr ?? '', services ?? '']
+  Object.assign(process.env, withoutProxyFor(inside, process.env))
 }
 
 /** Rejects if the machine's member would not start. It reads no file, and asks no server. */

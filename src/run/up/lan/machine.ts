@@ -31,6 +31,8 @@ export interface LanMachineSpec {
   readonly sandboxImage?: string | undefined
   /** The port of a registry at the gateway's address, which mirrors every other registry. */
   readonly mirrorPort?: number | undefined
+  /** A command that starts containerd by executing the words after it. */
+  readonly launcher?: readonly string[] | undefined
   /** The command lines that run beside containerd, by name. Each logs to `NAME.log`. */
   readonly services: Readonly<Record<string, readonly string[]>>
   /** Shell text that mounts a disk on `lib` in its directory, which then becomes its /var/lib. */
@@ -85,7 +87,7 @@ export class LanMachine {
     this.#host = host
     this.link = `veth${spec.index}`
     this.#cgroups = host.cgroups.folders.map((folder) => join(folder, spec.name))
-    const containerd = ['containerd', '--config', containerdConfigFile(dir)]
+    const containerd = [...(spec.launcher ?? []), 'containerd', '--config', containerdConfigFile(dir)]
     this.#services = { containerd, ...spec.services }
   }
 

@@ -2,13 +2,14 @@ import { mkdir, realpath } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { errorText, hostAndPort } from '../../../base/index.ts'
+import { pullProxy, type PullProxy } from '../../../kube/addons/registry/pull-proxy.ts'
 import { familyOf, type Family } from '../../../kube/api/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeDeps } from '../../../kube/client/cache/informers.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
 import { certifyNode } from '../../machine/certificates/node-certificates.ts'
 import { familiesOf, primaryFamily, type Ranges } from '../../layout/ranges.ts'
-import { GATEWAY_IP, GATEWAYS, machineIp } from '../lan/addresses.ts'
+import { GATEWAY_IP, GATEWAYS, LAN_CIDRS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
 import { Lan } from '../lan/lan.ts'
 import type { LanMachine } from '../lan/machine.ts'
@@ -22,6 +23,7 @@ import { MAIN } from '../../program-path.ts'
 const CODE_DIR = join(MAIN, '../../../..').replace(/(\/node_modules)\/.*/, '$1')
 const API_PORT = 6443
 const MIRROR_PORT = 5000
+const PROXY_PORT = 3128
 /** The nodes share the user's disk, which may be fuller than the agent's defaults allow. */
 const DISK_FLAGS = [
   '--eviction-hard=memory.available<100Mi,nodefs.available<500Mi',
@@ -83,11 +85,16 @@ export class RealNodes {
       warn(`containers and the files of their images can belong only to root: ${needs}`)
     }
     const nodes = new RealNodes(options, lan)
+    const inside = [...Object.values(LAN_CIDRS), ranges.pods, ranges.services]
+    const proxy = isOffline
+      ? undefined
+      : pullProxy(`${GATEWAY_IP}:${PROXY_PORT}`, inside, process.env)
     const steps = [
       replaceFile(join(dir, MACHINES_DIR, NODE_COUNT_FILE), Buffer.from(`${names.length}\n`)),
       ...[API_PORT, ...apiPorts].map((port) => lan.listen(port, serveApi, nodes.#primary)),
       lan.listen(MIRROR_PORT, (socket) => registry.serveNode(socket)),
-      ...names.map(async (name, at) => nodes.#add(name, at + 1, await pauseImage)),
+      ...(proxy ? [lan.listen(PROXY_PORT, proxy.serve)] : []),
+      ...names.map(async (name, at) => nodes.#add(name, at + 1, await pauseImage, proxy)),
     ]
     await Promise.all(steps.map((step) => step.catch((error: unknown) => warn(errorText(error)))))
     return nodes
@@ -137,7 +144,7 @@ export class RealNodes {
     })
   }
 
-  async #add(name: string, index: number, sandboxImage: string | undefined): Promise<void> {
+  async #add(name: string, index: number, sandboxImage: string | undefined, proxy: PullProxy | undefined): Promise<void> {
     const ips = this.#families.map((family) => machineIp(index, family))
     const { keysDir } = this.#options
     const dir = this.#lan.dirOf(name)
@@ -169,6 +176,7 @@ export class RealNodes {
       index,
       sandboxImage,
       mirrorPort: MIRROR_PORT,
+      launcher: proxy?.launcher,
       services: { agent },
       onFailure: (cause) => this.#report(`${name}: ${cause}`),
     })

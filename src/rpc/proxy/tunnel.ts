@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { connect, isIP, type Socket } from 'node:net'
 import { unescape } from 'node:querystring'
 import { connect as connectTls } from 'node:tls'
-import { errorText } from '../../../base/index.ts'
-import { tlsClientOptions } from '../../../rpc/index.ts'
+import { errorText, PATIENT_DIALING } from '../../base/index.ts'
+import { tlsClientOptions } from '../tls/trust.ts'
 
 const PATIENCE_MS = 30_000
 const HEAD_BYTES_MAX = 16 << 10
@@ -21,12 +21,35 @@ export function endpointOf(url: URL): { host: string; port: number; servername?:
 }
 
 /** Connects to a server through a proxy, which resolves its name. No error has the password. */
-export async function openTunnel(proxyUrl: string, server: URL): Promise<Socket> {
+export function openTunnel(proxyUrl: string, server: URL, signal?: AbortSignal): Promise<Socket> {
   const proxy = new URL(proxyUrl)
-  const socket =
-    proxy.protocol === 'https:'
-      ? connectTls({ ...endpointOf(proxy), ...tlsClientOptions({}) })
-      : connect(endpointOf(proxy))
+  const ask = isHttpProxy(proxy) ? askHttp : askSocks
+  return connectToProxy(proxy, server, signal, (socket, read) => ask(socket, read, proxy, server))
+}
+
+/** Whether a proxy speaks HTTP, and not SOCKS. */
+export function isHttpProxy({ protocol }: URL): boolean {
+  return protocol in PORTS
+}
+
+/** The value of `Proxy-Authorization`; empty for a proxy without a login. */
+export function loginOf({ username, password }: URL): string {
+  return username && `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString('base64')}`
+}
+
+/** Connects to a proxy, and resolves once `greet` has. The errors name both proxy and server. */
+export async function connectToProxy(
+  proxy: URL,
+  server: URL,
+  signal: AbortSignal | undefined,
+  greet: (socket: Socket, read: Read) => Promise<void>,
+): Promise<Socket> {
+  signal?.throwIfAborted()
+  const isSecure = proxy.protocol === 'https:'
+  const address = { ...endpointOf(proxy), ...PATIENT_DIALING }
+  const socket = isSecure ? connectTls({ ...address, ...tlsClientOptions({}) }) : connect(address)
+  const abort = (): void => void socket.destroy(new Error('the request was aborted'))
+  signal?.addEventListener('abort', abort)
   const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), PATIENCE_MS)
   const ended = once(socket, 'end').then(
     () => new Error('it closed the connection'),
@@ -42,21 +65,24 @@ export async function openTunnel(proxyUrl: string, server: URL): Promise<Socket>
     return Buffer.from(bytes)
   }
   try {
-    await (proxy.protocol in PORTS ? askHttp : askSocks)(socket.setNoDelay(), read, proxy, server)
+    await once(socket, isSecure ? 'secureConnect' : 'connect')
+    await greet(socket.setNoDelay(), read)
     return socket
   } catch (cause) {
     socket.destroy()
-    const text = `cannot reach ${server.host} through the proxy ${proxy.host}: ${errorText(cause)}`
+    // A failure at all addresses of a name has no message.
+    const why = errorText(cause instanceof AggregateError ? cause.errors[0] : cause)
+    const text = `cannot reach ${server.host} through the proxy ${proxy.host}: ${why}`
     throw new Error(text, { cause })
   } finally {
     clearTimeout(timer)
+    signal?.removeEventListener('abort', abort)
   }
 }
 
 async function askHttp(socket: Socket, read: Read, proxy: URL, server: URL): Promise<void> {
   const authority = `${server.hostname}:${endpointOf(server).port}`
-  const login = Buffer.from(unescape(`${proxy.username}:${proxy.password}`)).toString('base64')
-  const header = proxy.username && `Proxy-Authorization: Basic ${login}\r\n`
+  const header = proxy.username && `Proxy-Authorization: ${loginOf(proxy)}\r\n`
   socket.write(`CONNECT ${authority} HTTP/1.1\r\nHost: ${authority}\r\n${header}\r\n`)
   let head = ''
   while (!head.endsWith('\r\n\r\n')) {
