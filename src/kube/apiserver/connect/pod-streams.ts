@@ -1,6 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { errorText } from '../../../base/index.ts'
 import { switchIn } from '../../api/objects/stream-options.ts'
+import { StatusGuard } from '../../client/streams/status-guard.ts'
 import { ApiError } from '../api-error.ts'
 import { resourceAction } from '../authz/action.ts'
 import { permit } from '../authz/authorize.ts'
@@ -58,7 +59,15 @@ export async function podStream(context: ApiContext, call: Call): Promise<ApiRes
     return translateCommand(call, (protocol) => openSpdy(call, stream, protocol))
   }
   const options = { method: request.method, path, headers: passedThrough(request) }
-  return relay(request, call.deadline, stream.agent, options).catch(dialFailed)
+  return guarded(await relay(request, call.deadline, stream.agent, options).catch(dialFailed))
+}
+
+/** The agent guards a command's status too, but it may die, or be a kubelet. */
+function guarded(response: ApiResponse): ApiResponse {
+  const { headers, body } = response
+  const protocol = headers['x-stream-protocol-version']
+  if (body.type !== 'upgrade' || typeof protocol !== 'string') return response
+  return { ...response, body: { ...body, output: new StatusGuard(protocol) } }
 }
 
 function commandPath({ target, query }: Call, container: string): string {

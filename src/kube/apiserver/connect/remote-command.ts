@@ -2,11 +2,11 @@ import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import { errorText } from '../../../base/index.ts'
 import { switchIn } from '../../api/objects/stream-options.ts'
+import { dataFrames, endFrame, openFrame, readSpdy } from '../../client/streams/spdy.ts'
 import { ApiError } from '../api-error.ts'
 import type { ApiResponse } from '../http/message.ts'
 import type { Call } from '../http/request.ts'
 import { failureText, type Reply } from './relay.ts'
-import { dataFrames, endFrame, openFrame, readSpdy } from './spdy.ts'
 import { acceptWebSocket, receiveInto, sendMessage } from './websocket.ts'
 
 /** The WebSocket channel of each SPDY stream type. A message starts with its channel. */
@@ -15,6 +15,11 @@ const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as cons
 const CLOSE = 255
 /** A status is held in memory until the command's output has ended. */
 const STATUS_BYTES_MAX = 1 << 20
+/**
+ * kubectl gives up after a minute without a pong, and the answers to its pings wait behind the
+ * megabytes that the sockets hold. So the output carries a pong after each stretch of this size.
+ */
+const PONG_BYTES = 128 << 10
 
 type StreamType = keyof typeof CHANNELS
 
@@ -69,10 +74,16 @@ async function translate(
   await sendOn(socket, types.includes('stdout') ? 'stdout' : 'error', Buffer.alloc(0))
   const status: Buffer[] = []
   let statusBytes = 0
+  let sincePong = 0
   try {
     for await (const [type, data] of outputOf(node, types, () => socket.resume())) {
-      if (type !== 'error') await sendOn(socket, type, data)
-      else if (statusBytes < STATUS_BYTES_MAX) {
+      if (type !== 'error') {
+        await sendOn(socket, type, data)
+        sincePong += data.length
+        if (sincePong < PONG_BYTES) continue
+        socket.pong()
+        sincePong = 0
+      } else if (statusBytes < STATUS_BYTES_MAX) {
         status.push(data)
         statusBytes += data.length
       }

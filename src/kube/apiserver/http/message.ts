@@ -1,4 +1,4 @@
-import type { Duplex } from 'node:stream'
+import type { Duplex, Transform } from 'node:stream'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { ShownCertificate } from '../../api/objects/revocations.ts'
 import type { HeaderMap, LeaseTerm } from '../../client/transport.ts'
@@ -88,7 +88,7 @@ export type ResponseBody =
     }
   | StreamBody
   | TakeoverBody
-  | { readonly type: 'upgrade'; readonly backend: Duplex }
+  | { readonly type: 'upgrade'; readonly backend: Duplex; readonly output?: Transform }
 
 /** A response of the API server, for any transport. */
 export interface ApiResponse {

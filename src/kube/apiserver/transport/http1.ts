@@ -4,7 +4,7 @@ import {
   type OutgoingHttpHeaders,
   type ServerResponse,
 } from 'node:http'
-import type { Duplex, Writable } from 'node:stream'
+import type { Duplex, Transform, Writable } from 'node:stream'
 import { pipeBothWays } from '../../../rpc/index.ts'
 import type {
   ApiRequest,
@@ -65,7 +65,7 @@ function send(
   socket: Duplex,
 ): Promise<void> {
   const { status, headers, body } = response
-  if (body.type === 'upgrade') return join(response, socket, body.backend)
+  if (body.type === 'upgrade') return join(response, socket, body.backend, body.output)
   if (body.type === 'takeover') return body.run(socket)
   const start: StartResponse = (own) => {
     return sinkOf(
@@ -112,11 +112,11 @@ function framed(chunk: Uint8Array): Uint8Array {
 }
 
 /** Completes an upgrade, and pipes the two connections together until one closes. */
-async function join(response: ApiResponse, client: Duplex, backend: Duplex): Promise<void> {
+async function join(response: ApiResponse, client: Duplex, backend: Duplex, output: Transform | undefined): Promise<void> {
   const { status, headers } = response
   const lines = Object.entries(headers).flatMap(([name, values = []]) => {
     return [values].flat().map((value) => `${name}: ${value}\r\n`)
   })
   client.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n`, 'latin1')
-  await pipeBothWays(client, backend)
+  await pipeBothWays(client, backend, { output })
 }

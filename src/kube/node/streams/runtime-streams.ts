@@ -1,15 +1,16 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
-import type { Duplex } from 'node:stream'
 import { pipeBothWays } from '../../../rpc/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
+import { StatusGuard } from '../../client/streams/status-guard.ts'
 import { bareId, POD_UID } from '../cri/labels.ts'
 import { allContainers, HttpError, startedRuns, type AgentState } from './agent-api.ts'
 import { HeldPings } from './held-pings.ts'
 
 /** The headers that negotiate a stream. The runtime needs no others. */
 const STREAM_HEADER = /^(connection|upgrade|origin|x-stream-protocol-version|sec-websocket-.*)$/
+const PROBE_AFTER_MS = 60_000
 
 /**
  * Asks the runtime to prepare `exec`, `attach` or `portForward`, and returns the URL at which it
@@ -81,7 +82,6 @@ function portNumber(text: string): number {
 export async function joinStream(
   url: URL,
   request: IncomingMessage,
-  client: Duplex,
 ): Promise<void> {
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const runtime = connect({ host, port: Number(url.port || 80), noDelay: true })
@@ -91,6 +91,7 @@ export async function joinStream(
     .flatMap(([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`))
   const start = `${request.method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`
   runtime.write(`${start}${headers.join('')}\r\n`, 'latin1')
+  const client = request.socket.setKeepAlive(true, PROBE_AFTER_MS)
   const isSpdy = /^spdy\//i.test(request.headers.upgrade ?? '')
-  await pipeBothWays(client, runtime, isSpdy ? new HeldPings(runtime) : undefined)
+  await pipeBothWays(client, runtime, isSpdy ? { input: new HeldPings(runtime), output: new StatusGuard() } : {})
 }

@@ -167,7 +167,7 @@ async function serveUpgrade(
     return options.backupRelay(steps[0] ?? '', socket)
   }
   if (!STREAMS.has(route)) throw new HttpError(404, '404 page not found')
-  await joinStream(await prepareStream(options, route, steps, query), request, socket)
+  await joinStream(await prepareStream(options, route, steps, query), request)
 }
 
 function parsePath({ url = '/' }: IncomingMessage): {

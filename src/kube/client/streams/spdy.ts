@@ -55,16 +55,25 @@ export async function* readSpdy(
   let bytes: Buffer = Buffer.alloc(0)
   for await (const chunk of chunks) {
     bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk])
-    while (bytes.length >= HEADER_BYTES) {
-      const size = HEADER_BYTES + bytes.readUIntBE(5, 3)
-      if (bytes.length < size) break
-      yield* eventsOf(bytes.subarray(0, size))
-      bytes = bytes.subarray(size)
+    for (const frame of splitFrames(bytes)) {
+      yield* eventsOf(frame)
+      bytes = bytes.subarray(frame.length)
     }
   }
 }
 
-function* eventsOf(frame: Buffer): Generator<SpdyEvent, void, void> {
+/** The whole frames at the start of some bytes. */
+export function* splitFrames(bytes: Buffer): Generator<Buffer, void, void> {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+    const end = at + HEADER_BYTES + bytes.readUIntBE(at + 5, 3)
+    if (end > bytes.length) return
+    yield bytes.subarray(at, end)
+    at = end
+  }
+}
+
+/** What one whole frame says. */
+export function* eventsOf(frame: Buffer): Generator<SpdyEvent, void, void> {
   const isLast = (frame.readUInt8(4) & FIN) !== 0
   if (frame.readInt8(0) >= 0) {
     const stream = frame.readUInt32BE(0)
@@ -75,7 +84,7 @@ function* eventsOf(frame: Buffer): Generator<SpdyEvent, void, void> {
   }
   const type = frame.readUInt16BE(2)
   if (type === PING) yield { type: 'ping', frame }
-  if (type !== SYN_REPLY && type !== RST_STREAM) return
+  if ((type !== SYN_REPLY && type !== RST_STREAM) || frame.length < HEADER_BYTES + 4) return
   const stream = frame.readUInt32BE(HEADER_BYTES) & ID_MASK
   if (type === SYN_REPLY) yield { type: 'reply', stream }
   if (type === RST_STREAM || isLast) yield { type: 'end', stream }
