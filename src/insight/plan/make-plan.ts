@@ -75,8 +75,7 @@ export async function makePlan(
     )
     const { loop } = sandbox.recorder
     const findings = newFindings(known, await askWhy(sandbox, copy, now), course, copy)
-    const prunes = script.dropped !== undefined
-    return { plan: reportOf(copy, made, course, { loop, findings, prunes }), course }
+    return { plan: reportOf(copy, made, course, { loop, findings, script }), course }
   }
   const { plan, course } = await attempt(first)
   const others: Plan[] = []

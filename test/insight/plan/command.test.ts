@@ -477,6 +477,51 @@ ${deployment('user', 1, 'volumes: [{ name: a, secret: { secretName: key } }]')}`
     await t.rejects(applying(renamed, { release: 'typo' }), /these objects belong to shop\/s/)
   })
 
+  await t.test('an upgrade says that it cannot see the Secrets which it deletes', async (t) => {
+    const access = await loadKubeconfig({ file: cluster.kubeconfig, env: {} })
+    const viewer = httpTransport({ ...access, headers: { 'impersonate-user': 'viewer' } })
+    const upgrade = (text: string) =>
+      makePlan(viewer, {
+        apply: parseManifestFile(Buffer.from(rendered(text)), 'stdin'),
+        namespace: 'shop',
+      })
+    const map = object('v1 ConfigMap', 'name: stays')
+    const plan = await upgrade(map)
+    t.match(textOf(plan), /Pods need these.*may delete: secret shop\/key\./)
+    t.match(textOf(plan), /^blocked: you may not list secrets$/m)
+    t.notMatch(textOf(await upgrade(map + SECRET)), /^blocked/m, 'not for one that stays')
+  })
+
+  await t.test('a first install is blocked by the objects that exist', async (t) => {
+    const own = object('v1 ConfigMap', 'name: own') + object('v1 Secret', 'name: own')
+    kubectl(['create', '-n', 'shop', '-f', '-'], own)
+    t.strictSame(
+      (await applying(rendered(own))).blocks.map(({ kind, by }) => `${kind} ${by}`),
+      ['ConfigMap tool', 'Secret tool'],
+    )
+    kubectl(['label', '-n', 'shop', 'cm/own', 'helm.sh/chart=own-1.0.0'])
+    const plan = await applying(rendered(own))
+    t.strictSame(plan.blocks, [], 'unless another tool applies the chart')
+    t.match(textOf(plan), 'Helm itself would refuse configmap shop/own, secret shop/own')
+  })
+
+  await t.test('a probe at a port that the pod lacks is named', async (t) => {
+    const probing = (port: string, image = 'probed:1') =>
+      deployment('probed', 1).replace(
+        "'probed:1',",
+        `'${image}', readinessProbe: { tcpSocket: { port: ${port} } },`,
+      )
+    const named = await applying(probing('http'))
+    t.match(named.unstartable, [{ name: 'probed', reason: /readiness probe .* port "http"/ }])
+    t.ok(named.hazards.includes('blocked'))
+    const doubt = /asks port \d+, which the pod does not declare/
+    t.match(textOf(await applying(probing('81'))), doubt)
+    t.notMatch(textOf(await applying(probing('80'))), doubt)
+    kubectl(['apply', '-f', '-'], probing('81'))
+    kubectl(['rollout', 'status', '-n', 'shop', 'deploy/probed'])
+    t.notMatch(textOf(await applying(probing('81', 'probed:2'))), doubt, 'it is known to answer')
+  })
+
   await t.test('pods keep an account that their manifest no longer names', async (t) => {
     kubectl(['apply', '-f', '-'], deployment('named', 0, 'serviceAccountName: gone'))
     t.match((await applying(deployment('named', 1))).blocks, [{ message: /"gone" not found/ }])
@@ -518,7 +563,10 @@ ${deployment('user', 1, 'volumes: [{ name: a, secret: { secretName: key } }]')}`
     const stream = ['ConfigMap', 'Endpoints'].map((kind) =>
       JSON.stringify({ apiVersion: 'v1', kind, metadata }, null, 2),
     )
-    const plan = await applying(stream.join('\n'), { namespace: 'fresh' })
+    const namespace = 'fresh'
+    await t.rejects(applying(stream.join('\n'), { namespace }), /fresh does not exist.*check -n/)
+    const plan = await applying(stream.join('\n'), { namespace, release: 'fresh' })
+    t.match(textOf(plan), 'Helm fails unless it gets --create-namespace')
     t.match(textOf(plan), 'create namespace fresh\ncreate configmap fresh/a\ncreate endpoints')
   })
 

@@ -3,13 +3,14 @@ import { conditionOf } from '../../../kube/api/objects/conditions.ts'
 import type { ClusterCopy } from '../copy.ts'
 import { HAZARDS, refText, type Block, type Hazard, type Plan } from '../model/index.ts'
 import { UNSTARTABLE } from '../sandbox/stand-ins.ts'
+import type { Script } from '../tools/script.ts'
 import { byRef, refOf, workloadOf, type Course } from './course.ts'
 import { cutsOf } from './cuts.ts'
 import { dataEffects, deletedObjects, movedClaims, strandedClaims } from './losses.ts'
 import { bereftPods, outagesOf, waitingPods, workloadEffects } from './pods.ts'
 import { roomOnNodes } from './room.ts'
-import { undecidedHazards } from './undecided.ts'
-import { unknownsOf } from './unknowns.ts'
+import { doubtfulSecrets, undecidedHazards } from './undecided.ts'
+import { about, unknownsOf } from './unknowns.ts'
 
 /** What is known from making a change, before anything follows from it. */
 export type Made = Pick<Plan, 'steps' | 'blocks' | 'unknowns'>
@@ -19,7 +20,7 @@ export function reportOf(
   copy: ClusterCopy,
   made: Made,
   course: Course,
-  { loop, findings, prunes }: Pick<Plan, 'loop' | 'findings'> & { readonly prunes: boolean },
+  { loop, findings, script }: Pick<Plan, 'loop' | 'findings'> & { readonly script: Script },
 ): Plan {
   const { steps } = made
   const workloads = workloadEffects(course)
@@ -28,6 +29,7 @@ export function reportOf(
     .map(refOf)
     .filter((one) => !hooks.has(refText(one)))
     .toSorted(byRef)
+  const secrets = doubtfulSecrets(course, script)
   const facts = {
     workloads,
     outages: outagesOf(course, workloads),
@@ -43,7 +45,7 @@ export function reportOf(
     data: [...dataEffects(course), ...strandedClaims(course), ...movedClaims(course)],
     nodes: roomOnNodes(course),
     loop,
-    unknowns: [...made.unknowns, ...unknownsOf(copy, course, { steps, workloads, deleted })],
+    unknowns: [...made.unknowns, ...about(secrets, (list) => `Pods need these, which the manifests lack and Helm may delete: ${list}.`), ...unknownsOf(copy, course, { steps, workloads, deleted })],
   }
   const has: Record<Hazard, boolean> = {
     outage: facts.outages.length > 0 || findings.some(({ isOutage }) => isOutage),
@@ -55,7 +57,8 @@ export function reportOf(
     broken: findings.length > 0,
   }
   const hazards = HAZARDS.filter((hazard) => has[hazard])
-  const undecided = undecidedHazards(copy, { steps, workloads }, prunes).filter(
+  const pruning = { prunes: script.dropped !== undefined, risksSecrets: secrets.length > 0 }
+  const undecided = undecidedHazards(copy, { steps, workloads }, pruning).filter(
     ({ hazard }) => !has[hazard],
   )
   return { steps, hazards, undecided, ...facts }

@@ -1,7 +1,12 @@
+import { Pod, Secret } from '../../../kube/api/generated/core.ts'
+import { isActive } from '../../../kube/api/objects/pods.ts'
 import { groupResource } from '../../../kube/client/discovery.ts'
 import { CONTROLLERS } from '../../../kube/controllers/index.ts'
 import type { ClusterCopy } from '../copy.ts'
-import { HAZARDS, type Hazard, type Plan } from '../model/index.ts'
+import { HAZARDS, refText, type Hazard, type Plan } from '../model/index.ts'
+import { needsOf } from '../needs.ts'
+import { placedRef, type Script } from '../tools/script.ts'
+import { allOf, type Course } from './course.ts'
 
 const WORKLOADS = [
   'Deployment',
@@ -12,11 +17,25 @@ const WORKLOADS = [
   'ReplicationController',
 ]
 
+/** The Secrets that pods need, and that an upgrade may delete unseen. */
+export function doubtfulSecrets(
+  { after }: Course,
+  { placed, unlistedIn = [] }: Script,
+): readonly string[] {
+  const written = new Set(placed.map(placedRef).map(refText))
+  return allOf(after, Pod)
+    .filter((pod) => isActive(pod) && unlistedIn.includes(pod.metadata.namespace ?? ''))
+    .flatMap(needsOf)
+    .filter(({ kind }) => kind === Secret.kind)
+    .map(refText)
+    .filter((secret) => !written.has(secret))
+}
+
 /** The hazards that a plan cannot rule out, each with the resources that the user may not list. */
 export function undecidedHazards(
   { unread }: ClusterCopy,
   { steps, workloads }: Pick<Plan, 'steps' | 'workloads'>,
-  prunes: boolean,
+  { prunes, risksSecrets }: { readonly prunes: boolean; readonly risksSecrets: boolean },
 ): Plan['undecided'] {
   const changed = steps.filter(({ action }) => action !== 'unchanged')
   const kinds = new Set([...changed, ...workloads].map(({ kind }) => kind))
@@ -49,6 +68,8 @@ export function undecidedHazards(
     const lacking = [...new Set([...ofControllers, ...own[hazard]])].filter((name) =>
       unread.has(name),
     )
+    // The user may list the Secrets of other namespaces.
+    if (hazard === 'blocked' && risksSecrets) lacking.push('secrets.')
     return lacking.length === 0
       ? []
       : { hazard, needs: lacking.map((name) => name.replace(/\.$/, '')) }

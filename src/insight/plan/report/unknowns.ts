@@ -8,10 +8,11 @@ import { Pod, ResourceQuota } from '../../../kube/api/generated/core.ts'
 import { builtInKinds } from '../../../kube/api/kinds.ts'
 import { conditionOf } from '../../../kube/api/objects/conditions.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
-import { isActive } from '../../../kube/api/objects/pods.ts'
+import { isActive, isReady } from '../../../kube/api/objects/pods.ts'
 import { isDeleting, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { objectsIn, type ClusterCopy } from '../copy.ts'
 import { refText, type Plan, type Ref } from '../model/index.ts'
+import { strayProbes } from '../probes.ts'
 import { allOf, refOf, workloadOf, type Course } from './course.ts'
 
 const NAMED_MAX = 5
@@ -77,6 +78,7 @@ export function unknownsOf(
     ...(newPods.length > 0
       ? ['New pods are taken to become ready and to keep running. They may get other nodes.']
       : []),
+    ...probeDoubts(course, newPods),
     ...(newVolumes.some(isProvisioned)
       ? ['New volumes are taken to be provisioned, and to be usable on any node.']
       : []),
@@ -117,6 +119,20 @@ export function unknownsOf(
       (list) => `You may list these only in some namespaces: ${list}.`,
     ),
   ]
+}
+
+/** A port at which the workload's pods were ready before is known to answer. */
+function probeDoubts({ before, everything }: Course, newPods: readonly Pod[]): readonly string[] {
+  const doubtsOf = (pod: Pod): readonly string[] =>
+    strayProbes(pod)
+      .filter(({ port }) => typeof port === 'number')
+      .map(
+        ({ title, port }) =>
+          `In ${refText(workloadOf(pod, everything))}, ${title} asks port ${port}, which the pod ` +
+          'does not declare. Unless it listens there, no new pod becomes ready.',
+      )
+  const settled = new Set(allOf(before, Pod).filter(isReady).flatMap(doubtsOf))
+  return [...new Set(newPods.flatMap(doubtsOf))].filter((doubt) => !settled.has(doubt))
 }
 
 /** The core group comes first, since most depends on it. */

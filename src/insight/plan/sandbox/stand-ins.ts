@@ -31,6 +31,7 @@ import {
 import { create, patch, remove, task, type Write } from '../../../kube/client/runner/writes.ts'
 import { lackOfImage } from '../images.ts'
 import { lackOf, needsOf } from '../needs.ts'
+import { lackOfPort } from '../probes.ts'
 
 /** What the stand-ins know beside the objects. */
 export interface Scene {
@@ -45,7 +46,7 @@ export interface Scene {
   readonly delays: Map<string, number>
 }
 
-/** The reason of the `Ready` condition of a pod that lacks a ConfigMap, a Secret or an image. */
+/** The reason of the `Ready` condition of a pod that lacks a ConfigMap, Secret, image or port. */
 export const UNSTARTABLE = 'Unstartable'
 
 /** Starting takes longer than stopping, so the lowest number of ready pods errs low. */
@@ -91,7 +92,7 @@ export function nodeAgents(scene: Scene): Controller {
       const lacks = needsOf(pod)
         .filter(({ kind }) => scene.isListed(kind === Secret.kind ? Secret : ConfigMap))
         .map((need) => lackOf(need, view))
-      const problem = lacks.find(Boolean) ?? (node && lackOfImage(pod, node, view.list(Node)))
+      const problem = lacks.find(Boolean) ?? lackOfPort(pod) ?? (node && lackOfImage(pod, node, view.list(Node)))
       if (problem === undefined) return later('start', START_MS, report(pod, view.now))
       if (conditionOf(pod.status.conditions, 'Ready')?.message === problem) return {}
       return { writes: [report(pod, view.now, problem)] }

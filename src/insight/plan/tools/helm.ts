@@ -5,10 +5,11 @@ import { inTurns } from '../../../kube/client/in-turns.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { ClusterCopy } from '../copy.ts'
-import type { Change } from '../model/index.ts'
+import { refText, type Change } from '../model/index.ts'
 import { about } from '../report/unknowns.ts'
 import { droppedFrom, identityOf, installedReleases, instanceOf, releaseOf } from './releases.ts'
-import { isOfCrdsFolder, toolBlock, type Placed, type Script } from './script.ts'
+import { secretsOfNoChart } from './releases.ts'
+import { isOfCrdsFolder, placedRef, toolBlock, type Placed, type Script } from './script.ts'
 
 /** A manifest, and the object that it would change. */
 interface Match {
@@ -55,20 +56,31 @@ export async function chartScript(
   const others = isUpgrade
     ? []
     : [...installed].filter((one) => splitKey(one).namespace === namespace)
+  // Argo CD and `helm template | kubectl apply` leave none of Helm's marks.
+  const isRendered = releases.length === 0 && matches.some(isFromRendering)
+  const owners = releases.length > 0 ? releases : releasesOf(matches, namespace)
+  const foreign = [
+    ...matches.filter((one) => isForeign(one, owners)),
+    ...(isUpgrade ? [] : await foreignSecrets(real, matches)),
+  ]
   return {
+    isChart: true,
     placed: all
       .filter((one) => !isUpgrade || !isOfCrdsFolder(one))
       .flatMap((one) =>
         isOfChart(one) && isHook(one) ? runsOf(one, isUpgrade ? 'upgrade' : 'install') : one,
       ),
     dropped: isPartial ? undefined : drops.flatMap(({ targets }) => targets),
-    blocks: matches
-      .filter((one) => isForeign(one, releases))
-      .map(({ placed }) =>
-        toolBlock(placed, 'Helm refuses it, because it exists and is not of this release'),
-      ),
+    unlistedIn: drops.flatMap(({ unlistedIn }) => unlistedIn),
+    blocks: (isRendered ? [] : foreign).map(({ placed }) =>
+      toolBlock(placed, 'Helm refuses it, because it exists and is not of this release'),
+    ),
     unknowns: [
       ...drops.flatMap(({ unknowns }) => unknowns),
+      ...about(
+        (isRendered ? foreign : []).map(({ placed }) => refText(placedRef(placed))),
+        (list) => `Another tool is taken to apply this chart. Helm itself would refuse ${list}.`,
+      ),
       ...about(
         others,
         (list) => `This is taken to be a new release. If it upgrades ${list}, pass --release.`,
@@ -102,11 +114,30 @@ function releasesOf(matches: readonly Match[], namespace: string): readonly stri
   return [...new Set(names)].map((name) => keyOf({ namespace, name }))
 }
 
-/** Without a release, another tool may apply the chart's output, and then no object has marks. */
+/** Whether an object has the labels of a chart or the marks of Argo CD, and no release. */
+function isFromRendering({ live }: Match): boolean {
+  if (live === undefined || releaseOf(live) !== undefined) return false
+  const { labels = {}, annotations = {}, managedFields = [] } = live.metadata
+  return (
+    'helm.sh/chart' in labels ||
+    [labels['app.kubernetes.io/managed-by'], labels['heritage']].includes('Helm') ||
+    'argocd.argoproj.io/tracking-id' in annotations ||
+    managedFields.some(({ manager }) => manager?.startsWith('argocd'))
+  )
+}
+
+/** The Secrets that an install would find in its way. */
+async function foreignSecrets(real: KubeClient, matches: readonly Match[]): Promise<Match[]> {
+  const existing = matches.filter(({ placed, live }) => live && isSecret(placed.manifest))
+  const namespaces = [...new Set(existing.flatMap(({ placed }) => placed.at.namespace ?? []))]
+  const keys = (await inTurns(namespaces, (one) => secretsOfNoChart(real, one))).flat()
+  return existing.filter(({ placed }) => keys.includes(keyOf(placed.at)))
+}
+
 function isForeign({ live }: Match, releases: readonly string[]): boolean {
   // The copy has only the names of Secrets, and of namespaces that the user may not read.
   if (live === undefined || live.metadata.resourceVersion === '') return false
-  return releases.length > 0 && !releases.includes(releaseOf(live) ?? '')
+  return !releases.includes(releaseOf(live) ?? '')
 }
 
 function annotationsOf({ manifest }: Placed): JsonObject {

@@ -4,16 +4,23 @@ import { checked } from '../../../kube/client/manifests/parse.ts'
 import { objectsIn, type ClusterCopy } from '../copy.ts'
 import { isOfCrdsFolder, toolBlock, type Placed, type Script } from './script.ts'
 
-/** Creates the namespace of the command, if the manifests need it and nothing else makes it. */
+/**
+ * Creates the namespace of the command, if a chart needs it and nothing else makes it. Throws for
+ * other manifests: kubectl creates none, and the plan of a mistyped name would check nothing.
+ */
 export function withNamespace(script: Script, copy: ClusterCopy, name: string): Script {
   const { placed, unknowns } = script
   const isNeeded = placed.some(({ at }) => at.namespace === name)
   if (!isNeeded || exists(copy, name) || placed.some((one) => isNamespace(one, name))) return script
+  if (!script.isChart) {
+    const advice = 'check -n, or put its Namespace first in the manifests'
+    throw new Error(`the namespace ${name} does not exist, so kubectl apply would fail; ${advice}`)
+  }
   const value = { apiVersion: 'v1', kind: Namespace.kind, metadata: { name } }
   const manifest = checked({ value, origin: '' })
   const note =
     `The namespace ${name} does not exist. ` +
-    'It is taken to be created first, as by helm --create-namespace.'
+    'It is taken to be created first. Helm fails unless it gets --create-namespace.'
   return {
     ...script,
     placed: [{ manifest, at: { name }, resource: Namespace, isWhole: false }, ...placed],

@@ -27,6 +27,8 @@ const INSTANCE = 'app.kubernetes.io/instance'
 /** The objects that an upgrade deletes. */
 export interface Dropped {
   readonly targets: readonly Target[]
+  /** The release's namespace, if the user may not list its Secrets. */
+  readonly unlistedIn: readonly string[]
   readonly unknowns: readonly string[]
 }
 
@@ -89,7 +91,16 @@ export async function droppedFrom(
         .filter(isLacking)
         .map(({ metadata: { namespace, name } }) => ({ resource, namespace, name })),
   )
+  const { namespace = '' } = splitKey(release)
+  const isListed = copy.parts.some(
+    ({ resource, namespaces }) => resource === Secret && namespaces?.includes(namespace),
+  )
+  const unlistedIn = isListed ? [] : [namespace]
   const unknowns = [
+    ...about(
+      unlistedIn,
+      () => `You may not list Secrets, so those that Helm deletes from ${release} are not shown.`,
+    ),
     ...about(
       targets.length > 0 ? [release] : [],
       (name) =>
@@ -105,7 +116,7 @@ export async function droppedFrom(
       (list) => `A Secret's annotations are not read, so Helm may also delete ${list}.`,
     ),
   ]
-  return { targets, unknowns }
+  return { targets, unlistedIn, unknowns }
 }
 
 /** Controllers copy Helm's annotations to what they make, as from a Deployment to a ReplicaSet. */
@@ -117,6 +128,12 @@ function isPrunable(object: KubeObject): boolean {
     controllerOf(object) === undefined ||
     object.metadata.managedFields?.some(({ manager }) => manager === 'helm') === true
   return isHelms && !isKept && !isDeleting(object)
+}
+
+/** The Secrets of a namespace that no chart has made, as `namespace/name`. */
+export async function secretsOfNoChart(real: KubeClient, namespace: string): Promise<string[]> {
+  const secrets = await secretsIn(real, { namespace, labelSelector: MANAGED.replace('=', '!=') })
+  return (secrets ?? []).map(({ metadata }) => keyOf(metadata))
 }
 
 /** A table has no labels, but can be selected by them. */

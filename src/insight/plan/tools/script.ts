@@ -24,8 +24,12 @@ export interface Hook {
 /** What a tool writes, and what is known of that without trying it. */
 export interface Script {
   readonly placed: readonly Placed[]
+  /** Whether the tool is Helm. */
+  readonly isChart?: boolean
   /** What an upgrade deletes. Undefined unless the manifests are a whole release. */
   readonly dropped?: readonly Target[] | undefined
+  /** The namespaces in which an upgrade may delete Secrets that the user may not list. */
+  readonly unlistedIn?: readonly string[]
   readonly blocks: readonly Block[]
   readonly unknowns: readonly string[]
 }
