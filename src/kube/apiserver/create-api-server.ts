@@ -80,6 +80,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const context = {
     ...main,
     main,
+    otherHomes: new Set(elsewhere.keys()),
     clock,
     random,
     tokens,

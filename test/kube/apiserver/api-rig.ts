@@ -7,7 +7,7 @@ import {
   type Network,
   type Random,
 } from '../../../src/base/index.ts'
-import { connect } from '../../../src/client/index.ts'
+import { connect, type Client } from '../../../src/client/index.ts'
 import { MEMBER_DEFAULTS, startMember } from '../../../src/member/index.ts'
 import { realClock, realRandom, sha1 } from '../../../src/os/index.ts'
 import {
@@ -63,6 +63,8 @@ interface RigOptions {
   /** Delays each message of the store's watches, so that the cache lags. */
   readonly beforeEvent?: () => Promise<void>
   readonly host?: string
+  /** A resource that gets a store of its own, as `/secrets`. */
+  readonly elsewhere?: string
   readonly wallTime?: () => number
   readonly prepare?: () => Promise<void>
   readonly limits?: ApiServerOptions['limits']
@@ -93,6 +95,7 @@ export async function startUnloaded(
     onAnswer = async () => {},
     beforeEvent,
     host = '127.0.0.1',
+    elsewhere,
     wallTime = Date.now,
     prepare = async () => {},
     limits,
@@ -123,9 +126,16 @@ export async function startUnloaded(
     }
   }
   const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
+  const overrides = new Map<string, Client>()
+  if (elsewhere !== undefined) {
+    const openOther = await startStore(t, FOREIGN)
+    const other = connect({ endpoints: ['127.0.0.1:1'], openChannel: () => openOther(true) })
+    overrides.set(elsewhere, other)
+  }
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const { api, main: here } = createApiServer({
+  const { api, main: here, places } = createApiServer({
     client,
+    overrides,
     clock,
     random,
     log,
@@ -141,12 +151,14 @@ export async function startUnloaded(
   const server = await serveObjects(api, place)
   t.teardown(async () => {
     await server.close()
-    here.registry.close()
-    client.close()
+    for (const one of places) {
+      one.registry.close()
+      one.client.close()
+    }
   })
   return {
     caller: new RigCaller(server.url, api),
-    load: () => here.registry.open(),
+    load: async () => void (await Promise.all(places.map(({ registry }) => registry.open()))),
     freeze: () => here.registry.close(),
     openStore,
   }

@@ -53,6 +53,8 @@ export type Lifecycle = 'missing' | 'active' | 'terminating'
 export interface AdmissionServices {
   /** The storage of all resources that `--etcd-servers-overrides` does not name. */
   readonly main: ObjectStorage
+  /** The storage paths of the resources that it names. */
+  readonly otherHomes: ReadonlySet<string>
   readonly clock: Clock
   readonly random: Random
   /** Every connection into the cluster is made by this. */

@@ -1,8 +1,13 @@
 import { ApiError } from '../api-error.ts'
 import type { ApiContext } from '../context.ts'
 import type { Call } from '../http/request.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import type { WatchCache } from '../storage/watch-cache.ts'
 import { actionOf } from './action.ts'
 import { isPrivileged } from './authorize.ts'
+
+/** By another store and a version of a namespace, a revision there that is later than both. */
+const firstReads = new WeakMap<WatchCache, WeakMap<StoredObject, number>>()
 
 /**
  * Rights in a namespace say nothing about an earlier namespace of its name. Rejects with a 410 if
@@ -14,16 +19,32 @@ export async function checkNamespacePast(
   verb: 'list' | 'watch',
   revision: number,
 ): Promise<void> {
-  // The revisions of another store say nothing about the time of a namespace.
-  if (revision <= 0 || target.namespace === '' || registry !== main.registry) return
-  if (isPrivileged(user)) return
+  const isMain = registry === main.registry
+  if ((isMain && revision <= 0) || target.namespace === '' || isPrivileged(user)) return
   const path = `namespaces/${target.namespace}`
   // The user's rights come from this cache, so it has the namespace that they belong to.
-  if (revision >= (registry.index.get(path)?.stored.revision ?? 0)) return
+  const namespace = main.registry.index.get(path)?.stored
+  if (namespace === undefined || (isMain && revision >= namespace.revision)) return
   const everywhere = { ...target, namespace: '' }
   const action = actionOf('GET', { path: '', query }, everywhere, verb === 'watch')
   if (authorize(user, action).isAllowed) return
-  const began = (await main.client.get(main.root + path))?.createRevision ?? 0
-  if (revision >= began) return
+  const began = isMain
+    ? ((await main.client.get(main.root + path))?.createRevision ?? 0)
+    : await firstRead(registry, namespace)
+  if (revision <= 0 || revision >= began) return
   throw new ApiError('Expired', `too old resource version: ${revision} (${began})`)
+}
+
+/**
+ * No revision of another store is known to be that of a namespace's creation. Its past there begins
+ * with the first list or watch instead, which shows no earlier revision, so its client can go on.
+ */
+async function firstRead(registry: WatchCache, namespace: StoredObject): Promise<number> {
+  const known = firstReads.get(registry) ?? new WeakMap<StoredObject, number>()
+  firstReads.set(registry, known)
+  const revision = known.get(namespace) ?? (await registry.latest())
+  // Another request may have come first meanwhile.
+  const first = Math.min(revision, known.get(namespace) ?? revision)
+  known.set(namespace, first)
+  return first
 }

@@ -48,8 +48,8 @@ function bearerOf(server: ObjectApi, token: string): Caller {
 }
 
 /** The service account `robot`, bound to the Role `own` with these rules. */
-async function startWithRobot(t: Test, rules: string): Promise<{ admin: Caller; robot: Caller }> {
-  const { server } = await startApi(t)
+async function startWithRobot(t: Test, rules: string, options: Parameters<typeof startApi>[2] = {}): Promise<{ admin: Caller; robot: Caller }> {
+  const { server } = await startApi(t, undefined, options)
   const admin = new Caller(inMemoryTransport(server, ADMIN))
   await admin.must('POST', `${HOME}/serviceaccounts`, { metadata: { name: 'robot' } })
   const { status } = await admin.must('POST', `${HOME}/serviceaccounts/robot/token`, {})
@@ -335,4 +335,32 @@ void t.test('the past of a namespace ends where it began', async (t) => {
   t.match(await read(`resourceVersion=${first}`), '"items":[]', 'a lower bound shows the present')
   await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('reader', 'ClusterRole'))
   for (const query of pasts) t.match(await read(query), 'old-b', `in all namespaces: ${query}`)
+})
+
+void t.test('the past of a namespace also ends in another store', async (t) => {
+  const { admin, robot } = await startWithRobot(t, 'get on pods', { elsewhere: '/secrets' })
+  const shop = '/api/v1/namespaces/shop'
+  const begin = () => admin.must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+  const versionOf = (object: JsonObject) => textIn(partOf(object, 'metadata'), 'resourceVersion')
+  const add = (name: string) => admin.must('POST', `${shop}/secrets`, { metadata: { name } })
+  await begin()
+  const then = versionOf(await add('old-a'))
+  await add('old-b')
+  await admin.must('DELETE', `${shop}/secrets`)
+  await admin.must('PUT', `${shop}/finalize`, { ...(await admin.must('DELETE', shop)), spec: {} })
+  await admin.call('DELETE', shop)
+  await begin()
+  const reader = { ...role('reader', 'list watch on secrets'), kind: 'ClusterRole' }
+  await admin.must('POST', `${RBAC}/clusterroles`, reader)
+  await admin.must('POST', `${RBAC}/namespaces/shop/rolebindings`, binding('reader', 'ClusterRole'))
+
+  const listed = versionOf(await robot.must('GET', `${shop}/secrets`))
+  await add('new')
+  const read = async (query: string) => (await robot.call('GET', `${shop}/secrets?${query}`)).text
+  const watch = 'watch=true&timeoutSeconds=1'
+  t.match(await read(`resourceVersion=${listed}&${watch}`), '"name":"new"', 'a list goes on')
+  const pasts = ['resourceVersionMatch=Exact', watch].map((one) => `resourceVersion=${then}&${one}`)
+  for (const query of pasts) t.match(await read(query), 'too old resource version', query)
+  await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('reader', 'ClusterRole'))
+  for (const query of pasts) t.match(await read(query), 'old-a', `in all namespaces: ${query}`)
 })

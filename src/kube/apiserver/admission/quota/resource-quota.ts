@@ -2,11 +2,13 @@ import { ApiError } from '../../api-error.ts'
 import { KeyedLock } from '../../../../base/index.ts'
 import type { JsonObject } from '../../../../proto/index.ts'
 import type { ResourceQuota } from '../../../api/generated/core.ts'
-import { valueAt } from '../../../api/json.ts'
+import { partOf, valueAt } from '../../../api/json.ts'
 import { asJson, type KubeObject } from '../../../api/objects/resource.ts'
+import { resourceLimitedBy } from '../../../api/quota/usage.ts'
 import { resourceName } from '../../api-error.ts'
 import type { ObjectStorage } from '../../storage/object-storage.ts'
 import type { Attachment, WriteResult } from '../../storage/object-store.ts'
+import { homeOf } from '../../storage/registry-path.ts'
 import { textToStore, type StoredObject } from '../../storage/stored-object.ts'
 import {
   refusal,
@@ -54,6 +56,7 @@ export const resourceQuota: AdmissionPlugin = {
     const { services } = lookup
     const prefix = prefixOf(attributes)
     const demand = demandOf(attributes, services)
+    if (demand.resource === 'resourcequotas') warnOfOtherStores(attributes, services)
     let quotas = lookup.list(prefix) as unknown as readonly ResourceQuota[]
     // Only a commit finds out that the cache was stale.
     if (attributes.isDryRun || quotaRefusal(quotas, demand) !== undefined) {
@@ -69,6 +72,16 @@ export const resourceQuota: AdmissionPlugin = {
       return inTurn(services, attributes.namespace, charge)
     })
   },
+}
+
+/** No transaction spans two stores, so a recount can come between a charge and its object. */
+function warnOfOtherStores({ object, notes }: Attributes, { otherHomes }: AdmissionServices): void {
+  for (const name of Object.keys(partOf(partOf(object, 'spec'), 'hard'))) {
+    const [plural = '', ...group] = resourceLimitedBy(name)?.split('.') ?? []
+    if (!otherHomes.has(homeOf(`${group.join('.')}/${plural}`))) continue
+    const why = `--etcd-servers-overrides keeps ${plural} in another store`
+    notes.warn(`spec.hard[${name}]: creates in quick succession can exceed it, because ${why}`)
+  }
 }
 
 /** Reads the quotas and commits against them, again if another server's charge came between. */
