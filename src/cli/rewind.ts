@@ -109,7 +109,8 @@ export async function rewind(text: string, flags: RewindFlags): Promise<void> {
   await print(isJson ? [JSON.stringify(json)] : resultLines(result, undo, data?.files.length))
   if (!isJson && next.length > 0)
     await print(['To bring back its objects:', ...next.map((line) => `  ${printable(line)}`)])
-  throwIfRefused(result, 'failed')
+  // Without --to, the same command would undo what this one has written.
+  throwIfRefused(result, `failed; to try them again, repeat it with --to ${report.revision}`)
 }
 
 /** A plan can stop a rewind, but is not required: it needs more rights, and may fail. */

@@ -13,6 +13,7 @@ import { timeText } from '../../kube/api/times.ts'
 import { evictPod } from '../../kube/client/drain.ts'
 import { ApiPast, ignoring } from './api-past.ts'
 import { typeOf } from './declared.ts'
+import { writesTo } from './history.ts'
 import { RewindError } from './moment.ts'
 import { prepareRewind, type RewindOrder } from './rewind.ts'
 import { belongsTo } from './volumes.ts'
@@ -144,9 +145,28 @@ async function askedTime(order: RewindOrder): Promise<number> {
   const { when } = order
   if (when?.type === 'time') return Math.round(when.time)
   if (when?.type === 'ago') return (await clusterTime(order)) - when.milliseconds
-  const { time } = (await prepareRewind(order)).report
+  const { time, revision } = (await prepareRewind(order)).report
   if (time === undefined) throw new RewindError('noTimes', 'the time of that point is not known')
-  return Date.parse(time)
+  return when ? Date.parse(time) : timeBeforeChange(order, revision + 1, Date.parse(time))
+}
+
+/**
+ * For a change from before its start, an API server knows only a time that may be minutes early.
+ * The files would lose the writes of those minutes too, so only the change's own time will do then.
+ */
+async function timeBeforeChange(
+  { client, target }: RewindOrder,
+  revision: number,
+  marked: number,
+): Promise<number> {
+  const past = await ApiPast.open(client)
+  if ((await past.mark(revision))?.revision === revision) return marked
+  const { value: change } = await writesTo(past, target.resource, target, revision).next()
+  if (change?.time !== undefined && !change.isTimeEstimated) {
+    return Math.max(marked, Date.parse(change.time) - 1)
+  }
+  const known = `it is only known to be after ${timeText(marked)}, maybe by minutes`
+  throw new RewindError('noTimes', `--with-data needs --to for that change, because ${known}`)
 }
 
 async function claimsOf({

@@ -19,10 +19,14 @@ export async function goneKindNotes(
   revision: number,
 ): Promise<readonly Note[]> {
   const pairs = await pairsOf(sources, CustomResourceDefinition, {}, revision).catch(
-    (error: unknown) => (error instanceof NoPastError ? undefined : ignoring(403)(error)),
+    (error: unknown) => (error instanceof NoPastError ? [] : ignoring(403)(error)),
   )
+  if (pairs === undefined) {
+    const text = 'any custom kind that was deleted since: you may not list definitions to check'
+    return [{ type: 'left', text }]
+  }
   const notes: Note[] = []
-  for (const { name, past } of (pairs ?? []).filter(({ live }) => live === undefined)) {
+  for (const { name, past } of pairs.filter(({ live }) => live === undefined)) {
     const resource = resourceOf(past as CustomResourceDefinition)
     if (!resource.isNamespaced) continue
     // Only a backup can tell whether there were any.

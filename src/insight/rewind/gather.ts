@@ -12,6 +12,7 @@ import { typeOf } from './declared.ts'
 import { outOfReach } from './moment.ts'
 import { ownersOf } from './owners.ts'
 import type { Pair } from './step.ts'
+import { assertInStore, type Latest } from './stores.ts'
 import { belongsTo, isEphemeral, mayOwnData, STATEFUL_SET, type Storage } from './volumes.ts'
 
 /** Records of what programs did, which no user declares. */
@@ -29,6 +30,8 @@ const HOLDERS = [
 export interface Sources {
   readonly client: KubeClient
   readonly past: Past
+  /** With it, a resource of another store is refused. */
+  readonly latest?: Latest
 }
 
 /** The objects of a rewind. */
@@ -42,11 +45,12 @@ export interface Gathered {
 
 /** The objects of a resource at a revision and now. */
 export async function pairsOf(
-  { client, past }: Sources,
+  { client, past, latest }: Sources,
   served: Resource,
   { namespace, name }: Scope,
   revision: number,
 ): Promise<readonly Pair[]> {
+  if (latest) await assertInStore(client, latest, served, { namespace, name })
   const then = await past.list(served, { namespace, name }, revision)
   if (then === undefined) throw await outOfReach(past, namespace, revision)
   // A backup has each object in the version that it was stored in.

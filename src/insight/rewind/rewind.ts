@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { errorText, UsageError, type Clock } from '../../base/index.ts'
+import { Lease } from '../../kube/api/generated/coordination.ts'
 import { Pod } from '../../kube/api/generated/core.ts'
-import { mergePatch, VersionReader, type Mark, type Past } from '../../kube/api/history/index.ts'
+import { MARK_NAMESPACE, mergePatch, VersionReader } from '../../kube/api/history/index.ts'
+import type { Mark, Past } from '../../kube/api/history/index.ts'
 import { isDeleting, type KubeObject } from '../../kube/api/objects/resource.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import type { Target } from '../../kube/client/target.ts'
@@ -16,6 +18,7 @@ import { revisionOf, RewindError, tooEarly, type When } from './moment.ts'
 import { changeIn, type ObjectChange, type RewindReport, type RewindResult } from './report.ts'
 import { changedKeys, stalePodNotes } from './stale-pods.ts'
 import { labelOf, leave, type Decision, type Note, type Pair, type RewindWrite } from './step.ts'
+import { assertInStore, isInStore } from './stores.ts'
 import { fingerprintOf, StepWriter } from './write.ts'
 import { exactText } from '../../kube/api/numbers/exact-json.ts'
 
@@ -50,13 +53,15 @@ export async function prepareRewind(order: RewindOrder): Promise<Rewind> {
   const { client, clock, target, backup } = order
   const live = await ApiPast.open(client)
   const past = backup ?? live
+  const latest = () => latestRevision(live, target)
+  if (!isNamespace(target)) await assertInStore(client, latest, target.resource, target)
   const revision = await beforeDeletion(past, target, await chooseRevision(order, past, live))
   // The wrong backup must not read as an order to delete the target.
   if ((await backup?.list(target.resource, target, revision))?.items.length === 0) {
     const text = `the backup has no ${labelOf(target)} at revision ${revision}`
     throw new RewindError('notFound', text)
   }
-  const { steps, notes: decided } = await decideAt({ client, past }, target, revision)
+  const { steps, notes: decided } = await decideAt({ client, past, latest }, target, revision)
   const trial = new StepWriter(client, clock, true)
   // Nothing can be tried in a namespace that does not exist yet.
   const isNew = steps.some((step) => isNamespace(step) && step.live === undefined)
@@ -92,8 +97,9 @@ export async function performRewind(
   { revision, digest }: Pick<RewindReport, 'revision' | 'digest'>,
 ): Promise<RewindResult> {
   const live = await ApiPast.open(client)
-  const undoRevision = await latestRevision(live, target)
-  const { steps } = await decideAt({ client, past: backup ?? live }, target, revision)
+  const latest = () => latestRevision(live, target)
+  const undoRevision = await latest()
+  const { steps } = await decideAt({ client, past: backup ?? live, latest }, target, revision)
   if (digestOf(steps) !== digest) {
     const text = `${labelOf(target)} has changed since the diff was made; nothing was written`
     throw new RewindError('changed', text)
@@ -132,9 +138,10 @@ async function attempt(writer: StepWriter, step: RewindWrite): Promise<ObjectCha
   }
 }
 
-async function chooseRevision(order: RewindOrder, past: Past, live: Past): Promise<number> {
+async function chooseRevision(order: RewindOrder, past: Past, live: ApiPast): Promise<number> {
   const { clock, target, when, backup } = order
   if (when !== undefined) {
+    if (when.type !== 'revision' && !backup && !live.isKeelson) await assertDated(order, live)
     // The cluster's clock has dated the history, and this machine's may differ.
     const now = (await live.mark())?.time ?? clock.wallTime()
     const later = when.type === 'time' ? Math.max(now, clock.wallTime()) : now
@@ -152,6 +159,15 @@ async function chooseRevision(order: RewindOrder, past: Past, live: Past): Promi
   }
   const where = target.namespace === undefined ? '' : ` in the namespace ${target.namespace}`
   throw new RewindError('notFound', `no version of ${labelOf(target)} was found${where}; try --to`)
+}
+
+/** The Leases of another store would give a time the wrong revision. */
+async function assertDated({ client, target }: RewindOrder, live: Past): Promise<void> {
+  const latest = () => latestRevision(live, target)
+  const scope = { namespace: MARK_NAMESPACE }
+  if ((await isInStore(client, latest, Lease, scope).catch(ignoring(403))) !== false) return
+  const why = 'the times of revisions come from the Leases, which are kept in another store'
+  throw new RewindError('noTimes', `${why}; name a revision of keelson history instead`)
 }
 
 /** The time just before the next write. On a quiet cluster, a revision's own is minutes earlier. */

@@ -1,6 +1,11 @@
 import t, { type Test } from 'tap'
+import { connect } from '../../../src/client/index.ts'
+import { prepareRewind, type When } from '../../../src/insight/rewind/index.ts'
+import { ConfigMap, Namespace, Secret } from '../../../src/kube/api/generated/core.ts'
 import { objectsOf, partOf } from '../../../src/kube/api/json.ts'
-import { freePorts } from '../../../src/os/index.ts'
+import { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { freePorts, realClock } from '../../../src/os/index.ts'
+import { httpClient } from '../../kube/client/http-client.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { startKeelson, temporaryDir, until, type Program } from '../processes.ts'
 import { ObjectClient } from './unsecured-objects.ts'
@@ -67,6 +72,7 @@ void t.test('a quota also limits a resource that has a store of its own', async 
   const [api] = await startApi(t, await startStore(t), other)
   const spec = { hard: { secrets: '1' } }
   await api.call('POST', `${HOME}/resourcequotas`, { metadata: { name: 'q' }, spec })
+  t.match(api.warning, /spec.hard\[secrets\]: creates in quick succession can exceed it/)
   await until('it is counted', async () => {
     return 'used' in partOf(await api.call('GET', `${HOME}/resourcequotas/q`), 'status')
   })
@@ -100,4 +106,25 @@ void t.test('events that have a store of their own are there and nowhere else', 
   const [without] = await startApi(t, main)
   t.match(await without.call('GET', `${MAPS}/a`), named)
   t.match(await without.call('GET', `${HOME}/events/a`), { code: 404 })
+})
+
+void t.test('a rewind takes no revision of one store for that of another', async (t) => {
+  const other = await startStore(t)
+  const flag = `--etcd-servers-overrides=/secrets#${other},coordination.k8s.io/leases#${await startStore(t)}`
+  const [api] = await startApi(t, await startStore(t), flag)
+  const client = new KubeClient(httpClient({ url: api.url, name: 'test' }))
+  const metadata = { namespace: 'default', name: 'kept' }
+  const target = { resource: Namespace, name: 'default' }
+  const rewind = (when: When) => prepareRewind({ client, clock: realClock, target, when })
+  // The other store is ahead, so the Secret seems to be later than any revision of the main one.
+  const store = connect({ endpoints: [other] })
+  t.teardown(() => store.close())
+  await Promise.all(Array.from({ length: 2000 }, () => store.put('filler', '')))
+  await client.create(Secret, { metadata })
+  const point = await client.create(ConfigMap, { metadata })
+  await client.delete(ConfigMap, metadata)
+  const { report } = await rewind({ type: 'revision', revision: Number(point.metadata.resourceVersion) })
+  t.strictSame(report.changes.map(({ action, object }) => `${action} ${object}`), ['create configmap/kept'])
+  t.match(report.notes, [{ text: /^secrets: this kind is kept in another store/ }])
+  await t.rejects(rewind({ type: 'ago', milliseconds: 1 }), /Leases, which are kept in another store/)
 })

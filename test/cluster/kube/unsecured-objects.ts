@@ -3,10 +3,12 @@ import type { JsonObject } from '../../../src/proto/index.ts'
 
 /** Calls a Kubernetes API that needs no certificate. */
 export class ObjectClient {
-  readonly #url: string
+  readonly url: string
+  /** The header `Warning` of the last response. */
+  warning: string | null = null
 
   constructor(url: string) {
-    this.#url = url
+    this.url = url
   }
 
   /** Resolves once it serves. */
@@ -15,13 +17,13 @@ export class ObjectClient {
   }
 
   async isReady(): Promise<boolean> {
-    const response = await fetch(`${this.#url}/readyz`).catch(() => undefined)
+    const response = await fetch(`${this.url}/readyz`).catch(() => undefined)
     return response?.status === 200
   }
 
   /** How many objects lists have looked at so far. */
   async visited(): Promise<number> {
-    const text = await (await fetch(`${this.#url}/metrics`)).text()
+    const text = await (await fetch(`${this.url}/metrics`)).text()
     return Number(/^apiserver_cache_list_fetched_objects_total (\d+)$/m.exec(text)?.[1])
   }
 
@@ -32,17 +34,18 @@ export class ObjectClient {
     type = 'application/json',
   ): Promise<JsonObject & { readonly code?: number }> {
     const headers = { 'content-type': type, 'user-agent': 'test/1' }
-    const response = await fetch(this.#url + path, {
+    const response = await fetch(this.url + path, {
       method,
       headers,
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     })
+    this.warning = response.headers.get('warning')
     return (await response.json()) as JsonObject
   }
 
   /** The events of a watch, read one after another. */
   async watch(path: string, signal?: AbortSignal): Promise<AsyncIterator<string>> {
-    const { body } = await fetch(this.#url + path, signal === undefined ? {} : { signal })
+    const { body } = await fetch(this.url + path, signal === undefined ? {} : { signal })
     if (body === null) throw new Error('a watch has a body')
     // Lock the body now: fetch cancels an unlocked one when its Response is garbage-collected.
     return splitLines(body[Symbol.asyncIterator]())

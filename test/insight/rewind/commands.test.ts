@@ -6,6 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { sleep } from '../../../src/base/index.ts'
 import { historyOf, performRewind, prepareRewind } from '../../../src/insight/rewind/index.ts'
+import { planData } from '../../../src/insight/rewind/index.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
@@ -13,6 +14,7 @@ import { ConfigMap, Namespace, Pod, Secret } from '../../../src/kube/api/generat
 import { Service, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import { RoleBinding } from '../../../src/kube/api/generated/rbac.ts'
 import { MARK_PATH } from '../../../src/kube/api/history/index.ts'
+import { VOLUME_MARKS } from '../../../src/kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../src/kube/api/objects/resource.ts'
 import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
 import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
@@ -267,6 +269,7 @@ void t.test('a user reads and restores only what the API allows', async (t) => {
   t.match(service, { err: /nothing was changed: .* cannot create resource "services"/, code: 1 })
   const all = await run(t, `rewind ns/default --to ${time} --yes`, kubeconfig)
   t.match(all, { out: /secrets, .*: you may not list them/, err: '1 of 2 writes failed', code: 1 })
+  t.match(all, { out: 'you may not list definitions to check', err: /repeat it with --to \d+/ })
   t.equal(await valueOf('default', 'shared'), 'old', 'a time needs no right to list Leases')
   t.strictSame(
     [await kube.get(Secret, metadata), await kube.get(Service, metadata)],
@@ -350,6 +353,31 @@ void t.test('an undo goes back to just before the change, also after a quiet spe
     Date.parse(report.time ?? '') >= changedAt - 1000,
     '--with-data takes the files of that time',
   )
+})
+
+void t.test('files do not go back by a time that is only estimated', async (t) => {
+  const at = { namespace: 'default', name: 'dated' }
+  const startedAt = Date.now() - 1000
+  const annotations = { [VOLUME_MARKS.history]: JSON.stringify({ everyMs: 1, times: [1] }) }
+  const claims = { metadata: {}, items: [{ metadata: { ...at, annotations }, spec: {} }] }
+  // As an API server that has started since, and finds only the Leases of two minutes before.
+  const client = intercepted(async (method, path, ...rest) => {
+    if (/persistentvolumeclaims(\?limit=\d+)?$/.test(path)) return claims
+    if (!path.startsWith(`${MARK_PATH}?`)) return kube.api.call(method, path, ...rest)
+    return { revision: 1, time: startedAt - 120_000 }
+  })
+  const order = { client, clock, target: { resource: Deployment, ...at } }
+  const dated = (image: string) => {
+    const { spec } = web('default', image)
+    const volumes = [{ name: 'a', persistentVolumeClaim: { claimName: at.name } }]
+    const template = { ...spec.template, spec: { ...spec.template.spec, volumes } }
+    return { metadata: at, spec: { ...spec, template, replicas: 0 } }
+  }
+  await kube.apply(Deployment, dated('shop:1'), 'helm')
+  await kube.apply(Deployment, dated('shop:2'), 'editor')
+  t.ok((await planData(order)).time >= startedAt - 1000, 'a change states its own time')
+  await kube.patch(Deployment, at, { spec: { replicas: 1 } }, { subresource: 'scale' })
+  await t.rejects(planData(order), /--with-data needs --to for that change/)
 })
 
 void t.test('a backup reaches further back than the history', async (t) => {
