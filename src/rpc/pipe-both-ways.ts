@@ -31,7 +31,9 @@ export async function pipeBothWays(
     whenClosed(client).then(() => closeAfter(client, backend, input)),
     // A half-open pair mirrors TCP, where a client must learn that nothing reads its input.
     whenClosed(backend).then(() =>
-      backend.allowHalfOpen && !output ? closeAfter(backend, client) : linger(client, backend, output),
+      backend.allowHalfOpen && !output
+        ? closeAfter(backend, client)
+        : linger(client, backend, output),
     ),
   ]
   const sent = input === undefined ? client : client.pipe(input)

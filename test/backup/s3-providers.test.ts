@@ -2,7 +2,13 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { createServer as createHttps } from 'node:https'
-import { connect, createServer as createTcp, type AddressInfo, type Server, type TcpNetConnectOpts } from 'node:net'
+import {
+  connect,
+  createServer as createTcp,
+  type AddressInfo,
+  type Server,
+  type TcpNetConnectOpts,
+} from 'node:net'
 import t, { type Test } from 'tap'
 import { openPlace, readAll } from '../../src/backup/archive/index.ts'
 import { restic } from '../../src/kube/addons/local-volumes/backups/restic.ts'
@@ -106,10 +112,17 @@ void t.test('HTTPS goes through a tunnel, also that of restic', async (t) => {
   })
 
   await t.test('restic', { skip: !findProgram('restic') && 'restic is not on PATH' }, async (t) => {
-    const s3 = { accessKeyId: 'id', secretAccessKey: 'secret', region: 'a', url: '', endpoint: '' }
+    const s3 = {
+      accessKeyId: 'id',
+      secretAccessKey: 'secret',
+      sessionToken: '',
+      region: 'a',
+      url: '',
+      endpoint: '',
+    }
     const ending = new AbortController()
     const repository = { url: 's3:https://s3.test/bucket', password: 'p', s3 }
-    const ended = restic(repository, ['cat', 'config'], ending).catch(() => {})
+    const ended = restic(repository, ['cat', 'config'], { signal: ending.signal }).catch(() => {})
     await Promise.race([once(server, 'request'), ended])
     ending.abort()
     await ended

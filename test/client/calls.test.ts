@@ -407,8 +407,14 @@ t.test('a key, value or id of a wrong type is a TypeError, and nothing is sent',
   t.same(member(1).calls, [])
 })
 
-t.test("another realm's bytes are a key, and a put that ignores its value needs none", async (t) => {
-  const foreign = runInNewContext('Uint8Array.of(107)') as Uint8Array
-  t.equal(op.get(foreign).wire.requestRange?.key, foreign)
-  t.equal(op.put('k', undefined as never, { ignoreValue: true }).wire.requestPut?.value?.length, 0)
-})
+t.test(
+  "another realm's bytes are a key, and a put that ignores its value needs none",
+  async (t) => {
+    const foreign = runInNewContext('Uint8Array.of(107)') as Uint8Array
+    t.equal(op.get(foreign).wire.requestRange?.key, foreign)
+    t.equal(
+      op.put('k', undefined as never, { ignoreValue: true }).wire.requestPut?.value?.length,
+      0,
+    )
+  },
+)

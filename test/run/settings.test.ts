@@ -120,16 +120,19 @@ void t.test("up checks its agents' flags, and makes their paths absolute", async
   t.throws(() => read('--system-reserved=memory=1GB'), /--system-reserved: want a quantity/)
 })
 
-void t.test("a command gets the service's proxy, and a machine keeps its cluster off it", async (t) => {
-  setVariables(t, { HTTPS_PROXY: '', NO_PROXY: '', no_proxy: 'own.test' })
-  for (const name of ['HTTPS_PROXY', 'https_proxy', 'NO_PROXY']) delete process.env[name]
-  adoptKeys({ https_proxy: 'proxy.test:3128', NO_PROXY: 'far.test' })
-  const given = { 'cluster-cidr': '10.8.0.0/16', 'service-cluster-ip-range': '10.9.0.0/16' }
-  const flags = { clusterDomain: 'home.test', clusterCidr: given['cluster-cidr'] }
-  keepClusterOffProxy({ ip: '192.0.2.1', flags, member: { given } } as unknown as Machine)
-  const inside = ['192.0.2.1', '10.8.1.1', '10.9.1.1', 's3.shop.svc', 's3.shop.svc.home.test']
-  const proxied = [...inside, 'own.test', 'far.test'].filter((host) =>
-    proxyFromEnv(new URL(`https://${host}`), process.env),
-  )
-  t.same(proxied, ['far.test'])
-})
+void t.test(
+  "a command gets the service's proxy, and a machine keeps its cluster off it",
+  async (t) => {
+    setVariables(t, { HTTPS_PROXY: '', NO_PROXY: '', no_proxy: 'own.test' })
+    for (const name of ['HTTPS_PROXY', 'https_proxy', 'NO_PROXY']) delete process.env[name]
+    adoptKeys({ https_proxy: 'proxy.test:3128', NO_PROXY: 'far.test' })
+    const given = { 'service-cluster-ip-range': ['10.9.0.0/16'] }
+    const flags = { clusterDomain: 'home.test', clusterCidr: '10.8.0.0/16' }
+    keepClusterOffProxy({ ip: '192.0.2.1', flags, member: { given } } as unknown as Machine)
+    const inside = ['192.0.2.1', '10.8.1.1', '10.9.1.1', 's3.shop.svc', 's3.shop.svc.home.test']
+    const proxied = [...inside, 'own.test', 'far.test'].filter((host) =>
+      proxyFromEnv(new URL(`https://${host}`), process.env),
+    )
+    t.same(proxied, ['far.test'])
+  },
+)

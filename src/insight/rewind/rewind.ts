@@ -69,7 +69,7 @@ export async function prepareRewind(order: RewindOrder): Promise<Rewind> {
   for (const step of steps) {
     changes.push(isNew && step.namespace ? changeIn(step) : await attempt(trial, step))
   }
-  const mark = await past.mark(revision)
+  const mark = (await hasTimes(order, live)) ? await past.mark(revision) : undefined
   const isUndo = order.when === undefined && backup === undefined
   const time =
     mark && new Date(isUndo ? await endOf(past, revision, mark) : mark.time).toISOString()
@@ -141,7 +141,10 @@ async function attempt(writer: StepWriter, step: RewindWrite): Promise<ObjectCha
 async function chooseRevision(order: RewindOrder, past: Past, live: ApiPast): Promise<number> {
   const { clock, target, when, backup } = order
   if (when !== undefined) {
-    if (when.type !== 'revision' && !backup && !live.isKeelson) await assertDated(order, live)
+    if (when.type !== 'revision' && !(await hasTimes(order, live))) {
+      const why = 'the times of revisions come from the Leases, which are kept in another store'
+      throw new RewindError('noTimes', `${why}; name a revision instead`)
+    }
     // The cluster's clock has dated the history, and this machine's may differ.
     const now = (await live.mark())?.time ?? clock.wallTime()
     const later = when.type === 'time' ? Math.max(now, clock.wallTime()) : now
@@ -161,13 +164,12 @@ async function chooseRevision(order: RewindOrder, past: Past, live: ApiPast): Pr
   throw new RewindError('notFound', `no version of ${labelOf(target)} was found${where}; try --to`)
 }
 
-/** The Leases of another store would give a time the wrong revision. */
-async function assertDated({ client, target }: RewindOrder, live: Past): Promise<void> {
+/** Whether times can be told. The Leases of another store would give a revision a wrong one. */
+async function hasTimes({ client, target, backup }: RewindOrder, live: ApiPast): Promise<boolean> {
+  if (backup !== undefined || live.isKeelson) return true
   const latest = () => latestRevision(live, target)
   const scope = { namespace: MARK_NAMESPACE }
-  if ((await isInStore(client, latest, Lease, scope).catch(ignoring(403))) !== false) return
-  const why = 'the times of revisions come from the Leases, which are kept in another store'
-  throw new RewindError('noTimes', `${why}; name a revision of keelson history instead`)
+  return (await isInStore(client, latest, Lease, scope).catch(ignoring(403))) ?? true
 }
 
 /** The time just before the next write. On a quiet cluster, a revision's own is minutes earlier. */

@@ -27,7 +27,10 @@ export function proxyFromEnv(server: URL, env: Variables): string | undefined {
 }
 
 /** `NO_PROXY` with loopback and more entries, in both spellings, since programs prefer either. */
-export function withoutProxyFor(entries: readonly string[], env: Variables): Record<string, string> {
+export function withoutProxyFor(
+  entries: readonly string[],
+  env: Variables,
+): Record<string, string> {
   const list = [...new Set([...exemptIn(env), ...entries])].filter(Boolean).join()
   return { NO_PROXY: list, no_proxy: list }
 }

@@ -31,7 +31,8 @@ export async function serviceVariablesIfInstalled(): Promise<Variables | undefin
 /** Gives this process the service's S3 keys and proxy. It may mean others, so its own go first. */
 export function adoptKeys(ofService: Variables): void {
   for (const [name, value] of Object.entries(ofService)) {
-    if (PROXY_VARIABLE.test(name)) process.env[name.toUpperCase()] ??= process.env[name.toLowerCase()] ?? value
+    if (PROXY_VARIABLE.test(name))
+      process.env[name.toUpperCase()] ??= process.env[name.toLowerCase()] ?? value
   }
   if (Object.keys(process.env).some((name) => /^AWS_(ACCESS_KEY_ID|PROFILE)$/.test(name))) return
   for (const [name, value] of Object.entries(ofService)) {

@@ -123,8 +123,17 @@ void t.test('a rewind takes no revision of one store for that of another', async
   await client.create(Secret, { metadata })
   const point = await client.create(ConfigMap, { metadata })
   await client.delete(ConfigMap, metadata)
-  const { report } = await rewind({ type: 'revision', revision: Number(point.metadata.resourceVersion) })
-  t.strictSame(report.changes.map(({ action, object }) => `${action} ${object}`), ['create configmap/kept'])
+  const { report } = await rewind({
+    type: 'revision',
+    revision: Number(point.metadata.resourceVersion),
+  })
+  t.strictSame(
+    report.changes.map(({ action, object }) => `${action} ${object}`),
+    ['create configmap/kept'],
+  )
   t.match(report.notes, [{ text: /^secrets: this kind is kept in another store/ }])
-  await t.rejects(rewind({ type: 'ago', milliseconds: 1 }), /Leases, which are kept in another store/)
+  await t.rejects(
+    rewind({ type: 'ago', milliseconds: 1 }),
+    /Leases, which are kept in another store/,
+  )
 })

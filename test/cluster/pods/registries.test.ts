@@ -42,11 +42,14 @@ async function startRegistry(t: Test): Promise<Server> {
   writeFileSync(CA_FILE, certificates.ca)
   const options = { pullThrough: false, isReadOnly: true, ownHosts: [HOST, FAR], log: SILENT_LOG }
   const handler = registryHandler(store, options)
-  const server = createServer(await certificates.sign({ hosts: [HOST, FAR] }), (request, response) => {
-    const isKnown = request.headers.authorization === `Basic ${base64('user:right')}`
-    if (isKnown || request.url?.startsWith('/v2/public/')) return handler(request, response)
-    response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
-  })
+  const server = createServer(
+    await certificates.sign({ hosts: [HOST, FAR] }),
+    (request, response) => {
+      const isKnown = request.headers.authorization === `Basic ${base64('user:right')}`
+      if (isKnown || request.url?.startsWith('/v2/public/')) return handler(request, response)
+      response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
+    },
+  )
   await once(server.listen(443, HOST), 'listening')
   t.teardown(() => server.close().closeAllConnections())
   return server

@@ -133,7 +133,11 @@ export async function startUnloaded(
     overrides.set(elsewhere, other)
   }
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const { api, main: here, places } = createApiServer({
+  const {
+    api,
+    main: here,
+    places,
+  } = createApiServer({
     client,
     overrides,
     clock,

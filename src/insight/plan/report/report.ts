@@ -45,7 +45,14 @@ export function reportOf(
     data: [...dataEffects(course), ...strandedClaims(course), ...movedClaims(course)],
     nodes: roomOnNodes(course),
     loop,
-    unknowns: [...made.unknowns, ...about(secrets, (list) => `Pods need these, which the manifests lack and Helm may delete: ${list}.`), ...unknownsOf(copy, course, { steps, workloads, deleted })],
+    unknowns: [
+      ...made.unknowns,
+      ...about(
+        secrets,
+        (list) => `Pods need these, which the manifests lack and Helm may delete: ${list}.`,
+      ),
+      ...unknownsOf(copy, course, { steps, workloads, deleted }),
+    ],
   }
   const has: Record<Hazard, boolean> = {
     outage: facts.outages.length > 0 || findings.some(({ isOutage }) => isOutage),

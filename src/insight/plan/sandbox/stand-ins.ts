@@ -92,7 +92,8 @@ export function nodeAgents(scene: Scene): Controller {
       const lacks = needsOf(pod)
         .filter(({ kind }) => scene.isListed(kind === Secret.kind ? Secret : ConfigMap))
         .map((need) => lackOf(need, view))
-      const problem = lacks.find(Boolean) ?? lackOfPort(pod) ?? (node && lackOfImage(pod, node, view.list(Node)))
+      const problem =
+        lacks.find(Boolean) ?? lackOfPort(pod) ?? (node && lackOfImage(pod, node, view.list(Node)))
       if (problem === undefined) return later('start', START_MS, report(pod, view.now))
       if (conditionOf(pod.status.conditions, 'Ready')?.message === problem) return {}
       return { writes: [report(pod, view.now, problem)] }

@@ -112,7 +112,12 @@ function framed(chunk: Uint8Array): Uint8Array {
 }
 
 /** Completes an upgrade, and pipes the two connections together until one closes. */
-async function join(response: ApiResponse, client: Duplex, backend: Duplex, output: Transform | undefined): Promise<void> {
+async function join(
+  response: ApiResponse,
+  client: Duplex,
+  backend: Duplex,
+  output: Transform | undefined,
+): Promise<void> {
   const { status, headers } = response
   const lines = Object.entries(headers).flatMap(([name, values = []]) => {
     return [values].flat().map((value) => `${name}: ${value}\r\n`)

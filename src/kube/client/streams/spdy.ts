@@ -64,7 +64,7 @@ export async function* readSpdy(
 
 /** The whole frames at the start of some bytes. */
 export function* splitFrames(bytes: Buffer): Generator<Buffer, void, void> {
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + HEADER_BYTES + bytes.readUIntBE(at + 5, 3)
     if (end > bytes.length) return
     yield bytes.subarray(at, end)

@@ -79,10 +79,7 @@ function portNumber(text: string): number {
  * Repeats an upgrade request to the runtime, and pipes the two connections together. The runtime
  * answers the client itself, so every protocol that it speaks works. Rejects if it is unreachable.
  */
-export async function joinStream(
-  url: URL,
-  request: IncomingMessage,
-): Promise<void> {
+export async function joinStream(url: URL, request: IncomingMessage): Promise<void> {
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const runtime = connect({ host, port: Number(url.port || 80), noDelay: true })
   await once(runtime, 'connect')
@@ -93,5 +90,9 @@ export async function joinStream(
   runtime.write(`${start}${headers.join('')}\r\n`, 'latin1')
   const client = request.socket.setKeepAlive(true, PROBE_AFTER_MS)
   const isSpdy = /^spdy\//i.test(request.headers.upgrade ?? '')
-  await pipeBothWays(client, runtime, isSpdy ? { input: new HeldPings(runtime), output: new StatusGuard() } : {})
+  await pipeBothWays(
+    client,
+    runtime,
+    isSpdy ? { input: new HeldPings(runtime), output: new StatusGuard() } : {},
+  )
 }

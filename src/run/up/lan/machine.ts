@@ -87,7 +87,12 @@ export class LanMachine {
     this.#host = host
     this.link = `veth${spec.index}`
     this.#cgroups = host.cgroups.folders.map((folder) => join(folder, spec.name))
-    const containerd = [...(spec.launcher ?? []), 'containerd', '--config', containerdConfigFile(dir)]
+    const containerd = [
+      ...(spec.launcher ?? []),
+      'containerd',
+      '--config',
+      containerdConfigFile(dir),
+    ]
     this.#services = { containerd, ...spec.services }
   }
 

@@ -144,7 +144,12 @@ export class RealNodes {
     })
   }
 
-  async #add(name: string, index: number, sandboxImage: string | undefined, proxy: PullProxy | undefined): Promise<void> {
+  async #add(
+    name: string,
+    index: number,
+    sandboxImage: string | undefined,
+    proxy: PullProxy | undefined,
+  ): Promise<void> {
     const ips = this.#families.map((family) => machineIp(index, family))
     const { keysDir } = this.#options
     const dir = this.#lan.dirOf(name)

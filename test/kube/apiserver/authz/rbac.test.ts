@@ -48,7 +48,11 @@ function bearerOf(server: ObjectApi, token: string): Caller {
 }
 
 /** The service account `robot`, bound to the Role `own` with these rules. */
-async function startWithRobot(t: Test, rules: string, options: Parameters<typeof startApi>[2] = {}): Promise<{ admin: Caller; robot: Caller }> {
+async function startWithRobot(
+  t: Test,
+  rules: string,
+  options: Parameters<typeof startApi>[2] = {},
+): Promise<{ admin: Caller; robot: Caller }> {
   const { server } = await startApi(t, undefined, options)
   const admin = new Caller(inMemoryTransport(server, ADMIN))
   await admin.must('POST', `${HOME}/serviceaccounts`, { metadata: { name: 'robot' } })

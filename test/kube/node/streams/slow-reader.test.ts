@@ -11,7 +11,12 @@ import { mock } from 'node:test'
 import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
 import { WebSocket } from 'ws'
-import { dataFrames, endFrame, readSpdy, splitFrames } from '../../../../src/kube/client/streams/spdy.ts'
+import {
+  dataFrames,
+  endFrame,
+  readSpdy,
+  splitFrames,
+} from '../../../../src/kube/client/streams/spdy.ts'
 import { acceptWebSocket } from '../../../../src/kube/apiserver/connect/websocket.ts'
 import type { ApiRequest } from '../../../../src/kube/apiserver/http/message.ts'
 import { StatusGuard } from '../../../../src/kube/client/streams/status-guard.ts'
@@ -114,9 +119,15 @@ await t.test('a failure is added only where a status is due and missing', async 
   t.equal(await passed(V4_HEAD, OUTPUT, SUCCESS, endFrame(1), PING.subarray(0, 9)), 'the same')
   t.equal(await passed(V4_HEAD.replace('v4', 'v3'), OUTPUT, endFrame(1)), 'the same')
   t.equal(await passed(V4_HEAD.replace('101', '403'), Buffer.from('no')), 'the same')
-  t.match(await passed(V4_HEAD, OUTPUT, OUTPUT.subarray(0, 10)), /^.{8}whole.{8}\{.*incomplete"\}$/s)
+  t.match(
+    await passed(V4_HEAD, OUTPUT, OUTPUT.subarray(0, 10)),
+    /^.{8}whole.{8}\{.*incomplete"\}$/s,
+  )
   const ended = await passed(V4_HEAD, endFrame(1))
-  t.ok(ended.endsWith(`incomplete"}${endFrame(1).toString('latin1')}`), 'before the end of its stream')
+  t.ok(
+    ended.endsWith(`incomplete"}${endFrame(1).toString('latin1')}`),
+    'before the end of its stream',
+  )
 })
 
 const skip = findProgram('kubectl') === undefined && 'kubectl is not on PATH'
@@ -126,16 +137,31 @@ await t.test('kubectl fails if the output is cut', { skip }, async (t) => {
   const data = (pem: string): string => Buffer.from(pem).toString('base64')
   const { ca, cert, key } = rig.admin
   const config = {
-    clusters: [{ name: 'c', cluster: { server: rig.apiUrl, 'certificate-authority-data': data(ca) } }],
-    users: [{ name: 'u', user: { 'client-certificate-data': data(cert), 'client-key-data': data(key) } }],
+    clusters: [
+      { name: 'c', cluster: { server: rig.apiUrl, 'certificate-authority-data': data(ca) } },
+    ],
+    users: [
+      { name: 'u', user: { 'client-certificate-data': data(cert), 'client-key-data': data(key) } },
+    ],
     contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
     'current-context': 'c',
   }
   writeFileSync(join(dir, 'config'), JSON.stringify(config))
   /** Runs kubectl against a runtime or a node that sends one line, and then calls `finish`. */
-  const exec = async (server: typeof runtimes, finish: (socket: Socket) => void, overWs = false) => {
-    const env = { PATH: process.env['PATH'], HOME: dir, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: `${overWs}` }
-    const child = spawn('kubectl', ['--kubeconfig=config', 'exec', 'web', '--', 'cat'], { env, cwd: dir })
+  const exec = async (
+    server: typeof runtimes,
+    finish: (socket: Socket) => void,
+    overWs = false,
+  ) => {
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: dir,
+      KUBECTL_REMOTE_COMMAND_WEBSOCKETS: `${overWs}`,
+    }
+    const child = spawn('kubectl', ['--kubeconfig=config', 'exec', 'web', '--', 'cat'], {
+      env,
+      cwd: dir,
+    })
     const ended = Promise.all([once(child, 'exit'), text(child.stderr)])
     const [, socket] = (await once(server, 'upgrade')) as [IncomingMessage, Socket]
     socket.on('error', () => {}).write(V4_HEAD)
@@ -158,7 +184,11 @@ await t.test('kubectl fails if the output is cut', { skip }, async (t) => {
   const failed = { code: 1, err: INCOMPLETE }
   t.same(await exec(runtimes, (socket) => socket.end(SUCCESS)), { code: 0, err: '' })
   t.match(await exec(runtimes, (socket) => socket.resetAndDestroy()), failed, 'by the runtime')
-  t.match(await exec(runtimes, (socket) => socket.resetAndDestroy(), true), failed, 'over WebSocket')
+  t.match(
+    await exec(runtimes, (socket) => socket.resetAndDestroy(), true),
+    failed,
+    'over WebSocket',
+  )
 
   const node = createHttps(await rig.authority.issue({ name: 'system:node:n1', hosts: [NODE_IP] }))
   const route = `${NODE_IP}:10250`
