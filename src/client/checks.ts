@@ -7,8 +7,13 @@ export function wrongType(name: string, wanted: string, given: unknown): TypeErr
   return new TypeError(`${name} must be ${wanted}, but its type is ${type}`)
 }
 
-/** Returns the id, or throws TypeError. A number cannot hold all 64 bits of one. */
+/**
+ * Returns the id, or throws TypeError. Callers in JavaScript also give it as a string of digits, or
+ * as a number. One beyond 2^53 may have been rounded, and so is refused.
+ */
 export function checkedId(id: bigint, owner: 'lease' | 'member'): bigint {
-  if (typeof id !== 'bigint') throw wrongType(`the id of a ${owner}`, 'a bigint', id)
-  return id
+  const given: unknown = id
+  const isDigits = typeof given === 'string' && /^(-?\d+|0x[\da-f]+)$/i.test(given)
+  if (typeof given === 'bigint' || isDigits || Number.isSafeInteger(given)) return BigInt(id)
+  throw wrongType(`the id of a ${owner}`, 'a bigint', id)
 }

@@ -397,12 +397,13 @@ t.test('a key, value or id of a wrong type is a TypeError, and nothing is sent',
     (one) => client.txn().else(one),
   ]
   const refusal = { name: 'TypeError', message: /must be .*, but its type is \w+$/ }
-  for (const wrong of [5, true, { a: 1 }, ['x'], new Uint16Array(1), null, undefined] as never[]) {
+  for (const wrong of [2 ** 60, true, { a: 1 }, ['x'], new Uint16Array(1), null, undefined] as never[]) {
     for (const call of rejecting) await t.rejects(call(wrong), refusal, String(call))
     for (const call of throwing) t.throws(() => call(wrong), refusal, String(call))
   }
   await t.rejects(client.put('k', 'v', { lease: { id: 1n } as never }), refusal)
-  await t.rejects(lease.grant(5, { id: 7 as never }), refusal)
+  await t.rejects(lease.grant(5, { id: 'seven' as never }), refusal)
+  for (const id of [7, '7'] as never[]) t.equal(compare.lease('k').equals(id).wire.lease, 7n)
   await t.rejects(client.delete({ key: bytes('a'), rangeEnd: 5 as never }), refusal)
   t.same(member(1).calls, [])
 })
