@@ -56,6 +56,7 @@ void t.test(
       await checkGateway(t, box)
       await checkTls(t, box, host)
       await checkAnnotations(t, box, host)
+      await checkHttpsOnly(t, box, host)
       await checkRollouts(t, box, system, host)
       await checkTraefik(t, box)
     } catch (error) {
@@ -144,6 +145,21 @@ async function checkAnnotations(t: Test, box: PodBox, host: string): Promise<voi
   await box.until('the password opens it', async () => (await get('a:secret')) === WELCOME)
   t.equal(await get('a:wrong'), '401')
   await box.delete(Ingress, 'admin')
+}
+
+async function checkHttpsOnly(t: Test, box: PodBox, host: string): Promise<void> {
+  const annotations = { 'traefik.ingress.kubernetes.io/router.entrypoints': 'websecure' }
+  const backend = { service: { name: 'shop', port: { number: 80 } } }
+  const headers = { host: 'secure.example.com' }
+  const http = { paths: [{ path: '/', pathType: 'Prefix', backend } as const] }
+  const metadata = { name: 'secure', annotations }
+  await box.create(Ingress, { metadata, spec: { rules: [{ ...headers, http }] } })
+  const overTls = { host, headers, ca: '', rejectUnauthorized: false }
+  await box.until('it is served with the default certificate', async () => {
+    return (await outcomeOf(ask(443, '/', overTls))) === WELCOME
+  })
+  t.equal(await outcomeOf(ask(80, '/', { host, headers })), '404')
+  await box.delete(Ingress, 'secure')
 }
 
 /** Three clients keep their connections, and one opens a new one for each request. */

@@ -1,5 +1,6 @@
 // What the add-ons' accounts may not do. Their end-to-end tests show that the rest suffices.
 import type { Test } from 'tap'
+import { DEFAULT_CERTIFICATE } from '../../../src/kube/addons/ingress/names.ts'
 import { proxyAt } from '../../../src/kube/addons/ingress/proxy-objects.ts'
 import { SECRET_NAME, SECRET_NAMESPACE } from '../../../src/kube/addons/snapshots/binding.ts'
 import {
@@ -128,6 +129,8 @@ export async function checkIngress(t: Test, admin: KubeClient, asAddon: AsAddon)
   await t.rejects(ingress.patch(Service, proxy, { spec }), /cannot get externalIPs/)
   const token = { ...proxyAt('gateway-a-0123456789abcdef'), annotations: OF_ACCOUNT }
   await t.rejects(ingress.create(Secret, { metadata: token, type: TOKEN }), /cannot get the type/)
+  const fallback = { metadata: { ...DEFAULT_CERTIFICATE, annotations: OF_ACCOUNT }, type: TOKEN }
+  await t.rejects(ingress.create(Secret, fallback), /it is no proxy/)
   await t.rejects(ingress.patch(Secret, FOREIGN, {}), CANNOT)
   await t.rejects(ingress.delete(Secret, FOREIGN), /it is no proxy/)
   await admin.create(Service, { metadata: FOREIGN, spec: { ports: [{ port: 80 }] } })

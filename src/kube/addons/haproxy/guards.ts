@@ -1,10 +1,12 @@
 import { assert } from '../../../base/index.ts'
 import { bodyLimitLines } from './body-limit.ts'
 import type { Configuration } from './configuration.ts'
-import type { Guard, Login } from './model.ts'
+import type { ClientLimits, Guard, Login } from './model.ts'
 import { isHeaderValue, isPasswordHash, isRange } from './syntax.ts'
-import { literal, word } from './words.ts'
+import { identifier, integer, literal, word } from './words.ts'
 
+/** How many clients a limit remembers. The oldest make room for new ones. */
+const CLIENTS_MAX = 20_000
 const APR1 = '$apr1$'
 const SHA1 = '{SHA}'
 const UNAUTHORIZED = 'content-type text/plain string Unauthorized'
@@ -62,16 +64,45 @@ end)
 
 /** The lines of a backend that refuse requests. */
 export function guardLines(config: Configuration, guard: Guard = {}): readonly string[] {
-  const { allowedRanges, deniedRanges, login, bodyBytesMax } = guard
-  const isFrom = (ranges: readonly string[]): string => {
-    assert(ranges.every(isRange), 'a range of a model is an address or a CIDR')
-    return `{ src -f ${config.file(`#\n${ranges.join('\n')}\n`, 'list')} }`
-  }
+  const { allowedRanges, deniedRanges, limits, login, bodyBytesMax } = guard
+  const isFrom = (ranges: readonly string[]): string => sourceTest(config, ranges)
   return [
     ...(deniedRanges ? [`http-request return status 403 if ${isFrom(deniedRanges)}`] : []),
     ...(allowedRanges ? [`http-request return status 403 unless ${isFrom(allowedRanges)}`] : []),
+    ...(limits ? limitLines(config, limits) : []),
     ...(bodyBytesMax ? bodyLimitLines(config, bodyBytesMax) : []),
     ...(login ? loginLines(config, login) : []),
+  ]
+}
+
+/** The condition that the client's address lies in one of the ranges. */
+export function sourceTest(config: Configuration, ranges: readonly string[]): string {
+  assert(ranges.every(isRange), 'a range of a model is an address or a CIDR')
+  return `{ src -f ${config.file(`#\n${ranges.join('\n')}\n`, 'list')} }`
+}
+
+/** HAProxy has three counters for a request. The last is that of the open requests. */
+function limitLines(config: Configuration, limits: ClientLimits): readonly string[] {
+  const { name, rates, openRequests, exemptRanges } = limits
+  assert(rates.length <= 2, 'each rate has a counter')
+  const unlessExempt = exemptRanges ? ` unless ${sourceTest(config, exemptRanges)}` : ''
+  const track = (counter: number, seconds: number, data: string): string => {
+    const table = identifier(`limit${counter}-${name}`)
+    config.sectionOnce(`backend ${table}`, [
+      `stick-table type ipv6 size ${CLIENTS_MAX} expire ${integer(2 * seconds)}s store ${data}`,
+    ])
+    return `http-request track-sc${counter} src table ${table}${unlessExempt}`
+  }
+  const refuse = 'http-request return status 503 if'
+  return [
+    ...(openRequests === undefined
+      ? []
+      : [track(2, 1, 'conn_cur'), `${refuse} { sc_conn_cur(2) gt ${integer(openRequests)} }`]),
+    ...rates.flatMap(({ requests, seconds }, counter) => [
+      track(counter, seconds, `gpc0,gpc0_rate(${integer(seconds)}s)`),
+      `${refuse} { sc_gpc0_rate(${counter}) ge ${integer(requests)} }`,
+    ]),
+    ...rates.map((_, counter) => `http-request sc-inc-gpc0(${counter})`),
   ]
 }
 

@@ -148,10 +148,21 @@ export interface Rewrite {
 export interface Guard {
   readonly allowedRanges?: readonly string[] | undefined
   readonly deniedRanges?: readonly string[] | undefined
+  readonly limits?: ClientLimits | undefined
   readonly login?: Login | undefined
   readonly externalAuth?: ExternalAuth | undefined
   /** A larger body gets 413. */
   readonly bodyBytesMax?: number | undefined
+}
+
+/** How much one client address may ask. More gets 503. A reload starts the counts anew. */
+export interface ClientLimits {
+  /** Routes whose limits have the same name share their counts. */
+  readonly name: string
+  /** At most two. Refused requests do not count. */
+  readonly rates: readonly { readonly requests: number; readonly seconds: number }[]
+  readonly openRequests?: number | undefined
+  readonly exemptRanges?: readonly string[] | undefined
 }
 
 /**

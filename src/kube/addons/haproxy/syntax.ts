@@ -39,6 +39,12 @@ export function isRange(text: string): boolean {
   return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)
 }
 
+/** The ranges of a list with commas, or undefined if one of them is wrong. */
+export function rangesOf(text: string): readonly string[] | undefined {
+  const ranges = text.split(',').map((one) => one.trim())
+  return ranges.every(isRange) ? ranges : undefined
+}
+
 /** Whether the text can follow a {@link isPattern} as a new path. */
 export function isRewriteTarget(text: string): boolean {
   return /^[/$]/.test(text) && isPath(`/${text}`) && !/\\|\$(?![1-9])/.test(text)

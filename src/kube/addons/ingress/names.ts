@@ -9,6 +9,9 @@ export const DEFAULT_CLASS_MARK = 'ingressclass.kubernetes.io/is-default-class'
 /** The proxies run here, where no user of another namespace can read their keys. */
 export const PROXY_NAMESPACE = 'kube-system'
 
+/** The TLS Secret for hosts that need HTTPS, and have no certificate of their own. */
+export const DEFAULT_CERTIFICATE = { namespace: PROXY_NAMESPACE, name: 'keelson-ingress-tls' }
+
 /** The label of a proxy's objects and pods. Its value is the proxy's name. */
 export const PROXY_LABEL = 'keelson.io/proxy'
 

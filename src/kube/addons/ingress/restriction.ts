@@ -3,7 +3,7 @@ import { Secret, Service, type Container } from '../../api/generated/core.ts'
 import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { ruleFor, type Restriction, type WriteRule } from '../addon.ts'
-import { PROXY_LABEL } from './names.ts'
+import { DEFAULT_CERTIFICATE, PROXY_LABEL } from './names.ts'
 
 /** The proxy of all Ingresses, or that of a Gateway. */
 const PROXY_NAME = /^(keelson-ingress|gateway-.*-[\da-f]{16})$/
@@ -42,12 +42,22 @@ const CONFINED = {
   seccompProfile: { type: 'RuntimeDefault' },
 }
 
-/** It writes only proxies, which get nothing else of `kube-system` or of their nodes. */
+const PROXY_SECRET = proxyRule(Secret, ({ type = 'Opaque' }: Draft<Secret>) =>
+  type === 'Opaque' ? [] : [`the type ${type}`],
+)
+
+/**
+ * It writes only proxies, which get nothing else of `kube-system` or of their nodes. It may also
+ * create the default certificate.
+ */
 export const INGRESS_RESTRICTION: Restriction = {
   writes: [
-    proxyRule(Secret, ({ type = 'Opaque' }: Draft<Secret>) =>
-      type === 'Opaque' ? [] : [`the type ${type}`],
-    ),
+    ruleFor(Secret, (change, stored) => {
+      const { before, after } = change
+      const isDefault = after?.metadata.name === DEFAULT_CERTIFICATE.name
+      if (before === undefined && isDefault && after.type === 'kubernetes.io/tls') return undefined
+      return PROXY_SECRET.refusal(change, stored)
+    }),
     proxyRule(Service, servicePowers),
     proxyRule(Deployment, podPowers),
   ],

@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { createServer, request, type IncomingMessage, type RequestListener } from 'node:http'
+import { createServer, request, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { createServer as createSecureServer } from 'node:https'
 import type { Socket } from 'node:net'
@@ -13,8 +13,9 @@ import { Secret, Service } from '../../../../src/kube/api/generated/core.ts'
 import { Ingress, IngressClass } from '../../../../src/kube/api/generated/networking.ts'
 import type { KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import { freePorts } from '../../../../src/os/index.ts'
+import { until } from '../../../cluster/processes.ts'
 import { makeCertificates } from '../../../rpc/certificates.ts'
-import { planOf, stored, wokenBy } from '../../controllers/plan-rig.ts'
+import { actionsOf, planOf, stored, wokenBy } from '../../controllers/plan-rig.ts'
 import {
   ask,
   echo,
@@ -22,7 +23,9 @@ import {
   NEEDS_PROXY,
   outcomeOf,
   startProxy,
+  tally,
 } from '../proxy/running-proxy.ts'
+import { DOCUMENTED } from './documented-annotations.ts'
 import {
   echoServices,
   eventsOf,
@@ -48,18 +51,27 @@ const HASHES = {
   sha256: '$5$gTRqjRn964ucWzKy$9uzqktXX4d5N4PVBCByK6FjJYw4fJLHzE3uI5AgthYD',
   bcrypt: '$2y$05$abcdefghijklmnopqrstuuXYfZuHwbW6XD1To6ttcj/6MLZzfG3/a',
 }
+const NGINX = 'nginx.ingress.kubernetes.io'
+const TRAEFIK = 'traefik.ingress.kubernetes.io'
 const LOGIN = { 'auth-type': 'basic', 'auth-secret': 'users' }
 
-/** An Ingress for the host `NAME.test`. A second one of that host is `NAME.MORE`. */
+/**
+ * An Ingress for the host `NAME.test`. A second one of that host is `NAME.MORE`. Keys without a
+ * prefix are those of ingress-nginx.
+ */
 function ingress(name: string, values: Record<string, string>, path = '/', to = 'a'): Ingress {
   const annotations = Object.fromEntries(
-    Object.entries(values).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+    Object.entries(values).map(([key, value]) => [key.includes('/') ? key : `${NGINX}/${key}`, value]),
   )
   const backend = { service: { name: to, port: { number: 80 } } }
   const paths = [{ path, pathType: 'ImplementationSpecific', backend } as const]
   const rules = [{ host: `${name.split('.')[0]}.test`, http: { paths } }]
   const metadata = { ...metadataOf(name), annotations }
   return stored(Ingress, { metadata, spec: { ingressClassName: 'nginx', rules } })
+}
+
+function annotated(objects: readonly KubeObject[], annotations: Record<string, string>) {
+  return objects.map((one) => ({ ...one, metadata: { ...one.metadata, annotations } }))
 }
 
 function secret(key: string, values: Record<string, string>): Secret {
@@ -396,7 +408,6 @@ void t.test('auth-url', NEEDS_PROXY, async (t) => {
 })
 
 void t.test('a guard of another controller closes its Ingress', NEEDS_PROXY, async (t) => {
-  const NGINX = 'nginx.ingress.kubernetes.io'
   const table = [
     [`${NGINX}/auth-tls-secret`, 'default/ca', '503'],
     [`${NGINX}/auth-proxy-set-headers`, 'groups', '503'],
@@ -413,14 +424,24 @@ void t.test('a guard of another controller closes its Ingress', NEEDS_PROXY, asy
     ['haproxy.org/allow-list', '10.0.0.0/8', '503'],
     ['konghq.com/plugins', 'key-auth', '503'],
     ['nginx.org/basic-auth-secret', 'users', '503'],
+    [`${NGINX}/proxy-ssl-verify`, 'on', '503'],
+    [`${NGINX}/proxy-ssl-verify`, 'off', 'a /'],
+    [`${NGINX}/enable-global-auth`, 'true', '503'],
+    ['alb.ingress.kubernetes.io/scheme', 'internal', '503'],
+    ['alb.ingress.kubernetes.io/scheme', 'internet-facing', 'a /'],
+    ['alb.ingress.kubernetes.io/jwt-validation', '{}', '503'],
+    ['appgw.ingress.kubernetes.io/use-private-ip', 'true', '503'],
+    ['appprotect.f5.com/app-protect-enable', 'True', '503'],
+    ['haproxy.router.openshift.io/ip_allowlist', '10.0.0.0/8', '503'],
+    ['ingress.pomerium.io/allow_any_authenticated_user', 'true', '503'],
+    ['k8s.apisix.apache.org/http-allow-methods', 'GET', '503'],
+    ['konghq.com/headers.x-key', 'off', '503'],
+    ['nginx.org/mergeable-ingress-type', 'minion', '503'],
     [`${NGINX}/configuration-snippet`, '# deny\nmore_set_headers "A: b; deny";\n', 'a /'],
     [`${NGINX}/auth-cache-key`, '$remote_user', 'a /'],
     ['alb.ingress.kubernetes.io/auth-type', 'none', 'a /'],
   ] as const
-  const objects = table.map(([key, value], at) => {
-    const one = ingress(`g${at}`, {})
-    return { ...one, metadata: { ...one.metadata, annotations: { [key]: value } } }
-  })
+  const objects = table.map(([key, value], at) => ingress(`g${at}`, { [key]: value }))
   const { plan, get } = await serve(t, objects)
   for (const [at, [key, , expected]] of table.entries()) {
     t.equal(await get(`g${at}`), expected, key)
@@ -428,6 +449,142 @@ void t.test('a guard of another controller closes its Ingress', NEEDS_PROXY, asy
     const isClosed = expected === '503'
     t.match(events, [isClosed ? `InvalidAnnotation: ${key} may keep clients out` : 'Ignored'])
   }
+})
+
+void t.test('each documented annotation is known, and any other gets a warning', async (t) => {
+  const eventsFor = (key: string): string => {
+    const isOfService = key.includes('/service.')
+    const values = { [key]: 'on' }
+    const service = annotated(serviceOf('a'), isOfService ? values : {})
+    const one = ingress('web', isOfService ? {} : values)
+    return eventsOf(planOf(ingresses, [CLASS, one, ...service])).join()
+  }
+  t.same(
+    DOCUMENTED.filter((key) => eventsFor(key).includes('UnknownAnnotations')),
+    [],
+  )
+  const closing = DOCUMENTED.filter((key) => eventsFor(key).includes('may keep clients out'))
+  t.same(
+    closing.map((key) => key.split('/')[1]),
+    `auth-proxy-set-headers auth-tls-match-cn auth-tls-secret configuration-snippet
+      enable-global-auth modsecurity-snippet proxy-ssl-verify server-snippet
+      router.middlewares router.tls.options service.middlewares`.split(/\s+/),
+  )
+  for (const key of [`${NGINX}/allowed-ranges`, `${TRAEFIK}/router.a`, `${TRAEFIK}/service.a`]) {
+    t.match(eventsFor(key), new RegExp(`^web UnknownAnnotations: .*: ${key}$`))
+  }
+})
+
+void t.test('an Ingress for HTTPS is not served in plain text', NEEDS_PROXY, async (t) => {
+  const { ca, sign } = await makeCertificates()
+  const ENTRY = `${TRAEFIK}/router.entrypoints`
+  const table = [
+    [{ [ENTRY]: 'websecure', [`${TRAEFIK}/router.tls`]: 'true' }, '404'],
+    [{ [ENTRY]: 'websecure, internal' }, '404'],
+    [{ [ENTRY]: 'web,websecure', [`${TRAEFIK}/router.tls`]: 'true' }, '404'],
+    [{ [`${TRAEFIK}/router.tls.certresolver`]: 'acme' }, '404'],
+    [{ 'kubernetes.io/ingress.allow-http': 'false' }, '404'],
+    [{ 'konghq.com/protocols': 'https' }, '404'],
+    [{ 'alb.ingress.kubernetes.io/listen-ports': '[{"HTTPS":443}]' }, '404'],
+    [{ 'alb.ingress.kubernetes.io/ssl-redirect': '443' }, '308'],
+    [{ 'ingress.kubernetes.io/force-ssl-redirect': 'true' }, '308'],
+    [{ 'ssl-passthrough': 'true' }, '308'],
+  ] as const
+  const hosts = [...table.map((_, at) => `s${at}.test`), 'pair.test', 'part.test']
+  const own = ingress('own', { [ENTRY]: 'websecure' })
+  const other = await makeCertificates()
+  const objects = [
+    ...table.map(([values], at) => ingress(`s${at}`, values)),
+    ingress('pair', { [ENTRY]: 'web', [`${TRAEFIK}/router.middlewares`]: 'to-https@file' }),
+    ingress('pair.secure', { [ENTRY]: 'websecure' }),
+    ingress('part', { [ENTRY]: 'web,websecure' }),
+    ingress('part.admin', { [ENTRY]: 'websecure' }, '/admin'),
+    ingress('private', { [ENTRY]: 'internal' }),
+    ingress('plain', { [`${TRAEFIK}/router.tls`]: 'false', 'haproxy.org/ssl-redirect': 'true' }),
+    { ...own, spec: { ...own.spec, tls: [{ secretName: 'own' }] } },
+    tlsSecret('own', await other.sign({ hosts: ['own.test'] })),
+  ]
+  const CREATION = 'create the default certificate'
+  t.ok(actionsOf(planOf(ingresses, [CLASS, ...objects])).includes(CREATION))
+  const fallback = tlsSecret('kube-system/keelson-ingress-tls', await sign({ hosts }))
+  t.equal(wokenBy(ingresses, fallback, undefined).length, 1)
+  const { plan, get } = await serve(t, [...objects, fallback])
+  t.notOk(actionsOf(plan).includes(CREATION))
+  for (const [at, [values, plain]] of table.entries()) {
+    const outcomes = [await get(`s${at}`), await get(`s${at}`, '/', { ca })]
+    t.same(outcomes, [plain, 'a /'], JSON.stringify(values))
+  }
+  t.same([await get('pair'), await get('pair', '/', { ca })], ['503', 'a /'])
+  t.same([await get('part'), await get('part', '/admin')], ['a /', '404'])
+  t.equal(await get('part', '/%61dmin'), '404')
+  t.equal(await get('private'), '503')
+  t.same([await get('plain'), await get('plain', '/', { ca })], ['a /', 'EPROTO'])
+  t.equal(await get('own', '/', { ca: other.ca }), 'a /', 'a certificate of its own comes first')
+  const events = eventsOf(plan).join('\n')
+  t.match(events, /^s0 DefaultCertificate: .* s0.test, .*kube-system.keelson-ingress-tls/m)
+  t.match(events, /^private InvalidAnnotation: .*entrypoints must be .*websecure/m)
+  t.notMatch(events, /^own /m)
+})
+
+void t.test("Traefik's paths, annotations of Services, and canaries", NEEDS_PROXY, async (t) => {
+  const { server } = await makeCertificates()
+  const secure = await listenAsPool(t, 'tls', createSecureServer(server, echo('tls')))
+  const service = async (name: string, annotations: Record<string, string>) =>
+    annotated(await echoServices(t, name), annotations)
+  const { plan, get } = await serve(t, [
+    ingress('exact', { [`${TRAEFIK}/router.pathmatcher`]: 'Path' }, '/x'),
+    ingress('pattern', { [`${TRAEFIK}/router.pathmatcher`]: 'PathRegexp' }, '/x[0-9]$'),
+    ...annotated(serviceOf('tls', secure), { [`${TRAEFIK}/service.serversscheme`]: 'https' }),
+    ...(await service('traefik', { [`${TRAEFIK}/service.middlewares`]: 'auth@file' })),
+    ...(await service('kong', { 'konghq.com/plugins': 'key-auth' })),
+    ...(await service('common', { [`${NGINX}/auth-tls-secret`]: 'ca' })),
+    ...['tls', 'traefik', 'kong', 'common'].map((name) => ingress(name, {}, '/', name)),
+    ingress('shop', { canary: 'true', 'canary-weight': '10' }),
+    ingress('shop.main', { 'allowlist-source-range': '10.0.0.0/8' }),
+  ])
+  t.same([await get('exact', '/x'), await get('exact', '/x/y')], ['a /x', '404'])
+  t.same([await get('pattern', '/x1'), await get('pattern', '/xy')], ['a /x1', '404'])
+  const outcomes = ['tls', 'traefik', 'kong', 'common'].map((name) => get(name))
+  t.same(await Promise.all(outcomes), ['tls /', '503', '503', 'common /'])
+  t.equal(await get('shop'), '403', 'an older canary does not pass by the guard of its Ingress')
+  const events = eventsOf(plan).join('\n')
+  t.match(events, /^kong InvalidAnnotation: konghq.com.plugins of the Service kong may keep/m)
+  t.match(events, /^shop InvalidAnnotation: .*canary is not supported/m)
+})
+
+void t.test('limits on a client', NEEDS_PROXY, async (t) => {
+  const held = createServer()
+  const THREE = { 'limit-rpm': '1', 'limit-burst-multiplier': '3' }
+  const { plan, get } = await serve(t, [
+    ingress('minute', THREE),
+    ingress('exempt', { ...THREE, 'limit-whitelist': '127.0.0.1' }),
+    ingress('second', { 'limit-rps': '1', 'limit-burst-multiplier': '2', 'limit-rpm': '1000' }),
+    ingress('open', { 'limit-connections': '1' }, '/', 'held'),
+    ...serviceOf('held', await listenAsPool(t, 'held', held)),
+  ])
+  const five = async (name: string, options = {}) =>
+    tally(await Promise.all(Array.from({ length: 5 }, () => get(name, '/', options))))
+  t.same(await five('minute'), { 'a /': 3, 503: 2 })
+  t.same(await five('minute', { localAddress: '127.0.0.3' }), { 'a /': 3, 503: 2 })
+  t.same(await five('exempt'), { 'a /': 5 })
+  await until('a burst is refused', async () => '503' in (await five('second')))
+  await until('a client that keeps asking is served again', async () => {
+    return (await get('second')) === 'a /'
+  })
+  const hold = async () => {
+    const outcome = get('open')
+    const [, response] = (await once(held, 'request')) as [unknown, ServerResponse]
+    return () => {
+      response.end('done')
+      return outcome
+    }
+  }
+  const end = await hold()
+  t.equal(await get('open'), '503')
+  t.equal(await end(), 'done')
+  t.equal(await (await hold())(), 'done', 'the next request has the place')
+  t.same(eventsOf(plan), [])
+  t.equal(written(plan, Service)[0]?.spec.externalTrafficPolicy, 'Local')
 })
 
 void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY, async (t) => {
@@ -474,8 +631,8 @@ void t.test('body size, time-outs and the protocol of the backend', NEEDS_PROXY,
   t.match(filesOf(plan)['haproxy.cfg'], 'timeout server 1000ms\n  timeout connect 7000ms')
   t.equal(await get('tls'), 'tls /')
   t.match(eventsOf(plan), [
-    /^any IgnoredAnnotations: .*other-0, .*other-7$/,
-    /^any IgnoredAnnotations: .*other-8, .*other-9$/,
+    /^any UnknownAnnotations: .*other-0, .*other-7$/,
+    /^any UnknownAnnotations: .*other-8, .*other-9$/,
     /^unit InvalidAnnotation: .*proxy-send-timeout must be a number of seconds, not "60s"$/,
   ])
 })

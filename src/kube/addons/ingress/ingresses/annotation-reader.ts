@@ -4,6 +4,15 @@ import { quoted } from '../../gateway-api/unsupported.ts'
 /** What the names of ingress-nginx's annotations start with. */
 export const PREFIX = 'nginx.ingress.kubernetes.io/'
 
+/** What the names of Traefik's annotations start with. */
+export const TRAEFIK = 'traefik.ingress.kubernetes.io/'
+
+/** Traefik's choice of how paths of the type `ImplementationSpecific` are matched. */
+export const PATH_MATCHER = `${TRAEFIK}router.pathmatcher` as const
+
+/** How a message describes a list of source ranges. */
+export const RANGES = 'IP addresses or CIDRs with commas between them'
+
 const NAMES = [
   'allowlist-source-range',
   'app-root',
@@ -20,8 +29,15 @@ const NAMES = [
   'auth-type',
   'auth-url',
   'backend-protocol',
+  'canary',
   'denylist-source-range',
   'force-ssl-redirect',
+  'limit-allowlist',
+  'limit-burst-multiplier',
+  'limit-connections',
+  'limit-rpm',
+  'limit-rps',
+  'limit-whitelist',
   'permanent-redirect',
   'permanent-redirect-code',
   'proxy-body-size',
@@ -38,26 +54,26 @@ const NAMES = [
 
 const EXTERNAL_AUTH = /^auth-(url|method|signin|snippet|request|response)/
 
-/** An annotation that Keelson carries out, without its prefix. */
-export type AnnotationName = (typeof NAMES)[number]
+/** An annotation of ingress-nginx without its prefix, or the whole key of any other. */
+export type AnnotationName = (typeof NAMES)[number] | `${string}/${string}`
 
-/** Whether an annotation is one of those that Keelson carries out. */
+/** Whether Keelson carries out an annotation. Those that concern plain text have their own list. */
 export function isCarriedOut(key: string): boolean {
-  return NAMES.some((name) => key === PREFIX + name)
+  return key === PATH_MATCHER || NAMES.some((name) => key === PREFIX + name)
 }
 
 /** Reads values, and collects what is wrong with them. */
 export class AnnotationReader {
   readonly problems: string[] = []
   isClosed = false
-  readonly #annotations: Ingress['metadata']['annotations']
+  readonly annotations: Readonly<Record<string, string>>
 
   constructor({ metadata }: Ingress) {
-    this.#annotations = metadata.annotations
+    this.annotations = metadata.annotations ?? {}
   }
 
   text(name: AnnotationName): string | undefined {
-    return this.#annotations?.[PREFIX + name]?.trim()
+    return this.annotations[keyOf(name)]?.trim()
   }
 
   /** A wrong value counts as none. */
@@ -85,9 +101,13 @@ export class AnnotationReader {
     // Charts render these as empty when they are not set, and ingress-nginx then ignores them.
     if (text === undefined || (text === '' && EXTERNAL_AUTH.test(name))) return undefined
     const value = parse(text)
-    if (value === undefined) report(`${PREFIX}${name} must be ${what}, not ${quoted(text)}`)
+    if (value === undefined) report(`${keyOf(name)} must be ${what}, not ${quoted(text)}`)
     return value
   }
+}
+
+function keyOf(name: AnnotationName): string {
+  return name.includes('/') ? name : PREFIX + name
 }
 
 /** The spellings that Go takes. */

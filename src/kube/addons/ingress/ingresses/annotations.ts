@@ -1,36 +1,48 @@
-// The annotations of ingress-nginx that Keelson carries out.
+// The annotations of other controllers that Keelson carries out.
 import type { Ingress } from '../../../api/generated/networking.ts'
 import type { ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import type { Forward, Guard, Pool, Relocate } from '../../haproxy/model.ts'
-import { isRange, isRewriteTarget } from '../../haproxy/syntax.ts'
+import type { Forward, Guard, PathMatch, Relocate } from '../../haproxy/model.ts'
+import { isRewriteTarget, rangesOf } from '../../haproxy/syntax.ts'
+import { keysWith } from './annotation-effects.ts'
 import {
   AnnotationReader,
   booleanOf,
-  isCarriedOut,
+  PATH_MATCHER,
   PREFIX,
+  RANGES,
   type AnnotationName,
 } from './annotation-reader.ts'
 import { externalAuthOf, serviceInAuthUrl } from './auth-url.ts'
+import { UNCHECKED_TLS, type Protocol } from './backend-annotations.ts'
+import { clientLimitsOf } from './client-limits.ts'
 import { loginOf } from './login.ts'
-import { isGuardAnnotation } from './missing-guards.ts'
+import { schemesOf, type Schemes } from './schemes.ts'
 
 /** What the annotations ask for all paths of an Ingress. */
 export interface Annotated {
   /** A guard is missing or wrong, or the rewrite is wrong, so the paths could expose too much. */
   readonly isClosed: boolean
-  readonly toHttps: 'always' | 'withCertificate' | undefined
+  /** A canary has the guards of another Ingress and only a share of its requests, so it gets none. */
+  readonly isCanary: boolean
+  readonly schemes: Schemes
   readonly redirect: Relocate | undefined
   readonly appRoot: string | undefined
   readonly usesPatterns: boolean
+  /** How the paths of the type `ImplementationSpecific` are matched, if that is given. */
+  readonly pathType: PathMatch['type'] | undefined
   readonly rewriteTarget: string | undefined
   readonly forward: Pick<Forward, 'timeoutMs' | 'connectTimeoutMs' | 'guard'>
-  readonly protocol: Pick<Pool, 'isHttp2' | 'tls'> | undefined
+  readonly protocol: Protocol | undefined
   readonly problems: readonly string[]
 }
 
-const UNCHECKED_TLS = { ca: null }
-const PROTOCOLS = new Map<string, Annotated['protocol']>([
+const PATH_MATCHERS = new Map<string, PathMatch['type']>([
+  ['Path', 'exact'],
+  ['PathPrefix', 'prefix'],
+  ['PathRegexp', 'pattern'],
+])
+const PROTOCOLS = new Map<string, Protocol>([
   ['HTTP', {}],
   ['HTTPS', { tls: UNCHECKED_TLS }],
   ['GRPC', { isHttp2: true }],
@@ -54,11 +66,13 @@ export function authServiceOf({ metadata }: Ingress): ObjectName | undefined {
 /** Reads the annotations of an Ingress. */
 export function readAnnotations(view: View, ingress: Ingress): Annotated {
   const reader = new AnnotationReader(ingress)
-  for (const [key, value] of Object.entries(ingress.metadata.annotations ?? {})) {
-    if (isCarriedOut(key) || !isGuardAnnotation(key, value)) continue
+  for (const key of keysWith('closes', reader.annotations)) {
     reader.close(`${key} may keep clients out, and Keelson does not carry it out`)
   }
-  const flag = (name: AnnotationName) => reader.read(name, 'true or false', booleanOf)
+  const isCanary = reader.read('canary', 'true or false', booleanOf) === true
+  if (isCanary) {
+    reader.problems.push(`${PREFIX}canary is not supported, so this Ingress gets no requests`)
+  }
   const milliseconds = (name: AnnotationName) =>
     reader.read(name, 'a number of seconds', (text) =>
       /^[1-9]\d{0,5}$/.test(text) ? Number(text) * 1000 : undefined,
@@ -66,15 +80,17 @@ export function readAnnotations(view: View, ingress: Ingress): Annotated {
   // HAProxy has one time-out for both directions.
   const limits = [milliseconds('proxy-read-timeout'), milliseconds('proxy-send-timeout')]
   const [readMs = 60_000, sendMs = 0] = limits
-  const isForced = flag('force-ssl-redirect')
-  const isWanted = flag('ssl-redirect')
   const annotated = {
-    toHttps: isForced ? 'always' : isWanted ? 'withCertificate' : undefined,
+    isCanary,
+    schemes: schemesOf(reader),
     redirect: redirectOf(reader, 'temporal', 302) ?? redirectOf(reader, 'permanent', 301),
     appRoot: reader.read('app-root', 'a path other than /', (text) =>
       /^\/[^/]/.test(text) && LOCATION.test(text) ? text : undefined,
     ),
     usesPatterns: reader.demand('use-regex', 'true or false', booleanOf) === true,
+    pathType: reader.demand(PATH_MATCHER, 'Path, PathPrefix or PathRegexp', (text) =>
+      PATH_MATCHERS.get(text),
+    ),
     rewriteTarget: reader.demand('rewrite-target', 'a path, with $1 to $9 for groups', (text) =>
       isRewriteTarget(text) ? text : undefined,
     ),
@@ -90,12 +106,15 @@ export function readAnnotations(view: View, ingress: Ingress): Annotated {
   return { ...annotated, isClosed: reader.isClosed, problems: reader.problems }
 }
 
+/** Whether the Ingress keeps some clients or requests from its backends. */
+export function isGuarded({ isClosed, schemes, forward: { guard = {} } }: Annotated): boolean {
+  if (isClosed || schemes.only === 'https') return true
+  const { allowedRanges, deniedRanges, limits, login, externalAuth } = guard
+  return (allowedRanges ?? deniedRanges ?? limits ?? login ?? externalAuth) !== undefined
+}
+
 function guardOf(view: View, { metadata }: Ingress, reader: AnnotationReader): Guard {
-  const ranges = (name: AnnotationName) =>
-    reader.demand(name, 'IP addresses or CIDRs with commas between them', (text) => {
-      const all = text.split(',').map((one) => one.trim())
-      return all.every(isRange) ? all : undefined
-    })
+  const ranges = (name: AnnotationName) => reader.demand(name, RANGES, rangesOf)
   const allowed = [ranges('allowlist-source-range'), ranges('whitelist-source-range')]
   const size = reader.read('proxy-body-size', 'a size such as 8m, or it counts as 1m', bytesOf)
   const auth = {
@@ -111,6 +130,7 @@ function guardOf(view: View, { metadata }: Ingress, reader: AnnotationReader): G
     allowedRanges: allowed.find(Boolean),
     deniedRanges: ranges('denylist-source-range'),
     bodyBytesMax: reader.text('proxy-body-size') === undefined ? undefined : (size ?? MIB),
+    limits: clientLimitsOf(metadata, reader),
     login,
     externalAuth: externalAuthOf(view, metadata.namespace, reader),
   }

@@ -25,7 +25,7 @@ import { edgeWatches } from '../../mesh/calls.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
-import { STATUS_PORT } from '../names.ts'
+import { DEFAULT_CERTIFICATE, STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationEvents, type Reported } from '../events.ts'
 import {
   proxyAt,
@@ -39,6 +39,7 @@ import { watchEach } from '../watch-each.ts'
 import { planAddresses, type Arrivals } from './addresses.ts'
 import { authSecretOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
+import { ensureDefaultCertificate } from './default-certificate.ts'
 import { IngressTranslation } from './translation.ts'
 import { watchPlaces } from '../placement.ts'
 
@@ -70,6 +71,11 @@ interface Memory {
   readonly arrivals: Arrivals
 }
 
+interface BuiltProxy extends Built, Omit<WantedProxy, 'name'> {
+  readonly served: readonly Ingress[]
+  readonly needsDefaultCertificate: boolean
+}
+
 /** Runs one proxy for the Ingresses of our classes, and gives them its address. */
 export const ingresses: Controller = defineSingleton<Memory>({
   name: 'ingress-controller',
@@ -81,6 +87,7 @@ export const ingresses: Controller = defineSingleton<Memory>({
     wakeIf(Deployment, isProxy),
     wakeIf(Pod, isProxy),
     wakeIf(Secret, (one, view) => isProxy(one) || isIn(view, BY_SECRET, keyOf(one.metadata))),
+    wakeIf(Secret, (one) => keyOf(one.metadata) === keyOf(DEFAULT_CERTIFICATE)),
     wakeIf(Service, (one, view) => isProxy(one) || isIn(view, BY_SERVICE, keyOf(one.metadata))),
     wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
     ...edgeWatches(() => [SINGLETON_KEY]),
@@ -119,6 +126,7 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
   } = planAddresses(context, PROXY, new Set(built.served), memory?.arrivals)
   // A Service that goes takes with it the address by which a stale status is recognized.
   const writes = ours.length > 0 ? [...proxyWrites, statuses] : [statuses, ...proxyWrites]
+  if (built.needsDefaultCertificate) writes.push(...ensureDefaultCertificate(context))
   const { events, memory: reported } = reportOnce(drafts, memory?.reported)
   return { writes, events, wakeAt, memory: { reported, arrivals } }
 }
@@ -128,7 +136,7 @@ function build(
   served: readonly Ingress[],
   lastGood: LastGood,
   settings: Settings,
-): Built & Omit<WantedProxy, 'name'> & { readonly served: readonly Ingress[] } {
+): BuiltProxy {
   const { source, sharesHosts } = settings
   const headerKiB = headerLimitOf(settings, lastGood)
   const isSharing = source !== undefined && lastGood.keep(source, sharesHosts) === true
@@ -140,8 +148,9 @@ function build(
     ...renderProxy({ listeners, statusPort: STATUS_PORT, headerKiB }),
     ...lastGood.files(),
   }
-  const { warnings, checksSources } = translation
-  return { files, warnings, served, ports: listeners.map(({ port }) => port), checksSources }
+  const { warnings, checksSources, needsDefaultCertificate } = translation
+  const ports = listeners.map(({ port }) => port)
+  return { files, warnings, served, ports, checksSources, needsDefaultCertificate }
 }
 
 function wakeIf<Type extends KubeObject>(

@@ -1,12 +1,11 @@
 import { unescape } from 'node:querystring'
 import { byPrecedence } from '../../gateway-api/matches.ts'
 import type { HostMatch, PathMatch, Route } from '../../haproxy/model.ts'
-import type { Annotated } from './annotations.ts'
+import type { Schemes } from './schemes.ts'
 
 /** What an Ingress does with the requests of a path, or as a default backend. */
-export interface Handling {
+export interface Handling extends Schemes {
   readonly action: Route['action']
-  readonly toHttps?: Annotated['toHttps']
   /** Whether some clients must not reach the backend. */
   readonly isGuarded?: boolean
 }
@@ -18,6 +17,9 @@ export interface Entry extends Handling {
   /** The path whose place it takes in the order, if it stands for one that cannot be matched. */
   readonly ranksAs?: string
 }
+
+/** The answer where no Ingress serves a request. */
+export const NOT_FOUND = { type: 'respond', status: 404 } as const
 
 const TO_HTTPS = { type: 'redirect', status: 308, scheme: 'https' } as const
 const BAD_REQUEST = { type: 'respond', status: 400 } as const
@@ -38,18 +40,19 @@ export function routesOf(
   hasCertificate?: (host: string) => boolean,
 ): readonly Route[] {
   const guarded = new Set(entries.filter((one) => one.isGuarded).map(({ host }) => host))
-  const routes = entries.map(({ host, path, ranksAs, action, toHttps }) => {
-    const isMoved =
-      hasCertificate !== undefined &&
-      (toHttps === 'always' || (toHttps === 'withCertificate' && hasCertificate(host))) &&
-      path?.value.startsWith(ACME_PATH) !== true
+  // Users of Traefik often have two Ingresses for one path, each of which is meant for one port.
+  const other = hasCertificate === undefined ? 'http' : 'https'
+  const ownFirst = entries.toSorted((a, b) => Number(a.only === other) - Number(b.only === other))
+  const routes = ownFirst.map((entry) => {
+    const { host, path, ranksAs } = entry
+    const action = hasCertificate ? plainActionOf(entry, hasCertificate(host)) : entry.action
     const match = {
       host: hostMatchOf(host),
       path: path && guarded.has(host) ? decoded(path) : path,
     }
     const ranked =
       path && ranksAs !== undefined ? { ...match, path: { ...path, value: ranksAs } } : match
-    return { route: { match, action: isMoved ? TO_HTTPS : action }, match: ranked }
+    return { route: { match, action }, match: ranked }
   })
   const refusals = [...guarded].map((host): Route => {
     return { match: { host: hostMatchOf(host), path: GARBLED }, action: BAD_REQUEST }
@@ -58,6 +61,13 @@ export function routesOf(
   return [...refusals, ...ordered].toSorted((a, b) =>
     byPrecedence({ match: { host: a.match.host } }, { match: { host: b.match.host } }),
   )
+}
+
+function plainActionOf(entry: Entry, hasCertificate: boolean): Route['action'] {
+  const { path, action, toHttps, only } = entry
+  if (path?.value.startsWith(ACME_PATH) === true) return action
+  if (toHttps === 'always' || (toHttps === 'withCertificate' && hasCertificate)) return TO_HTTPS
+  return only === 'https' ? NOT_FOUND : action
 }
 
 function decoded(path: PathMatch): PathMatch {

@@ -1,8 +1,7 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
 import { warning, type EventDraft } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
-import { isCarriedOut } from './annotation-reader.ts'
-import { isForeignAnnotation, isGuardAnnotation } from './missing-guards.ts'
+import { keysWith } from './annotation-effects.ts'
 
 /** Other controllers read such a path as a glob or a regular expression. */
 const PATTERN = /[*(|$]/
@@ -11,23 +10,34 @@ const NAMES_PER_EVENT = 8
 
 /** Warns of what an Ingress asks of other controllers, as those of Helm charts often do. */
 export function foreignFeaturesOf(about: Ingress, hasPatterns: boolean): readonly EventDraft[] {
-  const names = Object.entries(about.metadata.annotations ?? {})
-    .filter(([name]) => isForeignAnnotation(name) && !isCarriedOut(name))
-    .filter(([name, value]) => !isGuardAnnotation(name, value))
-    .map(([name]) => name)
-    .toSorted()
   const pattern = about.spec.rules
     ?.flatMap(({ http }) => http?.paths ?? [])
     .find(({ path = '', pathType }) => pathType === 'ImplementationSpecific' && PATTERN.test(path))
-  const events: EventDraft[] = []
-  for (let at = 0; at < names.length; at += NAMES_PER_EVENT) {
-    const shown = names.slice(at, at + NAMES_PER_EVENT).join(', ')
-    const message = `these annotations of other controllers have no effect: ${shown}`
-    events.push({ ...warning('IgnoredAnnotations', message), about })
-  }
+  const events = idleAnnotationEvents(about.metadata.annotations ?? {}, 'of other controllers')
   if (pattern?.path !== undefined && !hasPatterns) {
     const message = `${quoted(pattern.path)} is matched as a literal prefix, not as a pattern`
-    events.push({ ...warning('LiteralPath', message), about })
+    events.push(warning('LiteralPath', message))
+  }
+  return events
+}
+
+/** Names the annotations that have no effect. `whose` follows the word "annotations". */
+export function idleAnnotationEvents(
+  annotations: Readonly<Record<string, string>>,
+  whose: string,
+): EventDraft[] {
+  const ignored = `these annotations ${whose} have no effect`
+  const unknown = `these annotations ${whose} are unknown and have no effect, even as guards`
+  return [
+    ...naming('IgnoredAnnotations', ignored, keysWith('harmless', annotations)),
+    ...naming('UnknownAnnotations', unknown, keysWith('unknown', annotations)),
+  ]
+}
+
+function naming(reason: string, start: string, keys: readonly string[]): readonly EventDraft[] {
+  const events: EventDraft[] = []
+  for (let at = 0; at < keys.length; at += NAMES_PER_EVENT) {
+    events.push(warning(reason, `${start}: ${keys.slice(at, at + NAMES_PER_EVENT).join(', ')}`))
   }
   return events
 }

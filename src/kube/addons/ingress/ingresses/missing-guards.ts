@@ -1,4 +1,5 @@
 // Annotations by which other controllers keep clients out, and which Keelson does not carry out.
+import { booleanOf } from './annotation-reader.ts'
 
 /** The prefixes of ingress-nginx, Traefik, AWS, NGINX, HAProxy, Kong, APISIX and others. */
 const FOREIGN_PREFIX = new RegExp(
@@ -9,22 +10,38 @@ const FOREIGN_PREFIX = new RegExp(
     /haproxy-ingress\.github\.io/,
     /konghq\.com/,
     /k8s\.apisix\.apache\.org/,
-    /ingress\.pomerium\.io/,
+    /ingress\.(pomerium|cilium)\.io/,
+    /appprotect(dos)?\.f5\.com/,
+    /haproxy\.router\.openshift\.io/,
+    /projectcontour\.io/,
   ]
     .map(({ source }) => `^${source}/`)
     .join('|'),
 )
 
-/** Their names after the prefix. The last line only names settings that stand elsewhere. */
+/** Their names after the prefix. */
 const GUARDS = [
+  // They ask who the client is.
   /^(basic-)?auth-(type|secret|url|uri|proxy-set-headers|tls-secret|tls-match-cn)$/,
-  /^(oauth|jwt-key|client-ca|mutual-authentication|secure-verify-ca-secret)$/,
-  /^(allow|deny|white|black|block)-?list(-source-range)?$/,
-  /^(inbound-cidrs|security-groups|allowed_\w+|policy)$/,
-  /^(waf|waf-acl-id|wafv2-acl-arn|waf-policy-for-path|modsecurity-snippet)$/,
-  /^(router\.middlewares|router\.tls\.options|plugins|plugin-config-name|policies)$/,
+  /^(oauth|jwt-key|jwt-validation|client-ca|mutual-authentication|enable-global-auth)$/,
+  /^(allowed_\w+|allow_any_authenticated_user|policy)$/,
+  // They ask where it comes from.
+  /^(ip_)?(allow|deny|white|black|block)-?list(-source-range)?$/,
+  /^(inbound-cidrs|(frontend-nlb-)?security-groups|security-group-prefix-lists)$/,
+  /^(scheme|use-private-ip)$/,
+  // They serve only some requests.
+  /^(methods|snis|headers\..+|conditions\..+|route-acl|http-header-match(-regex)?)$/,
+  /^(http-(allow|block)-methods|enable-csrf)$/,
+  /^(waf|waf-acl-id|wafv2-acl-(arn|name)|waf-policy-for-path|modsecurity-snippet)$/,
+  /^app-protect-(enable|policy|dos-resource)$/,
+  // They ask who the backend is.
+  /^(proxy-ssl-verify|server-ca|secure-verify-(ca-secret|hostname))$/,
+  // They name settings that stand elsewhere.
+  /^((router|service)\.middlewares|router\.tls\.options|plugins|plugin-config-name|policies)$/,
+  /^(override|appgw-ssl-profile|mergeable-ingress-type)$/,
 ]
-const SNIPPET = /^((configuration|server|location|backend-config)-snippets?|config-backend)$/
+const SNIPPET =
+  /^((configuration|server|location|(back|front)end-config)-snippets?|config-backend)$/
 /** Directives of nginx that change headers, buffers or times, and so refuse no client. */
 const HARMLESS_DIRECTIVE = new RegExp(
   `^(${[
@@ -49,22 +66,36 @@ const TRUSTED_HEADER = new RegExp(
     /(""|''|[^;]*\$\{?(remote_user|upstream_|ssl_client))/.source,
   'i',
 )
-const OFF = /^(|none|off|false)$/
-const EVERYONE = /^0\.0\.0\.0\/0(,\s*::\/0)?$/
-/** The guards whose ranges admit clients. */
-const ADMITTING = /^(inbound-cidrs|allow|white)/
+const EVERYONE = /^(0\.0\.0\.0\/0([,\s]\s*::\/0)?|internet-facing)$/
+/** The guards whose value says which clients they admit. */
+const ADMITTING = /^(inbound-cidrs|scheme|(ip_)?(allow|white))/
 
 /** Whether the annotation is meant for another controller. */
 export function isForeignAnnotation(key: string): boolean {
   return FOREIGN_PREFIX.test(key)
 }
 
+/** Whether the value turns its annotation off. */
+export function isOff(value: string): boolean {
+  return /^(|none|off|disabled)$/.test(value.trim()) || booleanOf(value.trim()) === false
+}
+
+/** Whether some value of the annotation makes it a guard. */
+export function isGuardName(key: string): boolean {
+  return isForeignAnnotation(key) && [SNIPPET, ...GUARDS].some((guard) => guard.test(nameIn(key)))
+}
+
 /** Whether the annotation of another controller may refuse requests there. */
 export function isGuardAnnotation(key: string, value: string): boolean {
-  const name = key.slice(key.indexOf('/') + 1)
-  const isOpen = OFF.test(value.trim()) || (EVERYONE.test(value.trim()) && ADMITTING.test(name))
-  if (!isForeignAnnotation(key) || isOpen) return false
-  return SNIPPET.test(name) ? !isHarmless(value) : GUARDS.some((guard) => guard.test(name))
+  const name = nameIn(key)
+  // Kong compares a header with the value, whatever that is.
+  const isSwitchedOff = isOff(value) && !name.startsWith('headers.')
+  const isOpen = isSwitchedOff || (EVERYONE.test(value.trim()) && ADMITTING.test(name))
+  return isGuardName(key) && !isOpen && !(SNIPPET.test(name) && isHarmless(value))
+}
+
+function nameIn(key: string): string {
+  return key.slice(key.indexOf('/') + 1)
 }
 
 function isHarmless(snippet: string): boolean {

@@ -1,22 +1,26 @@
+import { Secret, Service } from '../../../api/generated/core.ts'
 import type {
   HTTPIngressPath,
   Ingress,
   IngressBackend,
   IngressTLS,
 } from '../../../api/generated/networking.ts'
+import { keyOf } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import { warning, type EventDraft } from '../../../client/events.ts'
+import { normal, warning, type EventDraft } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 import type { Listener, Rewrite, ServerCertificate } from '../../haproxy/model.ts'
 import { poolOf, UNAVAILABLE } from '../../haproxy/pools.ts'
 import { isHostPattern, isPath, isPattern } from '../../haproxy/syntax.ts'
 import { fromEdge } from '../../mesh/calls.ts'
 import type { LastGood } from '../last-good.ts'
-import { readAnnotations, type Annotated } from './annotations.ts'
-import { routesOf, type Entry, type Handling } from './entries.ts'
-import { foreignFeaturesOf } from './foreign-features.ts'
+import { DEFAULT_CERTIFICATE } from '../names.ts'
+import { isGuarded, readAnnotations, type Annotated } from './annotations.ts'
+import { readBackend, type Protocol } from './backend-annotations.ts'
+import { NOT_FOUND, routesOf, type Entry, type Handling } from './entries.ts'
+import { foreignFeaturesOf, idleAnnotationEvents } from './foreign-features.ts'
 
-const NOT_FOUND: Handling = { action: { type: 'respond', status: 404 } }
+const UNMATCHED: Handling = { action: NOT_FOUND }
 const CLOSED: Handling = { action: { type: 'respond', status: 503 }, isGuarded: true }
 
 /** Turns Ingresses into the listeners of one proxy. Add the oldest first: it wins each conflict. */
@@ -24,6 +28,8 @@ export class IngressTranslation {
   readonly warnings: EventDraft[] = []
   /** Whether a guard needs the addresses of clients. */
   checksSources = false
+  /** Whether a host needs the default certificate. It is known after `listeners()`. */
+  needsDefaultCertificate = false
   #hasStreams = false
   #servesAuth = false
   readonly #view: View
@@ -37,6 +43,8 @@ export class IngressTranslation {
   readonly #routed = new Set<string>()
   /** Default backends by host, by `/NAMESPACE`, and for all other hosts under ''. */
   readonly #defaults = new Map<string, Handling>()
+  /** The hosts that port 80 never serves, each with the Ingress that asks for that. */
+  readonly #httpsOnly = new Map<string, Ingress>()
 
   constructor(view: View, lastGood: LastGood, sharesHosts: boolean) {
     this.#view = view
@@ -61,9 +69,11 @@ export class IngressTranslation {
   add(ingress: Ingress): readonly string[] {
     const { rules = [], tls = [], defaultBackend } = ingress.spec
     const annotated = readAnnotations(this.#view, ingress)
-    const { problems, appRoot, usesPatterns, rewriteTarget } = annotated
+    const { problems, appRoot, usesPatterns, rewriteTarget, pathType, schemes } = annotated
     for (const problem of problems) this.#warn(ingress, 'InvalidAnnotation', problem)
-    this.warnings.push(...foreignFeaturesOf(ingress, usesPatterns || rewriteTarget !== undefined))
+    const hasPatterns = usesPatterns || rewriteTarget !== undefined || pathType === 'pattern'
+    this.#report(ingress, foreignFeaturesOf(ingress, hasPatterns))
+    if (annotated.isCanary) return []
     const hosts: string[] = []
     for (const { host = '', http } of rules) {
       if (host !== '' && !this.#claim(ingress, host)) continue
@@ -71,7 +81,7 @@ export class IngressTranslation {
       if (host !== '') this.#routed.add(host)
       if (appRoot !== undefined) {
         const action = { type: 'relocate', status: 302, url: appRoot, addsRequest: false } as const
-        this.#entries.push({ host, path: { type: 'exact', value: '/' }, action })
+        this.#entries.push({ host, path: { type: 'exact', value: '/' }, action, only: schemes.only })
       }
       for (const path of http?.paths ?? []) this.#addPath(ingress, annotated, host, path)
     }
@@ -80,6 +90,9 @@ export class IngressTranslation {
       for (const key of [...hosts, `/${ingress.metadata.namespace}`, '']) {
         if (!this.#defaults.has(key)) this.#defaults.set(key, handling)
       }
+    }
+    if (schemes.only === 'https' || schemes.toHttps === 'always') {
+      for (const host of rules.length > 0 ? hosts : ['']) this.#httpsOnly.set(host, ingress)
     }
     const secured = tls.flatMap((one) =>
       this.#addTls(ingress, one, rules.length > 0 ? hosts : ['']),
@@ -91,18 +104,18 @@ export class IngressTranslation {
     // A named host never falls through to rules without a host, which any namespace may write.
     const ends = [...this.#routed].map((host): Entry => {
       const namespace = this.#owners.get(host)
-      const handling = this.#defaults.get(host) ?? this.#defaults.get(`/${namespace}`) ?? NOT_FOUND
+      const handling = this.#defaults.get(host) ?? this.#defaults.get(`/${namespace}`) ?? UNMATCHED
       return { host, ...handling }
     })
     const entries = [
       ...this.#entries,
       ...ends,
-      { host: '', ...(this.#defaults.get('') ?? NOT_FOUND) },
+      { host: '', ...(this.#defaults.get('') ?? UNMATCHED) },
     ]
-    const certificates = this.#certificates
-    const secured = new Set(certificates.flatMap(({ hosts = [''] }) => hosts))
+    const secured = new Set(this.#certificates.flatMap(({ hosts = [''] }) => hosts))
     const hasCertificate = (host: string): boolean =>
       [host, host.replace(/^[^.]+/, '*'), ''].some((name) => secured.has(name))
+    const certificates = [...this.#certificates, ...this.#defaultCertificates(hasCertificate)]
     const edge = { protocol: 'http', isEdge: true, hasStreams: this.#hasStreams } as const
     const plain = { ...edge, port: 80, routes: routesOf(entries, hasCertificate) }
     // The listener with TLS has the same routes, but redirects none of them to HTTPS.
@@ -110,6 +123,23 @@ export class IngressTranslation {
     if (certificates.length === 0) return [{ ...plain, servesAuth }]
     const secure = { ...edge, port: 443, routes: routesOf(entries), tls: { certificates } }
     return [plain, { ...secure, servesAuth }]
+  }
+
+  /** Without a certificate, a host that port 80 does not serve could not be reached at all. */
+  #defaultCertificates(hasCertificate: (host: string) => boolean): readonly ServerCertificate[] {
+    const bare = [...this.#httpsOnly].filter(([host]) => !hasCertificate(host))
+    this.needsDefaultCertificate = bare.length > 0
+    if (bare.length === 0 || this.#view.get(Secret, DEFAULT_CERTIFICATE) === undefined) return []
+    const { pair, problem } = this.#lastGood.keyPair(this.#view, DEFAULT_CERTIFICATE)
+    return bare.flatMap(([host, ingress]) => {
+      if (problem !== undefined) this.#warn(ingress, 'InvalidCertificate', problem)
+      if (pair === undefined) return []
+      const message =
+        `spec.tls gives no certificate for ${host || 'rules without a host'}, so clients get ` +
+        `that of the Secret ${keyOf(DEFAULT_CERTIFICATE)}, which is self-signed by default`
+      this.#report(ingress, [normal('DefaultCertificate', message)])
+      return { ...pair, hosts: host === '' ? undefined : [host] }
+    })
   }
 
   #claim(ingress: Ingress, host: string): boolean {
@@ -133,8 +163,9 @@ export class IngressTranslation {
     const value = rule.path || '/'
     const { usesPatterns, rewriteTarget: target = value } = annotated
     const isRewritten = target !== value
-    const isExact = rule.pathType === 'Exact'
-    const type = isExact ? 'exact' : usesPatterns || isRewritten ? 'pattern' : 'prefix'
+    const chosen = rule.pathType === 'ImplementationSpecific' ? annotated.pathType : undefined
+    const isExact = rule.pathType === 'Exact' || chosen === 'exact'
+    const type = isExact ? 'exact' : usesPatterns || isRewritten ? 'pattern' : (chosen ?? 'prefix')
     const pattern = isExact ? '/' : value
     const rewrite = isRewritten ? { pattern, target } : undefined
     const handling = this.#handling(ingress, annotated, rule.backend, rewrite)
@@ -156,13 +187,18 @@ export class IngressTranslation {
   /** A backend that cannot be found answers 503, as one without pods does. */
   #handling(
     ingress: Ingress,
-    { isClosed, redirect, toHttps, forward, protocol }: Annotated,
+    annotated: Annotated,
     { service }: IngressBackend,
     rewrite?: Rewrite,
   ): Handling {
-    if (isClosed) return CLOSED
-    if (redirect !== undefined) return { action: redirect }
+    const { isClosed, redirect, schemes, forward } = annotated
+    const closed = { ...CLOSED, only: schemes.only }
+    if (isClosed) return closed
+    if (redirect !== undefined) return { action: redirect, only: schemes.only }
     const { namespace } = ingress.metadata
+    const asked = service ? this.#askedBy(ingress, service.name) : {}
+    if (asked === 'closed') return closed
+    const protocol = annotated.protocol ?? asked
     const found =
       service === undefined
         ? 'a backend must be a Service'
@@ -176,15 +212,25 @@ export class IngressTranslation {
       typeof found === 'string'
         ? UNAVAILABLE
         : fromEdge(this.#view, namespace, { ...found, ...protocol }, true)
-    const { allowedRanges, deniedRanges, login, externalAuth } = forward.guard ?? {}
-    this.checksSources ||= (allowedRanges ?? deniedRanges) !== undefined
+    const { allowedRanges, deniedRanges, limits, externalAuth } = forward.guard ?? {}
+    this.checksSources ||= (allowedRanges ?? deniedRanges ?? limits) !== undefined
     this.#servesAuth ||= externalAuth?.server.type === 'proxy'
-    this.#hasStreams ||= protocol?.isHttp2 === true
+    this.#hasStreams ||= protocol.isHttp2 === true
     return {
       action: { type: 'forward', backends: [{ weight: 1, pool }], rewrite, ...forward },
-      toHttps,
-      isGuarded: (allowedRanges ?? deniedRanges ?? login ?? externalAuth) !== undefined,
+      ...schemes,
+      isGuarded: isGuarded(annotated),
     }
+  }
+
+  /** The protocol that a backend's Service asks for, unless it must get no requests. */
+  #askedBy(ingress: Ingress, name: string): Protocol | 'closed' {
+    const service = this.#view.get(Service, { namespace: ingress.metadata.namespace, name })
+    if (service === undefined) return {}
+    const { protocol = {}, problems, ofTraefik } = readBackend(service)
+    for (const problem of problems) this.#warn(ingress, 'InvalidAnnotation', problem)
+    this.#report(ingress, idleAnnotationEvents(ofTraefik, `of the Service ${name}`))
+    return problems.length > 0 ? 'closed' : protocol
   }
 
   /** Without hosts of its own, a certificate serves those of the rules, where '' is any other. */
@@ -203,6 +249,10 @@ export class IngressTranslation {
   }
 
   #warn(about: Ingress, reason: string, message: string): void {
-    this.warnings.push({ ...warning(reason, message), about })
+    this.#report(about, [warning(reason, message)])
+  }
+
+  #report(about: Ingress, events: readonly EventDraft[]): void {
+    this.warnings.push(...events.map((event) => ({ ...event, about })))
   }
 }
