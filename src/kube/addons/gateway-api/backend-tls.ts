@@ -1,7 +1,7 @@
-import { X509Certificate } from 'node:crypto'
 import { ConfigMap, Service } from '../../api/generated/core.ts'
 import { keyOf, oldestFirst, type ObjectName } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
+import { authoritiesIn } from '../haproxy/authorities.ts'
 import type { ClientTls } from '../haproxy/model.ts'
 import { poolOf, type FindPool } from '../haproxy/pools.ts'
 import { isHostName } from '../haproxy/syntax.ts'
@@ -15,9 +15,6 @@ interface Translation {
   readonly refusal: Problem | undefined
   readonly unresolved: Problem | undefined
 }
-
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\w+/=]*-----END CERTIFICATE-----/g
-const bundles = new WeakMap<ConfigMap, string>()
 
 /** The keys of the Services that a policy names. */
 export function targetKeysOf(policy: BackendTLSPolicy): readonly string[] {
@@ -115,18 +112,8 @@ function authoritiesOf(view: View, namespace: string, ref: Reference): { pem: st
     return { reason: 'InvalidKind', message: `the CA certificate ${name} is not a ConfigMap` }
   }
   const map = view.get(ConfigMap, { namespace, name })
-  if (map !== undefined && !bundles.has(map)) bundles.set(map, parseBundle(map.data?.['ca.crt']))
-  const pem = map && bundles.get(map)
+  const pem = map && authoritiesIn(map, map.data?.['ca.crt'])
   if (pem) return { pem }
   const what = map ? 'has no valid certificates in ca.crt' : 'does not exist'
   return { reason: 'InvalidCACertificateRef', message: `the ConfigMap ${name} ${what}` }
-}
-
-/** Empty if one is damaged, for which HAProxy would refuse its whole configuration. */
-function parseBundle(text = ''): string {
-  try {
-    return (text.match(CERTIFICATE) ?? []).map((block) => new X509Certificate(block)).join('')
-  } catch {
-    return ''
-  }
 }

@@ -1,6 +1,12 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { createServer, request, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
+import {
+  createServer,
+  request,
+  type IncomingMessage,
+  type RequestListener,
+  type ServerResponse,
+} from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { createServer as createSecureServer } from 'node:https'
 import type { Socket } from 'node:net'
@@ -61,7 +67,10 @@ const LOGIN = { 'auth-type': 'basic', 'auth-secret': 'users' }
  */
 function ingress(name: string, values: Record<string, string>, path = '/', to = 'a'): Ingress {
   const annotations = Object.fromEntries(
-    Object.entries(values).map(([key, value]) => [key.includes('/') ? key : `${NGINX}/${key}`, value]),
+    Object.entries(values).map(([key, value]) => [
+      key.includes('/') ? key : `${NGINX}/${key}`,
+      value,
+    ]),
   )
   const backend = { service: { name: to, port: { number: 80 } } }
   const paths = [{ path, pathType: 'ImplementationSpecific', backend } as const]
@@ -298,9 +307,7 @@ void t.test('auth-url', NEEDS_PROXY, async (t) => {
     })
     response.end('verdict')
   }
-  const { server } = await makeCertificates()
   const pool = await listenAsPool(t, 'judge', createServer(judge))
-  const secure = await listenAsPool(t, 'secure', createSecureServer(server, judge))
   const dnsPort = await serveDns(t)
   const URL = { 'auth-url': 'http://judge.auth.svc.cluster.local/check?for=$host' }
   const HEADERS = { ...URL, 'auth-response-headers': 'X-User, X-Groups' }
@@ -340,7 +347,7 @@ void t.test('auth-url', NEEDS_PROXY, async (t) => {
         'auth-request-redirect': hostile,
         'auth-snippet': '# For Authelia\nproxy_set_header X-Forwarded-Method $request_method;\n',
       }),
-      ingress('named', { 'auth-url': `https://sso.test:${secure.servers[0]?.port}` }),
+      ingress('named', { 'auth-url': `http://sso.test:${pool.servers[0]?.port}` }),
       ingress('address', { 'auth-url': `http://127.0.0.1:${pool.servers[0]?.port}/ip` }),
       ...Object.entries(closed).map(([name, values]) => ingress(name, values)),
     ],
@@ -396,7 +403,7 @@ void t.test('auth-url', NEEDS_PROXY, async (t) => {
   for (const name of ['named', 'address']) {
     t.same([await get(name), await get(name, '/', as('ann'))], ['401', 'a /'], name)
   }
-  t.has(questions.at(-3), { url: '/', socket: { servername: 'sso.test' } })
+  t.has(questions.at(-3), { url: '/', headers: { host: 'sso.test' } })
 
   const events = eventsOf(plan)
   t.equal(events.length, Object.keys(closed).length)
@@ -405,6 +412,56 @@ void t.test('auth-url', NEEDS_PROXY, async (t) => {
     t.match(events.join('\n'), new RegExp(`^${name} InvalidAnnotation: .*auth-.*503$`, 'm'))
   }
   t.equal(wokenBy(ingresses, undefined, slice, [shop]).length, 1)
+})
+
+void t.test("auth-url checks its server's certificate and name", NEEDS_PROXY, async (t) => {
+  const [{ ca, sign }, stranger] = await Promise.all([makeCertificates(), makeCertificates()])
+  const names: unknown[] = []
+  const pair = await sign({ hosts: ['sso.test', 'judge.default.svc', '127.0.0.1'] })
+  const judge = createSecureServer(pair, ({ socket }, response) => {
+    names.push(Reflect.get(socket, 'servername'))
+    response.end()
+  })
+  const pool = await listenAsPool(t, 'judge', judge)
+  const dnsPort = await serveDns(t)
+  const at = (host: string) => `https://${host}:${pool.servers[0]?.port}`
+  const table = [
+    [at('sso.test'), 'ca', 'a /'],
+    [at('sso.test'), 'stranger', '500'],
+    [at('other.test'), 'ca', '500'],
+    [at('sso.test'), '', '500', /AuthServerTrust: .*set the annotation keelson.io.auth-url-ca/],
+    [at('other.test'), 'insecure-skip-verify', 'a /'],
+    ['https://judge.default.svc:80', 'ca', 'a /'],
+    ['https://alias.default.svc:80', 'ca', '500'],
+    ['https://judge.default.svc:80', '', '503', /set the annotation keelson.io.auth-url-ca to the/],
+    [at('127.0.0.1'), 'ca', '503', /use a DNS name, or set .* to insecure-skip-verify/],
+    [at('127.0.0.1'), 'insecure-skip-verify', 'a /'],
+    [at('sso.test'), 'none', '503', /the Secret "none" of .* does not exist/],
+    [at('sso.test'), 'damaged', '503', /has no valid certificates in ca.crt/],
+  ] as const
+  const objects = table.map(([url, name], row) =>
+    ingress(`c${row}`, { 'auth-url': url, 'keelson.io/auth-url-ca': name }),
+  )
+  const trusted = secret('ca', { 'ca.crt': ca })
+  const { plan, get } = await serve(
+    t,
+    [
+      ...objects,
+      ...serviceOf('judge', pool),
+      ...serviceOf('alias', pool),
+      trusted,
+      secret('stranger', { 'ca.crt': stranger.ca }),
+      secret('damaged', { 'ca.crt': ca.replace(/\n.{8}/, '\n') }),
+    ],
+    (config) => config.replace('parse-resolv-conf', `nameserver test 127.0.0.1:${dnsPort}`),
+  )
+  for (const [row, [url, name, expected, event]] of table.entries()) {
+    t.equal(await get(`c${row}`), expected, `${url} with "${name}"`)
+    const events = eventsOf(plan).filter((one) => one.startsWith(`c${row} `))
+    t.match(events.join(), event ?? /^$/)
+  }
+  t.same(names, ['sso.test', 'other.test', 'judge.default.svc', false], 'no other question arrives')
+  t.equal(wokenBy(ingresses, undefined, trusted, objects).length, 1)
 })
 
 void t.test('a guard of another controller closes its Ingress', NEEDS_PROXY, async (t) => {

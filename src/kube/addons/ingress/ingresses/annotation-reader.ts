@@ -1,4 +1,5 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
+import type { EventDraft } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 
 /** What the names of ingress-nginx's annotations start with. */
@@ -65,6 +66,8 @@ export function isCarriedOut(key: string): boolean {
 /** Reads values, and collects what is wrong with them. */
 export class AnnotationReader {
   readonly problems: string[] = []
+  /** Events that explain a value which is not wrong. */
+  readonly notes: EventDraft[] = []
   isClosed = false
   readonly annotations: Readonly<Record<string, string>>
 

@@ -2,6 +2,7 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
 import type { ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
+import type { EventDraft } from '../../../client/events.ts'
 import type { Forward, Guard, PathMatch, Relocate } from '../../haproxy/model.ts'
 import { isRewriteTarget, rangesOf } from '../../haproxy/syntax.ts'
 import { keysWith } from './annotation-effects.ts'
@@ -13,6 +14,7 @@ import {
   RANGES,
   type AnnotationName,
 } from './annotation-reader.ts'
+import { AUTH_CA } from './auth-trust.ts'
 import { externalAuthOf, serviceInAuthUrl } from './auth-url.ts'
 import { UNCHECKED_TLS, type Protocol } from './backend-annotations.ts'
 import { clientLimitsOf } from './client-limits.ts'
@@ -23,7 +25,7 @@ import { schemesOf, type Schemes } from './schemes.ts'
 export interface Annotated {
   /** A guard is missing or wrong, or the rewrite is wrong, so the paths could expose too much. */
   readonly isClosed: boolean
-  /** A canary has the guards of another Ingress and only a share of its requests, so it gets none. */
+  /** A canary relies on the guards of another Ingress, so it gets no requests. */
   readonly isCanary: boolean
   readonly schemes: Schemes
   readonly redirect: Relocate | undefined
@@ -35,6 +37,7 @@ export interface Annotated {
   readonly forward: Pick<Forward, 'timeoutMs' | 'connectTimeoutMs' | 'guard'>
   readonly protocol: Protocol | undefined
   readonly problems: readonly string[]
+  readonly notes: readonly EventDraft[]
 }
 
 const PATH_MATCHERS = new Map<string, PathMatch['type']>([
@@ -53,9 +56,10 @@ const REQUEST_URI = '$request_uri'
 /** What a Location may hold. To nginx, `$` starts a variable. */
 const LOCATION = /^[!-#%-[\]-~]{1,2048}$/
 
-/** The name of the Secret with an Ingress's passwords, if it names one. */
-export function authSecretOf({ metadata }: Ingress): string | undefined {
-  return metadata.annotations?.[`${PREFIX}auth-secret`]?.trim().split('/').at(-1)
+/** The names of the Secrets with an Ingress's passwords, and with the CA of its auth-url. */
+export function authSecretsOf({ metadata: { annotations } }: Ingress): readonly string[] {
+  const keys = [`${PREFIX}auth-secret`, AUTH_CA]
+  return keys.flatMap((key) => annotations?.[key]?.trim().split('/').at(-1) ?? [])
 }
 
 /** The Service that decides on an Ingress's requests, if it names one. */
@@ -103,7 +107,7 @@ export function readAnnotations(view: View, ingress: Ingress): Annotated {
       PROTOCOLS.get(text.toUpperCase()),
     ),
   } as const
-  return { ...annotated, isClosed: reader.isClosed, problems: reader.problems }
+  return { ...annotated, isClosed: reader.isClosed, problems: reader.problems, notes: reader.notes }
 }
 
 /** Whether the Ingress keeps some clients or requests from its backends. */

@@ -1,13 +1,19 @@
 // The annotation auth-url of ingress-nginx and its companions.
-import { isIPv4 } from 'node:net'
 import { Service } from '../../../api/generated/core.ts'
 import { keyOf, type ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
-import type { AuthServer, ExternalAuth, RequestValue, Template } from '../../haproxy/model.ts'
+import type {
+  AuthServer,
+  ClientTls,
+  ExternalAuth,
+  RequestValue,
+  Template,
+} from '../../haproxy/model.ts'
 import { poolOf } from '../../haproxy/pools.ts'
 import { isChangeable, isHeaderValue, isHostName } from '../../haproxy/syntax.ts'
 import { fromEdge } from '../../mesh/calls.ts'
 import { booleanOf, type AnnotationReader } from './annotation-reader.ts'
+import { trustIn } from './auth-trust.ts'
 
 /** The variables of nginx that a value may have. */
 const VARIABLES = new Map<string, RequestValue>([
@@ -69,7 +75,12 @@ export function externalAuthOf(
     parseSnippet,
   )
   const alwaysSetsCookies = reader.read('auth-always-set-cookie', 'true or false', booleanOf)
-  const server = serverOf(view, namespace, url)
+  const tls = url.isSecure && url.host ? trustIn(view, namespace, url.host, reader) : undefined
+  if (typeof tls === 'string') {
+    reader.close(`the certificate of auth-url's server cannot be trusted: ${tls}`)
+    return undefined
+  }
+  const server = serverOf(view, namespace, url, tls)
   if (typeof server === 'string') {
     reader.close(`auth-url leads nowhere: ${server}`)
     return undefined
@@ -95,12 +106,14 @@ export function externalAuthOf(
 }
 
 /** Returns the reason if the URL names a Service or a port that does not exist. */
-function serverOf(view: View, namespace: string, url: AuthUrl): AuthServer | string {
-  const { host, port, isSecure } = url
+function serverOf(
+  view: View,
+  namespace: string,
+  { host, port }: AuthUrl,
+  tls: ClientTls | undefined,
+): AuthServer | string {
   // The client chooses this name, so the proxy must not look it up and call what it finds.
   if (host === undefined) return { type: 'proxy' }
-  // As in ingress-nginx, the server's certificate is not checked.
-  const tls = isSecure ? { ca: null, serverName: isIPv4(host) ? undefined : host } : undefined
   const at = serviceNamed(host)
   if (at === undefined) return { type: 'host', host, port, tls }
   const { type, externalName = '' } = view.get(Service, at)?.spec ?? {}

@@ -37,7 +37,7 @@ import {
 import { headerLimitOf, isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { planAddresses, type Arrivals } from './addresses.ts'
-import { authSecretOf, authServiceOf } from './annotations.ts'
+import { authSecretsOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { ensureDefaultCertificate } from './default-certificate.ts'
 import { IngressTranslation } from './translation.ts'
@@ -61,7 +61,7 @@ const BY_SERVICE: Index<Ingress> = {
 const BY_SECRET: Index<Ingress> = {
   resource: Ingress,
   termsOf: (one) =>
-    [authSecretOf(one), ...(one.spec.tls ?? []).map(({ secretName }) => secretName)].flatMap(
+    [...authSecretsOf(one), ...(one.spec.tls ?? []).map(({ secretName }) => secretName)].flatMap(
       (name) => (name ? [keyOf({ namespace: one.metadata.namespace, name })] : []),
     ),
 }

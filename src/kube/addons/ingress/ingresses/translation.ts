@@ -72,7 +72,7 @@ export class IngressTranslation {
     const { problems, appRoot, usesPatterns, rewriteTarget, pathType, schemes } = annotated
     for (const problem of problems) this.#warn(ingress, 'InvalidAnnotation', problem)
     const hasPatterns = usesPatterns || rewriteTarget !== undefined || pathType === 'pattern'
-    this.#report(ingress, foreignFeaturesOf(ingress, hasPatterns))
+    this.#report(ingress, [...annotated.notes, ...foreignFeaturesOf(ingress, hasPatterns)])
     if (annotated.isCanary) return []
     const hosts: string[] = []
     for (const { host = '', http } of rules) {
