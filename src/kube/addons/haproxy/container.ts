@@ -4,7 +4,7 @@ import type { ProxyFiles } from './configuration.ts'
 import { START_SCRIPT } from './start-script.ts'
 
 /** The default image. Any other needs HAProxy 2.6 or later with Lua and PCRE, and busybox. */
-export const PROXY_IMAGE = 'haproxy:3.2.9-alpine'
+export const PROXY_IMAGE = 'haproxy:3.2.27-alpine'
 
 const VOLUME = { name: 'keelson-proxy-config', mountPath: '/etc/keelson-proxy', readOnly: true }
 const WORK = { name: 'keelson-proxy-work', mountPath: '/run/keelson-proxy' }
