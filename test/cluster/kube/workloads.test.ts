@@ -112,6 +112,30 @@ void t.test(
   },
 )
 
+void t.test("a second drain waits for the Ingress's other pod", needs('kubectl'), async (t) => {
+  const up = await Up.start(t, temporaryDir(t), '--members=1', '--nodes=2')
+  const proxy = 'deployment/keelson-ingress -n kube-system'
+  const ready = (count: number) =>
+    up.run(`kubectl wait ${proxy} --for=jsonpath={.status.readyReplicas}=${count} ${PATIENCE}`)
+  const drain = (node: string) => `kubectl drain ${node} --delete-emptydir-data ${PATIENCE}`
+  await up.run('kubectl create ingress web --rule=/=web:80')
+  await up.run(`kubectl wait --for=create ${proxy} ${PATIENCE}`)
+  await ready(2)
+  await up.run(drain('sim-1'))
+  await ready(1)
+
+  // The first node is back, but a quota keeps the proxy from getting a pod there.
+  await up.run('kubectl create quota none --hard=pods=0 -n kube-system')
+  await up.run('kubectl delete pods -n kube-system --field-selector=status.phase=Pending')
+  await up.run('kubectl uncordon sim-1')
+  const second = up.begin(`${drain('sim-2')} 2>&1`)
+  await second.says('disruption budget')
+  await up.run('kubectl delete quota none -n kube-system')
+  t.match(await outputOf(second, 'the second drain'), 'node/sim-2 drained')
+  await ready(1)
+  t.match(await up.run(drain('sim-1')), 'node/sim-1 drained', 'the last node is not held back')
+})
+
 void t.test('nodes start on first use, and a restart adjusts them', needs('kubectl'), async (t) => {
   const dir = temporaryDir(t)
   const first = await Up.start(t, dir, '--members=1', '--nodes=3')

@@ -15,6 +15,7 @@ import {
   Service,
 } from '../../../src/kube/api/generated/core.ts'
 import { Ingress } from '../../../src/kube/api/generated/networking.ts'
+import { PodDisruptionBudget } from '../../../src/kube/api/generated/policy.ts'
 import { StorageClass } from '../../../src/kube/api/generated/storage.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { eventually } from '../client/world-rig.ts'
@@ -129,6 +130,8 @@ export async function checkIngress(t: Test, admin: KubeClient, asAddon: AsAddon)
   await t.rejects(ingress.patch(Service, proxy, { spec }), /cannot get externalIPs/)
   const token = { ...proxyAt('gateway-a-0123456789abcdef'), annotations: OF_ACCOUNT }
   await t.rejects(ingress.create(Secret, { metadata: token, type: TOKEN }), /cannot get the type/)
+  const budget = { metadata: proxy, spec: { selector: {}, maxUnavailable: 0 } }
+  await t.rejects(ingress.create(PodDisruptionBudget, budget), /cannot get selector/)
   const fallback = { metadata: { ...DEFAULT_CERTIFICATE, annotations: OF_ACCOUNT }, type: TOKEN }
   await t.rejects(ingress.create(Secret, fallback), /it is no proxy/)
   await t.rejects(ingress.patch(Secret, FOREIGN, {}), CANNOT)

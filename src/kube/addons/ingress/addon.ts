@@ -16,7 +16,8 @@ export const ingress: Addon = {
     update on grpcroutes/status tlsroutes/status backendtlspolicies/status in ${GATEWAY_GROUP}`,
   systemRules: `create delete update on secrets;
     create delete patch on services;
-    create delete patch on deployments in apps`,
+    create delete patch on deployments in apps;
+    create delete on poddisruptionbudgets in policy`,
   restriction: INGRESS_RESTRICTION,
   objects: async () => [
     defaultObject(IngressClass, {

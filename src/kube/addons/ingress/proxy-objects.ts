@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { Deployment } from '../../api/generated/apps.ts'
 import { Secret, Service, type PodSpec } from '../../api/generated/core.ts'
 import type { ObjectMeta } from '../../api/generated/meta.ts'
+import { PodDisruptionBudget } from '../../api/generated/policy.ts'
 import {
   isDeleting,
   type Draft,
@@ -14,12 +15,13 @@ import type { View } from '../../client/cache/view.ts'
 import { create, patch, remove, update, type Write } from '../../client/runner/writes.ts'
 import type { ProxyFiles } from '../haproxy/configuration.ts'
 import { PROXY_IMAGE, proxyContainer, secretData } from '../haproxy/container.ts'
+import { budgetWrite } from './budget.ts'
 import { PROXY_LABEL, PROXY_NAMESPACE, STATUS_PORT } from './names.ts'
 import type { Settings } from './settings.ts'
 import { placementOf, REPLICAS_MARK, type Placement } from './placement.ts'
 
-/** A proxy is one object of each of these, all with its name. */
-const PROXY_RESOURCES: readonly Resource[] = [Deployment, Service, Secret]
+/** A proxy is at most one object of each of these, all with its name. */
+const PROXY_RESOURCES: readonly Resource[] = [PodDisruptionBudget, Deployment, Service, Secret]
 
 /** A proxy as it should be. */
 export interface WantedProxy {
@@ -72,10 +74,12 @@ export function writeProxy(view: View, proxy: WantedProxy, settings: Settings): 
   const { name, annotations, files } = proxy
   const at = proxyAt(name)
   const metadata = { ...at, labels: { [PROXY_LABEL]: name }, annotations }
+  const deployment = view.get(Deployment, at)
   return [
     secretWrite(view.get(Secret, at), metadata, files),
-    deploymentWrite(view.get(Deployment, at), metadata, settings, view),
+    deploymentWrite(deployment, metadata, settings, view),
     serviceWrite(view.get(Service, at), metadata, proxy),
+    deployment && budgetWrite(view, deployment),
   ].filter((write) => write !== undefined)
 }
 

@@ -1,5 +1,6 @@
 import { Deployment } from '../../api/generated/apps.ts'
 import { Secret, Service, type Container } from '../../api/generated/core.ts'
+import { PodDisruptionBudget } from '../../api/generated/policy.ts'
 import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { ruleFor, type Restriction, type WriteRule } from '../addon.ts'
@@ -60,6 +61,7 @@ export const INGRESS_RESTRICTION: Restriction = {
     }),
     proxyRule(Service, servicePowers),
     proxyRule(Deployment, podPowers),
+    proxyRule(PodDisruptionBudget, budgetPowers),
   ],
 }
 
@@ -82,6 +84,12 @@ function servicePowers({ metadata: { name }, spec }: Service): readonly string[]
     ...(isSame(selector, { [PROXY_LABEL]: name }) ? [] : [field('selector', selector)]),
     ...fieldsBeyond([], { externalIPs, externalName }),
   ]
+}
+
+/** A budget for other pods would block their eviction. */
+function budgetPowers({ metadata: { name }, spec }: PodDisruptionBudget): readonly string[] {
+  const isOwn = isSame(spec.selector, { matchLabels: { [PROXY_LABEL]: name } })
+  return isOwn ? [] : [field('selector', spec.selector)]
 }
 
 function podPowers({ metadata: { name }, spec: { template } }: Deployment): readonly string[] {

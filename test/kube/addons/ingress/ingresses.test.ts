@@ -14,6 +14,7 @@ import {
   type HTTPIngressPath,
   type IngressSpec,
 } from '../../../../src/kube/api/generated/networking.ts'
+import { PodDisruptionBudget } from '../../../../src/kube/api/generated/policy.ts'
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { freePorts } from '../../../../src/os/index.ts'
@@ -327,4 +328,36 @@ void t.test('a proxy has two pods on two nodes, until a user scales it', async (
     )?.[1]
   }
   t.strictSame([1, 0, 5].map(replicasAfter), ['2', '0', '5'])
+})
+
+void t.test('a proxy has a disruption budget while a drain can wait for another pod', async (t) => {
+  const node = (name: string, spec: Draft<Node>['spec'] = {}, status = 'True') =>
+    stored(Node, { metadata: { name }, spec, status: { conditions: [{ type: 'Ready', status }] } })
+  const cordoned = (name: string) => node(name, { unschedulable: true })
+  const nodes = [node('a'), node('b')]
+  const proxy = storedProxy(plan([WEB, ...nodes]))
+  const [budget] = storedProxy(plan([WEB, ...nodes, ...proxy])) as [PodDisruptionBudget]
+  const selector = { matchLabels: { 'keelson.io/proxy': 'keelson-ingress' } }
+  t.has(budget, { kind: 'PodDisruptionBudget', spec: { minAvailable: 1, selector } })
+  const deployment = proxy.find(({ kind }) => kind === Deployment.kind) as Deployment
+  const changed = (spec: object) => ({ ...deployment, spec: { ...deployment.spec, ...spec } })
+  const { template } = deployment.spec
+  const pinned = { ...template, spec: { ...template.spec, nodeSelector: { edge: 'yes' } } }
+  const metadata = metadataOf('kube-system/mine')
+  const mine = stored(PodDisruptionBudget, { metadata, spec: { selector } })
+  const stays = (...objects: readonly KubeObject[]): boolean =>
+    actionsOf(plan([...proxy, budget, ...objects])).every((one) => !one.includes('budgets'))
+  t.ok(stays(WEB, node('a'), cordoned('b')))
+  for (const [why, objects] of Object.entries({
+    'all nodes are cordoned': [WEB, cordoned('a'), cordoned('b')],
+    'the other node is dead': [WEB, node('a', {}, 'Unknown'), cordoned('b')],
+    'it has one pod': [WEB, ...nodes, changed({ replicas: 1 })],
+    'no open node fits its pods': [WEB, ...nodes, changed({ template: pinned })],
+    'an administrator has made a budget': [WEB, ...nodes, mine],
+    'no Ingress is left': nodes,
+  })) {
+    t.notOk(stays(...objects), `it goes if ${why}`)
+  }
+  t.equal(wokenBy(ingresses, cordoned('a'), node('a')).length, 1)
+  t.equal(wokenBy(ingresses, mine, undefined).length, 1)
 })

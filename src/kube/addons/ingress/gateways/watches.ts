@@ -15,6 +15,7 @@ import {
 } from '../../gateway-api/types.ts'
 import { serviceKeyOf } from '../../haproxy/pools.ts'
 import { edgeWatches } from '../../mesh/calls.ts'
+import { budgetWatches } from '../budget.ts'
 import { proxyAt, proxyNameOf } from '../proxy-objects.ts'
 import { isSettings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
@@ -48,6 +49,7 @@ export const GATEWAY_WATCHES: readonly Watch[] = [
   ),
   ...edgeWatches((view) => keysOf(view.list(Gateway))),
   watchPlaces((view) => keysOf(view.list(Gateway))),
+  ...budgetWatches((view) => keysOf(view.list(Gateway))),
   watchEach(Deployment, ownerOf),
   watchEach(Pod, (pod, view) => {
     const name = proxyNameOf(pod)

@@ -22,6 +22,7 @@ import {
 import { serviceKeyOf } from '../../haproxy/pools.ts'
 import { renderProxy } from '../../haproxy/render.ts'
 import { edgeWatches } from '../../mesh/calls.ts'
+import { budgetWatches } from '../budget.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
@@ -92,6 +93,7 @@ export const ingresses: Controller = defineSingleton<Memory>({
     wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
     ...edgeWatches(() => [SINGLETON_KEY]),
     watchPlaces(() => [SINGLETON_KEY]),
+    ...budgetWatches(() => [SINGLETON_KEY]),
   ],
   plan,
 })
