@@ -3,6 +3,10 @@ export interface ProxyModel {
   readonly listeners: readonly Listener[]
   /** Serves `/healthz`, and `/metrics` for Prometheus. */
   readonly statusPort?: number | undefined
+  /** The addresses and CIDRs that may read `/metrics`; all by default. */
+  readonly metricsRanges?: readonly string[] | undefined
+  /** Whether each HTTP request gets a line on the standard output. */
+  readonly logsRequests?: boolean | undefined
   /** How large the headers of a request or a response may be. */
   readonly headerKiB?: number | undefined
 }

@@ -31,7 +31,10 @@ export function poolOf(view: View, at: ObjectName, port: number | string): Pool 
   const key = keyOf(at)
   const service = view.get(Service, at)
   if (service === undefined) return `the Service ${key} does not exist`
-  if (service.spec.type === 'ExternalName') return `the Service ${key} is of type ExternalName`
+  if (service.spec.type === 'ExternalName') {
+    const advice = 'use a Service without a selector, and an EndpointSlice with the addresses'
+    return `the Service ${key} is of type ExternalName; ${advice}`
+  }
   const found = service.spec.ports?.find(
     (one) => one.protocol === 'TCP' && (one.port === port || one.name === port),
   )

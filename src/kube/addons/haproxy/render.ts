@@ -1,12 +1,19 @@
 import { LONGEST_TIMEOUT_MS, NAME_SERVER, REFUSE_DOT_DOT } from './actions.ts'
 import { Configuration, type ProxyFiles } from './configuration.ts'
 import { OWN_AUTH_SOCKET } from './external-auth.ts'
+import { sourceTest } from './guards.ts'
 import type { HttpListener, Listener, ProxyModel } from './model.ts'
 import { routeLines, sniLines, tcpLines } from './routing.ts'
 import { bindTlsOptions } from './tls.ts'
 import { integer, socketAddress } from './words.ts'
 
 const ANY_ADDRESS = '0.0.0.0'
+
+/** It leaves the query out, which may hold a token. */
+const ACCESS_LOG = [
+  'log stdout format raw local0',
+  "log-format '%tr %ci %{+Q,+E}HM %{+Q,+E}[var(txn.host)] %{+Q,+E}HPO %ST %B %Ta %b %s'",
+]
 
 /**
  * The files that make HAProxy 2.6 or later carry out a model. `config` may hold further sections.
@@ -19,14 +26,17 @@ export function renderProxy(
   for (const listener of model.listeners) {
     const lines = frontendLines(config, listener)
     const bind = bindLine(config, listener)
-    config.section(`frontend port-${integer(listener.port)}`, [bind, ...lines])
+    const log = model.logsRequests === true && listener.protocol === 'http' ? ACCESS_LOG : []
+    config.section(`frontend port-${integer(listener.port)}`, [bind, ...log, ...lines])
   }
   if (model.statusPort !== undefined) {
+    const readers = model.metricsRanges && sourceTest(config, model.metricsRanges)
     config.section('frontend status', [
       `bind ${socketAddress(ANY_ADDRESS, model.statusPort)}`,
       // An idle connection of a scraper would keep an old worker alive.
       'option httpclose',
       'monitor-uri /healthz',
+      ...(readers ? [`http-request return status 403 unless ${readers}`] : []),
       'http-request use-service prometheus-exporter if { path /metrics }',
       'http-request return status 404',
     ])

@@ -15,12 +15,12 @@ export interface Built {
  */
 export function fit<Type extends KubeObject, Result extends Built>(
   objects: readonly Type[],
-  build: (objects: readonly Type[]) => Result,
+  build: (objects: readonly Type[], dropped: readonly Type[]) => Result,
 ): Result {
-  let result = build(objects)
+  let result = build(objects, [])
   if (sizeOf(result) <= SECRET_BYTES_MAX) return result
-  const base = sizeOf(build([]))
-  const sizes = new Map(objects.map((one) => [one, Math.max(1, sizeOf(build([one])) - base)]))
+  const base = sizeOf(build([], []))
+  const sizes = new Map(objects.map((one) => [one, Math.max(1, sizeOf(build([one], [])) - base)]))
   const warnings: EventDraft[] = []
   while (sizeOf(result) > SECRET_BYTES_MAX && sizes.size > 0) {
     for (let excess = sizeOf(result) - SECRET_BYTES_MAX; excess > 0 && sizes.size > 0;) {
@@ -31,7 +31,10 @@ export function fit<Type extends KubeObject, Result extends Built>(
       const message = "it is not served, because the proxy's configuration would exceed 1 MB"
       warnings.push({ ...warning('ConfigurationTooLarge', message), about })
     }
-    result = build([...sizes.keys()])
+    result = build(
+      [...sizes.keys()],
+      objects.filter((one) => !sizes.has(one)),
+    )
   }
   return { ...result, warnings: [...result.warnings, ...warnings] }
 }

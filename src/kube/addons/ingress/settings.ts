@@ -6,8 +6,10 @@ import { warning, type EventDraft } from '../../client/events.ts'
 import { quoted } from '../gateway-api/unsupported.ts'
 import { HEADER_KIB } from '../haproxy/configuration.ts'
 import { PROXY_IMAGE } from '../haproxy/container.ts'
+import type { ProxyModel } from '../haproxy/model.ts'
+import { rangesOf } from '../haproxy/syntax.ts'
 import type { LastGood } from './last-good.ts'
-import { PROXY_NAMESPACE } from './names.ts'
+import { PROXY_NAMESPACE, STATUS_PORT } from './names.ts'
 
 /** What an administrator may choose for all proxies. A wrong value is `undefined`. */
 export interface Settings {
@@ -18,12 +20,19 @@ export interface Settings {
   readonly sharesHosts: boolean | undefined
   /** How large the headers of a request or a response may be. */
   readonly headerKiB: number | undefined
+  /** Who may read a proxy's metrics, which name the Services of all namespaces. */
+  readonly metricsRanges: readonly string[] | undefined
+  readonly logsRequests: boolean | undefined
   readonly source: ConfigMap | undefined
   readonly warnings: readonly EventDraft[]
 }
 
 const AT = { namespace: PROXY_NAMESPACE, name: 'keelson-ingress' }
 
+/** Where the connections of `kubectl port-forward` come from. */
+const LOOPBACK = '127.0.0.1'
+
+const BOOLEAN = ['true or false', (text: string) => text === 'true' || text === 'false'] as const
 const CHECKS = new Map<string, readonly [what: string, holds: (text: string) => boolean]>([
   ['image', ['the name of an image', (text) => parseImageReference(text) !== undefined]],
   ['replicas', ['a number from 1 to 999', (text) => /^[1-9]\d{0,2}$/.test(text)]],
@@ -34,7 +43,12 @@ const CHECKS = new Map<string, readonly [what: string, holds: (text: string) => 
       (text) => /^\d+$/.test(text) && Number(text) >= 16 && Number(text) <= 256,
     ],
   ],
-  ['shareHosts', ['true or false', (text) => text === 'true' || text === 'false']],
+  ['shareHosts', BOOLEAN],
+  ['accessLog', BOOLEAN],
+  [
+    'metricsFrom',
+    ['IP addresses or CIDRs with commas between them', (text) => rangesOf(text) !== undefined],
+  ],
 ])
 
 /** Whether this ConfigMap holds the settings. */
@@ -42,15 +56,23 @@ export function isSettings(map: ConfigMap): boolean {
   return keyOf(map.metadata) === keyOf(AT)
 }
 
-/** The limit on headers, or the last good one if the setting is wrong. */
-export function headerLimitOf(
-  { source, headerKiB }: Settings,
+/** What the settings put into each proxy's model. A wrong one keeps its last good value. */
+export function modelSettingsOf(
+  { source, headerKiB, metricsRanges, logsRequests }: Settings,
   lastGood: LastGood,
-): number | undefined {
-  if (source === undefined) return headerKiB
-  // The ConfigMap's own uid keeps `shareHosts`.
-  const metadata = { ...source.metadata, uid: `${source.metadata.uid}/maxHeaderKiB` }
-  return lastGood.keep({ ...source, metadata }, headerKiB)
+): Omit<ProxyModel, 'listeners'> {
+  const keep = <Value>(key: string, value: Value | undefined): Value | undefined => {
+    if (source === undefined) return value
+    // The ConfigMap's own uid keeps `shareHosts`.
+    const metadata = { ...source.metadata, uid: `${source.metadata.uid}/${key}` }
+    return lastGood.keep({ ...source, metadata }, value)
+  }
+  return {
+    statusPort: STATUS_PORT,
+    headerKiB: keep('maxHeaderKiB', headerKiB),
+    metricsRanges: keep('metricsFrom', metricsRanges) ?? [LOOPBACK],
+    logsRequests: keep('accessLog', logsRequests),
+  }
 }
 
 /** Reads the settings. */
@@ -61,6 +83,8 @@ export function readSettings(view: View): Settings {
       image: PROXY_IMAGE,
       shareHosts: 'false',
       maxHeaderKiB: String(HEADER_KIB),
+      accessLog: 'false',
+      metricsFrom: LOOPBACK,
       ...about?.data,
     }),
   )
@@ -74,11 +98,15 @@ export function readSettings(view: View): Settings {
     warnings.push({ ...warning('InvalidSetting', message), about })
     values.delete(key)
   }
+  const flag = (key: string) => (values.has(key) ? values.get(key) === 'true' : undefined)
+  const readers = rangesOf(values.get('metricsFrom') ?? '')
   return {
     image: values.get('image'),
     replicas: values.has('replicas') ? Number(values.get('replicas')) : undefined,
-    sharesHosts: values.has('shareHosts') ? values.get('shareHosts') === 'true' : undefined,
+    sharesHosts: flag('shareHosts'),
     headerKiB: values.has('maxHeaderKiB') ? Number(values.get('maxHeaderKiB')) : undefined,
+    metricsRanges: readers && [...new Set([LOOPBACK, ...readers])],
+    logsRequests: flag('accessLog'),
     source: about,
     warnings,
   }

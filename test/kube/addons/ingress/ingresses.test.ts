@@ -18,6 +18,7 @@ import { PodDisruptionBudget } from '../../../../src/kube/api/generated/policy.t
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { freePorts } from '../../../../src/os/index.ts'
+import { until } from '../../../cluster/processes.ts'
 import { makeCertificates } from '../../../rpc/certificates.ts'
 import { actionsOf, planOf, stored, wokenBy, writesOf } from '../../controllers/plan-rig.ts'
 import { ask, NEEDS_PROXY, outcomeOf, startProxy } from '../proxy/running-proxy.ts'
@@ -238,8 +239,8 @@ void t.test('a damaged Secret leaves its last good certificate in use', async (t
   t.same(actionsOf(damaged), [])
   t.match(eventsOf(damaged), [/tls.key has no PEM data; its last good certificate stays in use/])
   t.same(
-    Object.keys(filesOf(plan([...objects, ...proxy]))),
-    ['haproxy.cfg', 'last-good.json'],
+    Object.keys(filesOf(plan([...objects, ...proxy]))).filter((name) => name.endsWith('.pem')),
+    [],
     'a deleted one does not',
   )
 })
@@ -302,6 +303,55 @@ void t.test(
     t.match(filesOf(result)['haproxy.cfg'], /default_a:80/)
   },
 )
+
+void t.test('a guard that has no room closes its Service', NEEDS_PROXY, async (t) => {
+  const filler = Array.from({ length: 1200 }, (_, at) =>
+    rule('a.test', `/${at}${'x'.repeat(900)}`, 'a'),
+  )
+  const admin = ingress('admin', { rules: [rule('a.test', '/admin', 'a'), ...filler] }, 60)
+  const annotations = { 'nginx.ingress.kubernetes.io/allowlist-source-range': '10.0.0.0/8' }
+  const result = plan([
+    { ...admin, metadata: { ...admin.metadata, annotations } },
+    ingress('web', { rules: [rule('a.test', '/', 'a'), rule('a.test', '/b', 'b')] }),
+    ...(await echoServices(t, 'a', 'b')),
+  ])
+  const [plain = 0, status = 0] = await freePorts(2)
+  await startProxy(t, moved(filesOf(result), { 80: plain, [STATUS_PORT]: status }))
+  const get = (path: string) => outcomeOf(ask(plain, path, { headers: { host: 'a.test' } }))
+  t.same([await get('/admin'), await get('/b')], ['503', 'b /b'])
+  t.match(eventsOf(result), [/^web ConfigurationTooLarge: the Ingress admin/, /^admin Conf/])
+})
+
+void t.test('metrics and the access log follow their settings', NEEDS_PROXY, async (t) => {
+  const [plain = 0, status = 0] = await freePorts(2)
+  const objects = [WEB, ...(await echoServices(t, 'a'))]
+  const filesWith = (...more: readonly KubeObject[]) =>
+    moved(filesOf(plan([...objects, ...more])), { 80: plain, [STATUS_PORT]: status })
+  const { load, program } = await startProxy(t, filesWith())
+  const statusOf = async (path: string, localAddress: string) =>
+    (await ask(status, path, { localAddress })).status
+  const get = (path: string) => ask(plain, path, { headers: { host: 'a.test' } })
+  t.equal(await statusOf('/metrics', '127.0.0.3'), 403)
+  t.equal(await statusOf('/healthz', '127.0.0.3'), 200)
+  t.equal(await statusOf('/metrics', '127.0.0.1'), 200)
+  await get('/unlogged')
+
+  const chosen = settings({ metricsFrom: '127.0.0.2/31', accessLog: 'true' })
+  await load(filesWith(chosen))
+  await until('the range may read', async () => (await statusOf('/metrics', '127.0.0.3')) === 200)
+  t.equal(await statusOf('/metrics', '127.0.0.4'), 403)
+  await until('a request is logged', async () => {
+    await get('/page?token=secret')
+    return program.stdout.includes('/page')
+  })
+  t.match(program.stdout, /^\S+ 127.0.0.1 "GET" "a.test" "\/page" 200 \d+ \d+ default_a:80 /m)
+  t.notMatch(program.stdout, /secret|unlogged/)
+
+  const wrong = settings({ metricsFrom: 'all', accessLog: 'yes' })
+  const kept = plan([...objects, ...storedProxy(plan([...objects, chosen])), wrong])
+  t.same(actionsOf(kept), [], 'wrong values change nothing')
+  t.match(eventsOf(kept), ['accessLog must be', 'metricsFrom must be'])
+})
 
 void t.test('only what an Ingress names wakes the controller', async (t) => {
   const secure = ingress('web', { ...WEB.spec, tls: [{ secretName: 'tls' }] })

@@ -9,10 +9,9 @@ import { describeUnknown } from '../../gateway-api/unsupported.ts'
 import { renderProxy } from '../../haproxy/render.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
-import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationEvents, type Reported } from '../events.ts'
 import { proxyAt, removeProxy, writeProxy } from '../proxy-objects.ts'
-import { headerLimitOf, readSettings, type Settings } from '../settings.ts'
+import { modelSettingsOf, readSettings, type Settings } from '../settings.ts'
 import { routesOfGateway } from './attachment.ts'
 import { classProblemOf, isForeign } from './class-controller.ts'
 import { acceptedListeners } from './listeners.ts'
@@ -88,12 +87,8 @@ function build(
   lastGood.keep(gateway, gateway.spec)
   const translation = new GatewayTranslation(view, gateway, lastGood)
   for (const route of routes) translation.add(route)
-  const headerKiB = headerLimitOf(settings, lastGood)
-  const files = renderProxy({
-    listeners: translation.listeners(),
-    statusPort: STATUS_PORT,
-    headerKiB,
-  })
+  const common = modelSettingsOf(settings, lastGood)
+  const files = renderProxy({ ...common, listeners: translation.listeners() })
   const { warnings, attached } = translation
   return { files: { ...files, ...lastGood.files() }, warnings, attached }
 }

@@ -26,7 +26,7 @@ import { budgetWatches } from '../budget.ts'
 import { fit, type Built } from '../fit.ts'
 import { LastGood } from '../last-good.ts'
 import { missingImageOf } from '../missing-image.ts'
-import { DEFAULT_CERTIFICATE, STATUS_PORT } from '../names.ts'
+import { DEFAULT_CERTIFICATE } from '../names.ts'
 import { reportOnce, simulationEvents, type Reported } from '../events.ts'
 import {
   proxyAt,
@@ -35,13 +35,13 @@ import {
   writeProxy,
   type WantedProxy,
 } from '../proxy-objects.ts'
-import { headerLimitOf, isSettings, readSettings, type Settings } from '../settings.ts'
+import { isSettings, modelSettingsOf, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { planAddresses, type Arrivals } from './addresses.ts'
 import { authSecretsOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { ensureDefaultCertificate } from './default-certificate.ts'
-import { IngressTranslation } from './translation.ts'
+import { backendsOf, IngressTranslation } from './translation.ts'
 import { watchPlaces } from '../placement.ts'
 
 /** All Ingresses share this proxy, and so one address. */
@@ -49,14 +49,7 @@ const PROXY = 'keelson-ingress'
 
 const BY_SERVICE: Index<Ingress> = {
   resource: Ingress,
-  termsOf: (one) => {
-    const { namespace } = one.metadata
-    const paths = (one.spec.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
-    const backends = [one.spec.defaultBackend, ...paths.map(({ backend }) => backend)]
-      .flatMap((backend) => backend?.service?.name ?? [])
-      .map((name) => ({ namespace, name }))
-    return [authServiceOf(one) ?? [], backends].flat().map(keyOf)
-  },
+  termsOf: (one) => [authServiceOf(one) ?? [], backendsOf(one)].flat().map(keyOf),
 }
 
 const BY_SECRET: Index<Ingress> = {
@@ -109,7 +102,9 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
     drafts.push({ ...warning('InvalidClass', problem), about })
     return past.keep(about, undefined) !== undefined
   })
-  const built = fit(ours, (some) => build(context, some, new LastGood(past), settings))
+  const built = fit(ours, (some, dropped) =>
+    build(context, some, dropped, new LastGood(past), settings),
+  )
   const proxyWrites =
     ours.length > 0
       ? writeProxy(context, { name: PROXY, ...built }, settings)
@@ -136,18 +131,20 @@ function plan(context: Context<Memory>): Plan<Memory, never> {
 function build(
   view: View,
   served: readonly Ingress[],
+  dropped: readonly Ingress[],
   lastGood: LastGood,
   settings: Settings,
 ): BuiltProxy {
   const { source, sharesHosts } = settings
-  const headerKiB = headerLimitOf(settings, lastGood)
+  const common = modelSettingsOf(settings, lastGood)
   const isSharing = source !== undefined && lastGood.keep(source, sharesHosts) === true
   const translation = new IngressTranslation(view, lastGood, isSharing)
+  for (const one of dropped) translation.leaveOut(one)
   for (const one of served) translation.reserve(one, lastGood.keep<string[]>(one, undefined) ?? [])
   for (const one of served) lastGood.keep(one, translation.add(one))
   const listeners = translation.listeners()
   const files = {
-    ...renderProxy({ listeners, statusPort: STATUS_PORT, headerKiB }),
+    ...renderProxy({ ...common, listeners }),
     ...lastGood.files(),
   }
   const { warnings, checksSources, needsDefaultCertificate } = translation

@@ -5,7 +5,7 @@ import type {
   IngressBackend,
   IngressTLS,
 } from '../../../api/generated/networking.ts'
-import { keyOf } from '../../../api/objects/resource.ts'
+import { keyOf, type ObjectName } from '../../../api/objects/resource.ts'
 import type { View } from '../../../client/cache/view.ts'
 import { normal, warning, type EventDraft } from '../../../client/events.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
@@ -22,6 +22,14 @@ import { foreignFeaturesOf, idleAnnotationEvents } from './foreign-features.ts'
 
 const UNMATCHED: Handling = { action: NOT_FOUND }
 const CLOSED: Handling = { action: { type: 'respond', status: 503 }, isGuarded: true }
+
+/** The Services that an Ingress sends requests to. */
+export function backendsOf({ metadata: { namespace }, spec }: Ingress): readonly ObjectName[] {
+  const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  return [spec.defaultBackend, ...paths.map(({ backend }) => backend)]
+    .flatMap((backend) => backend?.service?.name ?? [])
+    .map((name) => ({ namespace, name }))
+}
 
 /** Turns Ingresses into the listeners of one proxy. Add the oldest first: it wins each conflict. */
 export class IngressTranslation {
@@ -45,6 +53,8 @@ export class IngressTranslation {
   readonly #defaults = new Map<string, Handling>()
   /** The hosts that port 80 never serves, each with the Ingress that asks for that. */
   readonly #httpsOnly = new Map<string, Ingress>()
+  /** The keys of the Services that have lost a guard, each with the name of its Ingress. */
+  readonly #unguarded = new Map<string, string>()
 
   constructor(view: View, lastGood: LastGood, sharesHosts: boolean) {
     this.#view = view
@@ -65,6 +75,15 @@ export class IngressTranslation {
     }
   }
 
+  /**
+   * Notes an Ingress that has no room, before any is added. If it has a guard, its Services get no
+   * requests, because those for its paths would reach them through a shorter path without one.
+   */
+  leaveOut(ingress: Ingress): void {
+    if (!isGuarded(readAnnotations(this.#view, ingress))) return
+    for (const at of backendsOf(ingress)) this.#unguarded.set(keyOf(at), ingress.metadata.name)
+  }
+
   /** Returns the hosts that the Ingress was given. */
   add(ingress: Ingress): readonly string[] {
     const { rules = [], tls = [], defaultBackend } = ingress.spec
@@ -81,7 +100,12 @@ export class IngressTranslation {
       if (host !== '') this.#routed.add(host)
       if (appRoot !== undefined) {
         const action = { type: 'relocate', status: 302, url: appRoot, addsRequest: false } as const
-        this.#entries.push({ host, path: { type: 'exact', value: '/' }, action, only: schemes.only })
+        this.#entries.push({
+          host,
+          path: { type: 'exact', value: '/' },
+          action,
+          only: schemes.only,
+        })
       }
       for (const path of http?.paths ?? []) this.#addPath(ingress, annotated, host, path)
     }
@@ -227,6 +251,12 @@ export class IngressTranslation {
   #askedBy(ingress: Ingress, name: string): Protocol | 'closed' {
     const service = this.#view.get(Service, { namespace: ingress.metadata.namespace, name })
     if (service === undefined) return {}
+    const guard = this.#unguarded.get(keyOf(service.metadata))
+    if (guard !== undefined) {
+      const message = `the Ingress ${guard}, which guards the Service ${name}, has no room`
+      this.#warn(ingress, 'ConfigurationTooLarge', `${message}; requests for that Service get 503`)
+      return 'closed'
+    }
     const { protocol = {}, problems, ofTraefik } = readBackend(service)
     for (const problem of problems) this.#warn(ingress, 'InvalidAnnotation', problem)
     this.#report(ingress, idleAnnotationEvents(ofTraefik, `of the Service ${name}`))
