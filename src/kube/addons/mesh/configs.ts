@@ -76,7 +76,7 @@ function planFor(account: Account, context: Context<GoodRoutes>): Plan<GoodRoute
   const which = omitted.length > 3 ? `${omitted.length} namespaces` : omitted.join(', ')
   const message =
     `the mesh is too large for one Secret: the pods of ${keyOf(account)} ` +
-    `call the Services of ${which} in plain text`
+    `cannot call the Services of ${which}`
   return {
     writes: [
       secret

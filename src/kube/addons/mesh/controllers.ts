@@ -1,6 +1,7 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { authority } from './authority.ts'
 import { configs } from './configs.ts'
+import { podGaps, serviceGaps } from './gaps.ts'
 import { edgeIdentity, identities } from './identities.ts'
 import { modes, policies } from './policies.ts'
 import { routeStatus } from './routes.ts'
@@ -14,4 +15,6 @@ export const MESH_CONTROLLERS: readonly Controller[] = [
   policies,
   modes,
   routeStatus,
+  podGaps,
+  serviceGaps,
 ]

@@ -6,6 +6,7 @@ import { renderSidecar, type Sidecar } from './sidecar-config.ts'
 /**
  * A sidecar's files, and the namespaces whose Services did not fit its Secret. Its own namespace
  * gets room first, then the smallest, so that a large one holds back neither others nor policies.
+ * Calls to the others are refused, because they would otherwise leave the pod in plain text.
  */
 export function fitSidecar(
   sidecar: Sidecar,
@@ -14,19 +15,22 @@ export function fitSidecar(
   const whole = renderSidecar(sidecar)
   if (sizeOfFiles(whole) <= SECRET_BYTES_MAX) return { files: whole, omitted: [] }
   const { services: all, pods } = sidecar.outbound
-  const render = (services: readonly Destination[], withPods = pods): ProxyFiles =>
-    renderSidecar({ ...sidecar, outbound: { services, pods: withPods } })
   const sizeOf = (services: readonly Destination[]): number =>
-    sizeOfFiles(render(services, new Map()))
+    sizeOfFiles(renderSidecar({ ...sidecar, outbound: { services, pods: new Map() } }))
+  const render = (isKept: (one: Destination) => boolean): ProxyFiles => {
+    const refused = new Set(all.filter((one) => !isKept(one)).map(({ address }) => address))
+    const outbound = { services: all.filter(isKept), pods }
+    return renderSidecar({ ...sidecar, outbound, refused: [...refused] })
+  }
   const base = sizeOf([])
   const parts = [...new Set(all.map(({ namespace }) => namespace))]
     .map((name) => ({ name, size: sizeOf(all.filter((one) => one.namespace === name)) - base }))
     .toSorted((a, b) => Number(b.name === own) - Number(a.name === own) || a.size - b.size)
-  let room = SECRET_BYTES_MAX - sizeOfFiles(render([]))
+  let room = SECRET_BYTES_MAX - sizeOfFiles(render(() => false))
   const omitted: string[] = []
   for (const { name, size } of parts) {
     if (size <= room) room -= size
     else omitted.push(name)
   }
-  return { files: render(all.filter(({ namespace }) => !omitted.includes(namespace))), omitted }
+  return { files: render(({ namespace }) => !omitted.includes(namespace)), omitted }
 }

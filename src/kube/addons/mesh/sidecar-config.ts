@@ -18,6 +18,8 @@ export interface Sidecar {
   readonly credentials: Credentials
   readonly access: Access
   readonly outbound: Outbound
+  /** The addresses of Services that have no room in `outbound`. Calls to them are refused. */
+  readonly refused?: readonly string[]
 }
 
 /** The ids of the inner frontends that end TLS. Those of Services are far larger. */
@@ -27,14 +29,15 @@ const ORIGINAL = 'server original 0.0.0.0'
 const PATIENT_CLIENT = 'timeout client 1h'
 
 /** The files of a sidecar. */
-export function renderSidecar({ credentials, access, outbound }: Sidecar): ProxyFiles {
+export function renderSidecar(sidecar: Sidecar): ProxyFiles {
+  const { credentials, access } = sidecar
   // A check would make the pod call Services that its program never uses.
   const config = new Configuration({ skipsDeadServers: false })
   // This bounds the old workers, and how long a connection outlives the policy that allowed it.
   config.section('global', ['hard-stop-after 1h'])
   addInbound(config, access)
   addMutualTls(config, credentials, access)
-  addOutbound(config, credentials, outbound)
+  addOutbound(config, sidecar)
   return renderProxy({ listeners: [], statusPort: MESH_PORTS.metrics }, config)
 }
 
@@ -103,7 +106,10 @@ function delivery(config: Configuration, protocol: 'tcp' | 'http' | 'h2'): strin
 }
 
 /** Looks a connection up among the Services, then among the pods, and else passes it on. */
-function addOutbound(config: Configuration, credentials: Credentials, outbound: Outbound): void {
+function addOutbound(
+  config: Configuration,
+  { credentials, outbound, refused = [] }: Sidecar,
+): void {
   const direct = (name: string, options: readonly string[]): string =>
     config.backend(name, [
       'mode tcp',
@@ -125,6 +131,9 @@ function addOutbound(config: Configuration, credentials: Credentials, outbound: 
     `bind 127.0.0.1:${MESH_PORTS.outbound}`,
     // A direct connection would loop. Other loopback addresses may be those of load balancers.
     'tcp-request connection reject if { dst 127.0.0.1 }',
+    ...(refused.length > 0
+      ? [`tcp-request content reject if { dst -f ${mapOf(refused.map((one) => `${one}\n`))} }`]
+      : []),
     `${set}(txn.port) dst_port`,
     `${set}(txn.next) dst,map_ip(${mapOf(pods)}) unless { dst_port ${MESH_PORTS.metrics} }`,
     `${set}(txn.next) dst,concat(:,txn.port),map_str(${mapOf(services)})`,

@@ -1,7 +1,11 @@
 import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { createServer as createPlainServer } from 'node:http'
 import { createServer } from 'node:https'
+import { connect, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { HTTPRoute } from '../../../../src/kube/addons/gateway-api/types.ts'
 import { AccessPolicy } from '../../../../src/kube/addons/mesh/access-policy.ts'
@@ -10,6 +14,7 @@ import { issueIdentity } from '../../../../src/kube/addons/mesh/identities.ts'
 import { EDGE, fromEdge } from '../../../../src/kube/addons/mesh/calls.ts'
 import { configs } from '../../../../src/kube/addons/mesh/configs.ts'
 import { outboundOf } from '../../../../src/kube/addons/mesh/destinations.ts'
+import { podGaps, serviceGaps } from '../../../../src/kube/addons/mesh/gaps.ts'
 import { edgeIdentity, identities } from '../../../../src/kube/addons/mesh/identities.ts'
 import { injectSidecar } from '../../../../src/kube/addons/mesh/injection.ts'
 import { accessTo, policies } from '../../../../src/kube/addons/mesh/policies.ts'
@@ -27,10 +32,18 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import type { KubeObject, Resource } from '../../../../src/kube/api/objects/resource.ts'
-import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
+import type { Controller, Plan } from '../../../../src/kube/client/runner/controller.ts'
 import { freePorts, runProgram } from '../../../../src/os/index.ts'
-import { temporaryDir } from '../../../cluster/processes.ts'
-import { actionsOf, NOW, planOf, stored, viewWith, writesOf } from '../../controllers/plan-rig.ts'
+import { temporaryDir, until } from '../../../cluster/processes.ts'
+import {
+  actionsOf,
+  NOW,
+  planOf,
+  stored,
+  viewWith,
+  wokenBy,
+  writesOf,
+} from '../../controllers/plan-rig.ts'
 import {
   ask,
   echo,
@@ -108,7 +121,7 @@ function route(rule: object = {}, parent: object = {}, at = 'default'): HTTPRout
 function writtenFiles(plan: Plan<unknown>): Readonly<Record<string, string>> {
   const [write] = writesOf(plan)
   const { data = {} } = (write?.verb === 'create' ? write.object : {}) as Partial<Secret>
-  return Object.fromEntries(Object.entries(data).map(([name, text]) => [name, atob(text)]))
+  return Object.fromEntries(Object.entries(data).map(([name, file]) => [name, atob(file)]))
 }
 
 const MESH = [
@@ -121,12 +134,12 @@ const MESH = [
 
 void t.test('the sidecar comes first and once, and some pods get none', async (t) => {
   const spec = { initContainers: [{ name: 'init' }], containers: [{ name: 'main' }] }
-  const once = injectSidecar({ spec })
+  const injected = injectSidecar({ spec })
   t.same(
-    once.spec?.initContainers?.map(({ name }) => name),
+    injected.spec?.initContainers?.map(({ name }) => name),
     ['keelson-proxy', 'init'],
   )
-  t.same(injectSidecar(once), once)
+  t.same(injectSidecar(injected), injected)
   const metadata = { annotations: { 'mesh.keelson.io/image': 'own' } }
   t.equal(injectSidecar({ metadata, spec }).spec?.initContainers?.[0]?.image, 'own')
   for (const pod of [
@@ -256,8 +269,78 @@ void t.test('a namespace that is too large does not hold back the others', async
     namespace('big', 'strict'),
     ...service('large', addresses, 'big'),
   ])
-  t.same(writtenFiles(plan), writtenFiles(planOf(configs, small)))
-  t.match(plan.events, [{ reason: 'MeshTooLarge', message: 'the Services of big in' }])
+  t.match(writtenFiles(plan)['haproxy.cfg'], 'backend small_db:5432')
+  t.match(plan.events, [{ reason: 'MeshTooLarge', message: /cannot call the Services of big$/ }])
+})
+
+void t.test('a Service that has no room is not called in plain text', NEEDS_PROXY, async (t) => {
+  const server = createPlainServer(echo('plain'))
+  await once(server.listen(0, '127.0.0.9'), 'listening')
+  t.teardown(() => server.close().closeAllConnections())
+  const { port } = server.address() as AddressInfo
+  const addresses = Array.from({ length: 14_000 }, (_, at) => `10.0.${at >> 8}.${at & 255}`)
+  const [large, slice] = service('large', addresses, 'big') as [Service, KubeObject]
+  const moved = { ...large, spec: { ...large.spec, clusterIP: '127.0.0.9' } }
+  const [outbound = 0, inbound = 0, metrics = 0] = await freePorts(3)
+  // The PROXY protocol stands in for the kernel's redirect, which gives the original destination.
+  const filesWith = (...more: readonly KubeObject[]) => {
+    const files = writtenFiles(planOf(configs, [...MESH, moved, slice, ...more]))
+    const config = (files['haproxy.cfg'] ?? '')
+      .replace('127.0.0.1:15001', `127.0.0.2:${outbound} accept-proxy`)
+      .replace('0.0.0.0:15006', `127.0.0.1:${inbound}`)
+      .replace('0.0.0.0:15020', `127.0.0.1:${metrics}`)
+      .replaceAll('abns@keelson-proxy-', `abns@keelson-${outbound}-`)
+    return { ...files, 'haproxy.cfg': config }
+  }
+  const call = (): Promise<string> => {
+    const socket = connect(outbound, '127.0.0.2')
+    socket.write(`PROXY TCP4 127.0.0.1 127.0.0.9 1 ${port}\r\nGET / HTTP/1.0\r\n\r\n`)
+    return text(socket).catch(() => '')
+  }
+  const { load } = await startProxy(t, filesWith(namespace('big', 'permissive')))
+  t.equal(await call(), '')
+  await load(filesWith(namespace('big')))
+  await until('outside the mesh, it is called as it is', async () => /plain/.test(await call()))
+})
+
+void t.test('pods and Services that meet a limit of the mesh get a warning', async (t) => {
+  const messages = (controller: Controller, ...objects: readonly KubeObject[]): string =>
+    (planOf(controller, objects).events ?? []).map((one) => `${one.reason}: ${one.message}`).join()
+  const pod = (name: string, spec: object, container: object = {}, at = 'default'): Pod => {
+    const containers = [{ name: 'main', image: 'app', ...container }]
+    const metadata = { namespace: at, name, labels: { app: name } }
+    return stored(Pod, injectSidecar({ metadata, spec: { nodeName: 'a', containers, ...spec } }))
+  }
+  const web = pod('web', {})
+  const strict = namespace('default', 'strict')
+  const permissive = namespace('default', 'permissive')
+  const host = pod('host', { hostNetwork: true }, {}, 'other')
+  t.match(messages(podGaps, host, web, strict), /^MeshBypassed: .*node's network/)
+  t.same(wokenBy(podGaps, web, undefined, [host]), ['default/web', 'other/host'])
+  t.equal(messages(podGaps, host, web, permissive), '')
+  t.equal(messages(podGaps, host, pod('far', { nodeName: 'b' }), strict), '')
+  t.equal(messages(podGaps, web, strict), '')
+  const sameUser = pod('user', { securityContext: { runAsUser: 1337 } })
+  t.match(messages(podGaps, sameUser, strict), /^MeshBypassed: the container main runs as/)
+  const samePort = pod('port', {}, { ports: [{ containerPort: 15_020 }] })
+  t.match(messages(podGaps, samePort, strict), /^MeshPortTaken: port 15020/)
+
+  const front = (spec: object): Service => {
+    const common = { selector: { app: 'web' }, ports: [{ port: 80 }] }
+    return stored(Service, { metadata: { name: 'web' }, spec: { ...common, ...spec } })
+  }
+  for (const [spec, inStrict, inPermissive] of [
+    [{}, /^$/, /^$/],
+    [{ ports: [{ port: 53, protocol: 'UDP' }] }, /nor checks 53.UDP/, /^$/],
+    [{ type: 'NodePort' }, /refuse clients outside the mesh/, /^$/],
+    [{ type: 'NodePort', selector: { app: 'other' } }, /^$/, /^$/],
+    [{ ipFamilies: ['IPv4', 'IPv6'] }, /IPv6/, /IPv6/],
+    [{ internalTrafficPolicy: 'Local' }, /sidecars ignore/, /sidecars ignore/],
+  ] as const) {
+    t.match(messages(serviceGaps, front(spec), web, strict), inStrict)
+    t.match(messages(serviceGaps, front(spec), web, permissive), inPermissive)
+  }
+  t.same(wokenBy(serviceGaps, web, undefined, [front({})]), ['default/web'])
 })
 
 void t.test('HAProxy accepts the configurations without a warning', NEEDS_PROXY, async (t) => {
@@ -271,7 +354,7 @@ void t.test('HAProxy accepts the configurations without a warning', NEEDS_PROXY,
   ]) {
     const dir = temporaryDir(t)
     const files = writtenFiles(planOf(configs, [...MESH, ...more]))
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text)
+    for (const [name, file] of Object.entries(files)) writeFileSync(join(dir, name), file)
     const check = ['haproxy', '-c', '-dW', '-f', join(dir, 'haproxy.cfg')]
     await t.resolves(runProgram(['env', `PROXY_FILES=${dir}`, ...check]))
   }
