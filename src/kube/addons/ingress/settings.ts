@@ -84,7 +84,8 @@ export function readSettings(view: View): Settings {
       shareHosts: 'false',
       maxHeaderKiB: String(HEADER_KIB),
       accessLog: 'false',
-      metricsFrom: LOOPBACK,
+      // Releases have served the metrics to all, and a Prometheus may rely on that.
+      metricsFrom: '0.0.0.0/0,::/0',
       ...about?.data,
     }),
   )

@@ -331,7 +331,9 @@ void t.test('metrics and the access log follow their settings', NEEDS_PROXY, asy
   const statusOf = async (path: string, localAddress: string) =>
     (await ask(status, path, { localAddress })).status
   const get = (path: string) => ask(plain, path, { headers: { host: 'a.test' } })
-  t.equal(await statusOf('/metrics', '127.0.0.3'), 403)
+  t.equal(await statusOf('/metrics', '127.0.0.3'), 200)
+  await load(filesWith(settings({ metricsFrom: '127.0.0.1' })))
+  await until('others may not', async () => (await statusOf('/metrics', '127.0.0.3')) === 403)
   t.equal(await statusOf('/healthz', '127.0.0.3'), 200)
   t.equal(await statusOf('/metrics', '127.0.0.1'), 200)
   await get('/unlogged')
