@@ -397,7 +397,15 @@ t.test('a key, value or id of a wrong type is a TypeError, and nothing is sent',
     (one) => client.txn().else(one),
   ]
   const refusal = { name: 'TypeError', message: /must be .*, but its type is \w+$/ }
-  for (const wrong of [2 ** 60, true, { a: 1 }, ['x'], new Uint16Array(1), null, undefined] as never[]) {
+  for (const wrong of [
+    2 ** 60,
+    true,
+    { a: 1 },
+    ['x'],
+    new Uint16Array(1),
+    null,
+    undefined,
+  ] as never[]) {
     for (const call of rejecting) await t.rejects(call(wrong), refusal, String(call))
     for (const call of throwing) t.throws(() => call(wrong), refusal, String(call))
   }
