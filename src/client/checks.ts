@@ -14,6 +14,7 @@ export function wrongType(name: string, wanted: string, given: unknown): TypeErr
 export function checkedId(id: bigint, owner: 'lease' | 'member'): bigint {
   const given: unknown = id
   const isDigits = typeof given === 'string' && /^(-?\d+|0x[\da-f]+)$/i.test(given)
-  if (typeof given === 'bigint' || isDigits || Number.isSafeInteger(given)) return BigInt(id)
+  if (typeof given === 'bigint') return given
+  if (isDigits || Number.isSafeInteger(given)) return BigInt(given as string | number)
   throw wrongType(`the id of a ${owner}`, 'a bigint', id)
 }
