@@ -18,6 +18,7 @@ import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock } from '../../../os/index.ts'
 import { readLedger } from '../../../run/backups/repository/ledger-file.ts'
+import { Agents } from '../agents.ts'
 import { reasonsToLeave, type LostVolume } from './after-store-plan.ts'
 import {
   localVolumes,
@@ -159,6 +160,10 @@ async function runningNodes(
   for (const name of names) {
     if (own.includes(name)) {
       await patiently(session, `the node ${name} has not started`, () => hasReported(name))
+      // An agent renews its Lease before it opens its port.
+      await patiently(session, `the agent of ${name} does not answer`, async () => {
+        return (await new Agents(client).absenceOf(name))?.state !== 'unreachable'
+      })
       continue
     }
     tell(`checking that ${name} no longer runs, which takes up to a minute`)
