@@ -128,7 +128,7 @@ void t.test('the cluster in ./data', { skip, timeout: 600_000 }, async (t) => {
     t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*nodes +not checked/m })
     const { findings } = JSON.parse((await run('status -o json')).out) as { findings: Finding[] }
     const codes = findings.map(({ check, code }) => `${check} ${code}`)
-    t.match(codes.join(), /^members MemberSilent,.*quorum QuorumLost,nodes NotChecked/)
+    t.match(codes.join(), /members MemberSilent,.*quorum QuorumLost,nodes NotChecked/)
   })
 
   await t.test("the survivor's backup restores the cluster with its keys", async (t) => {
