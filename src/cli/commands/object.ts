@@ -12,7 +12,7 @@ import { withSettings } from '../flags/setting-options.ts'
 const PREFIX_LENGTH_MAX = 59
 
 // The actions import what they need, because every command loads this file.
-const clients = () => import('../../admin/target/api-clients.ts')
+const clients = () => import('../../run/control-plane/clients.ts')
 
 /** `keelson object`: the parts of Kubernetes as separate processes. */
 export function objectCommand(): Command {

@@ -20,7 +20,7 @@ export interface Settings {
   readonly sharesHosts: boolean | undefined
   /** How large the headers of a request or a response may be. */
   readonly headerKiB: number | undefined
-  /** Who may read a proxy's metrics, which name the Services of all namespaces. */
+  /** The addresses that may read a proxy's metrics, which name the Services of all namespaces. */
   readonly metricsRanges: readonly string[] | undefined
   readonly logsRequests: boolean | undefined
   readonly source: ConfigMap | undefined

@@ -1,12 +1,7 @@
 import { stderrLog } from '../../os/index.ts'
-import { nodeNames } from '../../run/layout/node-names.ts'
-import { checkChoices } from '../../run/control-plane/check-settings.ts'
-import {
-  kubeLog,
-  openComponent,
-  openKubeconfig,
-  type KubeconfigFlags,
-} from '../../run/control-plane/remote-deps.ts'
+import { nodeNames } from '../layout/node-names.ts'
+import { checkChoices } from './check-settings.ts'
+import { kubeLog, openComponent, openKubeconfig, type KubeconfigFlags } from './remote-deps.ts'
 
 // The parts of the cluster as clients of any Kubernetes. Each runs until SIGINT or SIGTERM, and
 // imports only its own code.
