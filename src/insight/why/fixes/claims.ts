@@ -46,7 +46,8 @@ export function changeClaim(claim: Claim, fields: object, evidence: Evidence): C
     guard,
     ...guards,
     recreate(set, changeAt(`/spec/volumeClaimTemplates/${at}`), '--cascade=orphan'),
-    kubectl(namespace, 'delete', 'pvc', ...names),
+    // kubectl waits by name, and forever if the StatefulSet replaces the claim at the wrong moment.
+    kubectl(namespace, 'delete', 'pvc', ...names, '--wait=false'),
     kubectl(namespace, 'delete', 'pod', ...pods, '--ignore-not-found'),
   )
   return noting(
