@@ -5,17 +5,10 @@ import { wholeNumber } from '../../src/verify/chaos/usage.ts'
 export const EXIT_USAGE = 2
 
 /** The flags that a benchmark which runs only as a whole does not take. */
-const WHOLE_ONLY = [
-  'only',
-  'side',
-  'nodeFlags',
-  'chart',
-  'api',
-  'underKubernetes',
-  'draw',
-  'paired',
-  'against',
-]
+const WHOLE_ONLY = ['only', 'chart', 'api', 'underKubernetes', 'layers', 'draw']
+/** The flags that need a benchmark which can run another Keelson than the plain checkout. */
+const OTHER_KEELSON = ['side', 'nodeFlags', 'paired', 'against', 'againstNode']
+const PAIRABLE = ['cluster', 'idle', 'plan']
 
 /** The benchmarks that run only as a whole, and the further flags that each does not take. */
 const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[] }>> = {
@@ -45,7 +38,7 @@ const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[]
   move: {
     help: 'measure the pause of a live move from etcd instead, under the Kubernetes on PATH',
   },
-  plan: { help: 'measure keelson plan on 3,000 pods instead', refuses: ['peerBin'] },
+  plan: { help: 'measure plan, why and the console on 3,000 pods instead', refuses: ['peerBin'] },
   authorization: {
     help: 'measure what RBAC adds to the CPU of a get instead',
     refuses: ['peerBin'],
@@ -63,6 +56,8 @@ export interface Flags {
   readonly underKubernetes?: true
   readonly paired?: true
   readonly against?: readonly string[]
+  readonly againstNode?: readonly string[]
+  readonly layers?: true
   readonly cluster?: true
   readonly pods?: true
   readonly idle?: true
@@ -146,6 +141,19 @@ export function parseFlags(): Flags {
         .implies({ paired: true })
         .conflicts(['chart', 'draw']),
     )
+    .addOption(
+      new Option(
+        '--against-node <programs...>',
+        'also compare with this checkout on these builds of Node; implies --paired',
+      )
+        .implies({ paired: true })
+        .conflicts(['chart', 'draw']),
+    )
+    .addOption(
+      new Option('--layers', "compare a lone put with the same on a part of a member's layers")
+        .implies({ paired: true })
+        .conflicts(['only', 'api', 'underKubernetes', 'chart', 'draw']),
+    )
     .option('--scale-nodes <count>', 'the nodes of --scale', wholeNumber, 1000)
     .option('--scale-pods <count>', 'the pods of --scale', wholeNumber, 30_000)
     .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
@@ -155,8 +163,9 @@ export function parseFlags(): Flags {
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
   for (const [name, { help, refuses = [] }] of Object.entries(WHOLE)) {
     const others = Object.keys(WHOLE).filter((other) => other !== name)
+    const unpaired = PAIRABLE.includes(name) ? [] : OTHER_KEELSON
     command.addOption(
-      new Option(`--${name}`, help).conflicts([...WHOLE_ONLY, ...others, ...refuses]),
+      new Option(`--${name}`, help).conflicts([...WHOLE_ONLY, ...unpaired, ...others, ...refuses]),
     )
   }
   return command.parse().opts()

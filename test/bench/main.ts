@@ -10,7 +10,12 @@ import { CASES } from './cases.ts'
 import { chart, type Charted } from './chart.ts'
 import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
 import { upstreamVersion } from '../harness/control-plane/commands.ts'
-import { compareClusters, compareInTurn, type ClusterBench } from './cluster/compare.ts'
+import {
+  clusterRound,
+  compareClusters,
+  compareInTurn,
+  type ClusterBench,
+} from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
 import { FIRST_WRITE } from './cluster/first-write.ts'
 import { moveFrom } from './cluster/move.ts'
@@ -24,7 +29,8 @@ import { compare, type BenchResult, type Progress } from './compare.ts'
 import { etcd, keelson, withNodeFlags, type Contender } from '../harness/store/contender.ts'
 import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
-import { findCommit, keelsonAt } from './paired/commit.ts'
+import { LONE_PUT, PARTIAL_MEMBERS } from './layers/layers.ts'
+import { findCommit, keelsonAt, keelsonOn } from './paired/commit.ts'
 import { pairedJson, showPaired } from './paired/report.ts'
 import { compareInRounds, type RunRound } from './paired/rounds.ts'
 import { PODS } from './pods/cases.ts'
@@ -42,6 +48,7 @@ const CLEAR_LINE = '\r\u001b[K'
 
 const EXIT_FAILED = 1
 const NO_ETCD = 'no etcd on PATH, and no --peer-bin'
+const NO_PEER = 'this benchmark has no peer'
 const NO_KUBERNETES = 'etcd or a server of Kubernetes is not on PATH'
 
 const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
@@ -74,6 +81,11 @@ async function main(): Promise<void> {
   if (file !== undefined) return refuse(`${file} cannot be written`)
   if (flags.draw !== undefined) return draw(flags.draw)
   exitOnSignals()
+  if (flags.layers === true) {
+    return benchPaired(other, NO_ETCD, (sides, tell) =>
+      compare(sides, LONE_PUT, chooseTurns(), tell),
+    )
+  }
   if (flags.api === true) return benchApi(other)
   if (flags.underKubernetes === true) return benchUnderKubernetes(other)
   if (flags.scale === true) return benchScale(other)
@@ -109,11 +121,17 @@ async function benchCluster(
   rounds = times.rounds,
 ): Promise<void> {
   const kubernetes = kubernetesOn(store)
-  const contenders = chooseSides(kubernetes, NO_KUBERNETES) ?? []
+  if (flags.paired === true) {
+    return benchPaired(kubernetes, NO_KUBERNETES, (sides, tell) => clusterRound(bench, sides, tell))
+  }
+  if (flags.side === 'peer')
+    return refuse('this benchmark always measures Keelson: leave out --side peer')
+  const sides = chooseSides(kubernetes, NO_KUBERNETES) ?? []
   const begin = performance.now()
-  const peer = kubernetes && store
-  const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
-  finish(contenders, result, showClusterResult(contenders, result, bench.method))
+  const [own, peer] = sides
+  const tell: Progress = (text) => progress(text, begin)
+  const result = await compareClusters(bench, peer && store, rounds, tell, own)
+  finish(sides, result, showClusterResult(sides, result, bench.method))
 }
 
 function roundsOr(usual: number): number {
@@ -121,11 +139,15 @@ function roundsOr(usual: number): number {
 }
 
 async function benchAlone(bench: ClusterBench, usualRounds: number): Promise<void> {
-  const sides = [keelson()]
+  if (flags.paired === true) {
+    return benchPaired(undefined, NO_PEER, (sides, tell) => clusterRound(bench, sides, tell))
+  }
+  if (flags.side === 'peer') return refuse(`${NO_PEER}: leave out --side peer`)
+  const own = ownSide()
   const begin = performance.now()
-  const rounds = roundsOr(usualRounds)
-  const result = await compareClusters(bench, undefined, rounds, (text) => progress(text, begin))
-  finish(sides, result, showClusterResult(sides, result, bench.method))
+  const tell: Progress = (text) => progress(text, begin)
+  const result = await compareClusters(bench, undefined, roundsOr(usualRounds), tell, own)
+  finish([own], result, showClusterResult([own], result, bench.method))
 }
 
 async function benchApi(store: Contender | undefined): Promise<void> {
@@ -231,18 +253,23 @@ async function benchPaired(
   if (result.failed.length > 0 || result.pairs.length === 0) process.exitCode = EXIT_FAILED
 }
 
-/** This checkout, the commits of `--against`, and the peer. Refuses a single side. */
+/** This checkout, the other Keelsons, and the peer. Refuses a single side. */
 function choosePairedSides(
   peer: Contender | undefined,
   whyNoPeer: string,
 ): readonly Contender[] | undefined {
   if (flags.side === 'peer') return refuse('--paired compares this checkout: leave out --side peer')
-  const sides = [withNodeFlags(keelson(), flags.nodeFlags ?? [])]
+  const sides = [ownSide(), ...(flags.layers === true ? PARTIAL_MEMBERS : [])]
   for (const name of flags.against ?? []) {
     const hash = findCommit(name)
     if (hash === undefined) return refuse(`--against: this clone has no commit ${name}`)
     const side = keelsonAt(hash)
     if (side === undefined) return refuse(`--against: commit ${name} could not be built`)
+    sides.push(side)
+  }
+  for (const node of flags.againstNode ?? []) {
+    const side = keelsonOn(node)
+    if (side === undefined) return refuse(`--against-node: ${node} does not run`)
     sides.push(side)
   }
   const whyNone = flags.side === 'keelson' ? '--side keelson' : whyNoPeer
@@ -261,6 +288,10 @@ function draw(files: readonly string[]): void {
   }
 }
 
+function ownSide(): Contender {
+  return withNodeFlags(keelson(), flags.nodeFlags ?? [])
+}
+
 function isChosen(one: Titled): boolean {
   return flags.only?.test(title(one)) ?? true
 }
@@ -270,7 +301,7 @@ function chooseSides(
   peer: Contender | undefined,
   whyNoPeer: string,
 ): readonly Contender[] | undefined {
-  const ours = flags.side === 'peer' ? undefined : withNodeFlags(keelson(), flags.nodeFlags ?? [])
+  const ours = flags.side === 'peer' ? undefined : ownSide()
   const sides = [ours, flags.side === 'keelson' ? undefined : peer].filter(
     (side) => side !== undefined,
   )

@@ -17,10 +17,7 @@ const MAPPING = /^\w+-\w+ \S+ (\S+ \S+ \d+)[^]*?^Rss: +(\d+)[^]*?^Anonymous: +(\
 
 /** CPU time that these processes have spent so far, in milliseconds (from Linux' /proc). */
 export function cpuMs(pids: readonly number[]): number {
-  // Both sources undercount: ticks are rounded down, and threads that have ended are not listed.
-  const ofProcess = (pid: number): number =>
-    Math.max((ticks(pid, 11) + ticks(pid, 12)) * TICK_MS, threadsMs(pid))
-  return pids.reduce((sum, pid) => sum + ofProcess(pid), 0)
+  return pids.reduce((sum, pid) => sum + processMs(pid), 0)
 }
 
 /** Waits until these processes have finished their background work, for at most 20 seconds. */
@@ -130,6 +127,19 @@ export function diskMb(dirs: readonly string[]): number {
 /** Whether a directory is on tmpfs, where a sync costs nothing. */
 export function isInMemory(dir: string): boolean {
   return existsSync(dir) && statfsSync(dir).type === TMPFS
+}
+
+/** By process and its start time: the least CPU time that its ended threads have used. */
+const endedMs = new Map<string, number>()
+
+/** Living threads are counted exactly. Ended ones show only in the total, which is rounded down. */
+function processMs(pid: number): number {
+  const total = (ticks(pid, 11) + ticks(pid, 12)) * TICK_MS
+  const living = threadsMs(pid)
+  const name = `${pid} ${ticks(pid, 19)}`
+  const ended = Math.max(endedMs.get(name) ?? 0, total - living)
+  endedMs.set(name, ended)
+  return living + ended
 }
 
 /** The CPU time of a process's living threads, which the scheduler counts in nanoseconds. */

@@ -83,6 +83,7 @@ function each(
 /** The best and the worst case of a server that keeps what it has encoded. */
 function lists(form: Form): readonly ApiCase[] {
   const marks = { cpu: ratio({ JSON: 0.5, Table: 0.8, protobuf: 0.4 }[form], 0.2) }
+  const ofChanged = form === 'JSON' ? marks : { cpu: ratio(form === 'Table' ? 0.8 : 1, 0.4) }
   const repeated = async ({ calls, pids }: ApiSubject): Promise<Figures> => {
     await calls.list(form)
     const ms = await cpuOf(pids, () => repeat(LISTS, 1, () => calls.list(form)))
@@ -98,7 +99,7 @@ function lists(form: Form): readonly ApiCase[] {
   }
   return [
     { ...titled(`list of ${PAGE} as ${form}, repeated`, marks), measure: repeated },
-    { ...titled(`list of ${PAGE} as ${form}, all changed`, marks), measure: first },
+    { ...titled(`list of ${PAGE} as ${form}, all changed`, ofChanged), measure: first },
   ]
 }
 

@@ -1,7 +1,7 @@
 import { errorText } from '../../../src/base/index.ts'
 import type { Titled } from '../case.ts'
 import type { BenchResult, Progress } from '../compare.ts'
-import type { Contender } from '../../harness/store/contender.ts'
+import { keelson, type Contender } from '../../harness/store/contender.ts'
 import { middle, type Figures } from '../figures.ts'
 
 /** A benchmark of whole clusters. */
@@ -9,11 +9,15 @@ export interface ClusterBench {
   /** What a reader of the figures must know. */
   readonly method: string
   readonly cases: readonly Titled[]
-  /** Measures Kubernetes on `etcd`, or else Keelson. The figures are in the order of `cases`. */
+  /**
+   * Measures Kubernetes on `etcd`, or else Keelson. The figures are in the order of `cases`. Only
+   * the benchmarks that can be paired look at `own`, which is the Keelson to run.
+   */
   readonly measure: (
     etcd: Contender | undefined,
     rounds: number,
     progress: Progress,
+    own: Contender,
   ) => Promise<readonly Figures[]>
 }
 
@@ -26,12 +30,13 @@ export async function compareClusters(
   etcd: Contender | undefined,
   rounds: number,
   progress: Progress,
+  own: Contender = keelson(),
 ): Promise<BenchResult> {
   const measured: (readonly Figures[])[] = []
   const failed: string[] = []
   for (const store of etcd === undefined ? [undefined] : [undefined, etcd]) {
     const name = store === undefined ? 'keelson' : 'upstream'
-    const figures = await measure(store, rounds, (text) => progress(`${name}: ${text}`)).catch(
+    const figures = await measure(store, rounds, (text) => progress(`${name}: ${text}`), own).catch(
       (error: unknown) => {
         failed.push(`${name}: ${errorText(error)}`)
         return []
@@ -41,6 +46,18 @@ export async function compareClusters(
   }
   const comparisons = cases.map((on, at) => ({ on, figures: measured.map((side) => side[at]) }))
   return { comparisons, skipped: [], failed }
+}
+
+/** One round of a paired run. The command of the side named `kubernetes` is that of its etcd. */
+export function clusterRound(
+  { cases, measure }: ClusterBench,
+  sides: readonly Contender[],
+  progress: Progress,
+): Promise<BenchResult> {
+  return compareInTurn(sides, cases, 1, progress, async (side, tell) => {
+    const figures = await measure(side.name === 'kubernetes' ? side : undefined, 1, tell, side)
+    return new Map(cases.map((on, at) => [on, figures[at] ?? {}]))
+  })
 }
 
 /** Measures each side once in each round, and takes the medians. */

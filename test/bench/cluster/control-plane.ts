@@ -14,7 +14,7 @@ const PODS = 1000
 const rollout = {
   members: 1,
   keys: KEYS,
-  marks: { available: ratio(0.3, 0.15), cpuSeconds: ratio(0.5, 0.25) },
+  marks: { available: ratio(0.3, 0.15), cpuSeconds: ratio(0.3, 0.15) },
 }
 
 const CASES: readonly Titled[] = [
@@ -34,10 +34,12 @@ async function measure(
   upstreamApiOn: Contender | undefined,
   rounds: number,
   progress: Progress,
+  own: Contender,
 ): Promise<readonly Figures[]> {
   progress(`starting the control plane and ${NODES} simulated nodes`)
   const stack = await Stack.start({
     upstreamApiOn,
+    keelson: own,
     controllers: upstreamApiOn ? 'upstream' : 'keelson',
   })
   try {

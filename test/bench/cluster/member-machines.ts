@@ -15,7 +15,7 @@ import { removeLanDir } from '../../../src/run/up/lan/leftovers.ts'
 import type { LanMachine } from '../../../src/run/up/lan/machine.ts'
 import { splice } from '../../../src/run/up/lan/relay.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
-import { keelsonCommand } from '../../harness/store/contender.ts'
+import { commandOf, keelson, type Contender } from '../../harness/store/contender.ts'
 import { connectTo } from '../../harness/control-plane/connection.ts'
 
 /** The service of a machine that runs `keelson init` or `join`. */
@@ -44,6 +44,7 @@ export interface MemberMachines {
 export async function startMembers(
   count: number,
   env: NodeJS.ProcessEnv = {},
+  own: Contender = keelson(),
 ): Promise<MemberMachines> {
   const obstacle = await findObstacle()
   if (obstacle !== undefined) throw new Error(obstacle)
@@ -60,7 +61,7 @@ export async function startMembers(
   try {
     let line = ['init']
     for (let index = 1; index <= count; index++) {
-      const services = { [SERVICE]: ['env', ...variables, ...keelsonCommand(...line, ...FLAGS)] }
+      const services = { [SERVICE]: ['env', ...variables, ...commandOf(own, ...line, ...FLAGS)] }
       const machine = await lan.addMachine({ name: `machine-${index}`, index, services })
       const awaited = index === 1 ? 'objects are ready' : 'the member votes from now on'
       await untilTrue(machine, async () => logOf(machine).includes(awaited))
@@ -68,7 +69,7 @@ export async function startMembers(
       worlds.set(machine, world)
       await untilServing(world, machine)
       if (index > 1) continue
-      const printed = await machine.run(keelsonCommand('token', 'create', '--control-plane'))
+      const printed = await machine.run(commandOf(own, 'token', 'create', '--control-plane'))
       line = printed.trim().split(' ').slice(1)
     }
     return { machines: lan.machines, worldAt: (one) => worlds.get(one) as KubeDeps, stop }

@@ -8,12 +8,15 @@ import { Node, Service } from '../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import type { Progress } from '../compare.ts'
-import { keelsonCommand } from '../../harness/store/contender.ts'
+import { commandOf, type Contender } from '../../harness/store/contender.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { atMost } from '../marks.ts'
 import type { ClusterBench } from './compare.ts'
+import { timeFirstOverview } from './first-overview.ts'
+import { launchChromium } from '../../console/browser/chromium.ts'
 import { Stack } from '../../harness/control-plane/stack.ts'
+import { untilQuiet } from '../../harness/usage.ts'
 import { until } from '../../harness/control-plane/until.ts'
 
 const ZONES = 10
@@ -32,35 +35,57 @@ const CHANGES = [
 export const PLAN: ClusterBench = {
   method:
     'The whole command, on a cluster of 100 simulated nodes and 100 Deployments with 3,000 pods ' +
-    'that runs on the same machine.',
+    "that runs on the same machine. The console's Overview needs Chromium on PATH.",
   cases: [
     ...CHANGES.map(({ name }) => ({ name, marks: { planned: atMost(5) } })),
     { name: 'why -A', marks: { planned: atMost(3) } },
+    { name: "the console's first Overview", marks: {} },
   ].map((one) => ({ ...one, members: 1, keys: KEYS })),
-  measure: (_, rounds, progress) => measure(rounds, progress),
+  measure: (_, rounds, progress, own) => measure(own, rounds, progress),
 }
 
-async function measure(rounds: number, progress: Progress): Promise<readonly Figures[]> {
+async function measure(
+  own: Contender,
+  rounds: number,
+  progress: Progress,
+): Promise<readonly Figures[]> {
   progress('starting 100 nodes and 3,000 pods')
-  const stack = await Stack.start({ controllers: 'keelson' })
+  const stack = await Stack.start({ keelson: own, controllers: 'keelson' })
   try {
     await fill(stack)
+    // The pods' Events are written after the pods are ready.
+    await untilQuiet(stack.pids)
     writeFileSync(join(stack.place.dir, MANIFEST), JSON.stringify(deploymentOf('web-0', 2)))
     const figures: Figures[] = []
     for (const { name, args } of CHANGES) {
       const times: number[] = []
       for (let round = 1; round <= rounds; round++) {
         progress(`${name}, round ${round} of ${rounds}`)
-        times.push(await timePlan(stack, args))
+        times.push(await timePlan(own, stack, args))
       }
       figures.push({ planned: median(times) })
     }
     // A finding would be an exit status other than 0.
     const surveys: number[] = []
-    while (surveys.length < rounds) surveys.push((await timed(stack, ['why', '-A'])).seconds)
-    return [...figures, { planned: median(surveys) }]
+    while (surveys.length < rounds) surveys.push((await timed(own, stack, ['why', '-A'])).seconds)
+    progress("the console's first Overview")
+    return [...figures, { planned: median(surveys) }, await measureOverview(own, stack, rounds)]
   } finally {
     await stack.stop()
+  }
+}
+
+async function measureOverview(own: Contender, { place }: Stack, rounds: number): Promise<Figures> {
+  const browser = await launchChromium()
+  if (browser === undefined) return {}
+  try {
+    const times: number[] = []
+    while (times.length < rounds) {
+      times.push(await timeFirstOverview(own, browser, place.kubeconfig, WORKLOADS * REPLICAS))
+    }
+    return { planned: median(times) }
+  } finally {
+    await browser.close()
   }
 }
 
@@ -107,16 +132,16 @@ function deploymentOf(name: string, version: number): Draft<Deployment> {
   }
 }
 
-async function timed({ place }: Stack, args: readonly string[]) {
+async function timed(own: Contender, { place }: Stack, args: readonly string[]) {
   const flags = ['--kubeconfig', place.kubeconfig, '--output', 'json']
-  const [program, ...rest] = keelsonCommand(...args, ...flags)
+  const [program, ...rest] = commandOf(own, ...args, ...flags)
   const begin = performance.now()
   const { stdout } = await promisify(execFile)(program, rest, { cwd: place.dir })
   return { stdout, seconds: (performance.now() - begin) / 1000 }
 }
 
-async function timePlan(stack: Stack, args: readonly string[]): Promise<number> {
-  const { stdout, seconds } = await timed(stack, ['plan', ...args])
+async function timePlan(own: Contender, stack: Stack, args: readonly string[]): Promise<number> {
+  const { stdout, seconds } = await timed(own, stack, ['plan', ...args])
   const { workloads } = JSON.parse(stdout) as Plan
   const isWhole = workloads.length > 0 && workloads.every(({ ready }) => ready.after === REPLICAS)
   if (!isWhole) throw new Error(`the plan for ${args.join(' ')} does not replace the pods`)

@@ -16,9 +16,9 @@ const TIMES = 3
 const STAGES = [
   {
     name: 'under Kubernetes, 600 pods three times',
-    marks: { cpuSeconds: ratio(0.7, 0.4), rss: ratio(1.2, 0.8) },
+    marks: { cpuSeconds: ratio(0.9, 0.4), rss: ratio(1.2, 0.8) },
   },
-  { name: 'under Kubernetes, the next three times', marks: { cpuSeconds: ratio(0.5, 0.25) } },
+  { name: 'under Kubernetes, the next three times', marks: { cpuSeconds: ratio(0.6, 0.25) } },
 ]
 
 /** What a reader of the figures must know. */

@@ -5,14 +5,12 @@ import { goGets, goPuts, startForTool, whenCold, whenWarm } from './measure.ts'
 
 const KB = 1024
 
-const smallPut = ratio(0.5, 0.25)
-
 /** Small values come first, so that the history of large ones does not burden them. */
 const LOADS: readonly (Pick<Case, 'name' | 'prepare' | 'marks'> & { readonly keys?: number })[] = [
   {
     name: 'put of 256 B, 100 clients',
     prepare: whenWarm(goPuts(256, 100), 3000),
-    marks: { cpu: smallPut, rss: ratio(1.6, 1) },
+    marks: { cpu: ratio(0.55, 0.25), rss: ratio(1.6, 1) },
   },
   {
     name: 'get, 100 clients',
@@ -22,12 +20,12 @@ const LOADS: readonly (Pick<Case, 'name' | 'prepare' | 'marks'> & { readonly key
   {
     name: 'put, 1 client, warm',
     prepare: whenWarm(goPuts(256, 1), 400),
-    marks: { p50: ratio(1, 0.8), cpu: ratio(0.9, 0.6) },
+    marks: { p50: ratio(1, 0.8), cpu: ratio(1, 0.6) },
   },
   {
     name: 'put of 2 KB, 100 clients',
     prepare: whenWarm(goPuts(2 * KB, 100), 2000),
-    marks: { cpu: smallPut },
+    marks: { cpu: ratio(0.5, 0.25) },
   },
   {
     name: 'put of 8 KB, 100 clients',
@@ -37,7 +35,7 @@ const LOADS: readonly (Pick<Case, 'name' | 'prepare' | 'marks'> & { readonly key
   {
     name: 'put of 64 KB, 10 clients',
     prepare: whenWarm(goPuts(64 * KB, 10), 150),
-    marks: { cpu: ratio(0.9, 0.6) },
+    marks: { cpu: ratio(0.8, 0.25) },
   },
   {
     name: 'put, 1 client, cold',

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Contender } from '../../harness/store/contender.ts'
+import { keelson, type Contender } from '../../harness/store/contender.ts'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 
@@ -21,4 +21,11 @@ export function keelsonAt(hash: string): Contender | undefined {
   if (build.status !== 0) return undefined
   const main = join(ROOT, '.cache/commits', `${hash}-${process.version}`, 'dist/src/cli/main.js')
   return { name: 'commit', version: hash.slice(0, 8), command: [process.execPath, main, 'server'] }
+}
+
+/** This checkout on another Node. Undefined if that program does not run. */
+export function keelsonOn(node: string): Contender | undefined {
+  const { status, stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
+  if (status !== 0) return undefined
+  return { name: 'node', version: stdout.trim(), command: [node, ...keelson().command.slice(1)] }
 }

@@ -28,7 +28,15 @@ export type RunRound = (sides: readonly Contender[], progress: Progress) => Prom
 /** The figures of one round, by case and side. */
 type Round = ReadonlyMap<Titled, ReadonlyMap<Contender, Figures | undefined>>
 
-const COMPARED: readonly MetricName[] = ['cpu', 'cpuSeconds', 'idleCpu', 'p50', 'rss']
+const COMPARED: readonly MetricName[] = [
+  'cpu',
+  'cpuSeconds',
+  'idleCpu',
+  'p50',
+  'available',
+  'planned',
+  'rss',
+]
 
 /**
  * Compares the first side with each other side. Two starts of the same server differ for as long as

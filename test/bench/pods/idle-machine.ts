@@ -52,11 +52,12 @@ async function measure(
   etcd: Contender | undefined,
   rounds: number,
   progress: Progress,
+  own: Contender,
 ): Promise<readonly Figures[]> {
   progress('starting')
   const clusters: Cluster[] = []
   try {
-    for (const members of etcd ? [1] : [1, 3]) clusters.push(await start(etcd, members))
+    for (const members of etcd ? [1] : [1, 3]) clusters.push(await start(etcd, own, members))
     await wait(SETTLE_MS)
     const durationMs = rounds * IDLE_MS_PER_ROUND
     progress(`idle for ${durationMs / 1000} s`)
@@ -74,11 +75,15 @@ async function observe(cluster: Cluster, durationMs: number): Promise<Figures> {
   return { ...figures, writtenHourly: (writtenMb * HOUR_MS) / durationMs }
 }
 
-async function start(etcd: Contender | undefined, members: number): Promise<Cluster> {
+async function start(
+  etcd: Contender | undefined,
+  own: Contender,
+  members: number,
+): Promise<Cluster> {
   if (etcd !== undefined) {
     return startPodCluster({ upstreamApiOn: etcd, agents: 'upstream', nodes: 1, images: [] })
   }
-  const { machines, stop } = await startMembers(members)
+  const { machines, stop } = await startMembers(members, {}, own)
   return { pids: async () => (await Promise.all(machines.map((one) => one.pids()))).flat(), stop }
 }
 

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { GO_CASES } from '../go/cases.ts'
 import { parseReport } from '../go/tool.ts'
+import { LONE_PUT, PARTIAL_MEMBERS } from '../layers/layers.ts'
 import { keelson } from '../../harness/index.ts'
 import { compare } from '../index.ts'
 
@@ -32,4 +33,16 @@ t.test("etcd's benchmark tool measures members with mutual TLS", async (t) => {
   if (skipped.length > 0) return void t.pass('the tool is missing', { skip: skipped.join() })
   const { cpu = 0, p50 = 0, rss = 0 } = comparisons[0]?.figures[0] ?? {}
   t.ok(cpu > 1 && p50 > 0 && rss > 60, `${cpu} µs a get, ${p50} ms, ${rss} MB`)
+})
+
+t.test('each partial member of --layers serves puts', async (t) => {
+  const cases = LONE_PUT.map((one) => ({ ...one, keys: 100 }))
+  const times = { rounds: 1, warmMs: 20, measureMs: 100 }
+  const { comparisons, failed, skipped } = await compare(PARTIAL_MEMBERS, cases, times, () => {})
+  t.same(failed, [])
+  if (skipped.length > 0) return void t.pass('the tool is missing', { skip: skipped.join() })
+  t.same(
+    comparisons[0]?.figures.map((one) => (one?.p50 ?? 0) > 0),
+    [true, true, true, true],
+  )
 })

@@ -76,6 +76,8 @@ t.test('--against measures a commit in turns with this checkout', needsRelease('
 t.test('the command refuses what gives no pair', (t) => {
   t.match(bench('--against', 'no-such'), { status: 2, stderr: 'has no commit no-such' })
   t.match(bench('--paired', '--side=keelson'), { status: 2, stderr: 'add --against COMMIT' })
-  t.match(bench('--paired', '--plan'), { status: 2, stderr: 'cannot be used with' })
+  t.match(bench('--against-node', 'no-such'), { status: 2, stderr: 'no-such does not run' })
+  t.match(bench('--paired', '--plan'), { status: 2, stderr: 'has no peer' })
+  t.match(bench('--paired', '--move'), { status: 2, stderr: 'cannot be used with' })
   t.end()
 })

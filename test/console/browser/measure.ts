@@ -7,6 +7,7 @@ import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { cpuMs, withDescendants } from '../../harness/index.ts'
 import { until } from '../../cluster/processes.ts'
 import { startWithClients } from '../running-up.ts'
+import { untilShown } from './chromium.ts'
 import { launchBrowser, runScenario, type Rig, type Scenarios } from './rig.ts'
 
 type Scenario = Scenarios[string]
@@ -41,17 +42,6 @@ const SCROLL = `(async () => {
   }
   return scroller ? Math.round(times.sort((a, b) => a - b)[114]) + ' ms' : 'none'
 })()`
-
-/** Checks at each frame. Playwright's own waits are too coarse, or break the page's policy. */
-function untilShown(text: RegExp): string {
-  return `(async () => {
-    const end = performance.now() + 20_000
-    while (!${String(text)}.test(document.querySelector('main')?.innerText)) {
-      if (performance.now() > end) throw new Error(document.querySelector('main')?.innerText)
-      await new Promise(requestAnimationFrame)
-    }
-  })()`
-}
 
 function idleOn(route: string | undefined): Scenario {
   return async ({ t, program, kube, signIn }) => {

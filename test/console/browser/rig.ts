@@ -1,23 +1,9 @@
-import {
-  chromium,
-  type Browser,
-  type BrowserContext,
-  type Locator,
-  type Page,
-} from 'playwright-core'
+import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { Namespace } from '../../../src/kube/api/generated/core.ts'
-import { findProgram } from '../../../src/os/index.ts'
 import type { RunningUp } from '../running-up.ts'
+import { launchChromium } from './chromium.ts'
 
-const CHROMIUM_FLAGS = [
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-]
 /** How long a locator waits. */
 const WAIT_MS = 60_000
 /** Runs in each page before its own scripts, and is not subject to its policy. */
@@ -42,10 +28,8 @@ export type Scenarios = Readonly<Record<string, (rig: Rig) => Promise<void>>>
 
 /** Undefined if Chromium is not on PATH. */
 export async function launchBrowser(t: Test): Promise<Browser | undefined> {
-  const executablePath = findProgram('chromium') ?? findProgram('chromium-browser')
-  if (executablePath === undefined) return undefined
-  const browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS })
-  t.teardown(() => browser.close())
+  const browser = await launchChromium()
+  t.teardown(() => browser?.close())
   return browser
 }
 

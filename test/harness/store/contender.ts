@@ -41,6 +41,15 @@ export function keelsonCommand(...args: readonly string[]): Contender['command']
   return [process.execPath, MAIN, ...args]
 }
 
+/** Another command of a Keelson server that has no flags of its own. */
+export function commandOf(
+  { command }: Contender,
+  ...args: readonly string[]
+): Contender['command'] {
+  const [node, ...rest] = command
+  return [node, ...rest.slice(0, -1), ...args]
+}
+
 /** The etcd at `binary`, or undefined if it does not run. */
 export function etcd(binary: string): Contender | undefined {
   const version = etcdVersion(binary)
