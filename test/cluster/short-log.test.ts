@@ -2,6 +2,7 @@ import { readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:f
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { walFiles } from '../../src/member/disk/level/files.ts'
+import { journalEnd } from '../member/disk/log-files.ts'
 import { freePlace, serve } from './lone-member.ts'
 import { startKeelson, temporaryDir } from './processes.ts'
 import { persistently, present, startCluster } from './test-cluster.ts'
@@ -13,12 +14,15 @@ type Truncate = (bytesLeft: number, keepsState?: boolean) => void
 async function rememberLengths(dataDir: string): Promise<Truncate> {
   const newestIn = async (store: string): Promise<string> =>
     present((await walFiles(join(dataDir, 'member', store))).at(-1))
+  const journal = journalEnd(join(dataDir, 'member', 'log'))
   const log = await newestIn('log')
   const state = await newestIn('state-1')
   const stateBytes = statSync(state).size
   const logBytes = statSync(log).size
   return (bytesLeft, keepsState = false) => {
-    truncateSync(log, logBytes + bytesLeft)
+    truncateSync(journal.file, journal.end + bytesLeft)
+    // A member that stops hands the journal's last writes to LevelDB.
+    truncateSync(log, logBytes)
     if (!keepsState) truncateSync(state, stateBytes)
   }
 }

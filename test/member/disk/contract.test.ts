@@ -10,6 +10,8 @@ for (const { name, run } of diskChecks) {
   t.test(`in memory: ${name}`, async (t) => {
     t.comment(`seed ${seed}`)
     await run(memoryFactory(seed))
-    await run(memoryFactory(seed, { valueBytes: 5, appendBytes: 20, fileBytes: 100_000 }))
+    await run(
+      memoryFactory(seed, { valueBytes: 5, appendBytes: 20, fileBytes: 100_000, pendingWrites: 6 }),
+    )
   })
 }

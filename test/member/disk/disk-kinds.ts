@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import { SILENT_LOG, seededRandom } from '../../../src/base/index.ts'
 import type { Clock, Disk, Log } from '../../../src/base/index.ts'
 import type { DiskFactory } from './contract.ts'
-import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
+import {
+  createLevelDisk,
+  type LevelDiskOptions,
+} from '../../../src/member/disk/level/level-disk.ts'
 import { VALUE_LIMITS, type ValueLimits } from '../../../src/member/index.ts'
 import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 
@@ -54,16 +57,20 @@ export function memoryFactory(seed: number, valueLimits?: ValueLimits): DiskFact
   }
 }
 
-/** For tests of LevelDB's own files: it keeps all values. */
-export const NO_VALUE_FILES = { valueLimits: { ...VALUE_LIMITS, valueBytes: Infinity } }
+/** For tests of LevelDB's own files: it keeps all values, and gets each batch at once. */
+export const NO_VALUE_FILES = {
+  valueLimits: { ...VALUE_LIMITS, valueBytes: Infinity, pendingWrites: 0 },
+}
 
 /** LevelDB in temporary directories. A crash is a copy of what a killed process leaves behind. */
 export class LevelFactory implements DiskFactory {
   readonly #log: Log
+  readonly #options: LevelDiskOptions
   readonly #folders = new Map<Disk, string>()
 
-  constructor(log: Log = SILENT_LOG) {
+  constructor(log: Log = SILENT_LOG, options: LevelDiskOptions = {}) {
     this.#log = log
+    this.#options = options
   }
 
   make(): Promise<Disk> {
@@ -91,7 +98,7 @@ export class LevelFactory implements DiskFactory {
 
   /** A disk on a directory. */
   at(folder: string): Disk {
-    const disk = createLevelDisk(folder, this.#log)
+    const disk = createLevelDisk(folder, this.#log, this.#options)
     this.#folders.set(disk, folder)
     return disk
   }

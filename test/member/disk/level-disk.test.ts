@@ -351,7 +351,7 @@ t.test('a manifest without its last edits is damage, which LevelDB would not see
 })
 
 t.test('the raft log of a torn file ends early, and says so at the member above', async (t) => {
-  const factory = new LevelFactory()
+  const factory = new LevelFactory(SILENT_LOG, NO_VALUE_FILES)
   const disk = await factory.make()
   const log = await openRaftLog(await disk.open('log'), LOG_OPTIONS)
   for (const index of [1, 2, 3]) {

@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
-import { crc32c, aroundStore, SILENT_LOG } from '../../../src/base/index.ts'
+import { aroundStore, SILENT_LOG } from '../../../src/base/index.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { walFiles } from '../../../src/member/disk/level/files.ts'
 import type * as logEnd from '../../../src/member/disk/level/log-end.ts'
@@ -11,14 +11,15 @@ import { forgetCut, readCut } from '../../../src/member/repair/log-cut.ts'
 import { openRaftLog } from '../../../src/raft/log/index.ts'
 import { HEAD_KEY } from '../../../src/raft/log/log-key.ts'
 import { until } from '../../cluster/processes.ts'
-import { newFolder } from './disk-kinds.ts'
+import { newFolder, NO_VALUE_FILES } from './disk-kinds.ts'
+import { ofAnotherBoot } from './log-files.ts'
 
 const hardState = { term: 3, vote: 1n, commit: 0 }
 const noteOf = (folder: string): string => join(folder, 'log', 'END')
 
 /** Appends an entry a batch; answers the length of the file and the note as each was reported. */
 async function append(folder: string, indexes: readonly number[], term = 1) {
-  const store = await createLevelDisk(folder, SILENT_LOG).open('log')
+  const store = await createLevelDisk(folder, SILENT_LOG, NO_VALUE_FILES).open('log')
   const log = await openRaftLog(store, { path: 'log', snapshot: () => undefined })
   const [wal = ''] = await walFiles(join(folder, 'log'))
   const moments = []
@@ -47,12 +48,6 @@ async function openWith(length: number, note: Uint8Array | undefined) {
   const disk = createLevelDisk(folder, SILENT_LOG)
   await (await disk.open('log')).close()
   return { disk, cut: await readCut(disk) }
-}
-
-function ofAnotherBoot(note: Buffer): Uint8Array {
-  const other = Buffer.from(note).fill('0', 8, 44)
-  other.writeUInt32BE(crc32c(other.subarray(0, 44)), 44)
-  return other
 }
 
 t.test('S28: a file that has lost its synced length is found, at every byte', async (t) => {

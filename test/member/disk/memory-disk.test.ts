@@ -5,7 +5,7 @@ import { freshSeed } from '../../base/seeds.ts'
 import { diskChecks } from './contract.ts'
 import type { DiskFactory } from './contract.ts'
 import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
-import { memoryFactory, rushingClock } from './disk-kinds.ts'
+import { memoryFactory, NO_VALUE_FILES, rushingClock } from './disk-kinds.ts'
 
 const seed = freshSeed()
 t.comment(`seed ${seed}`)
@@ -101,7 +101,7 @@ t.test('the contract suite finds disks that break it', async (t) => {
     const found: unknown[] = []
     for (let at = 0; at < 8 && found.length === 0; at++) {
       await check
-        .run(wounded(memoryFactory(seed + at), wound))
+        .run(wounded(memoryFactory(seed + at, NO_VALUE_FILES.valueLimits), wound))
         .catch((error: unknown) => found.push(error))
     }
     t.match(found, [/the disk broke its contract/], `${name}: ${String(found[0])}`)
@@ -109,7 +109,7 @@ t.test('the contract suite finds disks that break it', async (t) => {
 })
 
 function newDisk(): MemoryDisk {
-  return new MemoryDisk({ clock: rushingClock(), random: seededRandom(seed) })
+  return new MemoryDisk({ clock: rushingClock(), random: seededRandom(seed), ...NO_VALUE_FILES })
 }
 
 /** How many of five batches a crash leaves: two synced, two not, one in flight. */

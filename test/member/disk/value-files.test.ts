@@ -1,11 +1,12 @@
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { equalBytes, seededRandom, type DiskStore } from '../../../src/base/index.ts'
+import { equalBytes, seededRandom, SILENT_LOG, type DiskStore } from '../../../src/base/index.ts'
 import { writeMirrored } from '../../../src/member/disk/checksummed-file.ts'
 import { IDENTITY, readIdentity } from '../../../src/member/disk/data-dir.ts'
 import { openStateStore } from '../../../src/member/disk/summed-store.ts'
 import { encodePointer } from '../../../src/member/disk/values/pointer.ts'
+import { VALUE_LIMITS } from '../../../src/member/index.ts'
 import { readMember } from '../../../src/member/lifecycle/upgrade-data.ts'
 import { readCut } from '../../../src/member/repair/log-cut.ts'
 import { HEAD_KEY } from '../../../src/raft/log/index.ts'
@@ -61,8 +62,8 @@ t.test('the end of a journal is judged like that of a write-ahead file', async (
     ['an unfinished header', shorten(third + 5), false, { head: 2, cut: undefined }],
     ['a shortened acknowledged frame', shorten(size - 9), true, { head: 2, cut: lost }],
     ['a missing acknowledged frame', shorten(third), true, { head: 2, cut: lost }],
-    ['zeros in the last frame', zero(size - 2000, size), false, { head: 2, cut: unsure }],
-    ['zeros for the last frame', zero(third, size), false, { head: 2, cut: unsure }],
+    ['zeros in the last frame', zero(size - 2000, size - 600), false, { head: 2, cut: unsure }],
+    ['zeros for an acknowledged frame', zero(third, size), true, { head: 2, cut: lost }],
     ['a flipped bit in the last frame', flip(size - 9), true, 'damaged'],
     ['a flipped bit in the last header', flip(third + 13), true, 'damaged'],
     ['zeros in an earlier frame', zero(1024, 2048), true, 'damaged'],
@@ -91,6 +92,10 @@ t.test('the end of a journal is judged like that of a write-ahead file', async (
 })
 
 t.test('frames are not replayed over a lost batch of LevelDB', async (t) => {
+  // The second batch goes to LevelDB.
+  const factory = new LevelFactory(SILENT_LOG, {
+    valueLimits: { ...VALUE_LIMITS, pendingWrites: 1 },
+  })
   const running = await factory.make()
   const store = await running.open('log')
   const folder = join(factory.folderOf(running), 'log')
@@ -166,7 +171,7 @@ t.test('few descriptors serve many files, which stay for a snapshot and then go'
 })
 
 t.test('dead bytes stay bounded although every file keeps a live value', async (t) => {
-  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000 }
+  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000, pendingWrites: 256 }
   const disk = new MemoryDisk({ clock: rushingClock(), random: seededRandom(1), valueLimits })
   const store = await disk.open('state-1')
   const valueOf = (at: number): Uint8Array => PAGE.subarray(at, at + 1000)
@@ -181,7 +186,7 @@ t.test('dead bytes stay bounded although every file keeps a live value', async (
 })
 
 t.test('a defragmentation takes no room while a snapshot keeps the old files', async (t) => {
-  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000 }
+  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000, pendingWrites: 256 }
   const disk = new MemoryDisk({ clock: rushingClock(), random: seededRandom(1), valueLimits })
   const store = await disk.open('state-1')
   const value = PAGE.subarray(0, 1000)

@@ -11,6 +11,12 @@ import { syncFile, syncFolder } from '../../../os/index.ts'
 /** How many files stay open for reading. */
 const OPEN_MAX = 32
 const NAME = /^\d+\.val$/
+/**
+ * A short append that would grow its file brings these zeros along. The next ones overwrite them,
+ * so their syncs need not wait for the file system to record a new size.
+ */
+const FILLING = new Uint8Array(32 * 1024)
+const SHORT_BYTES = FILLING.length / 4
 
 const openFd = promisify(open)
 const closeFd = promisify(close)
@@ -23,13 +29,22 @@ interface Reader {
   users: number
 }
 
+/** The file that takes appends. */
+interface Tail {
+  readonly fd: number
+  /** The end of the appends. */
+  end: number
+  /** The size of the file, with its filling. */
+  size: number
+}
+
 /** The `*.val` files in a LevelDB directory, which LevelDB ignores. */
 export class ValueFiles implements ValueFolder {
   readonly #folder: string
   readonly #neverSync: boolean
   /** The least recently used comes first. */
   readonly #readers = new Map<number, Reader>()
-  #tail: number | undefined
+  #tail: Tail | undefined
   #isClosed = false
 
   constructor(folder: string, neverSync: boolean) {
@@ -58,20 +73,24 @@ export class ValueFiles implements ValueFolder {
     const flags = O_WRONLY | O_CREAT | O_EXCL | (this.#neverSync ? 0 : O_DSYNC)
     return asDiskError(this.#folder, async () => {
       await this.#closeTail()
-      this.#tail = await openFd(this.nameOf(file), flags, 0o600)
+      this.#tail = { fd: await openFd(this.nameOf(file), flags, 0o600), end: 0, size: 0 }
       if (!this.#neverSync) await syncFolder(this.#folder)
     })
   }
 
   append(parts: readonly Uint8Array[]): Promise<void> {
-    const fd = this.#tail
-    assert(fd !== undefined, 'a file is created before the first append')
+    const tail = this.#tail
+    assert(tail !== undefined, 'a file is created before the first append')
+    let bytes = 0
+    for (const { length } of parts) bytes += length
+    const fills = bytes <= SHORT_BYTES && tail.end + bytes > tail.size && !this.#neverSync
     return new Promise((resolve, reject) => {
-      writev(fd, parts, (error, written) => {
+      writev(tail.fd, fills ? [...parts, FILLING] : parts, tail.end, (error, written) => {
         if (error !== null) return reject(levelError(error, this.#folder))
+        tail.size = Math.max(tail.size, tail.end + written)
+        tail.end += Math.min(written, bytes)
         // A disk that fills up takes a part, and refuses the rest with its reason.
-        const rest = partsAfter(parts, written)
-        resolve(rest.length === 0 ? undefined : this.append(rest))
+        resolve(written >= bytes ? undefined : this.append(partsAfter(parts, written)))
       })
     })
   }
@@ -160,7 +179,7 @@ export class ValueFiles implements ValueFolder {
   }
 
   async #closeTail(): Promise<void> {
-    const fd = this.#tail
+    const fd = this.#tail?.fd
     this.#tail = undefined
     if (fd !== undefined) await closeFd(fd)
   }

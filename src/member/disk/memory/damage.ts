@@ -23,6 +23,7 @@ export function damage(store: MemoryStore, kind: Damage, random: Random): string
     // A file keeps its length.
     appends[at] = bytes.slice()
     appends[at].set(changed.subarray(0, bytes.length))
+    if (kind === 'zeroedBlock') store.folder.zeroed.add(appends[at])
   }
   return `file ${file}`
 }

@@ -63,8 +63,8 @@ export class MemoryDisk implements Disk {
     await this.#turn()
     const store = this.#stores.get(path) ?? new MemoryStore(this.#device)
     if (store.opened) throw new DiskError('locked', `${path} is open already`)
-    // Record the torn tail, as the real disk does.
-    if (path === LOG && this.#isLogTorn) await noteCut(this)
+    // Record the lost end, which the real disk learns from its file END.
+    if (path === LOG && (this.#isLogTorn || store.folder.hasZeroedEnd)) await noteCut(this)
     if (path === LOG) this.#isLogTorn = false
     this.#stores.set(path, store)
     this.#makeFolder(path)

@@ -3,12 +3,16 @@ import type { Place, ValueFolder } from '../values/value-folder.ts'
 import type { MemoryDevice } from './memory-device.ts'
 import { MemoryQueue } from './memory-queue.ts'
 
+const SECTOR_BYTES = 512
+
 /** The value files of one store, which outlive its handles and survive crashes. */
 export class MemoryFolder {
   /** The appends of each file. Their bytes are never changed, because reads share them. */
   readonly files = new Map<number, Uint8Array[]>()
   /** How many appends came after the last batch of the key-value store. */
   lateAppends = 0
+  /** The appends that a fault has overwritten with zeros, wholly or in part. */
+  readonly zeroed = new WeakSet<Uint8Array>()
   readonly #device: MemoryDevice
   readonly #queue: MemoryQueue
   #tail: Uint8Array[] = []
@@ -22,6 +26,12 @@ export class MemoryFolder {
 
   get bytes(): number {
     return [...this.files.values()].reduce((sum, appends) => sum + sizeOf(appends), 0)
+  }
+
+  /** Whether zeros have replaced an append that no batch has followed. */
+  get hasZeroedEnd(): boolean {
+    const late = this.#tail.slice(Math.max(this.#tail.length - this.lateAppends, 0))
+    return late.some((bytes) => this.zeroed.has(bytes))
   }
 
   /** One process's handle. After a crash its calls never settle. */
@@ -45,14 +55,19 @@ export class MemoryFolder {
     }
   }
 
-  /** Leaves nothing, a part or all of the append in flight. */
+  /** Leaves nothing, a part or all of the append in flight, and perhaps zeros in place of the rest. */
   crash(random: Random): void {
     this.#life += 1
     this.#queue.crash(0)
     const bytes = this.#inFlight
     this.#inFlight = undefined
     if (bytes === undefined) return
-    this.#add(bytes.subarray(0, [0, random.below(bytes.length), bytes.length][random.below(3)]))
+    const kept = [0, random.below(bytes.length), bytes.length][random.below(3)] ?? 0
+    if (random.below(2) === 0) return this.#add(bytes.subarray(0, kept))
+    // A file that was filled ahead is overwritten in whole sectors.
+    const start = sizeOf(this.#tail)
+    const end = Math.ceil((start + kept) / SECTOR_BYTES) * SECTOR_BYTES - start
+    this.#add(concatBytes([bytes, new Uint8Array(SECTOR_BYTES)]).fill(0, kept === 0 ? 0 : end))
   }
 
   /** Drops up to `count` appends that no batch has followed. Returns how many. */

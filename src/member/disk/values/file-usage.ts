@@ -38,6 +38,8 @@ export class FileUsage {
     let hasFreed = false
     if (this.newest === 0) return false
     for (const write of stored) {
+      const place = write.type === 'put' && !write.trailer ? decodePointer(write.value) : undefined
+      if (place === undefined && this.#places.size === 0) continue
       const name = bytesToLatin1(write.key)
       const before = this.#places.get(name)
       if (before !== undefined) {
@@ -45,7 +47,6 @@ export class FileUsage {
         this.#places.delete(name)
         hasFreed = true
       }
-      const place = write.type === 'put' && !write.trailer ? decodePointer(write.value) : undefined
       if (place !== undefined) this.add(name, place)
     }
     return hasFreed

@@ -14,6 +14,8 @@ import { lengthOf, POINTER_BYTES } from './pointer.ts'
 //            writes and values, CRC-32C of the header; 4 bytes each
 //   writes   as the key-value store will get them, with pointers in place of large values
 //   values   the large values, back to back
+//
+// Zeros may follow the last frame, because a file is filled ahead of its frames.
 
 const MAGIC = 0xfe4a524e
 const HEADER_SUM_AT = 20
@@ -153,17 +155,22 @@ function* writesIn(bytes: Uint8Array): Generator<DiskWrite> {
   }
 }
 
-/** Judges a bad frame at `offset` of its file, by the rules for LevelDB's write-ahead files. */
-function howTorn(frame: Uint8Array, offset: number): TornHow {
+/**
+ * Judges what follows the last good frame, at `offset` of its file, by the rules for LevelDB's
+ * write-ahead files. Sectors of zeros at the end count as never written.
+ */
+function howTorn(rest: Uint8Array, offset: number): TornHow | undefined {
+  const used = rest.findLastIndex((byte) => byte !== 0) + 1
+  if (used === 0) return undefined
+  const sectorEnd = (at: number): number => at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES)
+  const frame = rest.subarray(0, sectorEnd(used - 1))
   const header = headerOf(frame)
   const end = header?.end ?? HEADER_BYTES
   if (end > frame.length) return 'short'
   // A frame is begun only after the one before it is durable.
-  if (header === undefined ? hasLaterHeader(frame) : end < frame.length) return 'changed'
-  for (let from = 0; from < end;) {
-    const next = from + SECTOR_BYTES - ((offset + from) % SECTOR_BYTES)
-    if (frame.subarray(from, next).every((byte) => byte === 0)) return 'zeroed'
-    from = next
+  if (header === undefined ? hasLaterHeader(frame) : end < used) return 'changed'
+  for (let from = 0; from < end; from = sectorEnd(from)) {
+    if (frame.subarray(from, sectorEnd(from)).every((byte) => byte === 0)) return 'zeroed'
   }
   return 'changed'
 }

@@ -14,7 +14,7 @@ export interface ValueFolder {
   list(): Promise<ReadonlyMap<number, number>>
   /** Creates an empty file durably. All appends go to it from now on. */
   create(file: number): Promise<void>
-  /** Appends durably. A crash may leave any part of these bytes. */
+  /** Appends durably. A crash may leave any part of these bytes. Zeros may follow the last append. */
   append(parts: readonly Uint8Array[]): Promise<void>
   /** Makes a file durable, whose last append an earlier process may have left unfinished. */
   sync(file: number): Promise<void>
@@ -27,7 +27,7 @@ export interface ValueFolder {
   close(): Promise<void>
 }
 
-/** Sizes in bytes that decide what goes into files. The simulator makes them small. */
+/** The sizes that decide what goes into files. The simulator makes them small. */
 export interface ValueLimits {
   /** Smaller values stay in the key-value store. */
   readonly valueBytes: number
@@ -35,6 +35,8 @@ export interface ValueLimits {
   readonly appendBytes: number
   /** A file of this size takes no more appends. */
   readonly fileBytes: number
+  /** With this many writes that only a journal has, the next batch takes them to the store. */
+  readonly pendingWrites: number
 }
 
 /** The limits on a real disk. */
@@ -42,4 +44,5 @@ export const VALUE_LIMITS: ValueLimits = {
   valueBytes: 2 * 1024,
   appendBytes: 64 * 1024,
   fileBytes: 16 * 1024 * 1024,
+  pendingWrites: 256,
 }

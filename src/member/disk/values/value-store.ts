@@ -107,6 +107,8 @@ export class ValueStore implements DiskStore {
     if (lost !== undefined) {
       throw new DiskError('damaged', `${folder.nameOf(lost.file)}: it is gone; ${DAMAGE_ADVICE}`)
     }
+    // Later frames would go to a file that no start can find.
+    if (found?.has(usage.newest) === false) await this.#inTurn((writer) => writer.rotate())
     yield* inner.scrubFiles()
   }
 

@@ -5,8 +5,6 @@ import { cursorWrite, encodeFrameHead, frameHeadBytes, NO_FRAMES } from './journ
 import { detached, isAmbiguous, withPointers } from './pointer.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
 
-/** With this many pending writes the next batch goes to the key-value store, with them. */
-const PENDING_MAX = 256
 const SYNCED: BatchOptions = { sync: true }
 
 /** The parts of a store whose large values lie in files. */
@@ -26,7 +24,8 @@ export interface ValueParts {
  *
  * That order would cost a synced batch two syncs. So in a _journal_ the append holds the whole
  * batch and completes it. Its writes stay pending until a later batch goes to the key-value store,
- * and a start replays them from the file.
+ * and a start replays them from the file. Batches of small values take this way too, because an
+ * append costs less than a synced batch of the key-value store.
  */
 export class ValueWriter {
   /** Writes that are only in the journal so far, by latin1 key. */
@@ -43,11 +42,13 @@ export class ValueWriter {
   /** Returns whether the batch has freed bytes in a file. */
   async write(writes: readonly DiskWrite[], options: BatchOptions): Promise<boolean> {
     const { isJournal, usage } = this.#parts
+    const fileBefore = this.#tail?.file
     const isAppended = this.#isWorthAppend(writes) || writes.some(isAmbiguous)
     const stored = isAppended ? await this.#append(writes) : writes
     if (isAppended && isJournal) this.#hold(stored)
     else await this.#commit(stored, options)
-    return usage.note(stored)
+    // A journal's file may hold no value at all, and is then dead as soon as the next one begins.
+    return usage.note(stored) || (isJournal && this.#tail?.file !== fileBefore)
   }
 
   /** Makes all batches so far durable in the key-value store. */
@@ -78,11 +79,12 @@ export class ValueWriter {
 
   #isWorthAppend(writes: readonly DiskWrite[]): boolean {
     const { isJournal, limits } = this.#parts
+    if (isJournal) return this.pending.size < limits.pendingWrites
     let bytes = 0
     for (const write of writes) {
       if (write.type === 'put' && this.#isLarge(write)) bytes += write.value.length
     }
-    return isJournal ? bytes > 0 && this.pending.size < PENDING_MAX : bytes >= limits.appendBytes
+    return bytes >= limits.appendBytes
   }
 
   /** Returns the writes with pointers in place of the appended values. */

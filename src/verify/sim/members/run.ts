@@ -61,7 +61,7 @@ const TRACE_LINES = 1_000_000
  * Three seeds of four treat the workloads' values as large: about half of all batches then go to
  * value files, which fill up and are reclaimed many times in a run.
  */
-const SMALL_VALUES = { valueBytes: 64, appendBytes: 256, fileBytes: 8 * 1024 }
+const SMALL_VALUES = { valueBytes: 64, appendBytes: 256, fileBytes: 8 * 1024, pendingWrites: 16 }
 
 /**
  * Runs whole members, clients and watches under seeded faults, then heals the cluster and judges
