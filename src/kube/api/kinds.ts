@@ -43,8 +43,14 @@ export type KindFacts = Omit<Kind, 'schema'>
 
 const STORED = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
 
+let builtIn: readonly Kind[] | undefined
+
 /** The built-in kinds, with each group's preferred version first. */
 export function builtInKinds(): readonly Kind[] {
+  return (builtIn ??= readKinds())
+}
+
+function readKinds(): readonly Kind[] {
   const kinds: Kind[] = []
   let apiVersion = ''
   let home = ''

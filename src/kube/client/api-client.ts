@@ -198,7 +198,8 @@ async function readChunks({ body }: TransportResponse): Promise<readonly Chunk[]
 
 async function readObject(response: TransportResponse): Promise<JsonObject | undefined> {
   const chunks = await readChunks(response)
-  const value = chunks[0]?.value ?? unlessThrown(() => parseExact(Buffer.concat(chunks).toString()))
+  const value =
+    chunks.at(-1)?.value ?? unlessThrown(() => parseExact(Buffer.concat(chunks).toString()))
   return typeof value === 'object' && value !== null ? (value as JsonObject) : undefined
 }
 

@@ -129,8 +129,10 @@ export class KubeClient {
     for (let next: string | undefined; ;) {
       const path = collectionPath(resource, selection, { limit: `${PAGE_ITEMS}`, continue: next })
       const page = await this.#call<Page>('GET', path)
-      // The items of a list do not name their kind.
-      for (const item of page.items ?? []) items.push(Object.assign(item, { apiVersion, kind }))
+      for (const item of page.items ?? []) {
+        // Parsed items do not name their kind. Those that a server in this thread shares do.
+        items.push(item.kind === kind ? item : Object.assign(item, { apiVersion, kind }))
+      }
       next = page.metadata.continue
       if (!next) return { items, resourceVersion: page.metadata.resourceVersion }
     }

@@ -28,7 +28,7 @@ export interface TransportRequest {
 /** A part of a body. */
 export interface Chunk extends Uint8Array {
   /**
-   * In memory, a chunk that is a whole JSON document may bring its value. The server and its other
+   * In memory, the chunk that ends a JSON document may bring its value. The server and its other
    * clients share the value's parts, so they must not be modified.
    */
   readonly value?: JsonObject | undefined

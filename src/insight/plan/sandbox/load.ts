@@ -1,10 +1,11 @@
-import { op, type Client } from '../../../client/index.ts'
+import { op } from '../../../client/index.ts'
 import { canonicalObject } from '../../../kube/api/canonical.ts'
 import { partOf } from '../../../kube/api/json.ts'
 import { builtInKinds, groupVersion } from '../../../kube/api/kinds.ts'
 import { asJson, keyOf } from '../../../kube/api/objects/resource.ts'
-import { textToStore } from '../../../kube/apiserver/index.ts'
+import type { ObjectStorage } from '../../../kube/apiserver/storage/object-storage.ts'
 import { homeOf } from '../../../kube/apiserver/storage/registry-path.ts'
+import { textToWrite } from '../../../kube/apiserver/storage/stored-object.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Copied } from '../copy.ts'
 
@@ -13,23 +14,29 @@ export const ROOT = '/registry/'
 const OBJECTS_PER_TXN = 128
 
 /** Stores objects as they are, with their UIDs and status, which no request of the API can do. */
-export async function loadObjects(client: Client, parts: readonly Copied[]): Promise<void> {
+export async function loadObjects(
+  { client, registry }: ObjectStorage,
+  parts: readonly Copied[],
+): Promise<void> {
   for (const { resource, objects } of parts) {
     const { apiVersion, plural } = resource
-    const home = ROOT + homeOf(`${groupVersion(apiVersion).group}/${plural}`)
+    const home = homeOf(`${groupVersion(apiVersion).group}/${plural}`)
     const kind = builtInKinds().find(
       (one) => one.apiVersion === apiVersion && one.plural === plural,
     )
     for (let at = 0; at < objects.length; at += OBJECTS_PER_TXN) {
       const puts = objects.slice(at, at + OBJECTS_PER_TXN).map((object) => {
         const json = withoutWebhook(asJson(object))
-        const text = textToStore(kind ? canonicalObject(kind.schema(), json) : json)
-        return op.put(home + keyOf(object.metadata), text)
+        const path = home + keyOf(object.metadata)
+        const text = textToWrite(path, kind ? canonicalObject(kind.schema(), json) : json)
+        return op.put(ROOT + path, text)
       })
-      await client
+      const { revision } = await client
         .txn()
         .then(...puts)
         .commit()
+      // A cache that keeps up takes the values of these texts, and need not parse them.
+      await registry.reached(revision)
     }
   }
 }

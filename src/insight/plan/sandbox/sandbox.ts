@@ -52,7 +52,6 @@ export async function startSandbox(
   )
   const random = seededRandom(seed)
   const store = await clock.run(startStore(clock, random, (error) => failing.abort(error)))
-  await clock.run(loadObjects(store, copy.parts))
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const server = createApiServer({
     client: store,
@@ -63,10 +62,12 @@ export async function startSandbox(
     tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     ranges: readRanges(...RANGES),
     allowsEverything: true,
+    keepsValues: true,
     admission: admissionFor(copy),
     dial: () => Promise.reject(new Error('a plan connects to nothing in the cluster')),
   })
   await clock.run(server.main.registry.open())
+  await clock.run(loadObjects(server.main, copy.parts))
 
   const transport = inMemoryTransport(server.api, USER)
   const api = new ApiClient({ transport, clock, name: USER.name, callMs: CALL_MS })

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
-import { keptValue, type StoredObject } from '../storage/stored-object.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
 import type { AdmissionServices, Lifecycle, Lookup, StoreHook } from './plugin.ts'
 
 /** Only the lifecycle of a guarded object is kept, because CRDs are too large to keep. */
@@ -27,7 +27,7 @@ export class CacheLookup implements Lookup {
     // A guarded version may be newer than the cached one, and is the one that the commit checks.
     const guarded = this.guarded.find((one) => one.path === path)
     const stored = guarded ?? this.#cached(path) ?? (await this.#storage.store.read(path))
-    return stored === undefined ? undefined : keptValue(stored)
+    return stored?.keep()
   }
 
   list(prefix: string): readonly JsonObject[] {
@@ -57,7 +57,7 @@ export class CacheLookup implements Lookup {
 export function listCached(storage: ObjectStorage, prefix: string): readonly JsonObject[] {
   const found: JsonObject[] = []
   storage.registry.index.visit({ prefix }, ({ stored }) => {
-    found.push(keptValue(stored))
+    found.push(stored.keep())
     return true
   })
   return found

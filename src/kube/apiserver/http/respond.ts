@@ -31,7 +31,7 @@ export function respond(
     headers['vary'] = 'Accept'
     if (request.headers['if-none-match'] === etag) return { status: 304, headers, body: whole([]) }
   }
-  const body = rest === undefined ? whole(pieces, read) : streamOf(rest, deadline, false)
+  const body = rest === undefined ? whole(pieces, read) : streamOf(rest, deadline, false, read)
   return { status, headers, body }
 }
 
@@ -81,6 +81,7 @@ export function streamOf(
   chunks: AsyncIterable<Uint8Array>,
   deadline: Deadline,
   isLive: boolean,
+  read?: ReadValue,
 ): StreamBody {
   const run: StreamBody['run'] = async (sink) => {
     let drained = deferred<void>()
@@ -92,6 +93,7 @@ export function streamOf(
       drained = deferred()
       await deadline.race(drained.promise)
     }
+    if (read !== undefined) sink.summarize?.(read)
   }
   return { type: 'stream', isLive, run }
 }

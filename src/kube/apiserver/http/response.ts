@@ -21,7 +21,7 @@ export interface Answer {
   readonly status: number
   readonly type: string
   readonly pieces: readonly Uint8Array[]
-  /** The value of `pieces`, if they are JSON. */
+  /** The value of the body, if that is JSON. */
   readonly read?: ReadValue | undefined
   /** A body that is produced while it is sent. */
   readonly rest?: AsyncIterable<Uint8Array>

@@ -2,7 +2,7 @@ import { partOf } from '../../api/json.ts'
 import type { LeaseTerm } from '../../client/transport.ts'
 import { ApiError } from '../api-error.ts'
 import type { ObjectAccess, WriteResult } from './object-store.ts'
-import { keptValue, type StoredObject } from './stored-object.ts'
+import type { StoredObject } from './stored-object.ts'
 
 /** The storage path of Leases. */
 export const LEASES = 'leases/'
@@ -85,6 +85,6 @@ export class Fences {
 
 function isIn(term: LeaseTerm, lease: StoredObject | undefined): lease is StoredObject {
   if (lease === undefined) return false
-  const { holderIdentity, acquireTime } = partOf(keptValue(lease), 'spec')
+  const { holderIdentity, acquireTime } = partOf(lease.keep(), 'spec')
   return holderIdentity === term.holder && acquireTime === term.acquireTime
 }

@@ -22,16 +22,18 @@ export interface StorageOptions {
   readonly eventTtlMs?: number | undefined
   /** Which resources are encrypted at rest; none by default. */
   readonly encryptionRules?: readonly EncryptionRule[] | undefined
+  /** Caches all objects parsed too, which takes four times the memory unless clients share them. */
+  readonly keepsValues?: boolean | undefined
 }
 
 /** Creates the storage. Its watch cache stays empty until it is opened. */
 export function objectStorage(
   client: Client,
   root: string,
-  { clock, log, eventTtlMs, encryptionRules }: StorageOptions,
+  { clock, log, eventTtlMs, encryptionRules, keepsValues }: StorageOptions,
 ): ObjectStorage {
   const encryption = new Encryption(root, encryptionRules)
-  const registry = new WatchCache({ client, clock, log, root, encryption })
+  const registry = new WatchCache({ client, clock, log, root, encryption, keepsValues })
   const store = new ObjectStore(client, root, new EventLease(client, clock, eventTtlMs), encryption)
   return { client, root, encryption, store, registry }
 }

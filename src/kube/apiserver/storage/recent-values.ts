@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 
-/** The texts in one generation. Their values take about three times as much. */
-const GENERATION_BYTES = 512 << 10
+/** The texts in one generation. Their values take up to three times as much. */
+const GENERATION_BYTES = 1 << 20
 
 /** An object without `resourceVersion`, and the text that it is stored as. */
 interface Recent {

@@ -19,6 +19,7 @@ export class StoredObject {
   /** The bare memory: keeping a `Buffer` would add about 100 bytes per object. */
   readonly #memory: ArrayBufferLike
   #metadataEnd = 0
+  #kept: JsonObject | undefined
 
   constructor(path: string, revision: number, text: Buffer) {
     this.path = path
@@ -53,9 +54,18 @@ export class StoredObject {
 
   /** The object with its `resourceVersion`. Its parts may be shared, and must not be modified. */
   read(): JsonObject {
-    const { text } = this
-    const object = recentValue(this.path, text) ?? (parseExact(text.toString()) as JsonObject)
+    const object = this.peek() ?? (parseExact(this.text.toString()) as JsonObject)
     return withMetadata(object, { resourceVersion: String(this.revision) })
+  }
+
+  /** The object, perhaps without its `resourceVersion`, if it is known without parsing. */
+  peek(): JsonObject | undefined {
+    return this.#kept ?? recentValue(this.path, this.text)
+  }
+
+  /** Like `read`, but keeps the value as long as the version. It suits what many requests read. */
+  keep(): JsonObject {
+    return (this.#kept ??= this.read())
   }
 
   /** The JSON with its `resourceVersion`, in pieces that need not be joined. */
@@ -66,15 +76,6 @@ export class StoredObject {
     const version = Buffer.from(`"resourceVersion":"${this.revision}"${isEmpty ? '' : ','}`)
     return [text.subarray(0, at), version, text.subarray(at)]
   }
-}
-
-const kept = new WeakMap<StoredObject, JsonObject>()
-
-/** Like `read`, but keeps the value as long as the version. It suits what many requests read. */
-export function keptValue(stored: StoredObject): JsonObject {
-  const object = kept.get(stored) ?? stored.read()
-  kept.set(stored, object)
-  return object
 }
 
 /**

@@ -25,6 +25,7 @@ export interface WatchCacheOptions {
   /** The key prefix of all objects. */
   readonly root: string
   readonly encryption: Encryption
+  readonly keepsValues?: boolean | undefined
 }
 
 const RETRY_MS = 500
@@ -220,7 +221,9 @@ export class WatchCache extends ObjectCache {
     if (path === MARK) return undefined
     if (this.#unreadable.size > 0) this.#unreadable.delete(path)
     try {
-      return indexedObject(path, kv, this.#options.encryption)
+      const found = indexedObject(path, kv, this.#options.encryption)
+      if (this.#options.keepsValues === true) found.stored.keep()
+      return found
     } catch (error) {
       this.#unreadable.add(path)
       if (error instanceof DecryptionError) {

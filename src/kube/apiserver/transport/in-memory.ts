@@ -88,6 +88,10 @@ class Pipe implements BodySink {
     this.#wakeReader()
   }
 
+  summarize(read: ReadValue): void {
+    this.write(NO_BODY, read)
+  }
+
   isFull(): boolean {
     return this.#unreadBytes >= UNREAD_BYTES_MAX
   }

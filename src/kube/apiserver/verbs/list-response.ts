@@ -55,10 +55,14 @@ export async function listResponse(
     form.encoding === 'protobuf'
       ? protobufList(kind, head, form, objects, turn)
       : jsonList(head, form, objects, itemWriter(kind, form, now), turn)
-  if (objects.length > SHORT) return { status: 200, type, pieces: [], rest }
+  const isPlain = form.encoding === 'json' && form.as === 'object'
+  const read = isPlain
+    ? () => ({ ...head, items: objects.map((one) => convertObject(one.read(), kind)) })
+    : undefined
+  if (objects.length > SHORT) return { status: 200, type, pieces: [], rest, read }
   const pieces: Uint8Array[] = []
   for await (const piece of rest) pieces.push(piece)
-  return { status: 200, type, pieces }
+  return { status: 200, type, pieces, read }
 }
 
 /** The list object without its items. */

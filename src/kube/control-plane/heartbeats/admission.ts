@@ -6,7 +6,6 @@ import { NODE_FAILOVER_AT, nodeFailoverOf } from '../../api/objects/settings/nod
 import { isWriteOf, type AdmissionPlugin } from '../../apiserver/admission/plugin.ts'
 import type { ObjectStorage } from '../../apiserver/index.ts'
 import { LEASES } from '../../apiserver/storage/fence.ts'
-import { keptValue } from '../../apiserver/storage/stored-object.ts'
 import {
   extended,
   EXTENSION_S,
@@ -94,5 +93,5 @@ function isDue({ metadata, spec }: Lease, renewTime: string, cache: Cache): bool
 
 function cached(cache: Cache, path: string): JsonObject | undefined {
   const stored = cache.index.get(path)?.stored
-  return stored && keptValue(stored)
+  return stored?.keep()
 }

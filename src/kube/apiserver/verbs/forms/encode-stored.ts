@@ -5,7 +5,7 @@ import type { Form } from '../../http/negotiate.ts'
 import { protobufType } from '../../http/response.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { FormCache } from './form-cache.ts'
-import { metadataJson, objectJson, type Pieces } from './json-forms.ts'
+import { isServedAsStored, metadataJson, objectJson, type Pieces } from './json-forms.ts'
 
 const PARTIAL = 'PartialObjectMetadata'
 
@@ -33,7 +33,12 @@ export function protobufMessage(kind: Kind, stored: StoredObject, { as }: Form):
   const type = isWhole
     ? protobufType(kind.apiVersion, kind.kind)
     : protobufType('meta.k8s.io/v1', PARTIAL)
-  const json = isWhole ? objectJson(kind, stored) : metadataJson(kind, stored, 'v1')
+  const json = isWhole ? inAnyOrder(kind, stored) : metadataJson(kind, stored, 'v1')
   const message = transcode(type, Buffer.concat(json))
   return cache.keep(kind, stored, message, message.length)
+}
+
+/** Protobuf has its own order of fields, so the end of the metadata need not be searched for. */
+function inAnyOrder(kind: Kind, stored: StoredObject): Pieces {
+  return isServedAsStored(kind, stored) ? stored.pieces() : objectJson(kind, stored)
 }

@@ -64,12 +64,17 @@ function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObjec
   return templates.keep(kind, stored, template, bytes)
 }
 
-/** Parsing `managedFields` takes half of the time, and no built-in column shows them. */
+/** No built-in column shows `resourceVersion` or `managedFields`, which take half of a parse. */
 function shownObject(kind: Kind, stored: StoredObject): JsonObject {
-  const { text } = stored
   const isBuiltIn = !('definition' in kind) && isServedAsStored(kind, stored)
-  const start = isBuiltIn ? text.indexOf(MANAGED_FIELDS) : -1
-  if (start < 0 || start > stored.metadataEnd) return convertObject(stored.read(), kind)
+  if (!isBuiltIn) return convertObject(stored.read(), kind)
+  return stored.peek() ?? withoutManagedFields(stored)
+}
+
+function withoutManagedFields(stored: StoredObject): JsonObject {
+  const { text, metadataEnd } = stored
+  const start = text.indexOf(MANAGED_FIELDS)
+  if (start < 0 || start > metadataEnd) return stored.read()
   const end = closingAt(text, start + MANAGED_FIELDS.length) + 1
   return parseExact(text.toString('utf8', 0, start) + text.toString('utf8', end)) as JsonObject
 }
