@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { useRef } from 'preact/hooks'
 import { NodeMetrics } from '../../../kube/api/autoscaling/resource-metrics.ts'
 import { Event, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
@@ -34,13 +35,16 @@ export function Overview(): VNode {
   const rollouts = useRollouts()
   const pods = useScoped(Pod)
   const isEmpty = allItemsOf(pods)?.length === 0 && allItemsOf(rollouts.data)?.length === 0
+  // The server lists all pods again for the survival card, which would slow this page's own list.
+  const hasLoaded = useRef(false)
+  hasLoaded.current ||= pods.state === 'failed' || allItemsOf(pods) !== undefined
   return (
     <>
       <Heading title={namespace.value === '' ? 'Overview' : `Overview of ${namespace.value}`} />
       <Health rollouts={rollouts} />
       {moment.value === undefined && <SurveyCard />}
       <NodesCard />
-      {moment.value === undefined && <SurvivalCard />}
+      {moment.value === undefined && hasLoaded.current && <SurvivalCard />}
       <div class="halves">
         {isEmpty && moment.value === undefined ? <FirstSteps /> : <RolloutsCard {...rollouts} />}
         <WarningsCard />
