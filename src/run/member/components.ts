@@ -219,7 +219,11 @@ export async function startComponents(
   if (flags.listenObjectUrls.length > 0) {
     const { ownControlPlane } = await import('./own-control-plane.ts')
     const { id } = member.identity
-    const view = { isLeader: () => member.leader() === id, peers: () => member.peers() }
+    const view = {
+      isLeader: () => member.leader() === id,
+      onLeaderChange: (listener: () => void) => member.onLeaderChange(listener),
+      peers: () => member.peers(),
+    }
     const own = { id, keysDir, services: clients.services, ...view, ...limits }
     await supervisor.start(ownControlPlane(settings, own, log))
   }

@@ -23,7 +23,7 @@ const LOAD_DELAY_MS = 3000
 const CHILD = { title: 'the control plane', command: CONTROL_PLANE_COMMAND, endsIfFrozen: true }
 
 /** What the control plane needs of its member. */
-export interface OwnMember extends Pick<PeerView, 'isLeader' | 'peers'> {
+export interface OwnMember extends Pick<PeerView, 'isLeader' | 'onLeaderChange' | 'peers'> {
   readonly id: bigint
   readonly keysDir: string
   readonly services: ServiceTable
@@ -45,7 +45,7 @@ export function ownControlPlane(
 
 async function serve(
   settings: Live<CheckedSettings>,
-  { id, keysDir, services, receiveBytesMax, isLeader, peers }: OwnMember,
+  { id, keysDir, services, receiveBytesMax, isLeader, onLeaderChange, peers }: OwnMember,
   log: Log,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
@@ -69,6 +69,7 @@ async function serve(
   const report = (member: bigint): Promise<void> => reportGone(store, member.toString(16))
   const view = {
     isLeader,
+    onLeaderChange,
     peers,
     heartbeatMs: flags.heartbeatInterval,
     electionMs: flags.electionTimeout,

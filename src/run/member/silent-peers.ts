@@ -11,27 +11,44 @@ export interface PeerView {
   readonly heartbeatMs: number
   readonly electionMs: number
   isLeader(): boolean
+  /** Returns a function that unsubscribes. */
+  onLeaderChange(listener: () => void): () => void
   peers(): readonly Pick<PeerStatus, 'id' | 'upSince' | 'lastActivity'>[]
 }
 
+type Report = (id: bigint) => Promise<void>
+
+interface Deps {
+  readonly clock: Clock
+  readonly signal: AbortSignal
+}
+
 /**
- * Reports each peer once when it falls silent, and again if `report` rejects. Only the leader
- * judges, since only it hears from all members. It counts only time in which it was listening.
+ * Reports each peer once in a term when it falls silent, and again if `report` rejects. Only the
+ * leader judges, since only it hears from all members. It counts only time in which it was
+ * listening.
  */
-export async function watchPeers(
+export async function watchPeers(member: PeerView, report: Report, deps: Deps): Promise<void> {
+  while (!deps.signal.aborted) {
+    if (member.isLeader()) await judgeWhileLeading(member, report, deps)
+    else await nextLeader(member, deps.signal)
+  }
+}
+
+async function judgeWhileLeading(
   member: PeerView,
-  report: (id: bigint) => Promise<void>,
-  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+  report: Report,
+  { clock, signal }: Deps,
 ): Promise<void> {
   const { heartbeatMs, electionMs } = member
   const reported = new Set<bigint>()
   let listensSince = clock.now()
-  while (!signal.aborted) {
-    const pauseMs = member.peers().length > 0 ? heartbeatMs : electionMs
-    const dueAt = clock.now() + pauseMs
-    await sleep(clock, pauseMs, signal).catch(() => undefined)
+  for (;;) {
+    const dueAt = nextCheckAt(member, clock.now())
+    await sleep(clock, dueAt - clock.now(), signal).catch(() => undefined)
+    if (signal.aborted || !member.isLeader()) return
     const now = clock.now()
-    if (signal.aborted || !member.isLeader() || now - dueAt > electionMs / 2) listensSince = now
+    if (now - dueAt > electionMs / 2) listensSince = now
     for (const { id, upSince, lastActivity = -Infinity } of member.peers()) {
       const limitMs =
         upSince === undefined ? UNLINKED_HEARTBEATS * heartbeatMs : LINKED_TIMEOUTS * electionMs
@@ -42,4 +59,25 @@ export async function watchPeers(
       }
     }
   }
+}
+
+/** The earliest time at which a peer could count as silent, but at least a heartbeat from now. */
+function nextCheckAt(member: PeerView, now: number): number {
+  const { heartbeatMs, electionMs } = member
+  const heard = member.peers().map(({ lastActivity = -Infinity }) => lastActivity)
+  const earliest = Math.min(...heard) + UNLINKED_HEARTBEATS * heartbeatMs
+  return Math.min(Math.max(earliest, now + heartbeatMs), now + electionMs)
+}
+
+/** Also resolves when the signal aborts. */
+function nextLeader(member: PeerView, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      unsubscribe()
+      signal.removeEventListener('abort', end)
+      resolve()
+    }
+    const unsubscribe = member.onLeaderChange(end)
+    signal.addEventListener('abort', end)
+  })
 }
