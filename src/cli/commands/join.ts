@@ -97,7 +97,7 @@ export function joinCommand(): Command {
     const flags = readSettings(JOIN_SETTINGS, await withConfig(line, line.given))
     const server = checkJoin(flags)
     // Before the member's code is loaded, which would grow the heap for good.
-    if (flags.voteOnly) (await import('../../run/supervisor/tune-engine.ts')).tuneEngineForUp()
+    if (flags.voteOnly) (await import('../../run/supervisor/tune-engine.ts')).tuneEngineForSize()
     const { prepareJoin } = await import('../../admin/life/join.ts')
     await launch('join', line, (more) => prepareJoin(server, { ...flags, ...more }))
   })

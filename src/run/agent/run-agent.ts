@@ -17,7 +17,7 @@ import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
 import { Supervisor, task } from '../supervisor/supervisor.ts'
-import { tuneEngineForAgent } from '../supervisor/tune-engine.ts'
+import { tuneEngineForSize } from '../supervisor/tune-engine.ts'
 import { failoverDeps } from './api-servers.ts'
 import type { AgentSettings, NodeSettings } from '../settings/node.ts'
 import { nodeAddresses, nodeDnsAddress, podFamilies } from './addresses.ts'
@@ -52,7 +52,7 @@ export async function runAgent(given: AgentSettings): Promise<void> {
 
 /** Runs a node until the signal aborts. Its containers, routes and rules stay in place. */
 export async function runNode(deps: KubeDeps, setup: NodeSetup): Promise<void> {
-  tuneEngineForAgent()
+  tuneEngineForSize()
   deps.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
     const watched = withHostWatch(deps, setup.name, setup.flags.rootDir)

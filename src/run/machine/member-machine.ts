@@ -23,7 +23,7 @@ import { promote, publishAddress } from './membership.ts'
 import { publishRanges, publishRole } from '../layout/published.ts'
 import type { Ranges } from '../layout/ranges.ts'
 import type { Running } from './running.ts'
-import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
+import { tuneEngineForSize } from '../supervisor/tune-engine.ts'
 
 export { exitAs } from '../member/run-member.ts'
 
@@ -70,7 +70,7 @@ export async function runMemberMachine(
   if (record.isVoteOnly) {
     const { voterCompanion } = await import('./voter/companion.ts')
     return keepMember(
-      { settings, companion: voterCompanion(machine.value), tune: tuneEngineForUp },
+      { settings, companion: voterCompanion(machine.value), tune: tuneEngineForSize },
       warnings,
       ending,
     )

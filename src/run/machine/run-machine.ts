@@ -9,7 +9,7 @@ import { kubeLog } from '../control-plane/remote-deps.ts'
 import { MAIN } from '../program-path.ts'
 import { untilSignalled, type Ending } from '../supervisor/ending.ts'
 import { keepRunning, Live, Supervisor, task } from '../supervisor/index.ts'
-import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
+import { tuneEngineForSize } from '../supervisor/tune-engine.ts'
 import { endClone } from './clones/end-clone.ts'
 import { cloneCause } from './clones/stand-back.ts'
 import type { AgentCalls } from './joined-node.ts'
@@ -59,7 +59,7 @@ export async function runMachine({ machine: first, url }: Prepared): Promise<nev
     await supervisor.stop()
     return exitAs(ending)
   }
-  tuneEngineForUp()
+  tuneEngineForSize()
   await startNode()
   const ending = await running.ending
   if ('error' in ending) return stopAndThrow(ending.error)

@@ -47,15 +47,9 @@ export function tuneEngineForObjects(): void {
   setFlagsFromString('--heap-growing-percent=100')
 }
 
-/** For a node agent, which mostly waits: a small heap matters more than speed. */
-export function tuneEngineForAgent(): void {
+/** For an agent, `up` and a vote-only member, to which a small heap matters more than speed. */
+export function tuneEngineForSize(): void {
   collectYoungAtOnce()
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--optimize-for-size')
-}
-
-/** For `up` and a vote-only member, which mostly wait. An unused compiler is never paged in. */
-export function tuneEngineForUp(): void {
-  tuneEngineForAgent()
-  setFlagsFromString('--no-opt')
 }

@@ -11,7 +11,7 @@ import { historyGiven } from '../settings/history.ts'
 import { argumentsOf, flagsOf } from '../settings/setting.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { close, Supervisor } from '../supervisor/index.ts'
-import { tuneEngineForUp } from '../supervisor/tune-engine.ts'
+import { tuneEngineForSize } from '../supervisor/tune-engine.ts'
 import { awaitStart, type Started } from './await-start.ts'
 import { ClusterWatcher, type MemberView } from './cluster-watcher.ts'
 import { serveControlSocket } from './control/control-socket.ts'
@@ -66,7 +66,7 @@ export async function runUp(
     // The handlers stay, because npm forwards Ctrl-C, which then arrives twice.
     for (const signal of ENDING_SIGNALS) process.on(signal, resolve)
   })
-  tuneEngineForUp()
+  tuneEngineForSize()
   const planned = await planCluster(settings, screen, signalled, restoreVolumes !== undefined)
   const plan = { ...planned, settings, screen, signalled, restoreVolumes }
   // Any exit stops the members too, such as the one after stdout was closed.
