@@ -350,7 +350,7 @@ t.test('a disk that fails ends the member, with the reason', async (t) => {
   await member.says(READY)
   await put(place.client, 'k', 'v')
   // What is open can still be written; the next file cannot be made.
-  rmSync(place.dir, { recursive: true })
+  rmSync(join(place.dir, 'member', 'state-1'), { recursive: true })
   const large = 'x'.repeat(500_000)
   await t.rejects(async () => {
     for (let at = 0; at < 100; at++) await put(place.client, `k${at}`, large)
