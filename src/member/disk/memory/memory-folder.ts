@@ -55,7 +55,7 @@ export class MemoryFolder {
     }
   }
 
-  /** Leaves nothing, a part or all of the append in flight, and perhaps zeros in place of the rest. */
+  /** Leaves nothing, a part or all of the append in flight, and perhaps zeros after it. */
   crash(random: Random): void {
     this.#life += 1
     this.#queue.crash(0)

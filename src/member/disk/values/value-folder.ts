@@ -14,7 +14,7 @@ export interface ValueFolder {
   list(): Promise<ReadonlyMap<number, number>>
   /** Creates an empty file durably. All appends go to it from now on. */
   create(file: number): Promise<void>
-  /** Appends durably. A crash may leave any part of these bytes. Zeros may follow the last append. */
+  /** Appends durably. A crash may leave any part of these bytes. Zeros may follow them. */
   append(parts: readonly Uint8Array[]): Promise<void>
   /** Makes a file durable, whose last append an earlier process may have left unfinished. */
   sync(file: number): Promise<void>
