@@ -61,11 +61,20 @@ const BY_SUBJECT = oncePerList((all: readonly Event[]) => {
   return groupBy(all, ({ involvedObject }) => involvedObject.uid)
 })
 
+const NEWEST_FIRST = oncePerList((events: readonly Event[]) =>
+  events
+    .map((event) => ({
+      event,
+      time: timeOfEvent(event),
+      version: Number(event.metadata.resourceVersion),
+    }))
+    .toSorted((a, b) => b.time - a.time || b.version - a.version)
+    .map(({ event }) => event),
+)
+
 /** The Events about an object, the newest first. */
 export function eventsOf(evidence: Evidence, { metadata }: KubeObject): readonly Event[] {
   const all = evidence.ifReadable(() => evidence.list(Event, metadata.namespace ?? 'default')) ?? []
-  const versionOf = (event: Event): number => Number(event.metadata.resourceVersion)
-  return (BY_SUBJECT(all).get(metadata.uid) ?? []).toSorted(
-    (a, b) => timeOfEvent(b) - timeOfEvent(a) || versionOf(b) - versionOf(a),
-  )
+  const own = BY_SUBJECT(all).get(metadata.uid)
+  return own === undefined ? [] : NEWEST_FIRST(own)
 }
