@@ -56,7 +56,11 @@ type Scale = (cost: number) => number
  */
 export function chart(runs: readonly Charted[]): string {
   const sections = runs.map(({ servers, judged }) => ({
-    heading: servers.map(({ name, version }) => `${name} ${version}`).join(' beside '),
+    // A paired run may have other builds of Keelson between the two sides that are drawn.
+    heading: servers
+      .filter((_, at) => at === 0 || at === servers.length - 1)
+      .map(({ name, version }) => `${name} ${version}`)
+      .join(' beside '),
     bars: barsOf(judged),
   }))
   const costs = sections.flatMap(({ bars }) =>

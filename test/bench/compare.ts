@@ -96,8 +96,10 @@ class Bench {
     const count = usual === 1 ? 1 : (on.rounds ?? usual)
     const rounds = new Map<Subject, Figures[]>(subjects.map((subject) => [subject, []]))
     for (let round = 1; round <= count; round++) {
-      // The order alternates, so that a host that is getting slower or faster favours no side.
-      for (const [subject, figures] of round % 2 === 1 ? [...rounds] : [...rounds].toReversed()) {
+      // Rounds alternate in order, so that a host that is getting slower or faster favours no side.
+      // Turns are too short for that to matter. In one order, all sides idle equally long.
+      const isReversed = !areTurns && round % 2 === 0
+      for (const [subject, figures] of isReversed ? [...rounds].toReversed() : [...rounds]) {
         const place = `${title(on)}: ${subject.contender.name}`
         const turn = `, ${areTurns ? 'turn' : 'round'} ${round} of ${count}`
         const found = await this.#attempt(place, turn, () => measure(subject, this.#times))

@@ -34,11 +34,19 @@ function judgeOne(
   against = '',
 ): Judged {
   const ratio = ours === undefined || !theirs ? undefined : ours / theirs
-  const mark = on.marks[metric]
   const found = { case: title(on), metric, ours, theirs, ratio }
-  if (mark === undefined) return { ...found, mark: undefined }
+  return { ...found, mark: targetOf(on, found, against) }
+}
+
+/** The case's target for a metric against a version of the peer, and how far it was reached. */
+export function targetOf(
+  on: Titled,
+  { metric, ours, ratio }: Pick<Judged, 'metric' | 'ours' | 'ratio'>,
+  against: string,
+): Judged['mark'] {
+  const mark = on.marks[metric]
+  if (mark === undefined) return undefined
   const marks = markAgainst(mark, against)
   const value = mark.on === 'ratio' ? ratio : ours
-  const far = reached(value, marks, METRICS[metric].moreIsBetter)
-  return { ...found, mark: { ...marks, on: mark.on, reached: far } }
+  return { ...marks, on: mark.on, reached: reached(value, marks, METRICS[metric].moreIsBetter) }
 }

@@ -2,7 +2,7 @@ import Table from 'cli-table3'
 import type { Contender } from '../../harness/store/contender.ts'
 import { METRICS } from '../figures.ts'
 import { heading, machine, PLAIN, show } from '../report.ts'
-import type { Paired, PairedResult } from './rounds.ts'
+import { isPeer, labelOf, type Paired, type PairedResult } from './rounds.ts'
 
 const METHOD =
   "A ratio is this checkout's figure divided by the other side's: the rounds' geometric mean."
@@ -10,7 +10,7 @@ const METHOD =
 /** Formats the result as one table. */
 export function showPaired(sides: readonly Contender[], result: PairedResult): string {
   const head = ['case', 'figure', 'against', 'ours', 'theirs', 'ratio', '95 % interval', 'ours is']
-  const table = new Table({ head, style: PLAIN })
+  const table = new Table({ head: [...head, 'target'], style: PLAIN })
   for (const [at, pair] of result.pairs.entries()) {
     table.push([
       pair.case === result.pairs[at - 1]?.case ? '' : pair.case,
@@ -21,6 +21,7 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
       pair.ratio.toFixed(2),
       pair.interval?.map((bound) => bound.toFixed(2)).join(' to ') ?? 'needs two rounds',
       verdictOf(pair),
+      pair.mark ? `${pair.mark.must}${pair.mark.reached === 'missed' ? ', missed' : ''}` : '',
     ])
   }
   return [
@@ -31,10 +32,12 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
   ].join('\n')
 }
 
-/** Formats the result as JSON. */
+/** Formats the result as JSON. `judged` has the pairs against the peer, which `--draw` shows. */
 export function pairedJson(sides: readonly Contender[], result: PairedResult): string {
   const servers = sides.map(({ name, version }) => ({ name, version }))
-  return JSON.stringify({ servers, machine: machine(), ...result })
+  const peers = sides.filter(isPeer).map(labelOf)
+  const judged = result.pairs.filter(({ against }) => peers.includes(against))
+  return JSON.stringify({ servers, machine: machine(), ...result, judged })
 }
 
 function verdictOf({ interval }: Paired): string {

@@ -3,6 +3,7 @@ import type { Contender } from '../../harness/store/contender.ts'
 import { title, type Titled } from '../case.ts'
 import type { BenchResult, Progress } from '../compare.ts'
 import { mean, type Figures, type MetricName } from '../figures.ts'
+import { targetOf, type Judged } from '../judge.ts'
 import { estimate, type Estimate } from './interval.ts'
 
 /** One figure of this checkout, divided by that of another side. */
@@ -15,6 +16,8 @@ export interface Paired extends Estimate {
   readonly theirs: number
   /** The ratio in each round in which both sides were measured. */
   readonly rounds: readonly number[]
+  /** Targets apply only to the ratios against the peer. */
+  readonly mark: Judged['mark']
 }
 
 /** The result of all rounds. */
@@ -64,6 +67,16 @@ export async function compareInRounds(
   return { pairs: pairsOf(sides, rounds), skipped: [...skipped], failed }
 }
 
+/** Whether a side is etcd or Kubernetes, and not another build of Keelson. */
+export function isPeer({ name }: Contender): boolean {
+  return name === 'etcd' || name === 'kubernetes'
+}
+
+/** How a pair names its other side. */
+export function labelOf({ name, version }: Contender): string {
+  return `${name} ${version}`
+}
+
 function roundOf(order: readonly Contender[], { comparisons }: BenchResult): Round {
   return new Map(
     comparisons.map(({ on, figures }) => [
@@ -84,14 +97,10 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
           const theirs = round.get(on)?.get(other)?.[metric]
           return ours && theirs ? [{ ours, theirs }] : []
         })
-        if (both.length > 0) {
-          pairs.push({
-            case: title(on),
-            metric,
-            against: `${other.name} ${other.version}`,
-            ...summaryOf(both),
-          })
-        }
+        if (both.length === 0) continue
+        const found = { case: title(on), metric, ...summaryOf(both) }
+        const mark = isPeer(other) ? targetOf(on, found, other.version) : undefined
+        pairs.push({ ...found, against: labelOf(other), mark })
       }
     }
   }
@@ -100,7 +109,7 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
 
 function summaryOf(
   both: readonly Pick<Paired, 'ours' | 'theirs'>[],
-): Omit<Paired, 'case' | 'metric' | 'against'> {
+): Omit<Paired, 'case' | 'metric' | 'against' | 'mark'> {
   const rounds = both.map(({ ours, theirs }) => ours / theirs)
   return {
     ours: mean(both.map(({ ours }) => ours)),

@@ -5,9 +5,10 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { keelson } from '../../harness/index.ts'
 import { needsRelease } from '../../promises/releases.ts'
+import { chart } from '../chart.ts'
 import { KEYS } from '../load/loads.ts'
 import { estimate } from '../paired/interval.ts'
-import { showPaired } from '../paired/report.ts'
+import { pairedJson, showPaired } from '../paired/report.ts'
 import { compareInRounds, type PairedResult, type RunRound } from '../paired/rounds.ts'
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
@@ -31,7 +32,12 @@ t.test("the interval is Student's, on logarithms", (t) => {
 t.test("the host's speed cancels out, and a failed side loses only its round", async (t) => {
   const costs = { keelson: 90, older: 100, etcd: 45 }
   const sides = Object.keys(costs).map((name) => ({ ...keelson(), name, version: '1' }))
-  const on = { name: 'put', members: 3, keys: KEYS, marks: {} }
+  const on = {
+    name: 'put',
+    members: 3,
+    keys: KEYS,
+    marks: { cpu: { on: 'ratio', must: 1 } },
+  } as const
   const firsts: unknown[] = []
   const round: RunRound = async (order) => {
     const slowdown = firsts.push(order[0]?.name)
@@ -53,8 +59,11 @@ t.test("the host's speed cancels out, and a failed side loses only its round", a
   )
   const shown = showPaired(sides, result)
   t.match(shown, /older 1 .* 0\.90 to 0\.90 +│ lower/)
-  t.match(shown, /etcd 1 .* 2\.00 to 2\.00 +│ higher/)
+  t.match(shown, /etcd 1 .* 2\.00 to 2\.00 +│ higher +│ 1, missed/)
   t.match(shown, 'FAILED: round 2 of 3: etcd has ended')
+  const drawn = chart([JSON.parse(pairedJson(sides, result))])
+  t.match(drawn, 'keelson 1 beside etcd 1')
+  t.same(drawn.match(/class="(better|worse)"/g), ['class="worse"'], 'only the peer is drawn')
 })
 
 t.test('--against measures a commit in turns with this checkout', needsRelease('0.4.0'), (t) => {
