@@ -27,14 +27,15 @@ const appendAndLook = async (at: number) => {
   const { file, end } = journalEnd(folder)
   return { end, size: statSync(file).size, note: readFileSync(join(folder, 'END')) }
 }
+const empty = readFileSync(join(folder, 'END'))
 const first = await appendAndLook(1)
 const second = await appendAndLook(2)
 const third = await appendAndLook(3)
 t.teardown(() => store.close())
 
 /** What a start finds after a crash that left this note, and a journal that `edit` has changed. */
-async function restart(note: Uint8Array, edit: (journal: Buffer) => Buffer) {
-  const disk = await factory.crash(running)
+async function restart(note: Uint8Array, edit: (journal: Buffer) => Buffer, from = running) {
+  const disk = await factory.crash(from)
   const copy = join(factory.folderOf(disk), 'log')
   const { file } = journalEnd(copy)
   writeFileSync(file, edit(readFileSync(file)))
@@ -85,7 +86,7 @@ t.test('a process that is killed while it writes stays sure', { skip: noBootId }
   }
 })
 
-t.test('acknowledged frames that became zeros or were cut off are missed', async (t) => {
+t.test('acknowledged frames that became zeros or were cut off are reported as lost', async (t) => {
   const lost = (count: number): string =>
     `${3 - count} the log has lost ${count} of its synced writes`
   for (const note of [third.note, ofAnotherBoot(third.note)]) {
@@ -100,6 +101,25 @@ t.test('acknowledged frames that became zeros or were cut off are missed', async
     }
   }
   t.equal(await restart(third.note, (journal) => journal.subarray(0, third.end)), '3 sure')
+})
+
+t.test('zeros over the first frame are noticed, although the marker lags', async (t) => {
+  t.equal(await restart(ofAnotherBoot(empty), (journal) => journal.fill(0)), 'undefined unsure')
+})
+
+t.test('zeros over the cursor are noticed, although the marker lags', async (t) => {
+  const disk = await factory.make()
+  const store = await disk.open('log')
+  const folder = join(factory.folderOf(disk), 'log')
+  await append(store, 1)
+  for await (const _ of store.scrubFiles());
+  const cursor = journalEnd(folder).end
+  const note = ofAnotherBoot(readFileSync(join(folder, 'END')))
+  const zeroSectors = (journal: Buffer): Buffer => journal.fill(0, cursor - (cursor % SECTOR))
+  t.equal(await restart(note, (journal) => journal, disk), '1 sure', 'the filling is no loss')
+  await append(store, 2)
+  t.equal(await restart(note, zeroSectors, disk), '1 unsure')
+  await store.close()
 })
 
 t.test('a changed frame is damage, and so are zeros before a later frame', async (t) => {
@@ -129,8 +149,11 @@ t.test('the scrubber replaces a journal that was deleted under its writer', asyn
   const disk = await factory.make()
   const store = await disk.open('log')
   await append(store, 1)
-  rmSync(journalEnd(join(factory.folderOf(disk), 'log')).file)
-  for await (const _ of store.scrubFiles());
+  const { file } = journalEnd(join(factory.folderOf(disk), 'log'))
+  rmSync(file)
+  const mended = []
+  for await (const one of store.scrubFiles()) if (one.isMended) mended.push(one.file)
+  t.same(mended, [file])
   await append(store, 2)
   const crashed = await factory.crash(disk)
   const next = await crashed.open('log')

@@ -12,8 +12,8 @@ import { syncFile, syncFolder } from '../../../os/index.ts'
 const OPEN_MAX = 32
 const NAME = /^\d+\.val$/
 /**
- * A short append that would grow its file brings these zeros along. The next ones overwrite them,
- * so their syncs need not wait for the file system to record a new size.
+ * These zeros are written after a short append that would grow its file. Later appends overwrite
+ * them, so their syncs need not wait for the file system to record a new size.
  */
 const FILLING = new Uint8Array(32 * 1024)
 const SHORT_BYTES = FILLING.length / 4

@@ -109,8 +109,18 @@ export interface Replay {
   readonly torn: TornHow | undefined
 }
 
-/** Reads `bytes`, which are the rest of the cursor's file. */
-export function readFrames(bytes: Uint8Array, cursor: Cursor): Replay {
+/** Where a replay begins to read: at the sector with the last byte before the cursor. */
+export function replayOffset({ offset }: Cursor): number {
+  return Math.max(Math.ceil(offset / SECTOR_BYTES) - 1, 0) * SECTOR_BYTES
+}
+
+/** Reads `tail`, which is the cursor's file from {@link replayOffset} on. */
+export function readFrames(tail: Uint8Array, cursor: Cursor): Replay {
+  const bytes = tail.subarray(cursor.offset - replayOffset(cursor))
+  // Zeros where a frame has been written are no filling, so frames may be lost behind them too.
+  if (bytes.length > 0 && tail.every((byte) => byte === 0)) {
+    return { writes: [], end: cursor.offset, torn: 'zeroed' }
+  }
   const writes: DiskWrite[] = []
   let at = 0
   for (let batch = cursor.batches + 1; at < bytes.length; batch++) {

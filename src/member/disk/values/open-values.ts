@@ -3,7 +3,7 @@ import type { DiskStore, VisitRecord } from '../../../base/index.ts'
 import { DAMAGE_ADVICE, type TornHow } from '../../../raft/log/index.ts'
 import { FileUsage } from './file-usage.ts'
 import { CURSOR_KEY, cursorWrite, decodeCursor, NO_FRAMES, readFrames } from './journal.ts'
-import type { Replay } from './journal.ts'
+import { replayOffset, type Replay } from './journal.ts'
 import { decodePointer } from './pointer.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
 import { ValueStore } from './value-store.ts'
@@ -117,9 +117,11 @@ async function findFrames({
   if (cursor === undefined) throw damage("the cursor of the log's journal has a bad checksum")
   const { file, offset } = cursor
   if (file === NO_FRAMES.file) return undefined
-  const length = ((await folder.list()).get(file) ?? -1) - offset
-  if (length < 0) return { file, writes: [], end: offset, torn: 'zeroed' }
-  return { file, ...readFrames(await folder.read({ file, offset, length }), cursor) }
+  const size = (await folder.list()).get(file) ?? -1
+  if (size < offset) return { file, writes: [], end: offset, torn: 'zeroed' }
+  const from = replayOffset(cursor)
+  const tail = await folder.read({ file, offset: from, length: size - from })
+  return { file, ...readFrames(tail, cursor) }
 }
 
 function damage(fault: string): DiskError {

@@ -107,8 +107,12 @@ export class ValueStore implements DiskStore {
     if (lost !== undefined) {
       throw new DiskError('damaged', `${folder.nameOf(lost.file)}: it is gone; ${DAMAGE_ADVICE}`)
     }
-    // Later frames would go to a file that no start can find.
-    if (found?.has(usage.newest) === false) await this.#inTurn((writer) => writer.rotate())
+    const newest = known.at(-1)?.file
+    if (newest !== undefined && !found?.has(newest)) {
+      // Later frames would go to a file that no start can find.
+      await this.#inTurn((writer) => writer.rotate())
+      yield { file: folder.nameOf(newest), bytes: 0, isMended: true }
+    }
     yield* inner.scrubFiles()
   }
 
