@@ -32,17 +32,18 @@ export type Progress = (text: string) => void
 
 /**
  * Runs all cases. Cases with the same setup share one cluster per contender. The
- * clusters are measured alternately, so that noise on the machine affects all alike. The last
- * contender is the reference.
+ * clusters are measured alternately, so that noise on the machine affects all alike. Cases
+ * that need a rate take it from the `reference`.
  */
 export async function compare(
   contenders: readonly Contender[],
   cases: readonly Case[],
   times: BenchTimes,
   progress: Progress,
+  reference = contenders.at(-1),
 ): Promise<BenchResult> {
   const bench = new Bench(contenders, times, progress, cases.length)
-  for (const stage of stages(cases)) await bench.runStage(stage)
+  for (const stage of stages(cases)) await bench.runStage(stage, reference)
   return bench.result
 }
 
@@ -70,7 +71,7 @@ class Bench {
     this.#cases = cases
   }
 
-  async runStage({ setup, cases }: Stage): Promise<void> {
+  async runStage({ setup, cases }: Stage, chosen: Contender | undefined): Promise<void> {
     const { keys, members, start = startWarm } = setup
     const subjects: Subject[] = []
     try {
@@ -78,7 +79,9 @@ class Bench {
         this.#progress(`starting and warming ${contender.name}: ${members} member(s), ${keys} keys`)
         subjects.push({ contender, cluster: await start(contender, setup, this.#times), keys })
       }
-      for (const on of cases) await this.#runCase(on, subjects)
+      const reference = subjects.find(({ contender }) => contender === chosen)
+      if (reference === undefined) throw new Error('the reference is not one of the contenders')
+      for (const on of cases) await this.#runCase(on, subjects, reference)
     } catch (error) {
       for (const on of cases) this.#note(title(on), error)
     } finally {
@@ -86,10 +89,8 @@ class Bench {
     }
   }
 
-  async #runCase(on: Case, subjects: readonly Subject[]): Promise<void> {
+  async #runCase(on: Case, subjects: readonly Subject[], reference: Subject): Promise<void> {
     this.#begun += 1
-    const reference = subjects.at(-1)
-    if (reference === undefined) throw new Error('a bench has contenders')
     const measure = await this.#attempt(title(on), '', () => on.prepare(reference, this.#times))
     if (measure === undefined) return
     const { rounds: usual, areTurns = false } = this.#times

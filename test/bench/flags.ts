@@ -150,7 +150,7 @@ export function parseFlags(): Flags {
         .conflicts(['chart', 'draw']),
     )
     .addOption(
-      new Option('--layers', "compare a lone put with the same on a part of a member's layers")
+      new Option('--layers', "measure what each of a member's layers adds to the cost of a put")
         .implies({ paired: true })
         .conflicts(['only', 'api', 'underKubernetes', 'chart', 'draw']),
     )

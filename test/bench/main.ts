@@ -223,7 +223,9 @@ async function benchStore(other: Contender | undefined): Promise<void> {
     const turns = chooseTurns()
     const isUsual = flags.only === undefined && flags.quick === undefined
     const paired = isUsual ? chosen.filter(({ name }) => PAIRED_CASES.test(name)) : chosen
-    return benchPaired(other, NO_ETCD, (sides, tell) => compare(sides, paired, turns, tell))
+    return benchPaired(other, NO_ETCD, (sides, tell, reference) =>
+      compare(sides, paired, turns, tell, reference),
+    )
   }
   const contenders = chooseSides(other, NO_ETCD)
   if (contenders === undefined) return

@@ -23,9 +23,13 @@ export function keelsonAt(hash: string): Contender | undefined {
   return { name: 'commit', version: hash.slice(0, 8), command: [process.execPath, main, 'server'] }
 }
 
-/** This checkout on another Node. Undefined if that program does not run. */
+/** This checkout on another Node. Undefined if that program cannot run it. */
 export function keelsonOn(node: string): Contender | undefined {
   const { status, stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
   if (status !== 0) return undefined
-  return { name: 'node', version: stdout.trim(), command: [node, ...keelson().command.slice(1)] }
+  const version = stdout.trim()
+  // The bundle's code caches fit only the V8 that made them. Without them, a start costs more.
+  const warm = [join(ROOT, 'cluster-scripts/warm-caches.mjs'), ROOT]
+  if (version !== process.version && spawnSync(node, warm).status !== 0) return undefined
+  return { name: 'node', version, command: [node, ...keelson().command.slice(1)] }
 }

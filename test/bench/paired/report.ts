@@ -9,8 +9,8 @@ const METHOD =
 
 /** Formats the result as one table. */
 export function showPaired(sides: readonly Contender[], result: PairedResult): string {
-  const head = ['case', 'figure', 'against', 'ours', 'theirs', 'ratio', '95 % interval', 'ours is']
-  const table = new Table({ head: [...head, 'target'], style: PLAIN })
+  const head = ['case', 'figure', 'against', 'ours', 'theirs', 'rounds', 'ratio', '95 % interval']
+  const table = new Table({ head: [...head, 'ours is', 'target'], style: PLAIN })
   for (const [at, pair] of result.pairs.entries()) {
     table.push([
       pair.case === result.pairs[at - 1]?.case ? '' : pair.case,
@@ -18,6 +18,7 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
       pair.against,
       show(pair.metric, pair.ours),
       show(pair.metric, pair.theirs),
+      pair.rounds.length,
       pair.ratio.toFixed(2),
       pair.interval?.map((bound) => bound.toFixed(2)).join(' to ') ?? 'needs two rounds',
       verdictOf(pair),

@@ -26,7 +26,11 @@ export interface PairedResult extends Pick<BenchResult, 'skipped' | 'failed'> {
 }
 
 /** Starts new servers for the sides, measures each of them, and stops them. */
-export type RunRound = (sides: readonly Contender[], progress: Progress) => Promise<BenchResult>
+export type RunRound = (
+  sides: readonly Contender[],
+  progress: Progress,
+  reference: Contender | undefined,
+) => Promise<BenchResult>
 
 /** The figures of one round, by case and side. */
 type Round = ReadonlyMap<Titled, ReadonlyMap<Contender, Figures | undefined>>
@@ -59,7 +63,7 @@ export async function compareInRounds(
     const place = `round ${at + 1} of ${count}`
     // No side is always the first to start, or the last.
     const order = [...sides.slice(at % sides.length), ...sides.slice(0, at % sides.length)]
-    const result = await runRound(order, (text) => progress(`${place}: ${text}`))
+    const result = await runRound(order, (text) => progress(`${place}: ${text}`), sides.at(-1))
     rounds.push(roundOf(order, result))
     for (const text of result.skipped) skipped.add(text)
     failed.push(...result.failed.map((text) => `${place}: ${text}`))
