@@ -5,7 +5,9 @@ import { ACTIVITIES } from '../../../src/verify/workloads/cluster/index.ts'
 
 t.test('a run with every activity passes, and judges each kind of workload', async (t) => {
   const users = { activities: ACTIVITIES, thinkMs: 3000 }
-  const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs: 5000, losesNode: false }
+  // The rule `quiet` judges writes, and a settled cluster writes each Lease every two minutes.
+  const quietMs = 130_000
+  const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs, losesNode: false }
   const { problem, inconclusive, checks } = await runClusterSeed(1, options)
   t.strictSame({ problem, inconclusive }, { problem: undefined, inconclusive: undefined })
   const rules = [

@@ -1,6 +1,5 @@
 import { Fifo, sleep, type Clock, type Setting } from '../../../base/index.ts'
 import type { Chunk } from '../../../kube/client/transport.ts'
-import type { JsonValue } from '../../../proto/index.ts'
 
 /** Aborting a watch with this reason makes it end as one whose resourceVersion is too old. */
 export const EXPIRED: Error = new Error('too old resource version')
@@ -28,10 +27,7 @@ export async function* lagging(
     wake()
   }
   const receive = async (): Promise<undefined> => {
-    for await (const chunk of body) {
-      freeze(chunk.value)
-      add(chunk)
-    }
+    for await (const chunk of body) add(chunk)
   }
   receive().then(add, add)
   signal.addEventListener('abort', () => wake())
@@ -50,10 +46,4 @@ export async function* lagging(
   }
   if (signal.reason !== EXPIRED) throw signal.reason
   yield EXPIRED_EVENT
-}
-
-/** The API server and its clients share values, so code that modifies one shall fail. */
-function freeze(value: JsonValue | undefined): void {
-  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return
-  for (const part of Object.values(Object.freeze(value))) freeze(part)
 }

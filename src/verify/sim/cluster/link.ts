@@ -6,6 +6,7 @@ import {
   type TransportResponse,
 } from '../../../kube/client/transport.ts'
 import type { SimHost } from '../host.ts'
+import { frozen } from './frozen-body.ts'
 import { EXPIRED, lagging } from './lagging-watch.ts'
 
 /** How long a request takes to fail while the link is cut. */
@@ -118,9 +119,10 @@ export class Link {
       await sleep(clock, this.latencyMs.value * random.next(), signal)
       if (chance(random, this.lossRate.value)) exchange.ending.abort(connectionReset())
       signal.throwIfAborted()
-      if (watched === undefined || response.status >= 300) return response
+      const body = frozen(response.body)
+      if (watched === undefined || response.status >= 300) return { ...response, body }
       isStreaming = true
-      return { ...response, body: lagging(response.body, this.lagOf(watched), clock, signal) }
+      return { ...response, body: lagging(body, this.lagOf(watched), clock, signal) }
     } finally {
       if (!isStreaming) this.#open.delete(exchange)
     }

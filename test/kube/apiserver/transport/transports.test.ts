@@ -84,6 +84,21 @@ function streaming(run: (sink: Parameters<StreamBody['run']>[0]) => Promise<void
   return { handle: async () => ({ status: 200, headers: {}, body }) }
 }
 
+void t.test('in memory, a short and a long list bring the value of their bytes', async (t) => {
+  const transport = inMemoryTransport((await startApi(t)).server, ADMIN)
+  const api = clientOn(transport)
+  for (const count of [3, 150]) {
+    const made = { metadata: { generateName: 'm' }, data: { k: 'é' } }
+    await Promise.all(Array.from({ length: count }, () => api.call('POST', MAPS, made)))
+    const { body } = await transport({ method: 'GET', path: MAPS, headers: {}, signal: NEVER })
+    const chunks = []
+    for await (const chunk of body) chunks.push(chunk)
+    const sent = JSON.parse(Buffer.concat(chunks).toString()) as { items: object[] }
+    const items = sent.items.map((item) => ({ ...item, apiVersion: 'v1', kind: 'ConfigMap' }))
+    t.strictSame(chunks.at(-1)?.value, { ...sent, items })
+  }
+})
+
 for (const [name, open] of Object.entries(TRANSPORTS)) {
   void t.test(
     `${name}: verbs, lists and watches work, and refusals keep their details`,
