@@ -24,14 +24,13 @@ interface Deps {
 }
 
 /**
- * Reports each peer once in a term when it falls silent, and again if `report` rejects. Only the
- * leader judges, since only it hears from all members. It counts only time in which it was
- * listening.
+ * Reports each peer once whenever it falls silent, and again if `report` rejects. Only the leader
+ * judges, since only it hears from all members. It counts only time in which it was listening.
  */
 export async function watchPeers(member: PeerView, report: Report, deps: Deps): Promise<void> {
   while (!deps.signal.aborted) {
     if (member.isLeader()) await judgeWhileLeading(member, report, deps)
-    else await nextLeader(member, deps.signal)
+    else await untilLeaderChanges(member, deps.signal)
   }
 }
 
@@ -70,7 +69,7 @@ function nextCheckAt(member: PeerView, now: number): number {
 }
 
 /** Also resolves when the signal aborts. */
-function nextLeader(member: PeerView, signal: AbortSignal): Promise<void> {
+function untilLeaderChanges(member: PeerView, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       unsubscribe()

@@ -55,7 +55,7 @@ export interface BodySink {
   /** The sink may keep `chunk`, and other sinks may get the same one. */
   write(chunk: Uint8Array, read?: ReadValue): void
   /** Offers the value of all chunks, after the last one. Only a client in memory can take it. */
-  summarize?(read: ReadValue): void
+  offerValue?(read: ReadValue): void
   /** Whether the client is applying backpressure. */
   isFull(): boolean
   /** Calls `listener` whenever the sink is no longer full. */

@@ -93,7 +93,7 @@ export function streamOf(
       drained = deferred()
       await deadline.race(drained.promise)
     }
-    if (read !== undefined) sink.summarize?.(read)
+    if (read !== undefined) sink.offerValue?.(read)
   }
   return { type: 'stream', isLive, run }
 }

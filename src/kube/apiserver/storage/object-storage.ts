@@ -22,7 +22,10 @@ export interface StorageOptions {
   readonly eventTtlMs?: number | undefined
   /** Which resources are encrypted at rest; none by default. */
   readonly encryptionRules?: readonly EncryptionRule[] | undefined
-  /** Caches all objects parsed too, which takes four times the memory unless clients share them. */
+  /**
+   * Keeps the parsed value of every cached object. That takes four times the memory, so it pays
+   * only if clients in this process would hold the same values.
+   */
   readonly keepsValues?: boolean | undefined
 }
 

@@ -88,7 +88,7 @@ class Pipe implements BodySink {
     this.#wakeReader()
   }
 
-  summarize(read: ReadValue): void {
+  offerValue(read: ReadValue): void {
     this.write(NO_BODY, read)
   }
 

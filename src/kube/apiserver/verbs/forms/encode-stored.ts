@@ -33,12 +33,12 @@ export function protobufMessage(kind: Kind, stored: StoredObject, { as }: Form):
   const type = isWhole
     ? protobufType(kind.apiVersion, kind.kind)
     : protobufType('meta.k8s.io/v1', PARTIAL)
-  const json = isWhole ? inAnyOrder(kind, stored) : metadataJson(kind, stored, 'v1')
+  const json = isWhole ? jsonForProtobuf(kind, stored) : metadataJson(kind, stored, 'v1')
   const message = transcode(type, Buffer.concat(json))
   return cache.keep(kind, stored, message, message.length)
 }
 
 /** Protobuf has its own order of fields, so the end of the metadata need not be searched for. */
-function inAnyOrder(kind: Kind, stored: StoredObject): Pieces {
+function jsonForProtobuf(kind: Kind, stored: StoredObject): Pieces {
   return isServedAsStored(kind, stored) ? stored.pieces() : objectJson(kind, stored)
 }

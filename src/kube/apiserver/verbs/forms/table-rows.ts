@@ -64,13 +64,14 @@ function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObjec
   return templates.keep(kind, stored, template, bytes)
 }
 
-/** No built-in column shows `resourceVersion` or `managedFields`, which take half of a parse. */
+/** No built-in column shows `resourceVersion` or `managedFields`, so both may be missing. */
 function shownObject(kind: Kind, stored: StoredObject): JsonObject {
   const isBuiltIn = !('definition' in kind) && isServedAsStored(kind, stored)
   if (!isBuiltIn) return convertObject(stored.read(), kind)
   return stored.peek() ?? withoutManagedFields(stored)
 }
 
+/** Parsing `managedFields` would take half of the time. */
 function withoutManagedFields(stored: StoredObject): JsonObject {
   const { text, metadataEnd } = stored
   const start = text.indexOf(MANAGED_FIELDS)
