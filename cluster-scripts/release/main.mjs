@@ -27,12 +27,17 @@ function fail(message) {
 
 function readArguments() {
   const options = {
+    help: { type: 'boolean', short: 'h' },
     quick: { type: 'boolean' },
     arch: { type: 'string', multiple: true },
     node: { type: 'string', multiple: true },
   }
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true })
+    if (values.help) {
+      console.log(USAGE)
+      process.exit(0)
+    }
     if (positionals.length > 1) throw new Error(`unexpected argument ${positionals[1]}`)
     const nodes = values.node?.map(readOfficialNode)
     const usual = values.quick ? [process.arch] : TARGETS.map(({ arch }) => arch)

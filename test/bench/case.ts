@@ -67,3 +67,8 @@ export function title({ keys, members, name }: Titled): string {
 
 /** A case that cannot run on this machine or server. The message gives the reason. */
 export class SkippedError extends KeelsonError<'notInstalled' | 'notServed'> {}
+
+/** How messages name a side. Only the other builds of Keelson need their version for that. */
+export function nameOf({ name, version }: Contender): string {
+  return ['commit', 'node', 'layers'].includes(name) ? `${name} ${version}` : name
+}

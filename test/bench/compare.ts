@@ -1,5 +1,6 @@
 import { errorText } from '../../src/base/index.ts'
 import {
+  nameOf,
   SkippedError,
   title,
   type BenchTimes,
@@ -76,7 +77,9 @@ class Bench {
     const subjects: Subject[] = []
     try {
       for (const contender of this.#contenders) {
-        this.#progress(`starting and warming ${contender.name}: ${members} member(s), ${keys} keys`)
+        this.#progress(
+          `starting and warming ${nameOf(contender)}: a cluster of ${members}, ${keys} keys`,
+        )
         subjects.push({ contender, cluster: await start(contender, setup, this.#times), keys })
       }
       const reference = subjects.find(({ contender }) => contender === chosen)
@@ -101,7 +104,7 @@ class Bench {
       // Turns are too short for that to matter. In one order, all sides idle equally long.
       const isReversed = !areTurns && round % 2 === 0
       for (const [subject, figures] of isReversed ? [...rounds].toReversed() : [...rounds]) {
-        const place = `${title(on)}: ${subject.contender.name}`
+        const place = `${title(on)}: ${nameOf(subject.contender)}`
         const turn = `, ${areTurns ? 'turn' : 'round'} ${round} of ${count}`
         const found = await this.#attempt(place, turn, () => measure(subject, this.#times))
         if (found === undefined) rounds.delete(subject)

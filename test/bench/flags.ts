@@ -98,18 +98,18 @@ export function parseFlags(): Flags {
     )
     .option(
       '--rounds <count>',
-      'measure each case this often (default: 3, or 6 with --paired)',
+      'measure each case this often (default: 3, or 6 with --paired, whose intervals need 2)',
       wholeNumber,
     )
     .option(
-      '--seconds <count>',
+      '--seconds <number>',
       'size a measurement for about this long (default: 4, or 1 with --paired)',
-      wholeNumber,
+      seconds,
     )
     .addOption(
       new Option(
         '--side <side>',
-        'measure one side alone; with --against, keelson leaves out the peer',
+        'measure one side alone; in a paired run, keelson leaves out only the peer',
       ).choices(['keelson', 'peer']),
     )
     .option(
@@ -169,6 +169,12 @@ export function parseFlags(): Flags {
     )
   }
   return command.parse().opts()
+}
+
+function seconds(text: string): number {
+  const value = Number(text)
+  if (Number.isFinite(value) && value >= 0.1) return value
+  throw new InvalidArgumentError('expected a number of at least 0.1')
 }
 
 function pattern(text: string): RegExp {

@@ -248,10 +248,13 @@ async function benchPaired(
   if (sides === undefined) return
   const begin = performance.now()
   const rounds = roundsOr(PAIRED_ROUNDS)
-  const result = await compareInRounds(sides, rounds, round, (text) => progress(text, begin))
+  const tell: Progress = (text) => progress(text, begin)
+  // The file is written after each round, so that an interrupted run keeps its finished rounds.
+  const result = await compareInRounds(sides, rounds, round, tell, (soFar) => {
+    if (flags.json !== undefined) writeFileSync(flags.json, pairedJson(sides, soFar))
+  })
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
   process.stdout.write(`${showPaired(sides, result)}\n`)
-  if (flags.json !== undefined) writeFileSync(flags.json, pairedJson(sides, result))
   if (result.failed.length > 0 || result.pairs.length === 0) process.exitCode = EXIT_FAILED
 }
 
@@ -271,13 +274,16 @@ function choosePairedSides(
   }
   for (const node of flags.againstNode ?? []) {
     const side = keelsonOn(node)
-    if (side === undefined) return refuse(`--against-node: ${node} does not run`)
+    if (side === undefined)
+      return refuse(`--against-node: ${node} is missing, or cannot run Keelson`)
     sides.push(side)
   }
   const whyNone = flags.side === 'keelson' ? '--side keelson' : whyNoPeer
   if (peer !== undefined && flags.side !== 'keelson') return [...sides, peer]
   if (sides.length > 1) return sides
-  return refuse(`${whyNone}: --paired has nothing to compare with; add --against COMMIT`)
+  return refuse(
+    `${whyNone}: --paired has nothing to compare with; add --against COMMIT or --against-node PROGRAM`,
+  )
 }
 
 function draw(files: readonly string[]): void {

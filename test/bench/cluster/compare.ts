@@ -1,5 +1,5 @@
 import { errorText } from '../../../src/base/index.ts'
-import type { Titled } from '../case.ts'
+import { nameOf, type Titled } from '../case.ts'
 import type { BenchResult, Progress } from '../compare.ts'
 import { keelson, type Contender } from '../../harness/store/contender.ts'
 import { middle, type Figures } from '../figures.ts'
@@ -72,7 +72,7 @@ export async function compareInTurn<On extends Titled>(
   const failed: string[] = []
   for (let round = 1; round <= rounds; round++) {
     for (const [side, found] of measured) {
-      const place = `${side.name}, round ${round} of ${rounds}`
+      const place = `${nameOf(side)}, round ${round} of ${rounds}`
       try {
         found.push(await measure(side, (text) => progress(`${place}: ${text}`)))
       } catch (error) {

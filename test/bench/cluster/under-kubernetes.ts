@@ -43,7 +43,7 @@ export async function measureUnder(
   for (const [members, stages] of groupBy(UNDER_CASES, (on) => on.members)) {
     const needed = stages.slice(0, 1 + stages.findLastIndex((on) => cases.includes(on)))
     if (needed.length === 0) continue
-    progress(`starting Kubernetes on ${members} member(s)`)
+    progress(`starting Kubernetes on a store of ${members}`)
     const stack = await Stack.start({ upstreamApiOn: store, members, controllers: 'upstream' })
     try {
       const world = await stack.connect('bench')

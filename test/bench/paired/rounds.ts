@@ -55,10 +55,16 @@ export async function compareInRounds(
   count: number,
   runRound: RunRound,
   progress: Progress,
+  onRound?: (soFar: PairedResult) => void,
 ): Promise<PairedResult> {
   const rounds: Round[] = []
   const skipped = new Set<string>()
   const failed: string[] = []
+  const soFar = (): PairedResult => ({
+    pairs: pairsOf(sides, rounds),
+    skipped: [...skipped],
+    failed,
+  })
   for (let at = 0; at < count; at++) {
     const place = `round ${at + 1} of ${count}`
     // No side is always the first to start, or the last.
@@ -67,8 +73,9 @@ export async function compareInRounds(
     rounds.push(roundOf(order, result))
     for (const text of result.skipped) skipped.add(text)
     failed.push(...result.failed.map((text) => `${place}: ${text}`))
+    onRound?.(soFar())
   }
-  return { pairs: pairsOf(sides, rounds), skipped: [...skipped], failed }
+  return soFar()
 }
 
 /** Whether a side is etcd or Kubernetes, and not another build of Keelson. */

@@ -39,6 +39,7 @@ t.test("the host's speed cancels out, and a failed side loses only its round", a
     marks: { cpu: { on: 'ratio', must: 1 } },
   } as const
   const firsts: unknown[] = []
+  const saved: unknown[] = []
   const round: RunRound = async (order) => {
     const slowdown = firsts.push(order[0]?.name)
     const failed = slowdown === 2 ? ['etcd has ended'] : []
@@ -48,7 +49,13 @@ t.test("the host's speed cancels out, and a failed side loses only its round", a
     })
     return { comparisons: [{ on, figures }], skipped: [], failed }
   }
-  const result = await compareInRounds(sides, 3, round, () => {})
+  const result = await compareInRounds(
+    sides,
+    3,
+    round,
+    () => {},
+    ({ pairs }) => saved.push(pairs[0]?.rounds.length),
+  )
   t.same(firsts, ['keelson', 'older', 'etcd'], 'each side is the first once')
   t.same(
     result.pairs.map(({ rounds }) => rounds),
@@ -57,6 +64,7 @@ t.test("the host's speed cancels out, and a failed side loses only its round", a
       [2, 2],
     ],
   )
+  t.same(saved, [1, 2, 3], 'each round is offered for saving')
   const shown = showPaired(sides, result)
   t.match(shown, /older 1 .* 0\.90 to 0\.90 +│ lower/)
   t.match(shown, /etcd 1 .* 2\.00 to 2\.00 +│ higher +│ 1, missed/)
@@ -85,7 +93,10 @@ t.test('--against measures a commit in turns with this checkout', needsRelease('
 t.test('the command refuses what gives no pair', (t) => {
   t.match(bench('--against', 'no-such'), { status: 2, stderr: 'has no commit no-such' })
   t.match(bench('--paired', '--side=keelson'), { status: 2, stderr: 'add --against COMMIT' })
-  t.match(bench('--against-node', 'no-such'), { status: 2, stderr: 'no-such does not run' })
+  t.match(bench('--against-node', 'no-such'), {
+    status: 2,
+    stderr: 'no-such is missing, or cannot run Keelson',
+  })
   t.match(bench('--paired', '--plan'), { status: 2, stderr: 'has no peer' })
   t.match(bench('--paired', '--move'), { status: 2, stderr: 'cannot be used with' })
   t.end()
