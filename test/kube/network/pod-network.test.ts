@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { NetworkDeps } from '../../../src/kube/network/host/host-watch.ts'
-import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
+import { parseClusterCidr, parseSubnet } from '../../../src/kube/network/subnets.ts'
 import { peersOf, subnetWarnings, type Peer } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
 import { pathCommands, pathsTo } from '../../../src/kube/network/pod-network/routes.ts'
@@ -69,6 +69,17 @@ void t.test('paths change by difference', async (t) => {
   t.strictSame(pathCommands(paths(before, 'vxlan'), paths(after, 'vxlan')).bridge, [
     'fdb del 02:6b:0a:f3:00:0d dev keelson-vxlan',
     'fdb replace 02:6b:0a:f3:00:0e dst 10.243.0.14 dev keelson-vxlan',
+  ])
+})
+
+void t.test('the IPv6 gateway in a tunnel is link-local, and has a neighbour entry', async (t) => {
+  const hops = [{ subnet: parseSubnet('fd00:10:244:1::/64'), via: undefined }]
+  const peer = { address: '10.243.0.12', hops } as never
+  const plan = { peer, path: { carrier: 'vxlan', mtu: 1430 }, open: ['vxlan'] } as const
+  const self = { ...SELF, backend: 'vxlan' } as const
+  t.strictSame(pathCommands(pathsTo(self, []), pathsTo(self, [plan])).ip, [
+    'neigh replace fe80::26b:af3:c lladdr 02:6b:0a:f3:00:0c dev keelson-vxlan',
+    'route replace fd00:10:244:1::/64 via fe80::26b:af3:c dev keelson-vxlan onlink proto 107',
   ])
 })
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { familyOf } from '../../api/addresses.ts'
+import { addressText, familyOf } from '../../api/addresses.ts'
+import type { Subnet } from '../subnets.ts'
 import { innerMtu, isSteered, PROBE_PORTS, TUNNELS, type Carrier } from './backends.ts'
 import type { Path } from './paths/choice.ts'
 import type { Peer, Self } from './peers.ts'
@@ -7,6 +8,7 @@ import type { Peer, Self } from './peers.ts'
 const VXLAN = TUNNELS.vxlan.link
 /** Puts the route to the Services after any that the host has for that range. */
 const SERVICE_METRIC = 10_700
+const LINK_LOCAL = 0xfe80n << 112n
 
 /** Marks our routes, so that a restarted agent finds the stale ones. No routing daemon uses it. */
 export const ROUTE_PROTOCOL = '107'
@@ -64,7 +66,7 @@ export function pathsTo(self: Self, all: readonly PeerPlan[]): Paths {
   const forwarding = new Map<string, string>()
   for (const { peer } of plans.filter(({ open }) => open.includes('vxlan'))) {
     const mac = tunnelMac(peer.address)
-    for (const { subnet } of peer.hops) neighbours.set(subnet.firstAddress, `lladdr ${mac}`)
+    for (const { subnet } of peer.hops) neighbours.set(tunnelGateway(peer, subnet), `lladdr ${mac}`)
     forwarding.set(mac, `dst ${peer.address}`)
   }
   return { routes: new Map(routes.map(routeEntry)), neighbours, forwarding }
@@ -74,13 +76,14 @@ function podRoutes(self: Self, { peer, path: { carrier, mtu } }: PeerPlan): Rout
   const families = self.subnets.map(({ family }) => family)
   const isNarrow = isSteered(self.backend) && mtu < innerMtu(carrier, self.mtu, families)
   const metrics = isNarrow ? [{ mtu }] : []
-  return routesBy(carrier, peer.hops).map((route) => ({ ...route, metrics }))
+  return routesBy(carrier, peer).map((route) => ({ ...route, metrics }))
 }
 
 /** They have no MTU, so that larger packets can be tried. A probe must not reach the main table. */
 function probeRoutes({ clusters }: Self, { peer, open }: PeerPlan): Route[] {
   return open.flatMap((carrier) => {
-    const routes = [...routesBy(carrier, peer.hops.slice(0, 1)), unreachable(clusters[0].cidr)]
+    const own = routesBy(carrier, { ...peer, hops: peer.hops.slice(0, 1) })
+    const routes = [...own, unreachable(clusters[0].cidr)]
     return routes.map((route) => ({ ...route, table: String(PROBE_PORTS[carrier]) }))
   })
 }
@@ -98,10 +101,21 @@ function unreachable(dst: string): Route {
   return { type: 'unreachable', dst }
 }
 
-function routesBy(carrier: Carrier, hops: Peer['hops']): Route[] {
-  return hops.flatMap(({ subnet: { cidr: dst, firstAddress }, via }): Route | [] => {
+/**
+ * The next hop in the tunnel, which only stands for the peer's hardware address. For IPv6 it is
+ * link-local, because many kernels refuse a gateway that has a route through another link.
+ */
+function tunnelGateway({ address }: Peer, { family, firstAddress }: Subnet): string {
+  if (family === 'IPv4') return firstAddress
+  const mac = BigInt(`0x${tunnelMac(address).replaceAll(':', '')}`)
+  return addressText({ family, value: LINK_LOCAL + mac })
+}
+
+function routesBy(carrier: Carrier, peer: Peer): Route[] {
+  return peer.hops.flatMap(({ subnet, via }): Route | [] => {
+    const dst = subnet.cidr
     if (carrier === 'wireguard') return { dst, dev: TUNNELS.wireguard.link }
-    if (carrier === 'vxlan') return { dst, gateway: firstAddress, dev: VXLAN }
+    if (carrier === 'vxlan') return { dst, gateway: tunnelGateway(peer, subnet), dev: VXLAN }
     return via === undefined ? [] : { dst, gateway: via }
   })
 }
