@@ -16,7 +16,7 @@ export type PointKind =
 
 /** A set of a claim's files. */
 export type Point = {
-  /** The same in each listing. That of a backup is restic's. */
+  /** The same in each listing, until a replica receives newer files. A backup has restic's. */
   readonly id: string
   readonly kind: PointKind
   /** Unix milliseconds. */
@@ -57,7 +57,7 @@ export function nodePoint(found: NodePoint, node: string, filesKind: PointKind):
     version,
     volume,
     capacityBytes,
-    name: kind === 'history' ? undefined : name,
+    name: kind === 'history' || kind === 'replica' ? undefined : name,
     node,
     address: { kind, volume, name },
   }
@@ -95,7 +95,11 @@ export function choosePoint(
   const advice = `keelson volume points ${claim} lists its restore points`
   if (id !== undefined) {
     const [found, other] = sorted.filter((one) => hasId(one, id))
-    if (found === undefined) throw new UsageError(`${claim} has no restore point ${id}; ${advice}`)
+    if (found === undefined) {
+      const hasReplica = sorted.some(({ kind }) => kind === 'replica')
+      const cause = hasReplica ? ' (a replica gets a new ID whenever it receives newer files)' : ''
+      throw new UsageError(`${claim} has no restore point ${id}${cause}; ${advice}`)
+    }
     if (other === undefined) return found
     throw new UsageError(
       `several restore points of ${claim} have an ID that begins with ${id}; ${advice}`,

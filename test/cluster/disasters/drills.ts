@@ -24,6 +24,12 @@ export async function testDrills(
   }
 }
 
+interface ListedPoint {
+  readonly id: string
+  readonly kind: string
+  readonly time: string | null
+}
+
 /** One database on each class, both in a backup. */
 async function savedDatabases(drill: Drill): Promise<readonly Subject[]> {
   const subjects = await Promise.all([
@@ -43,17 +49,31 @@ async function powerOn(host: Host): Promise<void> {
   await eventually(`${host.name} is back`, () => host.keelson(['kubectl', 'get', 'nodes']))
 }
 
+async function pointsOf(host: Host, claim: string): Promise<readonly ListedPoint[]> {
+  return JSON.parse(await host.keelson(['volume', 'points', claim, '--output=json'])).points
+}
+
 export async function droppedTable(drill: Drill, t: Test): Promise<void> {
   const { list, restore } = drill.section('Restore one claim', 'list', 'restore')
   const host = drill.hostBut()
   for (const subject of await savedDatabases(drill)) {
     const { database, claim: CLAIM } = subject
     const saved = await drill.savedUntil(subject)
+    const replicaId = async (): Promise<string | undefined> =>
+      (await pointsOf(host, CLAIM)).find(({ kind }) => kind === 'replica')?.id
+    const intactReplica = await replicaId()
     const droppedAt = Date.now()
     await database.sql('drop table marks')
+    if (database.name === 'copied') {
+      await eventually('the replica follows', async () => (await replicaId()) !== intactReplica)
+      await t.rejects(
+        restore(host, { CLAIM, POINT: intactReplica ?? '' }),
+        /has no restore point \w{8} \(a replica gets a new ID/,
+        'the ID of a replica never restores later files than were listed',
+      )
+    }
     const listed = await list(host, { CLAIM })
-    const json = await host.keelson(['volume', 'points', CLAIM, '--output=json'])
-    const points: readonly { id: string; time: string | null }[] = JSON.parse(json).points
+    const points = (await pointsOf(host, CLAIM)).filter(({ kind }) => kind !== 'replica')
     // The times have whole seconds.
     const POINT = points.find(({ time }) => Date.parse(time ?? '') < droppedAt - 1000)?.id ?? ''
     t.match(listed, POINT)

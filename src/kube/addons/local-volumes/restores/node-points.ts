@@ -40,6 +40,14 @@ export async function findPoint(storage: Storage, address: PointAddress): Promis
   throw new Error(`the node ${storage.nodeName} no longer has this restore point`)
 }
 
+/** The snapshot that is the node's replica now, whichever it is. */
+export async function findReplica(storage: Storage, volume: string): Promise<FoundPoint> {
+  const all = await pointsOfVolume(storage, volume)
+  const found = all.find(({ point }) => point.kind === 'replica')
+  if (found !== undefined) return found
+  throw new Error(`the node ${storage.nodeName} no longer has a replica of this volume`)
+}
+
 async function pointsOfVolume(storage: Storage, volume: string): Promise<readonly FoundPoint[]> {
   if (!isId(volume) || (isPooled(volume) && !(await storage.pool.open()))) return []
   const files = await presentFiles(storage, volume)
@@ -73,7 +81,7 @@ async function poolSnapshots(
     const { name, time } = one
     const dir = points.pathOf(one)
     const common = { volume, time, version: await points.versionOf(one) }
-    if (name === newest?.name) found.push({ point: { ...common, kind: 'replica' }, dir })
+    if (name === newest?.name) found.push({ point: { ...common, kind: 'replica', name }, dir })
     if (isHistory(one)) found.push({ point: { ...common, kind: 'history', name }, dir })
   }
   return found

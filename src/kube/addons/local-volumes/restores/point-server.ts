@@ -6,7 +6,7 @@ import { exclusively, type Storage } from '../storage.ts'
 import { readPart, walkFiles } from './confined-files.ts'
 import { fillDestination } from './destination.ts'
 import { restoredBytes } from './from-backup.ts'
-import { findPoint, listNodePoints } from './node-points.ts'
+import { findPoint, findReplica, listNodePoints } from './node-points.ts'
 import type { FileEntry, PointCalls, PointRequest } from './requests.ts'
 
 const PAGE_ENTRIES = 5000
@@ -85,7 +85,7 @@ async function keepReplica(
   storage: Storage,
   { volume, capacityBytes }: PointCalls['keepReplica']['request'],
 ): Promise<object> {
-  const { point, dir } = await findPoint(storage, { kind: 'replica', volume })
+  const { point, dir } = await findReplica(storage, volume)
   await storage.volumes.createAside(volume, async (data) => {
     await copyData(storage, dir, data)
     return { capacityBytes, replica: { version: point.version, time: point.time } }
@@ -106,7 +106,7 @@ async function copyPoint(
     snapshot: kind === 'volume-snapshot' ? name : undefined,
   }
   const isFilled = await fillDestination(storage, to, version, (dir) =>
-    // It is found again, since a replica may have dropped that snapshot for a newer one.
+    // It is found again, since a replica may have replaced that snapshot, and the copy must fail.
     exclusively(storage, source, async () => {
       const from = (await findPoint(storage, address)).dir
       await copyData(storage, from, dir)

@@ -9,7 +9,7 @@ export const POINTS_ROUTE = 'volume-points'
 
 /** Names a set of a volume's files on a node. It holds no path. */
 export interface PointAddress {
-  /** `files` are those that pods would mount. A `replica` is its newest snapshot at each use. */
+  /** `files` are those that pods would mount. A `replica` is a node's newest snapshot. */
   readonly kind: 'files' | 'replica' | 'history' | 'volume-snapshot' | 'aside'
   /** The volume's handle. */
   readonly volume: string
