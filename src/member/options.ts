@@ -59,6 +59,8 @@ export interface MemberOptions {
   readonly readMode: 'safe' | 'lease'
   /** Advance the first election timer by all but one tick of the election timeout, as etcd does. */
   readonly initialElectionTickAdvance: boolean
+  /** The peer calls that the caller will serve after the start. Peers' calls wait until then. */
+  readonly laterPeerCalls?: readonly string[]
   /** Applied entries between two truncations of the log. */
   readonly snapshotCount: number
   /** Entries kept behind a truncation for followers that lag. */

@@ -81,7 +81,7 @@ export class RunningMember implements Member {
       leaderCalls,
       keeper: this.#keeper,
     })
-    this.peerCalls = new PeerCalls(context.transport)
+    this.peerCalls = new PeerCalls(context.transport, context.options.laterPeerCalls)
     this.#wideTxns = new WideTxns(context, this.#proposer, this.peerCalls)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({

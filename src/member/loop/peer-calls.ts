@@ -12,13 +12,20 @@ export function isUnknownCall(error: unknown): boolean {
 export class PeerCalls {
   readonly #transport: PeerTransport
   readonly #answers = new Map<string, Answer>()
+  readonly #onServed = new Map<string, (answer: Answer) => void>()
 
-  constructor(transport: PeerTransport) {
+  /** A call of a name in `later` waits until that name is served, instead of being refused. */
+  constructor(transport: PeerTransport, later: readonly string[] = []) {
     this.#transport = transport
+    for (const name of later) {
+      const served = new Promise<Answer>((resolve) => this.#onServed.set(name, resolve))
+      this.#answers.set(name, async (body) => (await served)(body))
+    }
   }
 
   serve(name: string, answer: Answer): void {
     this.#answers.set(name, answer)
+    this.#onServed.get(name)?.(answer)
   }
 
   /** Undefined if nothing serves that name. */

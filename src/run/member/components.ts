@@ -20,6 +20,7 @@ import { Acceptor, hostAddressesOf } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, WorkTimes } from '../../server/index.ts'
 import type { MemberBackups } from '../backups/member-backups.ts'
+import { MOVE_CALL } from '../move/protocol.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { featuresOf } from '../settings/feature-gates.ts'
 import type { ServerSettings } from '../settings/server.ts'
@@ -103,7 +104,11 @@ export async function startComponents(
     onDamage: () => void (damagedAt = realClock.wallTime() / 1000),
     sha1,
   }
-  const options = { ...memberOptions(flags), ...(await foundCluster(flags, deps.disk, log)) }
+  const options = {
+    ...memberOptions(flags),
+    ...(await foundCluster(flags, deps.disk, log)),
+    laterPeerCalls: flags.moveFrom.length > 0 ? [MOVE_CALL] : [],
+  }
   const member = await supervisor.start({
     name: 'the member',
     start: () => startMember(deps, options, onFatal),

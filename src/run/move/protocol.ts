@@ -3,6 +3,8 @@ import type { MoveRecord, SourceMember } from '../../state/apply/index.ts'
 
 /** The socket of `keelson move`, in the member's directory. */
 export const MOVE_SOCKET = 'move.sock'
+/** The call between members. Only a member with `--move-from` serves it. */
+export const MOVE_CALL = 'move'
 /** A member of the source is silent after this long without an answer. */
 export const SILENT_MS = 1000
 

@@ -17,7 +17,7 @@ import { checkMove } from './check.ts'
 import type { KeySize } from './compare.ts'
 import { removeDownloads } from './import-snapshot.ts'
 import { MoveLeader } from './leader.ts'
-import { isCuttingOver, MOVE_SOCKET, MoveError } from './protocol.ts'
+import { isCuttingOver, MOVE_CALL, MOVE_SOCKET, MoveError } from './protocol.ts'
 import type { MemberReport, MoveStatus, Order, SourceMemberState } from './protocol.ts'
 import { sourceTls, withSource } from './source.ts'
 import { StopProbe } from './stop-probe.ts'
@@ -25,7 +25,6 @@ import type { MoveHost } from './target.ts'
 import { WaitingRoom } from './waiting-room.ts'
 import { Witness } from './witness.ts'
 
-const PEER_CALL = 'move'
 const ANSWER_MS = 2000
 const CHECK_MS = 60_000
 /** How often a member looks at the phase and at its role. Clients wait during a cut-over. */
@@ -34,7 +33,6 @@ const ASK_MS = 100
 const AFTER_OPENING_MS = 5000
 const GET_READY_MS = 15_000
 const BIND_RETRY_MS = 50
-/** Only a member with the flag serves `PEER_CALL`. */
 const WITHOUT_FLAG = 'runs without --move-from'
 
 /** What one member asks of another. */
@@ -67,7 +65,7 @@ export class MoveService {
     const service = new MoveService(host, signal)
     service.#checkEmpty()
     await removeDownloads(host.folder)
-    host.member.peerCalls.serve(PEER_CALL, async (body) => {
+    host.member.peerCalls.serve(MOVE_CALL, async (body) => {
       return encodeJson(await service.#answer(JSON.parse(bytesToLatin1(body)) as Question))
     })
     service.#socket = await serveJson(join(host.folder, MOVE_SOCKET), (request) => {
@@ -265,7 +263,7 @@ export class MoveService {
     const { identity, peerCalls } = this.#host.member
     if (id === identity.id) return (await this.#answer(question)) as Answer
     const signal = AbortSignal.timeout(timeoutMs)
-    const reply = await peerCalls.ask(id, PEER_CALL, encodeJson(question), signal)
+    const reply = await peerCalls.ask(id, MOVE_CALL, encodeJson(question), signal)
     return JSON.parse(bytesToLatin1(reply)) as Answer
   }
 
