@@ -8,6 +8,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	etcd "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -43,6 +45,9 @@ var outcome = struct {
 
 var background = context.Background()
 
+// The move begins only after this is set.
+var isReady atomic.Bool
+
 func main() {
 	check(json.Unmarshal([]byte(os.Args[1]), &spec))
 	stop := make(chan struct{})
@@ -56,6 +61,7 @@ func main() {
 	writer, watcher := connect(), connect()
 	seen := watch(watcher, must(writer.Put(background, counter, "")).Header.Revision)
 	running.Go(func() { write(writer, stop) })
+	isReady.Store(true)
 	fmt.Println("ready")
 	must(io.Copy(io.Discard, os.Stdin))
 	close(stop)
@@ -88,6 +94,10 @@ func contest(n int, holders, waiters *etcd.Client, stop <-chan struct{}) func() 
 	acquired := make(chan error, 1)
 	go func() {
 		_, err := acquire(second)
+		// etcd sometimes refuses a new token, which says nothing about a move that has not begun.
+		for !isReady.Load() && errors.Is(rpctypes.Error(err), rpctypes.ErrInvalidAuthToken) {
+			_, err = acquire(second)
+		}
 		acquired <- err
 	}()
 	return func() {
