@@ -80,7 +80,7 @@ t.test('--against measures a commit in turns with this checkout', needsRelease('
   const flags = ['--quick', '--rounds=2', '--side=keelson', only, `--json=${json}`]
   const { status, stderr, stdout } = bench(...flags, '--against', '242210b0')
   t.equal(status, 0, stderr)
-  t.match(stderr, /round 2 of 2: .*: commit, turn 2 of 2/)
+  t.match(stderr, /round 2 of 2: .*: commit 242210b0, turn 2 of 2/)
   t.match(stdout, /CPU µs\/call +│ commit 242210b0 .* [\d.]+ to /)
   const { pairs } = JSON.parse(readFileSync(json, 'utf8')) as PairedResult
   t.same(
