@@ -103,7 +103,7 @@ function unreachable(dst: string): Route {
 
 /**
  * The next hop in the tunnel, which only stands for the peer's hardware address. For IPv6 it is
- * link-local, because many kernels refuse a gateway that has a route through another link.
+ * link-local, because Linux 6.18 refuses a gateway that has a route through another link.
  */
 function tunnelGateway({ address }: Peer, { family, firstAddress }: Subnet): string {
   if (family === 'IPv4') return firstAddress

@@ -106,7 +106,7 @@ async function copyPoint(
     snapshot: kind === 'volume-snapshot' ? name : undefined,
   }
   const isFilled = await fillDestination(storage, to, version, (dir) =>
-    // It is found again, since a replica may have replaced that snapshot, and the copy must fail.
+    // The point is looked up again, so that the copy fails if a replica has replaced it meanwhile.
     exclusively(storage, source, async () => {
       const from = (await findPoint(storage, address)).dir
       await copyData(storage, from, dir)
