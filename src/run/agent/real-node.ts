@@ -95,6 +95,7 @@ export class RealNode {
   readonly #devices: NodeDevices
   readonly #health: NodeHealth
   readonly #listeners = new Set<(podUid: string) => void>()
+  #runtime: CriRuntime | undefined
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
 
@@ -133,6 +134,7 @@ export class RealNode {
   async run(): Promise<void> {
     const { flags, name, ips, labels, annotations } = this.#setup
     const runtime = await this.#openRuntime()
+    this.#runtime = runtime
     const port = await this.#serve(runtime)
     this.#check = new RuntimeCheck(this.#deps, () => runtime.problem(), this.#health)
     runtime.onConnection(() => void this.#check?.check())
@@ -179,6 +181,11 @@ export class RealNode {
   /** Call it when the CNI configuration has been written. */
   onNetwork(): void {
     void this.#check?.check()
+  }
+
+  /** Call it when another program has deleted the pods' bridge. */
+  onBridgeDeleted(): void {
+    this.#runtime?.recheckSandboxes()
   }
 
   /** Reports the paths to other nodes that fail, or that none does. */

@@ -137,6 +137,7 @@ async function startComponents(
     stateDir: flags.rootDir,
     serviceCidr: flags.serviceProxy ? setup.serviceCidr : undefined,
     onReady: () => node.onNetwork(),
+    onBridgeDeleted: () => node.onBridgeDeleted(),
     onProblem: (problem: string | undefined) => node.onPaths(problem),
   }
   const reservedPorts = flags.nodeLoadBalancers ? ownPorts(flags) : undefined

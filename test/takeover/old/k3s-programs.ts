@@ -109,6 +109,7 @@ for shim in $(pgrep -f 'containerd-shim.*-address ${SOCKET}'); do end $shim; don
 cut -d' ' -f2 /proc/self/mounts |
   grep -E '^/(run/k3s|var/lib/kubelet/(pods|plugins)|run/netns/cni-)' |
   sort -r | while read -r point; do umount -f "$point" && rm -rf "$point"; done
+for port in $(ip -brief link show master cni0 | cut -d@ -f1); do ip link delete $port; done
 ip link delete cni0
 rm -rf /var/lib/cni
 ! command -v tailscale || tailscale set --advertise-routes=

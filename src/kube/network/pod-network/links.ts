@@ -13,6 +13,7 @@ const ETHERNET_MTU = 1500
 const MTU_MAX = 65_535
 
 const OWN_LINK = new RegExp(`^\\[LINK\\](Deleted )?\\d+: (${[BRIDGE, ...OWN_LINKS].join('|')}):`)
+const LOST_BRIDGE = new RegExp(`^\\[LINK\\]Deleted \\d+: ${BRIDGE}:`)
 const LOST_RULE = new RegExp(`^\\[RULE\\]Deleted .* (${Object.values(PROBE_PORTS).join('|')})\\b`)
 const CHANGE = {
   IPv4: /^\[(ROUTE|ADDR)\].*\d+\.\d+\.\d+\.\d+/,
@@ -28,6 +29,11 @@ export function concernsPodNetwork(event: string, families: readonly Family[]): 
   if (event.startsWith('[NEIGH]')) return event.includes(TUNNELS.vxlan.link)
   if (LOST_RULE.test(event)) return true
   return OWN_LINK.test(event) || families.some((family) => CHANGE[family].test(event))
+}
+
+/** Whether a line of `ip monitor label` says that the bridge is gone. */
+export function deletesBridge(event: string): boolean {
+  return LOST_BRIDGE.test(event)
 }
 
 /** What the host's links say about a node with this address. */

@@ -16,7 +16,7 @@ import { listLinks, runBatch } from '../iproute.ts'
 import type { Backend } from './backends.ts'
 import { wiredSandboxes } from './cni-cache.ts'
 import { hasDefaultRoute } from './kernel-paths.ts'
-import { bridgeCommands, concernsPodNetwork, podMtu, uplinkFacts } from './links.ts'
+import { bridgeCommands, concernsPodNetwork, deletesBridge, podMtu, uplinkFacts } from './links.ts'
 import { BRIDGE, cniConfig, podRules, podTable } from './node-config.ts'
 import { PathKeeper } from './path-keeper.ts'
 import { OFFER, type Offer } from './paths/offer.ts'
@@ -26,6 +26,9 @@ import { nodeAnnotator } from '../host/node-annotator.ts'
 
 /** The name of the CNI configuration that the agent writes. */
 export const CNI_CONFIG_FILE = '10-keelson.conflist'
+
+/** After the bridge, k3s-killall.sh deletes the addresses' records and the rules of any new pod. */
+const CLEAN_UP_MS = 1000
 
 /** Options of {@link runPodNetwork}. */
 export interface PodNetworkOptions {
@@ -46,6 +49,8 @@ export interface PodNetworkOptions {
   readonly dnsAddress?: string | undefined
   /** Called when the CNI configuration for the node's subnet is in place. */
   readonly onReady?: (() => void) | undefined
+  /** Called when the bridge was deleted, perhaps together with the pods' own links. */
+  readonly onBridgeDeleted?: (() => void) | undefined
   /** Gets the words for the paths that fail, and nothing once none does. */
   readonly onProblem?: ((problem: string | undefined) => void) | undefined
 }
@@ -97,6 +102,9 @@ export async function runPodNetwork(deps: NetworkDeps, options: PodNetworkOption
   const paths = new PathKeeper(deps, { keys, requestSync, onProblem: options.onProblem })
   const findLost = deps.host.watchTables(requestSync)
   deps.host.watchLinks((event) => concernsPodNetwork(event, families), requestSync)
+  deps.host.watchLinks(deletesBridge, () => {
+    deps.clock.after(CLEAN_UP_MS, () => options.onBridgeDeleted?.())
+  })
   keepHostPorts(deps, families)
   await nodes.synced
   nodes.subscribe((now, before) => {

@@ -36,6 +36,7 @@ export class CriRuntime implements Runtime {
   readonly probeCounts = new ProbeCounts()
   readonly #parts: Parts
   readonly #connectionListeners = new Set<() => void>()
+  #watch: RuntimeWatch | undefined
 
   private constructor(parts: Parts, info: RuntimeInfo) {
     this.#parts = parts
@@ -92,14 +93,20 @@ export class CriRuntime implements Runtime {
       const unsubscribe = inputs?.subscribe((uid) => onChange(uid, 'inputs'))
       signal.addEventListener('abort', () => unsubscribe?.())
     }
-    void new RuntimeWatch({
+    this.#watch = new RuntimeWatch({
       ...this.#parts,
       signal,
       onChange: (uid) => onChange(uid, 'state'),
       onConnection: () => {
         for (const listener of this.#connectionListeners) listener()
       },
-    }).run()
+    })
+    void this.#watch.run()
+  }
+
+  /** Finds the sandboxes whose network another program has removed. Their pods get new ones. */
+  recheckSandboxes(): void {
+    this.#watch?.recheckSandboxes()
   }
 
   async listPods(): Promise<readonly string[]> {

@@ -6,6 +6,8 @@ interface Entry {
   /** The newest read. Reads of one pod run in turn, so that none overwrites a later one. */
   read?: Promise<PodRecord>
   isStale: boolean
+  /** The next read asks about each sandbox, even if its state is the same. */
+  doubtsSandboxes?: boolean
 }
 
 /** The runtime's state by pod. A pod is read again only after it was invalidated. */
@@ -56,6 +58,12 @@ export class PodCache {
     if (entry !== undefined) entry.isStale = true
   }
 
+  /** Invalidates a pod whose sandbox may have lost its address, which no list or event shows. */
+  doubtSandboxes(uid: string): void {
+    const entry = this.#entries.get(uid)
+    if (entry !== undefined) entry.doubtsSandboxes = entry.isStale = true
+  }
+
   /** Invalidates a pod after a call that may have changed it, also if the call fails. */
   change<Result>(uid: string | undefined, call: () => Promise<Result>): Promise<Result> {
     return call().finally(() => this.invalidate(uid))
@@ -80,14 +88,18 @@ export class PodCache {
 
   async #read(uid: string, entry: Entry, earlier: Entry['read']): Promise<PodRecord> {
     await earlier?.catch(() => undefined)
+    const { record: known, doubtsSandboxes = false } = entry
+    const before = known && doubtsSandboxes ? { ...known, sandboxes: new Map() } : known
+    entry.doubtsSandboxes = false
     try {
-      const record = await readPod(this.#reader, uid, entry.record)
+      const record = await readPod(this.#reader, uid, before)
       for (const id of idsOf(entry.record)) this.#owners.delete(id)
       for (const id of idsOf(record)) this.#owners.set(id, uid)
       entry.record = record
       return record
     } catch (error) {
       entry.isStale = true
+      entry.doubtsSandboxes ||= doubtsSandboxes
       throw error
     }
   }

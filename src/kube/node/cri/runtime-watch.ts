@@ -76,6 +76,15 @@ export class RuntimeWatch {
     }
   }
 
+  /** Reads each pod's sandboxes again. */
+  recheckSandboxes(): void {
+    const { cache, onChange } = this.#parts
+    for (const uid of cache.uids()) {
+      cache.doubtSandboxes(uid)
+      onChange(uid)
+    }
+  }
+
   /** False if the signal aborts first. */
   async #awaitRuntime(): Promise<boolean> {
     const { call, signal } = this.#parts

@@ -26,11 +26,14 @@ export function ipsOf({ network = {} }: PodSandboxStatus): string[] {
 
 /** The agent's view of a sandbox. */
 export function sandboxOf(status: PodSandboxStatus): Sandbox {
+  const ips = ipsOf(status)
+  // containerd reports no address once another program has removed the network namespace.
+  const hasNetwork = ips.length > 0 || isOnHostNetwork(status)
   return {
     id: status.id ?? '',
     attempt: status.metadata?.attempt ?? 0,
-    isReady: status.state === 'SANDBOX_READY',
-    ips: ipsOf(status),
+    isReady: status.state === 'SANDBOX_READY' && hasNetwork,
+    ips,
   }
 }
 
