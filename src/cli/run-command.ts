@@ -56,6 +56,11 @@ function usageLine(text: string): string {
 
 /** The same for a subcommand, which lists its own subcommands after an unknown one. */
 function subcommandLine(text: string, command: Command): string {
+  const { parent, args } = command
+  // A default subcommand gets the misspelled name of another as its argument.
+  if (text.startsWith('error: too many arguments') && parent && !isNamedIn(parent, command)) {
+    return subcommandLine(`error: unknown command '${args[0]}'`, parent)
+  }
   const unknown = /^error: (unknown command '.*')/.exec(text)?.[1]
   if (unknown === undefined) return usageLine(text)
   const names = command
@@ -64,6 +69,10 @@ function subcommandLine(text: string, command: Command): string {
     .map((one) => one.name())
   const list = names.filter((name) => name !== 'help').join(', ')
   return `${fullName(command)}: ${unknown}; the subcommands are ${list} (see --help)`
+}
+
+function isNamedIn({ args: [word = ''] }: Command, command: Command): boolean {
+  return [command.name(), ...command.aliases()].includes(word)
 }
 
 /** `addCommand` does not pass the parent's settings on. */

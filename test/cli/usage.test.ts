@@ -15,6 +15,8 @@ const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['stauts', /unknown command 'stauts'.*Did you mean status\?/],
   ['logs web', /did you mean keelson kubectl logs\?/],
   ['restore x.db', /^keelson restore: .*'x.db'; the subcommands are machine, .*, namespace \(/],
+  ['takeover chek', /^keelson takeover: .*'chek'; the subcommands are check, start, back \(/],
+  ['takeover start now', /too many arguments for 'start'/],
   ['clutser', /Did you mean cluster\?/],
   ['up --data-dir --json', /--data-dir.*'--json' is invalid.*want a directory/],
   ['up --nodes -1', /--nodes.*want a number from 0 to 5000/],
