@@ -1,9 +1,12 @@
 // What blocks a takeover and what the way back lists, as far as a cluster's objects show it.
 import t from 'tap'
+import { converted } from '../../src/admin/foreign/convert.ts'
 import { differencesOf } from '../../src/admin/foreign/differences.ts'
 import { rangesIn, type Distribution } from '../../src/admin/foreign/origin.ts'
 import { changesBetween } from '../../src/admin/takeover/changes.ts'
-import { conversionOf } from '../../src/admin/takeover/check-objects.ts'
+import { checkObjects, conversionOf } from '../../src/admin/takeover/check-objects.ts'
+import { withDefaults } from '../../src/kube/api/defaults.ts'
+import { kindSchema } from '../../src/kube/api/kind-schema.ts'
 import type { KubeObject } from '../../src/kube/api/objects/resource.ts'
 
 const SERVER = { 'node-role.kubernetes.io/control-plane': 'true' }
@@ -171,5 +174,44 @@ t.test('the way back lists what users have changed, and nothing else', (t) => {
     changes.map(({ change, object }) => `${change} ${object.metadata.name}`),
     ['changed edited', 'changed trimmed', 'created new', 'deleted deleted'],
   )
+  t.end()
+})
+
+void t.test('a pod that runs has its image, although its Node does not list it yet', async (t) => {
+  const image = 'example.com/web:1'
+  const ready = { conditions: [{ type: 'Ready', status: 'True' }] }
+  const listed = made('v1 Node', 'b', {
+    spec: {},
+    status: { ...ready, images: [{ names: [image] }] },
+  })
+  const spec = { nodeName: 'a', containers: [{ name: 'web', image }] }
+  const bare = made('v1 Pod', 'shop/web', { spec, status: { phase: 'Running', ...ready } })
+  const web = withDefaults(kindSchema('v1', 'Pod') as never, bare as never) as never
+  const objects = [node('a', SERVER), listed, made('v1 Namespace', 'shop', {}), web]
+  const findings = await checkObjects({ objects, unreadable: [] }, 'k3s', [])
+  t.match(
+    findings.filter(({ check }) => check === 'workloads'),
+    [{ level: 'ok', message: /pod shop\/web/ }],
+  )
+})
+
+t.test('no deletion waits for k3s, and one that did has ended', (t) => {
+  const balanced = ['service.kubernetes.io/load-balancer-cleanup']
+  const service = (key: string, metadata: object) =>
+    made('v1 Service', key, { spec: {}, status: { loadBalancer: {} } }, metadata)
+  const objects = [
+    service('shop/web', { finalizers: [...balanced, 'example.com/own'] }),
+    service('shop/gone', { finalizers: balanced, deletionTimestamp: '2027-01-01T00:00:00Z' }),
+    made(
+      'k3s.cattle.io/v1 ETCDSnapshotFile',
+      'daily',
+      {},
+      { finalizers: ['wrangler.cattle.io/managed-etcd-snapshots-controller'] },
+    ),
+  ]
+  const finalizersAfter = (from: Distribution) =>
+    converted(objects, conversionOf(objects, from, [])).map(({ metadata }) => metadata.finalizers)
+  t.strictSame(finalizersAfter('k3s'), [['example.com/own'], undefined])
+  t.equal(finalizersAfter('kubeadm')[1], balanced, "on kubeadm, a cloud's controller has set it")
   t.end()
 })

@@ -13,7 +13,7 @@ import { eventually } from './old/cluster.ts'
 
 const FOLDER = '/var/lib/rancher/k3s/storage/pvc-1_default_notes'
 /** The static busybox resolves names only in nslookup. */
-const FETCH = `wget -qO- $(nslookup -type=a notes.default.svc.cluster.local | grep -o '10[.]43[.].*' | tail -1)`
+const FETCH = `wget -qO- $(nslookup -type=a notes.default.svc.cluster.local | grep -o '10[.]43[.].*' | tail -1):8088`
 const OBJECTS = `
 apiVersion: v1
 kind: List
@@ -81,8 +81,8 @@ ${['notes', 'later']
         - {name: later, persistentVolumeClaim: {claimName: later}}
 - apiVersion: v1
   kind: Service
-  metadata: {name: notes}
-  spec: {selector: {app: notes}, ports: [{port: 80, targetPort: 8080}]}
+  metadata: {name: notes, finalizers: [service.kubernetes.io/load-balancer-cleanup]}
+  spec: {type: LoadBalancer, selector: {app: notes}, ports: [{port: 8088, targetPort: 8080}]}
 `
 
 void t.test('a snapshot of k3s', await needsNodes('kube-apiserver', 'etcd'), async (t) => {
@@ -130,5 +130,5 @@ void t.test('a snapshot of k3s', await needsNodes('kube-apiserver', 'etcd'), asy
   t.match(JSON.parse(atob(token.split('.')[0] ?? '')), { alg: 'RS256' })
   const asPod = `--kubeconfig=/dev/null --server=https://10.43.0.1 --token=${token}`
   t.match(await kubectl(`${asPod} --insecure-skip-tls-verify auth whoami`), /default:default/)
-  await kubectl('delete node m2 --timeout=20s')
+  await kubectl('delete node/m2 service/notes --timeout=20s')
 })

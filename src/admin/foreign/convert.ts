@@ -15,8 +15,14 @@ import {
 } from './folder-volumes.ts'
 import { allOf, isA, type Distribution } from './origin.ts'
 
-/** Only k3s itself removes these. */
-const K3S_FINALIZERS = ['wrangler.cattle.io/node', 'wrangler.cattle.io/managed-etcd-controller']
+/** Only k3s itself removes these. A cloud's own controller puts the last one back when it starts. */
+const K3S_FINALIZERS = new Set([
+  'wrangler.cattle.io/node',
+  'wrangler.cattle.io/managed-etcd-controller',
+  'wrangler.cattle.io/managed-etcd-snapshots-controller',
+  'svccontroller.k3s.cattle.io/daemonset',
+  'service.kubernetes.io/load-balancer-cleanup',
+])
 
 /** What becomes of a cluster's objects. One that neither field has stays as it is. */
 export interface Conversion {
@@ -42,12 +48,7 @@ export function convert(
     changed.set(volume, asLocalVolume(volume, folder))
   }
   const nodes = allOf(objects, Node)
-  for (const node of nodes) {
-    const next = convertNode(node)
-    // Its deletion has waited only for k3s.
-    if (isDeleting(node) && next.metadata.finalizers === undefined) removed.add(node)
-    else changed.set(node, next)
-  }
+  for (const node of nodes) changed.set(node, convertNode(node))
   const hasProvisioner = objects.some((one) => {
     return (
       one.kind === 'Deployment' &&
@@ -63,6 +64,11 @@ export function convert(
         ? convertClass(object)
         : undefined
     if (next !== undefined) changed.set(object, next)
+    const freed = from === 'k3s' ? withoutK3sFinalizers(changed.get(object) ?? object) : undefined
+    if (freed === undefined) continue
+    // Its deletion has waited only for k3s.
+    if (isDeleting(freed) && freed.metadata.finalizers === undefined) removed.add(object)
+    else changed.set(object, freed)
   }
   return { removed, changed, volumes }
 }
@@ -75,15 +81,21 @@ export function converted(
   return objects.filter((one) => !removed.has(one)).map((one) => changed.get(one) ?? one)
 }
 
+/** Undefined if the object has none of them. */
+function withoutK3sFinalizers(object: KubeObject): KubeObject | undefined {
+  const { finalizers = [], ...metadata } = object.metadata
+  const kept = finalizers.filter((one) => !K3S_FINALIZERS.has(one))
+  if (kept.length === finalizers.length) return undefined
+  return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { finalizers: kept }) } }
+}
+
 /** A `providerID` would say that a cloud deletes the Node, so a deletion would revoke nothing. */
 function convertNode(node: Node): Node {
-  const { finalizers = [], ...metadata } = node.metadata
+  const { metadata } = node
   const { providerID, ...spec } = node.spec
-  const kept = finalizers.filter((one) => !K3S_FINALIZERS.includes(one))
-  const labels = { ...metadata.labels, [NODE_KEY]: metadata.name }
   return {
     ...node,
-    metadata: { ...metadata, labels, ...(kept.length > 0 && { finalizers: kept }) },
+    metadata: { ...metadata, labels: { ...metadata.labels, [NODE_KEY]: metadata.name } },
     spec: providerID?.startsWith('k3s://') ? spec : node.spec,
   }
 }

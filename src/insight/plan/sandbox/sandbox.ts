@@ -94,11 +94,12 @@ async function startComponents(
 
 function sceneOf(copy: ClusterCopy): Scene {
   const { parts, unread, partial } = copy
-  const placed = objectsIn(parts, Pod).filter(({ spec, status }) => {
-    return spec.nodeName !== undefined && !(copy.restartsPods && status.conditions === undefined)
-  })
+  const bound = objectsIn(parts, Pod).filter(({ spec }) => spec.nodeName !== undefined)
+  const restarted = bound.filter(({ status }) => copy.restartsPods && !status.conditions)
+  const uids = new Set(restarted.map(({ metadata }) => metadata.uid))
   return {
-    placed: new Set(placed.map(({ metadata }) => metadata.uid)),
+    placed: new Set(bound.map(({ metadata }) => metadata.uid).filter((uid) => !uids.has(uid))),
+    restarted: uids,
     isListed: (resource) => ![unread, partial].some((set) => set.has(groupResource(resource))),
     hasScheduler: canSchedule(copy),
     lost: new Set(),

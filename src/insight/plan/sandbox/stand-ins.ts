@@ -37,6 +37,8 @@ import { lackOfPort } from '../probes.ts'
 export interface Scene {
   /** The UIDs of the pods that had a node in the real cluster. They stay as ready as they were. */
   readonly placed: ReadonlySet<string>
+  /** The UIDs of the pods that start again on the node where they ran. */
+  readonly restarted: ReadonlySet<string>
   /** Whether an object that the copy lacks is known not to exist. */
   readonly isListed: (resource: Resource) => boolean
   readonly hasScheduler: boolean
@@ -88,7 +90,9 @@ export function nodeAgents(scene: Scene): Controller {
         return later('stop', STOP_MS, remove(Pod, pod, { gracePeriodSeconds: 0 }))
       }
       if (scene.placed.has(metadata.uid) || pod.status.phase !== 'Pending') return {}
-      const node = view.get(Node, { name: spec.nodeName })
+      // A pod that ran there proves its images, which a kubelet lists up to a minute later.
+      const hasImages = scene.restarted.has(metadata.uid)
+      const node = hasImages ? undefined : view.get(Node, { name: spec.nodeName })
       const lacks = needsOf(pod)
         .filter(({ kind }) => scene.isListed(kind === Secret.kind ? Secret : ConfigMap))
         .map((need) => lackOf(need, view))
