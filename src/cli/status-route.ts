@@ -1,4 +1,5 @@
 import { isUpRunning, ownClusters } from '../admin/target/index.ts'
+import type { Finding } from '../kube/health/finding.ts'
 
 /** Only the view of health has these. */
 const OWN_FLAG = /^(--data-dir(=.*)?|--strict|--help|-h)$/s
@@ -15,7 +16,16 @@ export async function asksForHealth(args: readonly string[]): Promise<boolean> {
   const isAimed = Object.keys(process.env).some((name) => CTL_VARIABLE.test(name))
   if (isAimed || !PLAIN.test(args.join(' '))) return false
   const cluster = (await ownClusters()).at(-1)
-  if (cluster?.kind !== 'up') return cluster !== undefined
+  if (cluster === undefined) return (await unfinishedTakeover()) !== undefined
+  if (cluster.kind !== 'up') return true
   // Beside the directory of a stopped `up`, the user means what serves etcd's port.
   return isUpRunning(cluster.dir)
+}
+
+/** Until a takeover ends, the machine may run neither its old cluster nor Keelson. */
+export async function unfinishedTakeover(): Promise<Finding | undefined> {
+  const { judgeUnfinished, readJournal } = await import('../admin/takeover/journal.ts')
+  // Only root may read the journal.
+  const journal = await readJournal().catch(() => undefined)
+  return journal && judgeUnfinished(journal)
 }

@@ -1,13 +1,16 @@
 // A likeness of k3s with embedded etcd and an agent, whose machines lose power during each phase.
 import t from 'tap'
 import type { Phase } from '../../src/admin/takeover/journal.ts'
+import { quote } from '../../src/base/index.ts'
 import type { Host } from '../../src/verify/chaos/machines/host.ts'
 import { needsNodes } from '../cluster/pods/set-up.ts'
+import { MAIN } from '../cluster/processes.ts'
 import { eventually } from './old/cluster.ts'
 import { startK3s } from './old/k3s.ts'
 import { problemsIn, PROGRAMS, PROGRESS, Shop, takeover, type Outcome } from './shop.ts'
 
 const JOURNAL = '/var/lib/keelson/takeover/journal.json'
+const UNFINISHED = /The takeover of this machine has not finished[^]*exit 1$/
 
 /** Cuts the power as soon as the command has reached a phase, and a test of the files is true. */
 async function cutDuring(host: Host, args: string[], phase: Phase, test = ':'): Promise<void> {
@@ -35,6 +38,7 @@ void t.test('power cuts during a takeover', await needsNodes(...PROGRAMS), async
   for (const host of cluster.hosts) await host.shell('sync')
 
   await cutDuring(server, [], 'stopping', '[ ! -e /run/k3s.wanted ]')
+  t.match(await server.shell(`${quote(process.execPath, MAIN)} status || echo exit $?`), UNFINISHED)
   expectOk(await takeover(server, ['back', '--yes']))
   await expectWhole('the way back undoes a takeover that was cut while k3s stopped')
 
@@ -63,11 +67,17 @@ void t.test('power cuts during a takeover', await needsNodes(...PROGRAMS), async
   await expectWhole('the same command finishes the way back')
 
   for (const outcome of await shop.moveOver()) expectOk(outcome)
+  for (const host of cluster.hosts) await cluster.uninstall(host)
+  await expectWhole("the pods get the network back that k3s's uninstall script has removed")
+  t.match(JSON.stringify(await takeover(server, ['check'])), /k3s has been uninstalled/)
   for (const host of cluster.hosts) {
-    await cluster.uninstall(host)
     await host.shell('sync')
     await host.cutPower()
     await host.machine.start()
   }
-  await expectWhole("k3s's uninstall script deletes nothing that Keelson needs")
+  await expectWhole('the script deletes nothing that Keelson needs')
+
+  await agent.keelson(['reset', '--yes'])
+  const traces = '/var/lib/keelson/takeover /var/lib/kubelet* /etc/systemd/system/k3s*'
+  t.equal(await agent.shell(`ls -d ${traces} 2>/dev/null || :`), '', 'k3s can be installed again')
 })

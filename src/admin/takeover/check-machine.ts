@@ -24,13 +24,13 @@ import type { FolderVolume } from '../foreign/folder-volumes.ts'
 import { allOf, rangesIn, type Distribution } from '../foreign/origin.ts'
 import { checkOwnHost, checkRoom, judgeFolders } from './check-host.ts'
 import { checkObjects, conversionOf } from './check-objects.ts'
-import { readJournal, type Journal } from './journal.ts'
+import { judgeUnfinished, readJournal, type Journal } from './journal.ts'
 import { judgeUnused } from './k3s-machine.ts'
 import { apiOwner, nodeAccessOf, type NodeAccess } from './node-access.ts'
 import type { OldMachine, OldServer, Peer } from './old-machine.ts'
 import { networksBeside } from './old-network.ts'
 import { memberHostsOf, readOldCluster } from './old-store.ts'
-import { surveyMachine } from './survey.ts'
+import { signOfUninstall, surveyMachine } from './survey.ts'
 
 /** The old network's configuration stays in the usual folder, for the way back. */
 const CNI_CONF_DIR = '/etc/keelson/cni'
@@ -81,7 +81,8 @@ export async function checkMachine(
 ): Promise<{ readonly findings: readonly Finding[]; readonly fit?: Fit }> {
   assertRoot()
   const journal = await readJournal()
-  if (journal !== undefined) return { findings: [judgeBegun(journal)] }
+  if (journal !== undefined)
+    return { findings: [judgeUnfinished(journal) ?? (await judgeMoved(journal))] }
   const { old, findings: surveyed } = await surveyMachine()
   if (blockersIn(surveyed, true).length > 0) return { findings: surveyed }
   const { ok, failure } = verdictsOf('layout')
@@ -135,20 +136,13 @@ export async function checkMachine(
   return { findings, fit: { old, node, ip, servers, hasRuntime, given } }
 }
 
-function judgeBegun({ phase, old }: Journal): Finding {
-  const { ok, failure } = verdictsOf('layout')
-  if (phase === 'moved') {
-    return ok(
-      `This machine has moved from ${old.distribution} to Keelson. Run keelson status to see whether it is healthy, or keelson takeover back to return it.`,
-    )
-  }
-  const isBack = phase === 'clearing' || phase === 'restarting'
-  return failure(
-    'TakeoverUnfinished',
-    `The ${isBack ? 'way back' : 'takeover'} of this machine has not finished.`,
-    isBack
-      ? 'run keelson takeover back again'
-      : 'run keelson takeover to go on, or keelson takeover back to undo it',
+async function judgeMoved({ old }: Journal): Promise<Finding> {
+  const way =
+    (await signOfUninstall(old)) === undefined
+      ? 'Run keelson takeover back to return it.'
+      : `It cannot return, because ${old.distribution} has been uninstalled.`
+  return verdictsOf('layout').ok(
+    `This machine has moved from ${old.distribution} to Keelson, and keelson status shows whether it is healthy. ${way}`,
   )
 }
 

@@ -15,7 +15,6 @@ import { ifExists, makeFolder, realClock, syncFolder } from '../../os/index.ts'
 import { assertRoot } from '../../run/agent/host.ts'
 import { readEncryptionFile } from '../../run/control-plane/api-security.ts'
 import { FILES } from '../../run/layout/machine-dir.ts'
-import { systemctl } from '../../run/layout/systemctl.ts'
 import { CONFIG_FILE } from '../../run/settings/machine-paths.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
 import { readSettings } from '../../run/settings/setting.ts'
@@ -38,7 +37,7 @@ import { apiOwner, nodeAccessOf } from './node-access.ts'
 import { startOldService } from './old-service.ts'
 import { awaitBaseline, lacksNothing } from './proof.ts'
 import { copyPrivately } from './start-keelson.ts'
-import { missingFiles } from './survey.ts'
+import { signOfUninstall } from './survey.ts'
 import { absentVolumes, driverDirIn, returnVolumes } from './volumes.ts'
 
 const POLL_MS = 250
@@ -146,10 +145,8 @@ async function assertOpen(
   { isForced }: BackOrder,
 ): Promise<void> {
   const { old } = journal
-  const [missing] = missingFiles(old)
-  const hasUnit = await systemctl('cat', old.unit).then(Boolean, () => false)
-  if (missing !== undefined || !hasUnit) {
-    const cause = missing?.message ?? `There is no ${old.unit}.`
+  const cause = await signOfUninstall(old)
+  if (cause !== undefined) {
     throw new Error(
       `nothing was changed, because ${old.distribution} has been uninstalled. ${cause}`,
     )

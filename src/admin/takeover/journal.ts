@@ -1,6 +1,7 @@
 // The record of a takeover, by which each of its commands goes on after a power cut.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { verdictsOf, type Finding } from '../../kube/health/finding.ts'
 import { makeFolder, replaceFile, syncFolder } from '../../os/index.ts'
 import { lockMachine, parseFile } from '../../run/layout/machine-dir.ts'
 import { ROOT_DIR } from '../../run/settings/node.ts'
@@ -61,6 +62,19 @@ export function firstServerOf({ servers: [first], node }: Journal): Peer | undef
 /** Whether this machine's store is the one that moves. */
 export function isFirstServer(journal: Journal): boolean {
   return journal.old.server !== undefined && firstServerOf(journal) === undefined
+}
+
+/** The failure of a takeover or a way back that is under way, or was interrupted. */
+export function judgeUnfinished({ phase }: Journal): Finding | undefined {
+  if (phase === 'moved') return undefined
+  const isBack = phase === 'clearing' || phase === 'restarting'
+  return verdictsOf('layout').failure(
+    'TakeoverUnfinished',
+    `The ${isBack ? 'way back' : 'takeover'} of this machine has not finished.`,
+    isBack
+      ? 'run keelson takeover back again'
+      : 'run keelson takeover to go on, or keelson takeover back to undo it',
+  )
 }
 
 /** Undefined unless a takeover has begun, and has not been undone. */

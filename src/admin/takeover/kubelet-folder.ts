@@ -2,6 +2,7 @@
 import { lstatSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { removeTree } from '../../kube/node/volumes/mount-table.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { hasCode, syncFolder } from '../../os/index.ts'
 
@@ -25,6 +26,11 @@ export async function returnKubeletFolder(): Promise<void> {
   if (entryAt(KUBELET_DIR)?.isSymbolicLink()) await rm(KUBELET_DIR)
   await rename(ASIDE, KUBELET_DIR)
   await syncFolder(dirname(ASIDE))
+}
+
+/** Deletes the folder that was set aside, as the uninstall script would have. */
+export async function removeKubeletFolder(): Promise<void> {
+  if (entryAt(ASIDE)) await removeTree(ASIDE)
 }
 
 function entryAt(path: string): ReturnType<typeof lstatSync> {

@@ -90,9 +90,7 @@ async function runKillall(script: string): Promise<void> {
 
 /** Does not wait for the service, since an agent of k3s is ready only when its server is. */
 export async function startOldService({ unit }: OldMachine): Promise<void> {
-  await rm(blockOf(unit), { force: true })
-  await rmdir(dirname(blockOf(unit))).catch(() => undefined)
-  await systemctl('daemon-reload')
+  await unblockUnit(unit)
   await systemctl('enable', unit)
   await runProgram(['sync', '-f', dirname(UNIT_FILE)])
   await systemctl('start', '--no-block', unit)
@@ -113,6 +111,13 @@ async function blockUnit(unit: string): Promise<void> {
   const note = '# Keelson has taken this machine over. "keelson takeover back" removes this file.'
   await mkdir(dirname(file), { recursive: true })
   await writeFile(file, `${note}\n[Unit]\nConditionPathExists=!${file}\n`, { flush: true })
+  await systemctl('daemon-reload')
+}
+
+/** Lets the old service start again. It stays disabled. */
+export async function unblockUnit(unit: string): Promise<void> {
+  await rm(blockOf(unit), { force: true })
+  await rmdir(dirname(blockOf(unit))).catch(() => undefined)
   await systemctl('daemon-reload')
 }
 

@@ -50,6 +50,12 @@ export function missingFiles({ distribution, kubeconfig, killall, server }: OldM
     )
 }
 
+/** A sentence that names what the old service lacks. Undefined if it could run again. */
+export async function signOfUninstall(old: OldMachine): Promise<string | undefined> {
+  const hasUnit = await systemctl('cat', old.unit).then(Boolean, () => false)
+  return missingFiles(old)[0]?.message ?? (hasUnit ? undefined : `There is no ${old.unit}.`)
+}
+
 /** Some installers write the units of both roles, and enable one. */
 async function findK3sUnit(): Promise<string | undefined> {
   const names = UNIT_DIRS.flatMap((dir) => unlessThrown(() => readdirSync(dir)) ?? [])

@@ -52,6 +52,7 @@ import {
   sharedKeyOf,
   startFirstServer,
 } from './start-keelson.ts'
+import { signOfUninstall } from './survey.ts'
 import { backUpVolumes, createPassword } from './volume-backups.ts'
 import { adoptVolumes } from './volumes.ts'
 
@@ -251,7 +252,8 @@ async function prove(
     timeoutMs,
     isDone,
   )
-  const way = 'run keelson why -A for the cause, or keelson takeover back to return'
+  const back = (await signOfUninstall(old)) ? '' : ', or keelson takeover back to return'
+  const way = `run keelson why -A for the cause${back}`
   const waits = unmoved.length > 0 && 'run keelson takeover there, and then here again'
   const findings = [
     ...lacks.pods.map((lack) => failure('NotReadyAgain', `After the move, ${lack}.`, way)),

@@ -41,14 +41,16 @@ async function run({ dataDir, config, yes = false, output }: ResetFlags): Promis
     const store =
       `this deletes the copy of the store, the keys and the backups in ${plan.dir}; ` + advice
     const volumes = plan.volumes.map((name) => `this deletes the local volume or snapshot ${name}`)
-    const { readJournal } = await import('../../admin/takeover/journal.ts')
-    const former = (await readJournal())?.old.distribution
+    const { forgetTakeover, pastTakeoverOf } = await import('../../admin/takeover/forget.ts')
+    const past = await pastTakeoverOf(plan.dir)
+    const former = past?.isUninstalled === false && past.old.distribution
     const way = `this ends the way back to ${former}; to return with your volumes, run keelson takeover back instead`
     await confirmLosses(
       [...volumes, ...(plan.isMember ? [store] : []), ...(former ? [way] : [])],
       yes,
     )
     await reset(plan, console.error)
+    if (past !== undefined) await forgetTakeover(past)
   }
   const done = plan
     ? `removed the machine in ${plan.dir}`

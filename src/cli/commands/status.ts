@@ -1,11 +1,12 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import { ownCluster, type OwnCluster } from '../../admin/target/index.ts'
+import { findOwnCluster, ownCluster, type OwnCluster } from '../../admin/target/index.ts'
 import { reportJson } from '../ctl/index.ts'
 import { showFindings } from '../findings.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
 import { write, type Output } from '../printer.ts'
+import { unfinishedTakeover } from '../status-route.ts'
 
 type Flags = Output & { readonly dataDir?: string; readonly strict?: boolean }
 
@@ -37,6 +38,10 @@ export async function printFaults(): Promise<number> {
 }
 
 async function showStatus(flags: Flags): Promise<void> {
+  const unfinished = flags.dataDir === undefined ? await unfinishedTakeover() : undefined
+  if (unfinished !== undefined && (await findOwnCluster()) === undefined) {
+    return showFindings({ findings: [unfinished] }, flags)
+  }
   const cluster = await ownCluster(flags.dataDir)
   if (flags.output !== 'json') nameCluster(cluster)
   // Imported late, because every command loads this file.
@@ -44,7 +49,7 @@ async function showStatus(flags: Flags): Promise<void> {
   const { findings, members, nodes, survives = null, claims = null } = await readHealth(cluster)
   const report = {
     dataDir: cluster.dir,
-    findings,
+    findings: unfinished === undefined ? findings : [unfinished, ...findings],
     members: members.map((member) => ({ name: member.name, ...reportJson(member) })),
     nodes,
     survives,
