@@ -187,6 +187,7 @@ function serveDns(
   return runClusterDns(deps, {
     ...place,
     domain: flags.clusterDomain,
+    namesNodes: likenessOf(flags.like) !== undefined,
     upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
     onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps.clock)),
     onLookup: (client, name, isFound) => node.evidence.lookups.add(client, name, isFound),

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net'
 import { aborted } from '../../../base/index.ts'
-import { ConfigMap, Namespace, Service } from '../../api/generated/core.ts'
+import { ConfigMap, Namespace, Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
-import type { Resource } from '../../api/objects/resource.ts'
+import { keyOf, type Resource } from '../../api/objects/resource.ts'
 import { viewOf } from '../../client/cache/view.ts'
 import { COREDNS_CUSTOM, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
 import { narrowed, type KubeDeps } from '../../client/cache/informers.ts'
@@ -26,6 +26,8 @@ export interface ClusterDnsOptions {
   readonly domain: string
   /** The servers for all other names, as `IP` or `IP:PORT`. */
   readonly upstreams: readonly string[]
+  /** Whether the name of each Node resolves to its addresses, as on k3s. */
+  readonly namesNodes?: boolean
   /** Called when it can answer for the cluster's names. */
   readonly onComplete?: () => void
   readonly onLookup?: Responder['onLookup']
@@ -53,7 +55,7 @@ export async function runClusterDns(deps: KubeDeps, options: ClusterDnsOptions):
   const view = viewOf((resource) => informers.of(resource).cache)
   const responder = new Responder(deps, place, view)
   responder.onLookup = options.onLookup
-  followSettings(deps, responder)
+  const settingsNow = followSettings(deps, responder, options.namesNodes ?? false)
   const synced = Promise.all(SOURCES.map((resource) => informers.of(resource).synced))
   await addAddress(address)
   const { close } = await listen(deps, address, port, responder)
@@ -63,13 +65,27 @@ export async function runClusterDns(deps: KubeDeps, options: ClusterDnsOptions):
   })
   await aborted(signal).catch(() => undefined)
   const objects = Object.fromEntries(SOURCES.map((one) => [one.kind, view.list(one)]))
-  const settings = view.get(SETTINGS, KUBE_DNS)?.data
+  const settings = settingsNow()
   const custom = view.get(CUSTOM, COREDNS_CUSTOM)?.data
   if (responder.isComplete) await options.handOver?.({ ...place, objects, settings, custom })
   close()
 }
 
-function followSettings(deps: KubeDeps, responder: Responder): void {
+/** Returns a reader of the data of `kube-dns`, to whose hosts those of the nodes are added. */
+function followSettings(
+  deps: KubeDeps,
+  responder: Responder,
+  namesNodes: boolean,
+): () => DnsCopy['settings'] {
+  const nodes = namesNodes ? deps.informers.of(Node) : undefined
+  const settingsNow = (): DnsCopy['settings'] => {
+    const data = deps.informers.of(SETTINGS).cache.get(keyOf(KUBE_DNS))?.data
+    if (nodes === undefined) return data
+    return {
+      ...data,
+      hosts: [data?.['hosts'] ?? '', ...nodes.cache.list().map(hostLines)].join('\n'),
+    }
+  }
   const events = new EventRecorder(deps, { component: 'kube-dns' })
   const report = (map: ConfigMap | undefined, problems: readonly string[]): void => {
     if (map === undefined || problems.length === 0) return
@@ -77,15 +93,25 @@ function followSettings(deps: KubeDeps, responder: Responder): void {
     events.record(map, warning('InvalidSettings', message))
   }
   deps.informers.of(SETTINGS).subscribe((now) => {
-    const settings = dnsSettingsOf(now?.data)
-    responder.configure(settings)
-    report(now, settings.problems)
+    responder.configure(dnsSettingsOf(settingsNow()))
+    report(now, dnsSettingsOf(now?.data).problems)
+  })
+  nodes?.subscribe((now, before) => {
+    if (hostLines(now) !== hostLines(before)) responder.configure(dnsSettingsOf(settingsNow()))
   })
   deps.informers.of(CUSTOM).subscribe((now) => {
     const custom = customDnsOf(now?.data)
     responder.customize(custom)
     report(now, custom.problems)
   })
+  return settingsNow
+}
+
+function hostLines(node: Node | undefined): string {
+  return (node?.status.addresses ?? [])
+    .filter(({ type }) => type === 'InternalIP')
+    .map(({ address }) => `${address} ${node?.metadata.name}`)
+    .join('\n')
 }
 
 /** Puts the server's address back when it is removed, until the signal aborts. */
