@@ -1,9 +1,11 @@
 // What `keelson reset` does about a takeover, whose way back it ends.
+import { existsSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
+import { FILES } from '../../run/layout/machine-dir.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
 import { readSettings } from '../../run/settings/setting.ts'
-import { JOURNAL_DIR, readJournal, removeJournal, type Journal } from './journal.ts'
+import { JOURNAL_DIR, lockJournal, readJournal, removeJournal, type Journal } from './journal.ts'
 import { removeKubeletFolder, returnKubeletFolder } from './kubelet-folder.ts'
 import { unblockUnit } from './old-service.ts'
 import { signOfUninstall } from './survey.ts'
@@ -14,11 +16,17 @@ export interface PastTakeover {
   readonly isUninstalled: boolean
 }
 
-/** Undefined unless a takeover has made the machine in this data directory. */
-export async function pastTakeoverOf(dir: string): Promise<PastTakeover | undefined> {
+/**
+ * Undefined unless a takeover has made the machine in this data directory. Without a directory, it
+ * finds the takeover of a machine that an interrupted reset has removed.
+ */
+export async function pastTakeoverOf(dir: string | undefined): Promise<PastTakeover | undefined> {
   const journal = await readJournal()
   if (journal === undefined) return undefined
-  if (resolve(readSettings(INIT_SETTINGS, journal.given).dataDir) !== dir) return undefined
+  const own = resolve(readSettings(INIT_SETTINGS, journal.given).dataDir)
+  const isGone = journal.phase === 'moved' && !existsSync(join(own, FILES.node))
+  if (dir === undefined ? !isGone : dir !== own) return undefined
+  await lockJournal()
   const { old } = journal
   return { old, isUninstalled: (await signOfUninstall(old)) !== undefined }
 }

@@ -30,7 +30,8 @@ export async function returnKubeletFolder(): Promise<void> {
 
 /** Deletes the folder that was set aside, as the uninstall script would have. */
 export async function removeKubeletFolder(): Promise<void> {
-  if (entryAt(ASIDE)) await removeTree(ASIDE)
+  // A link may lead to a disk that has other files too.
+  await (entryAt(ASIDE)?.isDirectory() ? removeTree(ASIDE) : rm(ASIDE, { force: true }))
 }
 
 function entryAt(path: string): ReturnType<typeof lstatSync> {

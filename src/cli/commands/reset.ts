@@ -33,6 +33,8 @@ async function run({ dataDir, config, yes = false, output }: ResetFlags): Promis
     ...(dataDir !== undefined && { 'data-dir': [dataDir] }),
     ...(config !== undefined && { config: [config] }),
   })
+  const { forgetTakeover, pastTakeoverOf } = await import('../../admin/takeover/forget.ts')
+  const past = await pastTakeoverOf(plan?.dir)
   if (plan !== undefined) {
     const advice = plan.isClone
       ? 'do not run keelson machine remove, which would remove the other machine of this name'
@@ -41,8 +43,6 @@ async function run({ dataDir, config, yes = false, output }: ResetFlags): Promis
     const store =
       `this deletes the copy of the store, the keys and the backups in ${plan.dir}; ` + advice
     const volumes = plan.volumes.map((name) => `this deletes the local volume or snapshot ${name}`)
-    const { forgetTakeover, pastTakeoverOf } = await import('../../admin/takeover/forget.ts')
-    const past = await pastTakeoverOf(plan.dir)
     const former = past?.isUninstalled === false && past.old.distribution
     const way = `this ends the way back to ${former}; to return with your volumes, run keelson takeover back instead`
     await confirmLosses(
@@ -50,8 +50,8 @@ async function run({ dataDir, config, yes = false, output }: ResetFlags): Promis
       yes,
     )
     await reset(plan, console.error)
-    if (past !== undefined) await forgetTakeover(past)
   }
+  if (past !== undefined) await forgetTakeover(past)
   const done = plan
     ? `removed the machine in ${plan.dir}`
     : 'there is no machine of init or join on this host; nothing to remove'

@@ -28,7 +28,7 @@ import { nodeAnnotator } from '../host/node-annotator.ts'
 export const CNI_CONFIG_FILE = '10-keelson.conflist'
 
 /** After the bridge, k3s-killall.sh deletes the addresses' records and the rules of any new pod. */
-const CLEAN_UP_MS = 1000
+const CLEAN_UP_MS = 5000
 
 /** Options of {@link runPodNetwork}. */
 export interface PodNetworkOptions {
