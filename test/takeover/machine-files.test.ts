@@ -79,7 +79,7 @@ COMMIT
 COMMIT
 `
   t.equal(
-    removalOf(saved),
+    removalOf(saved, 'kubeadm'),
     `*nat
 -D PREROUTING -j KUBE-SERVICES
 -D POSTROUTING -s 10.42.0.0/16 -m comment --comment "flanneld masq" -j MASQUERADE
@@ -88,6 +88,9 @@ COMMIT
 COMMIT
 `,
   )
+  const hostPorts = '*nat\n:CNI-DN-1 - [0:0]\nCOMMIT\n'
+  t.match(removalOf(hostPorts, 'k3s'), '-X CNI-DN-1')
+  t.equal(removalOf(hostPorts, 'kubeadm'), '', "they may be podman's")
   t.end()
 })
 

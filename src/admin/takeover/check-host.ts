@@ -74,7 +74,7 @@ export async function checkOwnHost(
     hostRuntime: undefined,
     flags,
   }
-  const findings = (await checkHost(plan)).filter(({ level }) => level !== 'ok')
+  const findings = (await checkHost(plan)).filter(({ level }) => level !== 'ok').map(asBlocker)
   if (taken !== undefined) {
     const message = `Keelson is already set up on this machine, as ${taken} shows.`
     findings.push(
@@ -86,6 +86,14 @@ export async function checkOwnHost(
     findings.push(failure('LayoutUnknown', message, 'install the package containerd'))
   }
   return findings
+}
+
+/**
+ * flannel's own rules let the pods through a firewall, and they go with it. The proof would miss
+ * that, since it connects from the machine itself.
+ */
+function asBlocker(finding: Finding): Finding {
+  return finding.code === 'FirewallBlocksPods' ? { ...finding, level: 'failure' } : finding
 }
 
 /** Whether the images, the store and the volumes of another disk fit beside the old ones. */

@@ -1,6 +1,4 @@
 // The check of this machine before a takeover. It changes nothing.
-import { X509Certificate } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { errorText } from '../../base/index.ts'
 import {
@@ -22,11 +20,12 @@ import { readSettings, type Given } from '../../run/settings/setting.ts'
 import { judgeVersions } from '../foreign/differences.ts'
 import type { FolderVolume } from '../foreign/folder-volumes.ts'
 import { allOf, rangesIn, type Distribution } from '../foreign/origin.ts'
+import { apiNamesOf, judgeAdminCertificate } from './certificates.ts'
 import { checkOwnHost, checkRoom, judgeFolders } from './check-host.ts'
 import { checkObjects, conversionOf } from './check-objects.ts'
 import { judgeUnfinished, readJournal, type Journal } from './journal.ts'
 import { judgeUnused } from './k3s-machine.ts'
-import { apiOwner, nodeAccessOf, type NodeAccess } from './node-access.ts'
+import { apiOwner, nodeAccessOf, withWorkingUrl, type NodeAccess } from './node-access.ts'
 import type { OldMachine, OldServer, Peer } from './old-machine.ts'
 import { networksBeside } from './old-network.ts'
 import { memberHostsOf, readOldCluster } from './old-store.ts'
@@ -39,10 +38,11 @@ const CNI_CONF_DIR = '/etc/keelson/cni'
  */
 const FORCIBLE = new Set([
   'CorefileEdited',
-  'RoomLacking',
+  'FirewallBlocksPods',
   'GuardIgnored',
   'KubeletFolderInUse',
   'PoliciesEnforced',
+  'RoomLacking',
   'VolumeAlsoMounted',
   'VolumeInOldFolder',
   'VolumeUnsupported',
@@ -83,9 +83,10 @@ export async function checkMachine(
   const journal = await readJournal()
   if (journal !== undefined)
     return { findings: [judgeUnfinished(journal) ?? (await judgeMoved(journal))] }
-  const { old, findings: surveyed } = await surveyMachine()
+  const { old: found, findings: surveyed } = await surveyMachine()
   if (blockersIn(surveyed, true).length > 0) return { findings: surveyed }
   const { ok, failure } = verdictsOf('layout')
+  const old = await withWorkingUrl(found)
   const node = await nodeAccessOf(old)
   const object = await node.client.get(Node, { name: node.name }).catch(errorText)
   const ips = typeof object === 'object' ? internalIpsOf(object) : []
@@ -197,7 +198,7 @@ async function checkServer(
 > {
   const cluster = await readOldCluster(server, 'running', tmpdir())
   const { servers, findings } = serversAt(await memberHostsOf(server), allOf(cluster.objects, Node))
-  const certified = await namesIn(server.servingCertificate)
+  const certified = await apiNamesOf(server, cluster.objects)
   const names = [...certified, ...servers.map(({ name }) => name), ...(own['tls-san'] ?? [])]
   const { pods, services } = { ...rangesIn(cluster.objects, distribution), ...givenRanges(own) }
   const ranges = pods === undefined || services === undefined ? undefined : { pods, services }
@@ -207,13 +208,15 @@ async function checkServer(
     ...typed,
     'tls-san': [[...new Set([...names, ...(typed['tls-san'] ?? [])])].join()],
   }
-  await memberGivenOf(readSettings(INIT_SETTINGS, given))
+  const flags = readSettings(INIT_SETTINGS, given)
+  await memberGivenOf(flags)
   return {
     servers,
     findings: [
       ...findings,
       ...(await checkObjects(cluster, distribution, adopted)),
       ...(await checkRanges(given)),
+      ...judgeAdminCertificate(server, flags.dataDir),
     ],
     given,
     volumes: conversionOf(cluster.objects, distribution, adopted).volumes,
@@ -239,13 +242,6 @@ function serversAt(
     }
   }
   return { servers: servers.toSorted((a, b) => (a.name < b.name ? -1 : 1)), findings }
-}
-
-async function namesIn(certificate: string): Promise<readonly string[]> {
-  const { subjectAltName = '' } = new X509Certificate(await readFile(certificate))
-  return subjectAltName
-    .split(', ')
-    .flatMap((one) => /^(?:DNS|IP Address):(.*)/.exec(one)?.[1] ?? [])
 }
 
 async function checkRanges(given: Given): Promise<readonly Finding[]> {

@@ -1,8 +1,10 @@
 // The layout of k3s, as its install script and its documentation describe it.
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { parseRecord } from '../../base/index.ts'
 import { verdictsOf, type Finding } from '../../kube/health/finding.ts'
 import { findProgram, textOrEmpty } from '../../os/index.ts'
+import { DROP_IN_DIR } from '../../run/containerd/drop-ins.ts'
 import { PORTS, urlOf } from '../../run/layout/machine.ts'
 import { systemctl } from '../../run/layout/systemctl.ts'
 import { K3S } from '../../run/like/index.ts'
@@ -58,6 +60,8 @@ export async function surveyK3s(unit: string): Promise<Surveyed> {
     kubeconfig: join(dir, 'agent/kubelet.kubeconfig'),
     // The kubeconfig names a proxy inside k3s, which ends with it.
     url: role === 'server' ? urlOf(bindAddress ?? '127.0.0.1', 'api') : valueOf('server'),
+    otherUrls: role === 'agent' ? balancedUrlsIn(dir) : [],
+    dataDir: dir,
     registriesFile: registriesFileOf(settings.values),
     staticPods: [],
     server:
@@ -66,7 +70,27 @@ export async function surveyK3s(unit: string): Promise<Surveyed> {
         : undefined,
     given: { ...proxyOf(env), ...given, like: ['k3s'] },
   } as const
-  return { old, findings: judgeSettings(settings) }
+  return { old, findings: [...judgeSettings(settings), ...judgeTemplates(dir)] }
+}
+
+/** An agent reaches the servers through a balancer of its own, which saves their addresses. */
+function balancedUrlsIn(dir: string): readonly string[] {
+  const saved = parseRecord(textOrEmpty(join(dir, 'agent/etc/k3s-agent-load-balancer.json')))
+  const addresses = saved?.['ServerAddresses']
+  return Array.isArray(addresses) ? addresses.map((address) => `https://${address}`) : []
+}
+
+function judgeTemplates(dir: string): readonly Finding[] {
+  return ['config.toml.tmpl', 'config-v3.toml.tmpl']
+    .map((name) => join(dir, 'agent/etc/containerd', name))
+    .filter((file) => existsSync(file))
+    .map((file) =>
+      warning(
+        'SettingIgnored',
+        `Keelson's containerd does not read ${file}.`,
+        `put the settings that you need into a file in ${DROP_IN_DIR} first`,
+      ),
+    )
 }
 
 /** The files of a server, whose folder is `server` in k3s's data directory. */
@@ -103,6 +127,7 @@ export function k3sServerIn(
     },
     fileFlags: isEncrypted ? { 'encryption-provider-config': 'encryption.yaml' } : {},
     servingCertificate: tls('serving-kube-apiserver.crt'),
+    adminCertificate: tls('client-admin.crt'),
   }
 }
 

@@ -33,6 +33,16 @@ export async function nodeAccessOf(
   return { name: user.slice(NODE_USER_PREFIX.length), access, client: commandClient(access) }
 }
 
+/** The machine with the first of its URLs at which an API server answers, if one does. */
+export async function withWorkingUrl(old: OldMachine): Promise<OldMachine> {
+  const { url: usual, otherUrls = [] } = old
+  for (const url of otherUrls.length > 0 ? [usual, ...otherUrls] : []) {
+    const { client } = await nodeAccessOf({ ...old, url })
+    if ((await apiOwner(client)) !== 'none') return { ...old, url }
+  }
+  return old
+}
+
 /** Whose API server answers now. */
 export async function apiOwner(client: KubeClient): Promise<'keelson' | 'old' | 'none'> {
   return client.api.call('GET', '/version').then(

@@ -22,6 +22,8 @@ export interface OldServer {
   readonly fileFlags: Readonly<Record<string, string>>
   /** The API server's certificate, whose names the new one must have too. */
   readonly servingCertificate: string
+  /** The certificate in the administrator's kubeconfig, if only the old service renews it. */
+  readonly adminCertificate?: string
   /** The one address at which the API listens. Undefined if it listens on all. */
   readonly bindAddress?: string | undefined
 }
@@ -46,6 +48,10 @@ export interface OldMachine {
   readonly kubeconfig: string
   /** The URL of the API, where it differs from the kubeconfig's. */
   readonly url?: string | undefined
+  /** The servers that a worker knows beside `url`, whose name their certificate may lack. */
+  readonly otherUrls?: readonly string[]
+  /** k3s's data directory. */
+  readonly dataDir?: string
   /** k3s's registries.yaml, which may be missing. */
   readonly registriesFile?: string | undefined
   /** The files of the user's own static pods. */

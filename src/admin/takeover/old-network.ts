@@ -5,10 +5,12 @@ import { listTables, transact } from '../../kube/network/nft.ts'
 import { contains, parseClusterCidrs, parseSubnet } from '../../kube/network/subnets.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { hostNetworks, type HostNetwork } from '../../run/layout/ranges.ts'
+import type { Distribution } from '../foreign/origin.ts'
 
 const LINK = /^(cni0|flannel[.-].*|kube-ipvs0)$/
 const TABLE = / (kube-proxy|flannel-ipv[46])$/
-const CHAIN = /^(KUBE-|FLANNEL-)/
+/** k3s's pods end without their runtime, so the rules of their host ports stay too. */
+const CHAINS = { k3s: /^(KUBE-|FLANNEL-|CNI-(HOSTPORT|DN|SN)-)/, kubeadm: /^(KUBE-|FLANNEL-)/ }
 /** These programs also put rules into the built-in chains, each with such a comment. */
 const COMMENT = /--comment "?(flanneld|kube-router|KUBE-ROUTER|kubernetes |rule to explicitly)/
 /** A host may have the rules in either backend, whichever its own `iptables` uses. */
@@ -19,7 +21,7 @@ const IPTABLES = ['iptables', 'ip6tables'].flatMap((name) => [
 ])
 
 /** `pods` is the range of all pods. */
-export async function removeOldNetwork(pods: string): Promise<void> {
+export async function removeOldNetwork(pods: string, from: Distribution): Promise<void> {
   for (const { ifname } of await listLinks()) {
     if (LINK.test(ifname)) await runProgram(['ip', 'link', 'delete', ifname])
   }
@@ -35,22 +37,23 @@ export async function removeOldNetwork(pods: string): Promise<void> {
   await transact(tables.map((table) => `delete table ${table}`))
   for (const program of IPTABLES.filter((name) => findProgram(`${name}-save`))) {
     // It fails on a kernel without that backend.
-    const input = removalOf(await runProgram([`${program}-save`]).catch(() => ''))
+    const input = removalOf(await runProgram([`${program}-save`]).catch(() => ''), from)
     if (input !== '') await runProgram([`${program}-restore`, '--noflush'], { input })
   }
 }
 
 /** The input of `iptables-restore --noflush` that takes the old rules out of a saved rule set. */
-export function removalOf(saved: string): string {
+export function removalOf(saved: string, from: Distribution): string {
+  const old = CHAINS[from]
   const tables = saved.split(/^(?=\*)/m).flatMap((table) => {
     const [name = '', ...lines] = table.split('\n')
     const chains = lines
       .flatMap((line) => /^:(\S+)/.exec(line)?.[1] ?? [])
-      .filter((one) => CHAIN.test(one))
+      .filter((one) => old.test(one))
     const rules = lines.filter((line) => {
       const [, chain] = /^-A (\S+)/.exec(line) ?? []
       const [, target = ''] = / -[jg] (\S+)/.exec(line.replaceAll(/"(?:[^"\\]|\\.)*"/g, '')) ?? []
-      return chain !== undefined && !CHAIN.test(chain) && (CHAIN.test(target) || COMMENT.test(line))
+      return chain !== undefined && !old.test(chain) && (old.test(target) || COMMENT.test(line))
     })
     if (chains.length + rules.length === 0) return []
     return [

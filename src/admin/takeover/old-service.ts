@@ -69,7 +69,7 @@ export async function stopOldService(
   await stop(containers)
   if (hasRuntime) await stopSandboxes(socket)
   await unmountKubeletDir()
-  if (killall !== undefined) await runKillall(killall)
+  if (killall !== undefined) await runKillall(killall, old.dataDir)
   await removeCgroups()
   await runProgram(['sync'])
 }
@@ -78,10 +78,11 @@ export async function stopOldService(
  * The script would also withdraw the routes that the host's Tailscale advertises, whoever has set
  * them. Its exit status is merely that of its last command, and the pods have ended already.
  */
-async function runKillall(script: string): Promise<void> {
+async function runKillall(script: string, dataDir: string | undefined): Promise<void> {
   const dir = await mkdtemp(join(tmpdir(), 'keelson-killall-'))
   await symlink(findProgram('true') ?? '/bin/true', join(dir, 'tailscale'))
-  const env = { ...process.env, PATH: `${dir}${delimiter}${process.env['PATH']}` }
+  const PATH = `${dir}${delimiter}${process.env['PATH']}`
+  const env = { ...process.env, PATH, K3S_DATA_DIR: dataDir }
   await runProgram([script], { env }).catch((error: unknown) => {
     console.error(printable(`warning: ${errorText(error).split('\n').at(-1)}`))
   })

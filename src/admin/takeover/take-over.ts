@@ -194,7 +194,7 @@ async function stopOld(
     tell('copying the store')
     handover = await copyStore(journal, old.server)
   }
-  await removeOldNetwork(handover.pods)
+  await removeOldNetwork(handover.pods, old.distribution)
   return writeJournal({ ...journal, handover, phase: 'starting' })
 }
 

@@ -54,6 +54,10 @@ export const TAKEOVER_CODES = {
     meaning: "The old cluster's API does not answer, so nothing shows what works now.",
     advice: 'Start the old service on this machine and on the server.',
   },
+  OldKubeconfigExpires: {
+    meaning: "Only k3s renews the certificate in its administrator's kubeconfig.",
+    advice: "Change to Keelson's `admin.kubeconfig`, or make one with `keelson kubeconfig`.",
+  },
   OutsideDatabase: {
     meaning: 'The cluster keeps its objects in an outside database or an external etcd.',
     advice: 'Restore a snapshot of the etcd on a new machine, or move the objects with Velero.',
