@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { makeFolder, replaceFile } from '../../os/index.ts'
+import { makeFolder, replaceFile, textOrEmpty } from '../../os/index.ts'
 import { FILES, parseFile } from '../layout/machine-dir.ts'
 import { CONFIG_KEYS } from '../settings/machine.ts'
 import { joinGiven, readSettings, type Given } from '../settings/setting.ts'
@@ -39,6 +39,10 @@ interface Reading {
 }
 
 const COPY_FILE = 'settings.json'
+const NO_CONFIG: Config = { given: {}, registriesFile: K3S.registriesFile, hasFile: false }
+const STRANGER =
+  `${K3S.configFile} is not read, because this machine was set up without it; ` +
+  `to use it, pass --k3s-config ${K3S.configFile}`
 
 /**
  * A machine's `own` flags after those of k3s's files, as if on one command line. Rejects with a
@@ -47,22 +51,31 @@ const COPY_FILE = 'settings.json'
 export async function withK3sFiles(
   own: Given,
   isMember: boolean,
-  tell: (text: string) => void,
+  tell: (line: string) => void,
 ): Promise<Given> {
   const { dataDir, k3sConfig, k3sIgnore = [] } = readSettings(CONFIG_KEYS, own)
   const folder = resolve(dataDir, FILES.like)
   const copyFile = join(folder, COPY_FILE)
   // What a refused attempt has left is not the settings of a machine.
   const isKnown = existsSync(join(dataDir, FILES.node))
-  const copy = isKnown ? await parseFile(copyFile, (text) => JSON.parse(text) as Copy) : undefined
+  const copy = isKnown ? await parseFile(copyFile, (json) => JSON.parse(json) as Copy) : undefined
   const reading = { folder, manifestsDir: own['k3s-manifests']?.at(-1), ignored: k3sIgnore, tell }
-  const config = await readConfig(k3sConfig, copy?.config, reading)
+  // The cluster has become like k3s since, and the file may name another node or other ranges.
+  const isStranger =
+    isKnown && !copy?.config && !own['like'] && !k3sConfig && (await hasConfig(K3S.configFile))
+  if (isStranger) tell(STRANGER)
+  const config = isStranger ? NO_CONFIG : await readConfig(k3sConfig, copy?.config, reading)
   const file = 'runtime-endpoint' in own ? undefined : config.registriesFile
   const registries = file && (await readRegistries(file, copy?.registries, reading))
-  if (config.hasFile || registries) {
-    const next: Copy = { config, registries: registries || undefined }
+  const next: Copy = {
+    config: isStranger ? undefined : config,
+    registries: registries || undefined,
+  }
+  const text = `${JSON.stringify(next, null, 2)}\n`
+  // A machine whose disk is full must still start.
+  if ((isKnown || config.hasFile || registries) && text !== textOrEmpty(copyFile)) {
     await makeFolder(folder)
-    await replaceFile(copyFile, Buffer.from(`${JSON.stringify(next, null, 2)}\n`))
+    await replaceFile(copyFile, Buffer.from(text))
   }
   const all = joinGiven(config.given, registries || {})
   const ofK3s = isMember ? all : nodePartOf(all)
@@ -79,7 +92,7 @@ async function readConfig(
   { folder, manifestsDir, ignored, tell }: Reading,
 ): Promise<Config> {
   const configFile = named ?? K3S.configFile
-  const hasFile = existsSync(configFile) || (await dropInsOf(configFile)).length > 0
+  const hasFile = await hasConfig(configFile)
   if (!hasFile && copy?.hasFile) {
     tell(goneText(configFile))
     return copy
@@ -104,6 +117,10 @@ async function readRegistries(
   // A refusal must leave the logins of the running machine as they are.
   for (const line of unusedLines(file, (await k3sRegistries(file)).unused, ignored)) tell(line)
   return (await k3sRegistries(file, folder)).given
+}
+
+async function hasConfig(file: string): Promise<boolean> {
+  return existsSync(file) || (await dropInsOf(file)).length > 0
 }
 
 function goneText(file: string): string {

@@ -67,7 +67,8 @@ export async function readMachine(given: Flags, server?: string): Promise<Machin
   if (known !== undefined) assertSameRole(record, given.voteOnly ?? false)
   const name = checkedName(checked.name ?? known ?? defaultName())
   if (known !== undefined && name !== known) {
-    throw new Error(`${dir} belongs to the node ${known}; run keelson reset to join as ${name}`)
+    const advice = `pass --name ${known}, since a new name needs keelson reset, which deletes the data`
+    throw new Error(`${dir} belongs to the node ${known}, and not to ${name}; ${advice}`)
   }
   if (known !== undefined) await assertNoClone(dir, name, checked, server)
   const node = await readNodeRecord(dir)

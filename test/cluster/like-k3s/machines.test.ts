@@ -213,3 +213,15 @@ void t.test('machines like k3s', await needsNodes('helm', 'traefik', 'curl'), as
     t.equal(await second.shell('ls /var/lib | grep keelson || :'), '')
   })
 })
+
+void t.test('a cluster becomes like k3s', await needsNodes(), async (t) => {
+  const host = await (await startHosts(t))('first')
+  await write(host, { [`${ETC}/config.yaml`]: 'node-name: other\nsecrets-encryption: true' })
+  const init = (...more: string[]) =>
+    host.keelsonWithErrors('init', '--install', ...NODE_FLAGS, ...more)
+  await init()
+  await host.keelson('settings', 'set', 'like=k3s')
+  t.match(await init(), /set up without it[^]*the node first is installed/)
+  const named = [`--k3s-config=${ETC}/config.yaml`, '--k3s-ignore=secrets-encryption']
+  t.match(await init(...named), 'belongs to the node first, and not to other; pass --name first')
+})
