@@ -101,4 +101,26 @@ void t.test('a k3s that has been lived in', await needsNodes('kine', ...PROGRAMS
   for (const pod of ['tag', 'digest']) {
     t.match(await kubectl(`exec ${pod} -- nslookup -type=a server.`), server.machine.ip)
   }
+
+  await t.test('a backup has the key to the Secrets that k3s has encrypted', async (t) => {
+    await kubectl('create namespace shop')
+    await kubectl('-n shop create secret generic login --from-literal=word=kept')
+    await server.shell('echo example >/run/password')
+    const place = [`${cluster.dir}/backups`, '--password-file=/run/password']
+    await server.keelson(['backup', '--no-volumes', `--to=${place[0]}`, ...place.slice(1)])
+    await kubectl('-n shop delete secret login')
+    await server.keelson(['restore', 'namespace', 'shop', `--from=${place[0]}`, '--yes'])
+    const word = () => kubectl('-n shop get secret login -o jsonpath={.data.word}')
+    t.equal(atob(await word()), 'kept')
+
+    await server.keelson(['reset', '--yes'])
+    const restore = ['restore', 'machine', ...place, '--install', '--no-volumes', ...DISK_FLAGS]
+    await t.rejects(server.keelson(restore), /is like k3s, and this machine has .*config.yaml/)
+    await server.keelson([...restore, '--like=k3s', '--k3s-config=none'])
+    const own = `kubectl --kubeconfig=/var/lib/keelson/machine/admin.kubeconfig`
+    t.equal(
+      await asAdmin(cluster, `${own} -n shop get secret login -o jsonpath={.data.word}`),
+      btoa('kept'),
+    )
+  })
 })

@@ -77,7 +77,7 @@ async function createCluster(opened: Machine, flags: InitSettings): Promise<Mach
   const ranges = backup?.contents.hasObjects
     ? await restoredRanges(backup.contents.ranges, chosen)
     : await newRanges(flags.like, chosen)
-  const given = { ...NEW_CLUSTER, ...chosen }
+  const given = { ...NEW_CLUSTER, ...backup?.given, ...chosen }
   const member = { name, ip, given, apiAddress, peers: [], isLearner: false }
   const asked = valuesIn(CLUSTER_SETTINGS, { ...flags.given, ...chosen })
   const pending = {

@@ -6,6 +6,7 @@ import { UsageError } from '../../base/index.ts'
 import { makeFolder } from '../../os/index.ts'
 import type { BackupContents } from '../../run/backups/jobs.ts'
 import {
+  ENCRYPTION_FILE,
   NEW_KEYS,
   openBackup,
   restoreLocation,
@@ -17,10 +18,13 @@ import type { Given } from '../../run/settings/setting.ts'
 import { FILES, writeUnfinishedRestore } from '../../run/layout/machine-dir.ts'
 import { urlOf, type Machine } from '../../run/layout/machine.ts'
 import { givenRanges } from '../../run/layout/ranges.ts'
+import { likenessOf } from '../../run/like/index.ts'
 
 /** The steps of a restore, between which `init` checks the member's files. */
 export interface Restore {
   readonly contents: BackupContents
+  /** The member's settings that name files of the backup's keys. */
+  readonly given: Given
   restoreKeys(): Promise<void>
   restoreStore(): Promise<void>
 }
@@ -46,10 +50,11 @@ export async function openRestore(
   if (existsSync(dataDir) && !isRepeated) {
     throw new Error(`${dataDir} exists, and a restore never overwrites data`)
   }
-  const order = {
+  const isNamed = 'encryption-provider-config' in ofMember
+  const order: RestoreOrder = {
     from,
     stage,
-    hasEncryption: 'encryption-provider-config' in ofMember,
+    hasEncryption: isNamed || 'ifSaved',
     passwordFile: flags.backupPasswordFile,
     tell,
     signal: new AbortController().signal,
@@ -65,8 +70,11 @@ export async function openRestore(
     const advice = "pass the cluster's --cluster-cidr and --service-cluster-ip-range"
     throw new UsageError(`the backup's address ranges are encrypted; ${advice}`)
   }
+  assertK3sFilesRead(contents, flags)
+  const usesSaved = !isNamed && backup.hasEncryptionFile
   return {
     contents,
+    given: usesSaved ? { 'encryption-provider-config': [join(keysDir, ENCRYPTION_FILE)] } : {},
     async restoreKeys() {
       await makeFolder(stage)
       if (await backup.restoreKeys(keysDir)) return
@@ -83,6 +91,17 @@ export async function openRestore(
       )
     },
   }
+}
+
+/** The backup's settings come into force only after the machine has read its files. */
+function assertK3sFilesRead({ like }: BackupContents, flags: InitSettings): void {
+  const likeness = 'like' in flags.given ? undefined : likenessOf(like)
+  const unread = likeness && [likeness.configFile, likeness.registriesFile].find(existsSync)
+  if (unread === undefined) return
+  throw new UsageError(
+    `the backup's cluster is like ${like}, and this machine has ${unread}; ` +
+      `pass --like ${like}, and to leave that file unread also --k3s-config none`,
+  )
 }
 
 /** A relative path in a member's settings starts at its directory `dir`. */

@@ -28,9 +28,9 @@ export interface SavedNamespace {
 /** A backup that cannot be read ends the search, since an older one must not win unasked. */
 export async function findNamespace(
   { signal, tell }: RestoreSession,
-  { location, saved }: Backups,
+  { location, saved, encryptionFile }: Backups,
   name: string,
-  { backup: asked, time = Infinity, encryptionProviderConfig }: BackupChoice,
+  { backup: asked, time = Infinity, encryptionProviderConfig = encryptionFile }: BackupChoice,
 ): Promise<SavedNamespace> {
   const place = openPlace(location, process.env, signal)
   const all = await listBackups(place)

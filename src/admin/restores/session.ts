@@ -8,7 +8,7 @@ import { repositoryAt, withKeyOf } from '../../run/backups/repository/repository
 import { abortOnSignals } from '../../run/control-plane/remote-deps.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import { openTarget, type OpenTarget, type Purpose, type TargetFlags } from '../target/api.ts'
-import { backupSettingsOf } from '../target/backup-settings.ts'
+import { backupSettingsOf, encryptionFileOf } from '../target/backup-settings.ts'
 import { chooseTarget } from '../backups/backup.ts'
 import { findOwnCluster } from '../target/index.ts'
 import { Agents } from './agents.ts'
@@ -29,6 +29,8 @@ export interface Backups {
   readonly location: Location
   readonly repository: Repository | undefined
   readonly saved: readonly Saved[]
+  /** This member's `--encryption-provider-config`. */
+  readonly encryptionFile?: string | undefined
   /** Why the saved volumes cannot be listed. The points on nodes can be used all the same. */
   readonly failure?: Error | undefined
 }
@@ -67,17 +69,18 @@ export async function openBackups(
   }
   const choice = { ...flags, to: flags.from, volumes: false }
   const { location, passwordFile } = await chooseTarget(own, choice)
-  if (!passwordFile) return { location, repository: undefined, saved: [] }
+  const place = { location, encryptionFile: await encryptionFileOf(own) }
+  if (!passwordFile) return { ...place, repository: undefined, saved: [] }
   try {
     const repository = await withKeyOf('user', await repositoryAt(location, passwordFile))
     onOpen?.(repository)
-    return { location, repository, saved: await listWithDamage(repository, tell) }
+    return { ...place, repository, saved: await listWithDamage(repository, tell) }
   } catch (cause) {
     // A schedule makes the repository with its first volume.
     const isEmpty = flags.from === undefined && NO_REPOSITORY.test(errorText(cause))
     const text = `cannot read the saved volumes in ${location.url}: ${errorText(cause)}`
     const failure = isEmpty ? undefined : new Error(text, { cause })
-    return { location, repository: undefined, saved: [], failure }
+    return { ...place, repository: undefined, saved: [], failure }
   }
 }
 

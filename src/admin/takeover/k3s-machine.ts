@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { parseRecord } from '../../base/index.ts'
 import { verdictsOf, type Finding } from '../../kube/health/finding.ts'
 import { findProgram, textOrEmpty } from '../../os/index.ts'
+import { ENCRYPTION_FILE } from '../../run/backups/restore.ts'
 import { DROP_IN_DIR } from '../../run/containerd/drop-ins.ts'
 import { PORTS, urlOf } from '../../run/layout/machine.ts'
 import { systemctl } from '../../run/layout/systemctl.ts'
@@ -122,10 +123,10 @@ export function k3sServerIn(
       'front-proxy/ca.crt': tls('request-header-ca.crt'),
       'front-proxy/ca.key': tls('request-header-ca.key'),
       'sa.key': tls('service.key'),
-      ...(isEncrypted && { 'encryption.yaml': encryption }),
+      ...(isEncrypted && { [ENCRYPTION_FILE]: encryption }),
       ...(existsSync(charts) && { charts }),
     },
-    fileFlags: isEncrypted ? { 'encryption-provider-config': 'encryption.yaml' } : {},
+    fileFlags: isEncrypted ? { 'encryption-provider-config': ENCRYPTION_FILE } : {},
     servingCertificate: tls('serving-kube-apiserver.crt'),
     adminCertificate: tls('client-admin.crt'),
   }

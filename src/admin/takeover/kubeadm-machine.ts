@@ -10,6 +10,7 @@ import { verdictsOf, type Finding } from '../../kube/health/finding.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { isWithin, textOrEmpty } from '../../os/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import { ENCRYPTION_FILE } from '../../run/backups/restore.ts'
 import { PORTS } from '../../run/layout/machine.ts'
 import { systemctl } from '../../run/layout/systemctl.ts'
 import { SECURITY_SETTINGS } from '../../run/settings/control-plane.ts'
@@ -26,7 +27,7 @@ const SOCKET = '/run/containerd/containerd.sock'
 /** The flags of kube-apiserver that name a file which Keelson needs, and the name of its copy. */
 const FILE_FLAGS = {
   'audit-policy-file': 'audit-policy.yaml',
-  'encryption-provider-config': 'encryption.yaml',
+  'encryption-provider-config': ENCRYPTION_FILE,
   'oidc-ca-file': 'oidc-ca.crt',
 }
 /** The other flags that Keelson has too. */

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
 import { readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { memberBackupSettings } from '../../run/machine/member-flags.ts'
@@ -10,4 +11,13 @@ export async function backupSettingsOf(cluster: OwnCluster | undefined): Promise
   const record = cluster && (await readMemberRecord(cluster.dir))
   if (cluster === undefined || record === undefined) return readSettings(BACKUP_SETTINGS)
   return memberBackupSettings(cluster.dir, record, await serviceVariablesIfInstalled())
+}
+
+/** The file with which a member machine encrypts objects, if it does. */
+export async function encryptionFileOf(
+  cluster: OwnCluster | undefined,
+): Promise<string | undefined> {
+  const record = cluster && (await readMemberRecord(cluster.dir))
+  const file = record?.given['encryption-provider-config']?.at(-1)
+  return cluster && file ? resolve(cluster.dir, file) : undefined
 }

@@ -18,7 +18,7 @@ export {
 } from './catalog.ts'
 export { checksumOf, findFault } from './checksum.ts'
 export { chooseBackup, download, type ChosenBackup } from './choose-backup.ts'
-export { unpackKeys } from './keys-archive.ts'
+export { hasKeyFile, unpackKeys } from './keys-archive.ts'
 export { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'
 export { addBackup, surveyBackups, takeBackup } from './own-backups.ts'
 export type { BackupOrder, GoodBackup, Survey } from './own-backups.ts'

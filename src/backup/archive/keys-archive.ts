@@ -22,6 +22,18 @@ export async function packKeys(folder: string): Promise<Buffer | undefined> {
 
 /** Writes the files of {@link packKeys} into a folder, for the owner alone. Throws `damaged`. */
 export async function unpackKeys(archive: Buffer, folder: string): Promise<void> {
+  for (const [path, pieces] of await filesIn(archive)) {
+    await makeFolder(dirname(join(folder, path)))
+    await replaceFile(join(folder, path), Buffer.concat(pieces))
+  }
+}
+
+/** Whether {@link packKeys} has packed a file of this name. Throws `damaged`. */
+export async function hasKeyFile(archive: Buffer, name: string): Promise<boolean> {
+  return [...(await filesIn(archive)).keys()].some((path) => join(path) === name)
+}
+
+async function filesIn(archive: Buffer): Promise<ReadonlyMap<string, readonly Buffer[]>> {
   const { Parser } = await import('tar')
   const files = new Map<string, Buffer[]>()
   let fault: string | undefined = 'it is truncated'
@@ -42,8 +54,5 @@ export async function unpackKeys(archive: Buffer, folder: string): Promise<void>
   if (fault !== undefined) {
     throw new BackupError('damaged', `the archive of the keys is damaged: ${fault}`)
   }
-  for (const [path, pieces] of files) {
-    await makeFolder(dirname(join(folder, path)))
-    await replaceFile(join(folder, path), Buffer.concat(pieces))
-  }
+  return files
 }

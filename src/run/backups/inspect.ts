@@ -1,14 +1,17 @@
 import { BackupFile, EtcdBackup } from '../../backup/index.ts'
 import { bytesToLatin1, decodeJson, unlessThrown } from '../../base/index.ts'
+import { SETTINGS } from '../../kube/api/objects/revocations.ts'
 import { ENCRYPTED } from '../../kube/apiserver/storage/encryption/encryption.ts'
 import { RANGES } from '../layout/published.ts'
 import type { Ranges } from '../layout/ranges.ts'
 import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../layout/node-names.ts'
+import type { ClusterSettings } from '../settings/cluster-values.ts'
 import type { BackupContents } from './jobs.ts'
 
 const OBJECTS = '/registry/'
 const NODES = `${OBJECTS}minions/`
 const RANGES_KEY = `${OBJECTS}configmaps/${RANGES.namespace}/${RANGES.name}`
+const SETTINGS_KEY = `${OBJECTS}configmaps/${SETTINGS.namespace}/${SETTINGS.name}`
 const CA_KEY = `${OBJECTS}configmaps/kube-system/kube-root-ca.crt`
 const KUBEADM_KEY = `${OBJECTS}configmaps/kube-system/kubeadm-config`
 
@@ -30,6 +33,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
   let hasForeignMark = false
   let ranges: Ranges | undefined
   let ca: string | undefined
+  let like: string | undefined
   let revision = 0
   for (const { kv, main } of backup.writes()) {
     revision = main
@@ -41,6 +45,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     encrypted[isEncrypted ? 'add' : 'delete'](key)
     if (key === RANGES_KEY) ranges = rangesIn(kv.value)
     if (key === CA_KEY) ca = dataIn(kv.value)['ca.crt']
+    if (key === SETTINGS_KEY) like = likeIn(kv.value)
     if (key === KUBEADM_KEY) hasForeignMark = true
     if (!key.startsWith(NODES)) continue
     if (/k3s(:\/\/|\.io\/)/.test(bytesToLatin1(kv.value))) hasForeignMark = true
@@ -61,6 +66,7 @@ function contentsOf(backup: EtcdBackup): BackupContents {
     isForeign: hasForeignMark && ranges === undefined && !encrypted.has(RANGES_KEY),
     revision,
     ca,
+    like,
   }
 }
 
@@ -73,4 +79,10 @@ function dataIn(value: Uint8Array): Partial<Record<string, string>> {
 function rangesIn(value: Uint8Array): Ranges | undefined {
   const { pods, services } = dataIn(value)
   return pods === undefined || services === undefined ? undefined : { pods, services }
+}
+
+/** The settings follow their signature, which does not matter for advice. */
+function likeIn(value: Uint8Array): string | undefined {
+  const text = dataIn(value)['settings']?.replace(/^\S+ /, '') ?? ''
+  return unlessThrown(() => (JSON.parse(text) as ClusterSettings).values['like']) ?? undefined
 }

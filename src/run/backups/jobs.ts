@@ -31,6 +31,8 @@ export interface BackupContents {
   readonly revision: number
   /** The CAs of its cluster as PEM, unless they are encrypted or not published yet. */
   readonly ca?: string | undefined
+  /** The cluster's setting `like`. */
+  readonly like?: string | undefined
 }
 
 /** The input and the result of each job. `take` also reads a snapshot from its standard input. */

@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { chooseBackup, decryptKeys, download, isS3Url } from '../../backup/archive/index.ts'
-import { unpackKeys, type Location } from '../../backup/archive/index.ts'
+import { hasKeyFile, unpackKeys, type Location } from '../../backup/archive/index.ts'
 import { errorText, UsageError } from '../../base/index.ts'
 import { makeFolder } from '../../os/index.ts'
 import type { BackupSettings } from '../settings/backups.ts'
@@ -16,13 +16,16 @@ export const NEW_KEYS =
   'so the Kubernetes API gets new ones: old kubeconfigs, ' +
   'certificates and service account tokens no longer work'
 
+/** The name under which a takeover keeps the encryption configuration among the keys. */
+export const ENCRYPTION_FILE = 'encryption.yaml'
+
 /** Options of {@link openBackup}. */
 export interface RestoreOrder {
   readonly from: Location
   /** A folder for the download from S3. It is made if that is needed. */
   readonly stage: string
-  /** Whether the cluster will have an `--encryption-provider-config`. */
-  readonly hasEncryption: boolean
+  /** Whether the cluster will have an `--encryption-provider-config`, or uses that of the keys. */
+  readonly hasEncryption: boolean | 'ifSaved'
   /** For encrypted keys; empty for none. Undefined leaves the backup's keys unread. */
   readonly passwordFile: string | undefined
   readonly tell: (text: string) => void
@@ -36,6 +39,8 @@ export interface OpenBackup {
   readonly name: string
   /** The path of that file, or of its download. */
   readonly file: string
+  /** Whether the keys have the {@link ENCRYPTION_FILE}. */
+  readonly hasEncryptionFile: boolean
   /** Writes the keys that lie beside the backup. Resolves with false if there are none. */
   restoreKeys(dir: string): Promise<boolean>
   /** Writes the data directories of a new cluster of these members. */
@@ -70,14 +75,17 @@ export async function openBackup(order: RestoreOrder): Promise<OpenBackup> {
   }
   const file = isS3Url(from.url) ? copy : place.locate(name)
   const contents = await runJob('inspect', { file }, signal)
+  const hasEncryptionFile = keys ? await hasKeyFile(keys, ENCRYPTION_FILE) : false
+  const hasEncryption = order.hasEncryption === 'ifSaved' ? hasEncryptionFile : order.hasEncryption
   // Without the keys, the cluster would store its new Secrets in plain text.
-  if (contents.hasEncryptedObjects && !order.hasEncryption) {
+  if (contents.hasEncryptedObjects && !hasEncryption) {
     throw new UsageError('the backup has encrypted objects; pass its --encryption-provider-config')
   }
   return {
     contents,
     name,
     file,
+    hasEncryptionFile,
     async restoreKeys(dir) {
       if (keys) await unpackKeys(keys, dir)
       return Boolean(keys)

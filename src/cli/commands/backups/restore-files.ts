@@ -76,7 +76,7 @@ export function restoreNamespaceCommand(): Command {
     .option('--allow-partial', 'skip the objects and files that cannot be restored')
     .option(
       '--encryption-provider-config <file>',
-      'the EncryptionConfiguration that decrypts the objects in the backup',
+      "the EncryptionConfiguration that decrypts the backup's objects (default: this member's)",
     )
   return withQuestion(command).action(async (name: string) => {
     await (await load()).restoreNamespace(name, command.optsWithGlobals())
