@@ -1,8 +1,13 @@
-import type { ContainerStateTerminated, ContainerStatus } from '../../../kube/api/generated/core.ts'
+import type {
+  ContainerStateTerminated,
+  ContainerStatus,
+  Event,
+  Pod,
+} from '../../../kube/api/generated/core.ts'
 import { timeOfEvent } from '../../../kube/api/objects/events.ts'
 import { isSidecar } from '../../../kube/api/objects/pods.ts'
 import { on } from '../commands.ts'
-import type { Evidence } from '../evidence.ts'
+import { eventsOf, type Evidence } from '../evidence.ts'
 import { IN_PROGRESS, via, type Explanation } from '../explanation.ts'
 import { endedCommand, malformedCommand } from '../fixes/command-line.ts'
 import type { ProbeKind } from '../fixes/probes.ts'
@@ -19,11 +24,14 @@ const STARTING_REASONS = ['ContainerCreating', 'PodInitializing']
 /** The kubelet's longest back-off. A container that has run for longer has recovered. */
 const RECOVERED_MS = 300_000
 const WEB_PORTS = [80, 443, 3000, 5000, 8000, 8080]
+/** Times are whole seconds, and a container that is killed takes a moment to end. */
+const STOP_SLACK_MS = 3000
 const SETTLED_MS = 30_000
 
 /** Whether a container is ready, but has been restarted again and again until a moment ago. */
-export function isFlapping(status: ContainerStatus, now: number): boolean {
-  return status.state?.running !== undefined && status.restartCount > 1 && endedLately(status, now)
+export function isFlapping(pod: Pod, status: ContainerStatus, evidence: Evidence): boolean {
+  const { state, restartCount } = status
+  return state?.running !== undefined && restartCount > 1 && failedLately(pod, status, evidence)
 }
 
 /** Why a container has failed or is not ready. Undefined if it is fine, or waits for its turn. */
@@ -46,7 +54,7 @@ export function containerFinding(
     return via(`the container ${name} has exited${restarts}`, finding)
   }
   if (running !== undefined) {
-    const isLooping = ready ? isFlapping(status, evidence.now) : endedLately(status, evidence.now)
+    const isLooping = (ready ? isFlapping : failedLately)(subject.pod, status, evidence)
     const link = `the container ${name} runs${ready ? '' : ', but is not ready'}${restarts}`
     if (isLooping && previous) return via(link, exitFinding(subject, previous, true, evidence))
     return ready ? undefined : via(link, unreadyFinding(subject, status, evidence))
@@ -82,9 +90,16 @@ function isFault({ exitCode }: ContainerStateTerminated, { pod, container }: Sub
   return exitCode !== 0 || (mustRun && pod.status.phase !== 'Failed')
 }
 
-function endedLately({ lastState }: ContainerStatus, now: number): boolean {
+/** A container that went with its node, its runtime or its sandbox is not to blame. */
+function failedLately(pod: Pod, { lastState }: ContainerStatus, evidence: Evidence): boolean {
   const exit = lastState?.terminated
-  return !hasEndedWithNode(exit) && now - Date.parse(exit?.finishedAt ?? '') < RECOVERED_MS
+  const endedAt = Date.parse(exit?.finishedAt ?? '')
+  if (hasEndedWithNode(exit) || exit?.reason === 'ContainerStatusUnknown') return false
+  const graceMs = (pod.spec.terminationGracePeriodSeconds ?? 0) * 1000
+  const isCause = (event: Event): boolean =>
+    event.message?.startsWith('Pod sandbox changed') === true &&
+    endedAt - timeOfEvent(event) < graceMs + STOP_SLACK_MS
+  return evidence.now - endedAt < RECOVERED_MS && !eventsOf(evidence, pod).some(isCause)
 }
 
 /** containerd reports this for a container that it has not seen end, as after a power cut. */

@@ -28,7 +28,7 @@ export function podFinding(pod: Pod, evidence: Evidence): Explanation | undefine
   if (held !== undefined) return held
   if (isDeleting(pod)) return deletionFinding(pod, evidence)
   const { phase, conditions, containerStatuses = [] } = pod.status
-  const flaps = containerStatuses.some((status) => isFlapping(status, evidence.now))
+  const flaps = containerStatuses.some((status) => isFlapping(pod, status, evidence))
   if (phase === 'Succeeded' || (isReady(pod) && !flaps)) return undefined
   const origin = originOf(pod, evidence)
   const finding: Explanation = firstOf(evidence, [
