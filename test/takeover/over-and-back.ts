@@ -48,6 +48,9 @@ export async function overAndBack(t: Test, shop: Shop, ownFiles: string): Promis
   })
 
   await t.test('the volume is backed up, and a new claim works', async (t) => {
+    // A worker may still be moving when the server takes its first backup.
+    const points = await server.keelson(['volume', 'points', 'data', '-n', 'shop', '--output=json'])
+    if (hosts.length === 1) t.match(points, /"kind":"backup"/, 'the takeover has saved it')
     const backup = JSON.parse(await server.keelson(['backup', '--output=json']))
     t.match(backup.volumes, [{ claim: 'shop/data', outcome: 'saved' }])
     await kubectl('create -f -', laterPod(shop.cluster.storageClass))

@@ -10,6 +10,7 @@ import { startK3s } from './old/k3s.ts'
 import { problemsIn, PROGRAMS, PROGRESS, Shop, takeover, type Outcome } from './shop.ts'
 
 const JOURNAL = '/var/lib/keelson/takeover/journal.json'
+const KEELSON = quote(process.execPath, MAIN)
 const UNFINISHED = /The takeover of this machine has not finished[^]*exit 1$/
 
 /** Cuts the power as soon as the command has reached a phase, and a test of the files is true. */
@@ -38,7 +39,7 @@ void t.test('power cuts during a takeover', await needsNodes(...PROGRAMS), async
   for (const host of cluster.hosts) await host.shell('sync')
 
   await cutDuring(server, [], 'stopping', '[ ! -e /run/k3s.wanted ]')
-  t.match(await server.shell(`${quote(process.execPath, MAIN)} status || echo exit $?`), UNFINISHED)
+  t.match(await server.shell(`${KEELSON} status || echo exit $?`), UNFINISHED)
   expectOk(await takeover(server, ['back', '--yes']))
   await expectWhole('the way back undoes a takeover that was cut while k3s stopped')
 
@@ -69,6 +70,7 @@ void t.test('power cuts during a takeover', await needsNodes(...PROGRAMS), async
   for (const outcome of await shop.moveOver()) expectOk(outcome)
   for (const host of cluster.hosts) await cluster.uninstall(host)
   await expectWhole("the pods get the network back that k3s's uninstall script has removed")
+  t.notMatch(await server.shell(`${KEELSON} why -A || :`), /exits with code/, 'nothing is blamed')
   t.match(JSON.stringify(await takeover(server, ['check'])), /k3s has been uninstalled/)
   for (const host of cluster.hosts) {
     await host.shell('sync')
@@ -78,6 +80,6 @@ void t.test('power cuts during a takeover', await needsNodes(...PROGRAMS), async
   await expectWhole('the script deletes nothing that Keelson needs')
 
   await agent.keelson(['reset', '--yes'])
-  const traces = '/var/lib/keelson/takeover /var/lib/kubelet* /etc/systemd/system/k3s*'
+  const traces = '/etc/keelson /var/lib/keelson/takeover /var/lib/kubelet* /etc/systemd/system/k3s*'
   t.equal(await agent.shell(`ls -d ${traces} 2>/dev/null || :`), '', 'k3s can be installed again')
 })

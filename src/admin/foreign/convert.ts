@@ -15,7 +15,7 @@ import {
 } from './folder-volumes.ts'
 import { allOf, isA, type Distribution } from './origin.ts'
 
-/** Only k3s itself removes these. A cloud's own controller puts the last one back when it starts. */
+/** Only k3s removes these. A cloud's own controller puts the last one back when it starts. */
 const K3S_FINALIZERS = new Set([
   'wrangler.cattle.io/node',
   'wrangler.cattle.io/managed-etcd-controller',

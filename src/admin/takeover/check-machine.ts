@@ -27,12 +27,10 @@ import { judgeUnfinished, readJournal, type Journal } from './journal.ts'
 import { judgeUnused } from './k3s-machine.ts'
 import { apiOwner, nodeAccessOf, withWorkingUrl, type NodeAccess } from './node-access.ts'
 import type { OldMachine, OldServer, Peer } from './old-machine.ts'
-import { networksBeside } from './old-network.ts'
+import { CNI_CONF_DIR, networksBeside } from './old-network.ts'
 import { memberHostsOf, readOldCluster } from './old-store.ts'
 import { signOfUninstall, surveyMachine } from './survey.ts'
 
-/** The old network's configuration stays in the usual folder, for the way back. */
-const CNI_CONF_DIR = '/etc/keelson/cni'
 /**
  * `--force` overrides no other failure: a takeover would lose data at once, or could not finish.
  */

@@ -5,6 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import { FILES } from '../../run/layout/machine-dir.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
 import { readSettings } from '../../run/settings/setting.ts'
+import { CNI_CONF_DIR } from './old-network.ts'
 import { JOURNAL_DIR, lockJournal, readJournal, removeJournal, type Journal } from './journal.ts'
 import { removeKubeletFolder, returnKubeletFolder } from './kubelet-folder.ts'
 import { unblockUnit } from './old-service.ts'
@@ -36,5 +37,7 @@ export async function forgetTakeover({ old, isUninstalled }: PastTakeover): Prom
   await (isUninstalled ? removeKubeletFolder() : returnKubeletFolder())
   await unblockUnit(old.unit)
   await removeJournal()
-  await rmdir(dirname(JOURNAL_DIR)).catch(() => undefined)
+  for (const folder of [dirname(JOURNAL_DIR), CNI_CONF_DIR, dirname(CNI_CONF_DIR)]) {
+    await rmdir(folder).catch(() => undefined)
+  }
 }

@@ -7,6 +7,9 @@ import { findProgram, runProgram } from '../../os/index.ts'
 import { hostNetworks, type HostNetwork } from '../../run/layout/ranges.ts'
 import type { Distribution } from '../foreign/origin.ts'
 
+/** Keelson's own, since the old network's configuration stays in the usual one for the way back. */
+export const CNI_CONF_DIR = '/etc/keelson/cni'
+
 const LINK = /^(cni0|flannel[.-].*|kube-ipvs0)$/
 const TABLE = / (kube-proxy|flannel-ipv[46])$/
 /** k3s's pods end without their runtime, so the rules of their host ports stay too. */

@@ -279,6 +279,6 @@ async function prove(
       `Keelson runs ${node}. Its pods that were ready (${pods.length}) are ready again${answers}.`,
     ),
     ...findings,
-    ...(isFirstServer(journal) ? await backUpVolumes(journal) : []),
+    ...(isFirstServer(journal) ? await backUpVolumes(journal, tell) : []),
   ]
 }

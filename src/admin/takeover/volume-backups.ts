@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { statfs } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { bytesText, errorText } from '../../base/index.ts'
+import { bytesText, errorText, listText } from '../../base/index.ts'
 import { usedBytes } from '../../kube/addons/local-volumes/copying.ts'
 import { roomForCopy } from '../../kube/addons/local-volumes/room.ts'
 import { verdictsOf, type Finding } from '../../kube/health/finding.ts'
@@ -10,7 +10,9 @@ import { createFile, findProgram } from '../../os/index.ts'
 import { FILES } from '../../run/layout/machine-dir.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
 import { readSettings } from '../../run/settings/setting.ts'
+import { backUp } from '../backups/backup.ts'
 import { changeSettings, listSettings } from '../machines/settings.ts'
+import { ownCluster } from '../target/index.ts'
 import type { Journal } from './journal.ts'
 import { driverDirIn } from './volumes.ts'
 
@@ -28,11 +30,10 @@ export async function createPassword(dir: string): Promise<void> {
 }
 
 /** Leaves backups alone that the user has chosen, and does not fill the server's own disk. */
-export async function backUpVolumes({
-  given,
-  node,
-  handover,
-}: Journal): Promise<readonly Finding[]> {
+export async function backUpVolumes(
+  { given, node, handover }: Journal,
+  tell: (progress: string) => void,
+): Promise<readonly Finding[]> {
   const { hint, ok, warning } = verdictsOf('backups')
   const { dataDir, rootDir } = readSettings(INIT_SETTINGS, given)
   const dir = resolve(dataDir)
@@ -69,11 +70,25 @@ export async function backUpVolumes({
   const changes = { 'backup-volumes': 'true', 'backup-password-file': password }
   const failure = await changeSettings(dir, changes, () => {}).then(() => undefined, errorText)
   if (failure !== undefined) return off(failure)
+  const unsaved = await takeFirst(dir, tell).then(() => undefined, errorText)
+  const advice = 'run keelson backup when all machines have moved'
   return [
+    ...(unsaved
+      ? [warning('VolumesNotSaved', `The first backup failed: ${unsaved}.`, advice)]
+      : []),
     hint(
       'BackupsOnOwnDisk',
       `The daily backup on this machine's disk includes the adopted volumes. Its password is in ${password}.`,
-      'run keelson backup for a first one, and set backup-to to another disk or to S3',
+      'set backup-to to another disk or to S3',
     ),
   ]
+}
+
+/** The schedule's first backup came before the setting, and its next one is a day away. */
+async function takeFirst(dir: string, tell: (progress: string) => void): Promise<void> {
+  tell('taking a first backup; your applications already run')
+  const progress = { tell, signal: new AbortController().signal }
+  const { volumes } = await backUp(await ownCluster(dir), {}, progress)
+  const failed = volumes.filter(({ outcome }) => outcome === 'failed')
+  if (failed.length > 0) throw new Error(`it lacks ${listText(failed.map(({ volume }) => volume))}`)
 }
