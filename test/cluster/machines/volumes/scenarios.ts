@@ -143,7 +143,12 @@ export async function volumeScenarios(t: Test, site: Site, client: KubeClient): 
     const askFrom = (host: Host) => host.shell('"$@"', process.execPath, ...args)
     t.match(await askFrom(holder), /"answer"/)
     t.match(await askFrom(hostBut(holder, standby)), /was not told to receive this volume/)
-    const forge = ({ name }: Host) => holder.shell(FORGE, KUBECONFIG, metadata.name, name)
+    // The nodes report each copy, which may fall between the read and the write.
+    const forge = (host: Host, tries = 5): Promise<string> =>
+      holder.shell(FORGE, KUBECONFIG, metadata.name, host.name).catch((error: Error) => {
+        if (tries > 1 && error.message.includes('(Conflict)')) return forge(host, tries - 1)
+        throw error
+      })
     await t.rejects(forge(holder), /can only change its own report/)
     await t.rejects(forge(hostBut(holder, standby)), /a volume placement that names it/)
   })
