@@ -21,7 +21,10 @@ const OF_AGENTS = ['allowed-unsafe-sysctls', 'capacity', 'cluster-domain', 'labe
 /** The settings with the `--like` of the last run, and with what `--k3s-config` says. */
 export async function withLike(own: UpSettings, warn: Warn): Promise<UpSettings> {
   const memo = join(own.dataDir, LIKE_FILE)
-  const kept = await parseFile(memo, (text) => JSON.parse(text) as Given)
+  // A data directory that cannot be used gets its own error later.
+  const kept = existsSync(memo)
+    ? await parseFile(memo, (text) => JSON.parse(text) as Given)
+    : undefined
   const { like, k3sConfig } = readSettings(UP_SETTINGS, { ...kept, ...own.given })
   if (like === '') {
     refuseK3sFlags(own.given)
