@@ -55,7 +55,8 @@ for (const args of own.flatMap(examplesOf)) {
     PARSED,
     args.join(' '),
   )
-  if (args[1] === 'check') t.match(await parseServerFlags(args.slice(2), {}), { type: 'run' })
+  if (args[0] === 'move' && args[1] === 'check')
+    t.match(await parseServerFlags(args.slice(2), {}), { type: 'run' })
 }
 
 checkCtl([], PROGRAM)
