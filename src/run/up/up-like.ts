@@ -42,7 +42,7 @@ export async function withLike(own: UpSettings, warn: Warn): Promise<UpSettings>
 /** A later run without the flags would start a second Ingress controller. */
 export async function keepLike({ dataDir, like, disable }: UpSettings): Promise<void> {
   const memo = join(dataDir, LIKE_FILE)
-  if (like === '') return rm(memo, { force: true })
+  if (like === '') return existsSync(memo) ? rm(memo) : undefined
   const given: Given = { like: [like], disable: [disable.join()] }
   await makeFolder(dataDir)
   await replaceFile(memo, Buffer.from(`${JSON.stringify(given)}\n`))
