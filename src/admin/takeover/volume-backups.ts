@@ -11,6 +11,7 @@ import { FILES } from '../../run/layout/machine-dir.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
 import { readSettings } from '../../run/settings/setting.ts'
 import { backUp } from '../backups/backup.ts'
+import type { FolderVolume } from '../foreign/folder-volumes.ts'
 import { changeSettings, listSettings } from '../machines/settings.ts'
 import { ownCluster } from '../target/index.ts'
 import type { Journal } from './journal.ts'
@@ -70,25 +71,30 @@ export async function backUpVolumes(
   const changes = { 'backup-volumes': 'true', 'backup-password-file': password }
   const failure = await changeSettings(dir, changes, () => {}).then(() => undefined, errorText)
   if (failure !== undefined) return off(failure)
-  const unsaved = await takeFirst(dir, tell).then(() => undefined, errorText)
+  const unsaved = await takeFirst(dir, handover.volumes, tell).then(() => undefined, errorText)
   const advice = 'run keelson backup when all machines have moved'
   return [
     ...(unsaved
-      ? [warning('VolumesNotSaved', `The first backup failed: ${unsaved}.`, advice)]
+      ? [warning('VolumesNotSaved', `The first backup is incomplete: ${unsaved}.`, advice)]
       : []),
     hint(
       'BackupsOnOwnDisk',
       `The daily backup on this machine's disk includes the adopted volumes. Its password is in ${password}.`,
-      'set backup-to to another disk or to S3',
+      'choose another disk or S3 with keelson settings set backup-to=PLACE',
     ),
   ]
 }
 
 /** The schedule's first backup came before the setting, and its next one is a day away. */
-async function takeFirst(dir: string, tell: (progress: string) => void): Promise<void> {
+async function takeFirst(
+  dir: string,
+  adopted: readonly FolderVolume[],
+  tell: (progress: string) => void,
+): Promise<void> {
   tell('taking a first backup; your applications already run')
   const progress = { tell, signal: new AbortController().signal }
   const { volumes } = await backUp(await ownCluster(dir), {}, progress)
-  const failed = volumes.filter(({ outcome }) => outcome === 'failed')
-  if (failed.length > 0) throw new Error(`it lacks ${listText(failed.map(({ volume }) => volume))}`)
+  const saved = volumes.filter(({ outcome }) => outcome === 'saved').map(({ volume }) => volume)
+  const lacking = adopted.map(({ name }) => name).filter((name) => !saved.includes(name))
+  if (lacking.length > 0) throw new Error(`it lacks the files of ${listText(lacking)}`)
 }
