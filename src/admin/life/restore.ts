@@ -100,7 +100,7 @@ function assertK3sFilesRead({ like }: BackupContents, flags: InitSettings): void
   if (unread === undefined) return
   throw new UsageError(
     `the backup's cluster is like ${like}, and this machine has ${unread}; ` +
-      `pass --like ${like}, and to leave that file unread also --k3s-config none`,
+      `pass --like ${like} to use that file, or --like ${like} --k3s-config none to ignore it`,
   )
 }
 

@@ -67,7 +67,9 @@ export async function readMachine(given: Flags, server?: string): Promise<Machin
   if (known !== undefined) assertSameRole(record, given.voteOnly ?? false)
   const name = checkedName(checked.name ?? known ?? defaultName())
   if (known !== undefined && name !== known) {
-    const advice = `pass --name ${known}, since a new name needs keelson reset, which deletes the data`
+    const advice =
+      `pass --name ${known} to keep that name. ` +
+      "A new name needs keelson reset, which deletes this machine's data"
     throw new Error(`${dir} belongs to the node ${known}, and not to ${name}; ${advice}`)
   }
   if (known !== undefined) await assertNoClone(dir, name, checked, server)
