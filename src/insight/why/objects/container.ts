@@ -90,7 +90,10 @@ function isFault({ exitCode }: ContainerStateTerminated, { pod, container }: Sub
   return exitCode !== 0 || (mustRun && pod.status.phase !== 'Failed')
 }
 
-/** A container that went with its node, its runtime or its sandbox is not to blame. */
+/**
+ * A container that went with its node, its runtime or its sandbox is not to blame. A sandbox that
+ * has changed more than once is a fault all the same.
+ */
 function failedLately(pod: Pod, { lastState }: ContainerStatus, evidence: Evidence): boolean {
   const exit = lastState?.terminated
   const endedAt = Date.parse(exit?.finishedAt ?? '')
@@ -98,6 +101,7 @@ function failedLately(pod: Pod, { lastState }: ContainerStatus, evidence: Eviden
   const graceMs = (pod.spec.terminationGracePeriodSeconds ?? 0) * 1000
   const isCause = (event: Event): boolean =>
     event.message?.startsWith('Pod sandbox changed') === true &&
+    (event.series?.count ?? event.count ?? 1) <= 1 &&
     endedAt - timeOfEvent(event) < graceMs + STOP_SLACK_MS
   return evidence.now - endedAt < RECOVERED_MS && !eventsOf(evidence, pod).some(isCause)
 }
