@@ -259,13 +259,17 @@ void test('the repair controllers delete leaked IPAddresses and create missing o
   await api.call('POST', ADDRESSES, { metadata, spec: { parentRef } })
   const { clusterIP } = specOf(await services.make('web'))
   await api.call('DELETE', `${ADDRESSES}/${String(clusterIP)}`)
+  runEach(worldLater(t, api), ...CLAIM_REPAIRS)
+  // Until then the next Service could be given the same address, which is drawn at random.
+  await until('the address is claimed again', async () =>
+    (await services.claimed()).includes(String(clusterIP)),
+  )
+
   // It was made before services had addresses.
   const old = { kind: 'Service', apiVersion: 'v1', metadata: { name: 'old', namespace: 'default' } }
   const value = Buffer.from(JSON.stringify({ ...old, spec: { type: 'ClusterIP', ports: PORTS } }))
   const key = Buffer.from('/registry/services/specs/default/old')
   await services.store.unary(method('etcdserverpb.KV', 'Put'), { key, value })
-
-  runEach(worldLater(t, api), ...CLAIM_REPAIRS)
   const isMended = async (): Promise<boolean> => {
     const { clusterIP: given } = specOf(await api.call('GET', `${SPACE}/old`))
     return String(await services.claimed()) === [clusterIP, given].map(String).toSorted().join()
