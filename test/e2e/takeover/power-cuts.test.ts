@@ -39,7 +39,13 @@ void t.test(
     const [server, agent] = cluster.hosts as [ChaosHost, ChaosHost]
     const expectOk = (outcome: Outcome) => t.ok(outcome.ok, problemsIn(outcome).join('\n'))
     const expectWhole = async (what: string): Promise<void> => {
-      t.strictSame(await shop.lostRows(), [], what)
+      const lost = await shop.lostRows().catch(async (error: unknown) => {
+        t.comment(
+          await server.shell(`${KEELSON} kubectl get pods -A -o wide; ${KEELSON} why -A || :`),
+        )
+        throw error
+      })
+      t.strictSame(lost, [], what)
       await shop.untilGreets('first')
       await retryStep('a row is added', () => shop.addRow())
     }
