@@ -56,6 +56,21 @@ export class SyncListenerPromise<Value> implements PromiseLike<Value> {
     return turned
   }
 
+  /** Calls `onEnd` with either outcome, which it then passes on. */
+  finally(onEnd: () => void): SyncListenerPromise<Value> {
+    const after = new SyncListenerPromise<Value>()
+    const onValue = (value: Value): void => {
+      onEnd()
+      after.settle(value)
+    }
+    const onError = (error: unknown): void => {
+      onEnd()
+      after.fail(error)
+    }
+    this.listen({ onValue, onError })
+    return after
+  }
+
   // oxlint-disable-next-line unicorn/no-thenable -- it is awaited on purpose
   then<Kept = Value, Caught = never>(
     onValue?: ((value: Value) => Kept | PromiseLike<Kept>) | null,

@@ -11,6 +11,9 @@ import type {
 } from '../proto/generated/messages.ts'
 import type { Lessor } from '../state/lease/index.ts'
 import type { HistoryHash, MvccStore, WatchHub } from '../state/mvcc/index.ts'
+import type { LoadCaller } from './load/accounts.ts'
+import type { LoadLedger } from './load/ledger.ts'
+import type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
 import type { MemberMetrics, MemberStatus } from './metrics/member-metrics.ts'
 
 export type { ApplyReply } from '../state/apply/index.ts'
@@ -38,6 +41,12 @@ export type MemberErrorCode =
 /** A call that this member could not serve. */
 export class MemberError extends KeelsonError<MemberErrorCode> {}
 
+/** A shared instance: under overload, capturing a stack trace per error would dominate the CPU. */
+export const TOO_MANY_REQUESTS: MemberError = new MemberError(
+  'tooManyRequests',
+  'too many requests are pending on this member, or a limit refuses this one',
+)
+
 /** The ids that go into response headers, and the member's name. */
 export interface MemberIdentity {
   readonly id: bigint
@@ -46,7 +55,7 @@ export interface MemberIdentity {
 }
 
 /** The caller that waits for a reply. An AbortSignal and a gRPC call both qualify. */
-export interface Caller {
+export interface Caller extends LoadCaller {
   /** Whether the caller has cancelled. */
   readonly aborted: boolean
   /** The authenticated user, if known. Read only while auth is enabled. */
@@ -92,6 +101,12 @@ export interface Member {
   readonly move: Pick<EtcdMoveApplier, 'record' | 'isUnderWay'>
   /** The latest changes of leases, users and roles. */
   readonly journal: Pick<RecordJournal, 'after' | 'keep'>
+  /** Counts the costs of clients and prefixes, and applies the operator's limits. */
+  readonly load: LoadLedger
+  /** This member's load in about the last `periodMs`. */
+  ownLoad(periodMs: number): MemberLoadReport
+  /** The same from every member. It needs no quorum, and never rejects for a silent member. */
+  clusterLoad(periodMs: number): Promise<readonly MemberLoadAnswer[]>
   /** The time that a revision would get now, in Unix milliseconds. */
   time(): number
   /** Raft's current term. */

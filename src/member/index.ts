@@ -7,6 +7,7 @@
  * - limits.ts: the bounds of queues, batches and waits.
  * - options.ts: a member's settings, and its clock, disk and network.
  * - metrics/: counters and histograms.
+ * - load/: which clients and prefixes cause the load, and the operator's limits on them.
  * - api.ts: `Member`, which the gRPC services call.
  * - disk/: the data directory, and the layers under the log and the state, on LevelDB or in memory.
  * - context.ts: what all parts of a running member share.
@@ -50,6 +51,14 @@ export { namesIn } from './disk/level/files.ts'
 export { linkedFolder, placeLog } from './disk/level/log-folder.ts'
 export { noteCut } from './disk/cut-marker.ts'
 export { LIMITS } from './limits.ts'
+export type { LoadAccount } from './load/accounts.ts'
+export { addTotals, costOf, largestShare, Measure, noTotals, totalOf } from './load/counts.ts'
+export type { LoadMeasure, LoadTotals } from './load/counts.ts'
+export { LOAD_HISTORY_MS, LOAD_STEP_MS, type LoadStep } from './load/history.ts'
+export { listedPrefix, rollUp, spanOfPrefix } from './load/prefixes.ts'
+export type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
+export { keyValueBytes, txnReplyBytes, type KeyedRequest } from './load/request-keys.ts'
+export type { OpenWatch } from './load/watches.ts'
 export { isUnknownCall } from './loop/peer-calls.ts'
 export { logLine } from './debug/log-lines.ts'
 export { isMemberLocked } from './disk/member-lock.ts'

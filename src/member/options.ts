@@ -82,6 +82,8 @@ export interface MemberOptions {
   readonly leaseGraceSeconds: number
   /** The bound of the requests that wait for a leader, and of a leader's uncommitted entries. */
   readonly pendingBytesMax: number
+  /** The bounds of the `WriteWindow`, in the unit of `FairQueue`. */
+  readonly writeWindow: { readonly costMin: number; readonly costMax: number }
   /** Automatic compaction keeps `retention` milliseconds or revisions; 0 disables it. */
   readonly autoCompaction: AutoCompaction
   /** The interval between hash comparisons of the members' data; 0 disables them. */
@@ -128,6 +130,8 @@ export const MEMBER_DEFAULTS = {
   leaseCheckpoint: true,
   leaseGraceSeconds: 300,
   pendingBytesMax: 256 * 1024 * 1024,
+  // At least about 120 small writes, or two of 256 KB.
+  writeWindow: { costMin: 512 * 1024, costMax: 64 * 1024 * 1024 },
   autoCompaction: { mode: 'periodic', retention: 0 },
   corruptCheckMs: 0,
   compactHashCheckMs: 0,

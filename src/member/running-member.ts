@@ -16,6 +16,9 @@ import type {
 import type { MemberContext } from './context.ts'
 import { stateMeta, type OpenedStateMachine } from './disk/state.ts'
 import type { MemberStorage } from './disk/storage.ts'
+import { LoadLedger } from './load/ledger.ts'
+import type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
+import { ledgerViewOf } from './load/state-view.ts'
 import { MembershipManager } from './membership/own-membership.ts'
 import { MemberRunState } from './loop/run-state.ts'
 import { CLOCK_CALL } from './loop/cluster-clock.ts'
@@ -29,6 +32,7 @@ import { readsSpans, WideTxnProposer } from './loop/wide-txns.ts'
 import { storeMetrics, type MemberMetrics, type MemberStatus } from './metrics/member-metrics.ts'
 import { StorageHousekeeper } from './upkeep/housekeeper.ts'
 import { Leases } from './upkeep/leases.ts'
+import { LoadReporter } from './upkeep/load-reports.ts'
 import { MemberUpkeepTasks } from './upkeep/upkeep.ts'
 import { WatchHubDriver } from './upkeep/watch-pump.ts'
 
@@ -42,6 +46,7 @@ export class RunningMember implements Member {
   readonly options: MemberContext['options']
   readonly membership: MembershipManager
   readonly upkeep: MemberUpkeepTasks
+  readonly load: LoadLedger
   readonly peerCalls: RaftPeerRpcRouter
   /** The handlers that the peer transport calls. */
   readonly peerEvents: PeerTransportHandlers
@@ -55,6 +60,7 @@ export class RunningMember implements Member {
   readonly #leases: Leases
   readonly #proposer: RaftProposalAdmitter
   readonly #wideTxns: WideTxnProposer
+  readonly #loadReports: LoadReporter
   #closed: Promise<void> | undefined
 
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
@@ -66,7 +72,12 @@ export class RunningMember implements Member {
     this.#storage = context.storage
     this.#raft = raft
     this.#runState = new MemberRunState((reason) => this.#halt(reason), onFatal)
-    const replication = new Replication(context, raft, this.#runState, this.#replicationEvents())
+    this.load = new LoadLedger(context.deps.clock, {
+      ...ledgerViewOf(this),
+      askPeers: () => this.#loadReports.lightestOfPeers(),
+    })
+    const events = this.#replicationEvents()
+    const replication = new Replication(context, raft, this.#runState, events, this.load.mix)
     const leaderCalls = new RaftLeaderRpcRouter(context, replication, () => this.leading)
     this.#replication = replication
     this.#watches = new WatchHubDriver(context.deps.clock, this.store, (error) =>
@@ -75,7 +86,7 @@ export class RunningMember implements Member {
     this.#keeper = new StorageHousekeeper(context, replication, () => this.upkeep.space.isAmple)
     this.#leases = new Leases(context, this, leaderCalls)
     this.upkeep = new MemberUpkeepTasks(context, this, this.#keeper)
-    this.#proposer = new RaftProposalAdmitter(context, replication, this.upkeep.quota)
+    this.#proposer = new RaftProposalAdmitter(context, replication, this.upkeep.quota, this.load)
     this.membership = new MembershipManager({
       ...context,
       replication,
@@ -85,6 +96,7 @@ export class RunningMember implements Member {
     this.peerCalls = new RaftPeerRpcRouter(context.transport, context.options.laterPeerCalls)
     this.peerCalls.serve(CLOCK_CALL, () => replication.clusterClock.answer())
     this.#wideTxns = new WideTxnProposer(context, this.#proposer, this.peerCalls)
+    this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
@@ -221,6 +233,14 @@ export class RunningMember implements Member {
     }
   }
 
+  ownLoad(periodMs: number): MemberLoadReport {
+    return this.#loadReports.own(periodMs)
+  }
+
+  clusterLoad(periodMs: number): Promise<readonly MemberLoadAnswer[]> {
+    return this.#loadReports.cluster(periodMs)
+  }
+
   pinState(): Promise<DiskStoreReadView> {
     return this.#storage.state.backend.snapshot()
   }
@@ -284,6 +304,7 @@ export class RunningMember implements Member {
       ticked: () => {
         this.#keeper.ticked()
         this.#wideTxns.ticked()
+        this.#loadReports.ticked()
         if (this.#replication.fullDisk.error === undefined) this.membership.ticked()
       },
       stateReceived: (next) => this.#replaceState(next),
@@ -304,6 +325,7 @@ export class RunningMember implements Member {
     this.membership.stop()
     this.#keeper.halt()
     this.#watches.halt()
+    this.load.halt()
     this.upkeep.stop()
     this.#replication.halt(reason)
     this.#leases.expiry.follow()

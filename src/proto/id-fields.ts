@@ -24,6 +24,8 @@ export const idFields: Readonly<Record<string, readonly string[]>> = {
   'membershippb.Member': ['ID'],
   'membershippb.ClusterMemberAttrSetRequest': ['member_ID'],
   'keelson.membership.ChangeContext': ['ID', 'request_id'],
+  'keelson.load.MemberLoad': ['id'],
+  'keelson.load.PeerLoad': ['id'],
 
   // Leases, and what is attached to one.
   'leasepb.Lease': ['ID'],

@@ -1,8 +1,16 @@
 import type { Duplex } from 'node:stream'
+import type { ClientPath } from '../base/index.ts'
 import type { Encodable } from '../proto/generated/messages.ts'
 import type { Method } from '../proto/index.ts'
-import type { RpcServiceTable } from './handler.ts'
+import type { RpcCallContext, RpcServiceTable } from './handler.ts'
 import type { RpcClientTls, TlsAcceptorEvent, RpcServerTls } from './tls/options.ts'
+
+/** What a server needs to share its time for reading input among its clients. */
+export interface RpcClientShares {
+  /** Whether a light client is waiting beside heavy ones, so that turns must be short. */
+  isShared(): boolean
+  clientOf(connection: Pick<RpcCallContext, 'peer' | 'commonName'>): ClientPath
+}
 
 /** Server-side limits of one engine. */
 export interface RpcServerOptions {
@@ -11,6 +19,8 @@ export interface RpcServerOptions {
   readonly concurrentStreamsMax: number
   /** Limit on the bytes of partial requests and unread replies across all connections. */
   readonly heldBytesMax?: number
+  /** Without this, input is read in the order of its arrival. grpc-js ignores it. */
+  readonly shares?: RpcClientShares
   /** The minimum interval between pings of an idle client (etcd: 5 s). */
   readonly keepaliveMinTimeMs: number
   /** The server pings a connection this often (etcd: 2 h), and waits `keepaliveTimeoutMs`. */

@@ -12,6 +12,7 @@ import { createElectionService } from './services/election.ts'
 import { createHealthService } from './services/health.ts'
 import { createKvService } from './services/kv.ts'
 import { createLeaseService } from './services/lease.ts'
+import { createLoadService } from './services/load.ts'
 import { InProcessServiceClient } from './services/local-calls.ts'
 import { createLockService } from './services/lock.ts'
 import { createMaintenanceService } from './services/maintenance.ts'
@@ -19,7 +20,7 @@ import { createPastService } from './services/past.ts'
 import type { EtcdServiceOptions } from './options.ts'
 import { CachingPasswordVerifier } from './auth/password-checks.ts'
 import { logSlowCalls } from './slow-calls.ts'
-import { watchRefusal } from './services/watch/permission.ts'
+import { permitWatch } from './services/watch/permission.ts'
 import { createWatchService } from './services/watch/watch.ts'
 
 /** etcd's default interval between progress notifications. */
@@ -62,8 +63,8 @@ export function createServices(
       requestBytesMax: maxRequestBytes,
       progressNotifyMs: progressNotifyMs === 0 ? PROGRESS_NOTIFY_MS : progressNotifyMs,
       workTimes: options.workTimes,
-      refusalOf: (call, request) =>
-        member.auth.enabled ? watchRefusal(member, callers, call, request) : undefined,
+      permit: (call, request) =>
+        member.auth.enabled ? permitWatch(member, callers, call, request) : undefined,
     }),
     'etcdserverpb.Lease': createLeaseService(member, options, callers),
     'etcdserverpb.Auth': createAuthService(member, {
@@ -75,6 +76,7 @@ export function createServices(
     'etcdserverpb.Cluster': createClusterService(member),
     'etcdserverpb.Maintenance': createMaintenanceService(member, options),
     'keelson.past.Past': createPastService(member, options),
+    'keelson.load.Load': createLoadService(member, clock),
     'grpc.health.v1.Health': createHealthService(),
   }
   const guarded = authorized(services, member, callers)

@@ -9,9 +9,10 @@ import { LeaseExpiry } from '../../src/member/upkeep/lease-expiry.ts'
 import { BATCH_BYTES_MAX, RaftLogWriter } from '../../src/member/loop/log-writer.ts'
 import { RaftProposalTracker } from '../../src/member/loop/proposals.ts'
 import { LinearizableReadQueue } from '../../src/member/loop/read-queue.ts'
+import { WriteWindow } from '../../src/member/loop/write-window.ts'
 import { realClock } from '../../src/os/index.ts'
 import { BatchingBackend } from '../../src/member/disk/batching-backend.ts'
-import { MemberError } from '../../src/member/index.ts'
+import { MEMBER_DEFAULTS, MemberError } from '../../src/member/index.ts'
 import { codec } from '../../src/proto/index.ts'
 import type { Entry, ProposalRefusal, RaftStorageWrite } from '../../src/raft/core/index.ts'
 import { createWorld, MemoryDisk, type SimWorld } from '../../src/verify/sim/index.ts'
@@ -36,10 +37,9 @@ function watch(promise: PromiseLike<unknown>): { outcome: string } {
 }
 
 function newProposals(world: SimWorld, queueBytesMax = 1000): RaftProposalTracker {
-  return new RaftProposalTracker(world.clock, seededRandom(1), {
-    timeoutMs: 7000,
-    queueBytesMax,
-  })
+  const window = new WriteWindow(world.clock, MEMBER_DEFAULTS.writeWindow, () => true)
+  const limits = { timeoutMs: 7000, queueBytesMax }
+  return new RaftProposalTracker(world.clock, seededRandom(1), limits, window)
 }
 
 test('a timer of 2^31 ms or more does not fire immediately', async (t) => {
@@ -78,7 +78,7 @@ test('proposals are batched in order, and complete, fail, time out or cancel', a
     proposals.first(1000).map(({ data }) => data[0]),
     [3, 4],
   )
-  t.type(proposals.settle(a, { reply: {} }), 'number')
+  t.ok(proposals.settle(a, { reply: {} }))
   t.notOk(proposals.settle(a, { reply: {} }), 'an entry that comes twice settles nothing')
   t.notOk(proposals.settle(a - 1n, { reply: {} }), 'nor does one of another life')
   t.notOk(proposals.settle(a + 2n ** 63n, { reply: {} }), 'whatever its id')
@@ -133,7 +133,7 @@ test('only a proposal that was never sent to the leader is queued again', async 
     'a later term ends only what an earlier leader may have',
   )
   proposals.taken(1, 6)
-  t.type(proposals.settle(a, { reply: {} }), 'number')
+  t.ok(proposals.settle(a, { reply: {} }))
   await world.runFor(1)
   t.equal(seen[0]?.outcome, 'done')
 })
@@ -386,7 +386,7 @@ test('the applier works in slices, pauses on overload and skips dropped entries'
         return { reply: {} }
       },
       applyConf: ({ index }) => did.push(`conf ${index}`),
-      settle: (id) => did.push(`settle ${id}`),
+      settle: (id) => void did.push(`settle ${id}`),
       sliceDone: (index, term) => did.push(`done ${index} of ${term}`),
       overloaded: () => state.overloaded,
       fatal: (error) => fatal.push(error),

@@ -51,3 +51,29 @@ void test('small socket reads are handled at once, however long each takes', asy
   for (let at = 0; at < 5; at++) turns.read(reader, Buffer.alloc(100))
   t.equal(read, 5)
 })
+
+void test("a quiet client's input overtakes a flood, whose chunks stay in order", async (t) => {
+  const turns = new InputReadScheduler(() => true)
+  const read: string[] = []
+  let user = 'before'
+  const readerOf = (name: string) => ({
+    read: (chunk: Buffer) => {
+      work(2)
+      read.push(`${name} ${chunk.readUInt8()}`)
+    },
+    pause: () => {},
+    resume: () => {},
+    client: () => [name === 'flood' ? user : name, '', name],
+  })
+  const flood = readerOf('flood')
+  for (let at = 0; at < 10; at++) {
+    // A connection belongs to another client after a login.
+    if (at === 5) user = 'after'
+    turns.read(flood, Buffer.alloc(CHUNK_BYTES, at))
+  }
+  turns.read(readerOf('quiet'), Buffer.alloc(2000))
+  while (read.length < 11) await turn()
+  t.ok(read.indexOf('quiet 0') <= 2, read.join())
+  const flooded = read.filter((chunk) => chunk !== 'quiet 0')
+  t.same(flooded, flooded.toSorted())
+})

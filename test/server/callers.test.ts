@@ -11,8 +11,9 @@ import { CallerAuthenticator, type JwtTokenProvider } from '../../src/server/aut
 import { PasswordHashQueue } from '../../src/server/auth/hash-queue.ts'
 import { jwtTokens, type JwtOptions } from '../../src/server/auth/jwt.ts'
 import { CachingPasswordVerifier } from '../../src/server/auth/password-checks.ts'
-import { watchRefusal } from '../../src/server/services/watch/permission.ts'
+import { permitWatch } from '../../src/server/services/watch/permission.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
+import { newLedger } from './ledger-fixture.ts'
 
 // How members find out who calls: passwords, tokens, certificates.
 
@@ -345,6 +346,7 @@ test("a caller's permissions come from the auth state after a snapshot install",
   const lagging = () => {
     const member = {
       auth: before,
+      load: newLedger(),
       status: () => ({ raft: { applied: 5 } }),
       linearizable: () => {
         member.auth = after
@@ -361,8 +363,13 @@ test("a caller's permissions come from the auth state after a snapshot install",
 
   const watched = lagging()
   const key = { key: Uint8Array.of(1), rangeEnd: new Uint8Array(0) }
-  const refusal = await watchRefusal(watched, new CallerAuthenticator(watched, options), call, key)
-  t.match(refusal, /PermissionDenied/)
+  const permission = await permitWatch(
+    watched,
+    new CallerAuthenticator(watched, options),
+    call,
+    key,
+  )
+  t.match(permission, { refusal: /PermissionDenied/ })
 
   const hashed = lagging()
   const service = { Hash: () => ({ hash: 1 }) }

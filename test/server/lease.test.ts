@@ -13,6 +13,7 @@ import type { CallerAuthenticator } from '../../src/server/auth/callers.ts'
 import { answerInOrder } from '../../src/server/services/answer-in-order.ts'
 import { createLeaseService } from '../../src/server/services/lease.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
+import { newLedger } from './ledger-fixture.ts'
 import { SlowClock } from './slow-clock.ts'
 
 const LEASES = 3000
@@ -24,6 +25,7 @@ function serve(member: object, clock: SlowClock): ReturnType<typeof createLeaseS
   const served = {
     auth: { enabled: false },
     identity: { clusterId: 7n, id: 8n },
+    load: newLedger(),
     store: { revision: 1 },
     term: () => 3,
     linearizable: () => Promise.resolve(),

@@ -14,6 +14,7 @@ import { isLongRange, longRange } from '../../src/server/services/long-range.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from '../state/mvcc/memory-world.ts'
 import { allKeys, deleteOf, putOf, rangeOf } from '../state/mvcc/requests.ts'
 import { seedsOf } from '../harness/seeds.ts'
+import { newLedger } from './ledger-fixture.ts'
 import { SlowClock } from './slow-clock.ts'
 
 const reply = codec('etcdserverpb.RangeResponse')
@@ -23,6 +24,7 @@ class RangeFixture {
   readonly leases = new MemoryLeases([])
   store: MvccStore = restoredStore(new MemoryBackend(), { pageBytes: 4000, cacheBytes: 20_000 })
   readonly clock = new SlowClock()
+  readonly load = newLedger()
   readonly #caller = new AbortController()
   readonly time = {
     clock: this.clock as unknown as Clock,
@@ -42,6 +44,7 @@ class RangeFixture {
     return {
       identity: { clusterId: 7n, id: 8n, name: 'm' },
       term: () => 3,
+      load: this.load,
       linearizable: () => Promise.resolve(),
       auth: { enabled: false },
       get store() {
@@ -64,7 +67,7 @@ class RangeFixture {
         return signal.aborted
       },
     }
-    return longRange(this.member, request, call, this.time)
+    return longRange(this.member, request, call, this.time, this.load.connectionOf(call))
   }
 
   async answer(request: RangeRequest): Promise<RangeResponse> {

@@ -16,6 +16,7 @@ import {
 } from '../../src/server/services/watch/watch.ts'
 import { ManualClock } from '../harness/manual-clock.ts'
 import { HubWorld } from '../state/mvcc/watch-fixture.ts'
+import { newLedger } from './ledger-fixture.ts'
 
 /** Requests that a test sends one by one. */
 export class Requests implements AsyncIterable<WatchRequest> {
@@ -150,6 +151,7 @@ export class WatchedMember {
     this.world = world
     const member = {
       identity: { id: 22n, clusterId: 11n, name: 'm' },
+      load: newLedger(),
       watchHub: this.world.hub,
       term: () => 3,
       leader: () => this.#leader,

@@ -33,6 +33,15 @@ export class Fifo<Item> implements Iterable<Item> {
     return item
   }
 
+  /** Takes the newest item out. */
+  pop(): Item | undefined {
+    if (this.#length === 0) return undefined
+    const place = this.#place(--this.#length)
+    const item = this.#places[place]
+    this.#places[place] = undefined
+    return item
+  }
+
   /** Removes the items for which `keeps` returns false. */
   filter(keeps: (item: Item) => boolean): void {
     const { length } = this

@@ -4,11 +4,16 @@ import { codec, type InternalRaftRequest } from '../../proto/index.ts'
 import type { Entry } from '../../raft/core/index.ts'
 import { ApplyTimes, type RequestKindHistograms } from '../metrics/apply-times.ts'
 import { LIMITS } from '../limits.ts'
+import { Measure } from '../load/counts.ts'
+import { writeReplyBytes } from '../load/request-keys.ts'
 import type { MemberDeps } from '../options.ts'
+import type { PendingProposal } from './pending-proposal.ts'
 
 const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 
 type ConfEntry = Extract<Entry, { type: 'conf' }>
+
+type AnsweredRequest = Pick<PendingProposal, 'account' | 'arrivedAt'>
 
 /** The applier's dependencies. All calls are synchronous. */
 export interface RaftEntryApplierHost {
@@ -17,8 +22,8 @@ export interface RaftEntryApplierHost {
   /** Applies one request; undefined is the empty entry of a new leader. */
   applyNormal(entry: Entry, request: InternalRaftRequest | undefined): ApplyOutcome | undefined
   applyConf(entry: ConfEntry): void
-  /** Answers the request with this id. Returns when it arrived, if it waits on this member. */
-  settle(id: bigint, outcome: ApplyOutcome): number | undefined
+  /** Answers the request with this id, and returns it if it waits on this member. */
+  settle(id: bigint, outcome: ApplyOutcome): AnsweredRequest | undefined
   /** A slice ended at this entry. The host releases reads, serves watchers and notifies Raft. */
   sliceDone(index: number, term: number): void
   /** Whether applying must wait for a flush. The host calls `resume` after the flush. */
@@ -38,8 +43,8 @@ export class RaftEntryApplier {
   readonly #host: RaftEntryApplierHost
   readonly #log: Log
   readonly #queue = new Fifo<Entry>()
-  /** When the request of the last applied entry arrived, if its caller waits on this member. */
-  #asked: number | undefined = undefined
+  /** The request of the last applied entry, if its caller waited on this member. */
+  #answered: AnsweredRequest | undefined = undefined
   /** When applying began to wait for a flush; infinite while it does not wait. */
   #heldSince = Infinity
   #scheduled = false
@@ -113,7 +118,12 @@ export class RaftEntryApplier {
           })
         }
         times?.applying.note(now - before)
-        if (this.#asked !== undefined) times?.answering.note(now - this.#asked)
+        if (this.#answered === undefined) continue
+        const { account, arrivedAt } = this.#answered
+        times?.answering.note(now - arrivedAt)
+        account?.add(Measure.busyMs, now - before)
+        account?.add(Measure.writeMs, now - arrivedAt)
+        account?.add(Measure.writes, 1)
       } while (this.backlog > 0 && now < end && !this.#host.overloaded())
       if (last !== undefined) this.#host.sliceDone(last.index, last.term)
     } catch (error) {
@@ -131,7 +141,7 @@ export class RaftEntryApplier {
 
   /** Returns the histograms in which to record the entry's duration. */
   #apply(entry: Entry): RequestKindHistograms | undefined {
-    this.#asked = undefined
+    this.#answered = undefined
     if (entry.type === 'conf') {
       this.#host.applyConf(entry)
       return undefined
@@ -145,7 +155,9 @@ export class RaftEntryApplier {
     const outcome = this.#host.applyNormal(entry, request)
     if (outcome === undefined) return undefined
     const id = request.header?.ID
-    if (id !== undefined) this.#asked = this.#host.settle(id, outcome)
+    if (id !== undefined) this.#answered = this.#host.settle(id, outcome)
+    if ('reply' in outcome)
+      this.#answered?.account?.add(Measure.sentBytes, writeReplyBytes(outcome.reply))
     return this.times.of(request, outcome)
   }
 }

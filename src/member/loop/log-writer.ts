@@ -1,6 +1,7 @@
 import { assert, DurationHistogram, type Clock } from '../../base/index.ts'
 import type { RaftStorageWrite } from '../../raft/core/index.ts'
 import { DISK_BUCKETS } from '../metrics/buckets.ts'
+import { RecentDurations } from '../metrics/recent-durations.ts'
 
 /** The size at which a batch is closed. Further writes go into the next batch. */
 export const BATCH_BYTES_MAX = 8 * 1024 * 1024
@@ -23,6 +24,7 @@ export interface RaftLogWriterHost {
 export class RaftLogWriter {
   /** Durations of batches with entries or a snapshot. Other batches may not need a sync. */
   readonly syncs = new DurationHistogram(DISK_BUCKETS)
+  readonly recentSyncs: RecentDurations = new RecentDurations()
   /** The batch that is being written. */
   inFlight: Promise<void> | undefined
   readonly #clock: Clock
@@ -92,7 +94,10 @@ export class RaftLogWriter {
     const syncs = batch.some(
       ({ entries, snapshot }) => entries.length > 0 || snapshot !== undefined,
     )
-    if (syncs) this.syncs.note(this.#clock.now() - started)
+    if (!syncs) return
+    const now = this.#clock.now()
+    this.syncs.note(now - started)
+    this.recentSyncs.note(now, now - started)
   }
 
   /** A write with a snapshot gets its own batch: it replaces the log that later writes extend. */

@@ -1,16 +1,24 @@
 import type { ApplyOutcome, ApplyReply } from '../../state/apply/index.ts'
-import { Fifo, SyncListenerPromise, type Clock, type Random, type Timer } from '../../base/index.ts'
-import { MemberError, type Caller } from '../api.ts'
+import {
+  EMPTY_BYTES,
+  Fifo,
+  SyncListenerPromise,
+  type Clock,
+  type Random,
+  type Timer,
+} from '../../base/index.ts'
+import { MemberError, TOO_MANY_REQUESTS, type Caller } from '../api.ts'
+import type { LoadAccount } from '../load/accounts.ts'
+import { Measure } from '../load/counts.ts'
 import { ProposalOverloadDetector } from './congestion.ts'
+import { PendingProposal } from './pending-proposal.ts'
+import { WriteGate } from './write-gate.ts'
+import type { WriteWindow } from './write-window.ts'
 
 /** How many finished requests may stay queued behind unfinished ones. */
 const OVER_MAX = 1024
 
-/** Shared instances: under overload, capturing a stack trace per error would dominate the CPU. */
-export const TOO_MANY_REQUESTS = new MemberError(
-  'tooManyRequests',
-  'too many requests are pending on this member',
-)
+/** A shared instance: under overload, capturing a stack trace per error would dominate the CPU. */
 const TOO_LATE = new MemberError('timeout', 'the request was not applied in time')
 
 export interface ProposalLimits {
@@ -18,44 +26,18 @@ export interface ProposalLimits {
    * How long a caller waits for its request to be applied (etcd: 5 s and two election timeouts).
    */
   readonly timeoutMs: number
-  /** The bytes of requests that may wait for a leader. More are refused with `tooManyRequests`. */
+  /** The bytes of requests that may wait for Raft. More are refused with `tooManyRequests`. */
   readonly queueBytesMax: number
-}
-
-/** One request: both the proposal for Raft and the result that its caller waits for. */
-class PendingProposal extends SyncListenerPromise<ApplyReply> {
-  readonly type = 'normal'
-  /** Its position among all requests since the member started. */
-  readonly sequence: number
-  readonly caller: Caller
-  /** Its deadline on the monotonic clock. */
-  readonly due: number
-  readonly data: Uint8Array
-  /** The term in which it was handed to raft; undefined while it is queued. */
-  proposedTerm: number | undefined = undefined
-  /** Whether it has been answered. */
-  over = false
-
-  constructor(sequence: number, data: Uint8Array, caller: Caller, due: number) {
-    super()
-    this.sequence = sequence
-    this.data = data
-    this.caller = caller
-    this.due = due
-  }
-
-  get queued(): boolean {
-    return !this.over && this.proposedTerm === undefined
-  }
 }
 
 /**
  * Tracks this member's requests from the call until their entries are applied here.
  *
- * A request stays queued until Raft accepts it, which needs a known leader. It ends when its entry
- * is applied, when it times out, or when an entry of a later term than its own is applied. In the
- * last case it was lost with the old leader, but may still be applied if that member returns and
- * forwards it.
+ * A client's request first passes the {@link WriteGate}; the member's own, such as the expiry of a
+ * lease, do not wait there. A request then stays queued until Raft accepts it, which needs a known
+ * leader. It ends when its entry is applied, when it times out, or when an entry of a later term
+ * than its own is applied. In the last case it was lost with the old leader, but may still be
+ * applied if that member returns and forwards it.
  *
  * Ids count up from a random base, so pending requests are sorted by id. They nearly always finish
  * in that order, so the next one to finish is at or near the front.
@@ -69,19 +51,24 @@ export class RaftProposalTracker {
   /** Sorted by sequence. A finished request is removed when it reaches the front. */
   readonly #waiting = new Fifo<PendingProposal>()
   #pending = 0
-  /** Requests not yet handed to Raft, in arrival order. Finished ones are removed likewise. */
+  readonly #window: WriteWindow
+  readonly #gate: WriteGate
+  /** Requests for the next turn of Raft, in order. Finished ones are removed likewise. */
   readonly #queue = new Fifo<PendingProposal>()
   #queued = 0
+  /** The bytes of the held and the queued requests. */
   #queueBytes = 0
   readonly #congestion: ProposalOverloadDetector
   /** One timer for all requests: a timer each would cost more than the request. */
   #expiry: Timer | undefined
 
-  constructor(clock: Clock, random: Random, limits: ProposalLimits) {
+  constructor(clock: Clock, random: Random, limits: ProposalLimits, window: WriteWindow) {
     this.#clock = clock
     this.#limits = limits
     this.#congestion = new ProposalOverloadDetector(limits.timeoutMs)
     this.#idBefore = random.next64() >> 1n
+    this.#window = window
+    this.#gate = new WriteGate(this.#window)
   }
 
   /** Returns an id that is unique on this member. Its base is random per member and start. */
@@ -98,27 +85,64 @@ export class RaftProposalTracker {
     return this.#queued
   }
 
-  /** Whether a new request would time out behind the pending ones, and should be refused. */
-  get crowded(): boolean {
-    return this.#congestion.refuses(this.#clock.now(), this.#pending)
+  /** The requests that wait for their clients' turns. */
+  get held(): number {
+    return this.#gate.held
   }
 
-  /** Queues an encoded request, which must carry the newest id. Settles with its apply result. */
-  add(data: Uint8Array, caller: Caller): SyncListenerPromise<ApplyReply> {
+  /** Whether `release` would queue a request. */
+  get mayRelease(): boolean {
+    return this.#gate.isOpen
+  }
+
+  /**
+   * Whether a new request must be refused, because it would time out behind the pending ones. If
+   * another client has queued more, one of that client's requests is refused in its place.
+   */
+  isCrowdedFor(account: LoadAccount | undefined): boolean {
+    return this.#congestion.refuses(this.#clock.now(), this.#pending) && !this.#evictFor(account)
+  }
+
+  /**
+   * Queues an encoded request, which must carry the newest id. Settles with its apply result.
+   * `operations` are those of a transaction.
+   */
+  add(
+    data: Uint8Array,
+    caller: Caller,
+    account?: LoadAccount,
+    operations = 0,
+  ): SyncListenerPromise<ApplyReply> {
     if (caller.aborted) return SyncListenerPromise.failed(cancelled())
-    if (this.#queueBytes > 0 && this.#queueBytes + data.length > this.#limits.queueBytesMax) {
-      return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
+    const request = this.#wait(data, caller, account, operations)
+    this.#queueBytes += data.length
+    if (account === undefined || this.#gate.offer(request, account.connection.path)) {
+      this.#enqueue(request)
+    } else account.add(Measure.delayed, 1)
+    while (this.#queueBytes > Math.max(this.#limits.queueBytesMax, data.length)) {
+      const refused = this.#gate.evict() ?? request
+      this.#refuse(refused)
+      if (refused === request) break
     }
-    const request = this.#wait(data, caller)
-    this.#enqueue(request)
     return request
   }
 
   /** Tracks a request with the newest id that the leader gave to Raft directly, in `term`. */
   handed(data: Uint8Array, term: number): SyncListenerPromise<ApplyReply> {
-    const request = this.#wait(data, { aborted: false })
+    const request = this.#wait(data, { aborted: false }, undefined, 0)
+    request.stage = 'proposed'
     request.proposedTerm = term
     return request
+  }
+
+  /** Queues the held requests for which the window has room. */
+  release(): void {
+    if (this.#gate.held === 0) return
+    if (!this.#gate.isOpen) this.#window.emptyIfLost()
+    for (let request = this.#gate.next(); request !== undefined; request = this.#gate.next()) {
+      this.#enqueue(request)
+      this.#gate.left()
+    }
   }
 
   /** Drops queued requests whose callers have cancelled. */
@@ -137,7 +161,7 @@ export class RaftProposalTracker {
     let bytes = 0
     for (let at = 0; at < this.#queue.length; at++) {
       const request = this.#queue.at(at)
-      if (request?.queued !== true) continue
+      if (request?.stage !== 'queued') continue
       bytes += request.data.length
       if (bytes > bytesMax && found.length > 0) break
       found.push(request)
@@ -150,9 +174,11 @@ export class RaftProposalTracker {
     for (let left = count; left > 0;) {
       const request = this.#queue.shift()
       if (request === undefined) return
-      if (!request.queued) continue
+      if (request.stage !== 'queued') continue
       left -= 1
-      this.#leaveQueue(request)
+      this.#queued -= 1
+      this.#queueBytes -= request.data.length
+      request.stage = 'proposed'
       request.proposedTerm = term
     }
   }
@@ -160,9 +186,8 @@ export class RaftProposalTracker {
   /** Requeues requests that certainly reached no leader. They keep their deadlines. */
   giveBack(undelivered: ReadonlySet<Uint8Array>): void {
     for (const request of this.#waiting) {
-      const { data, over, proposedTerm } = request
-      if (over || proposedTerm === undefined || !undelivered.has(data)) continue
-      request.proposedTerm = undefined
+      if (request.stage !== 'proposed' || !undelivered.has(request.data)) continue
+      this.#queueBytes += request.data.length
       this.#enqueue(request)
     }
   }
@@ -172,26 +197,30 @@ export class RaftProposalTracker {
     for (const request of [...this.#queue]) this.#fail(request, error)
   }
 
-  /** Answers a request whose entry was applied. Returns its arrival time, if it was pending. */
-  settle(id: bigint, outcome: ApplyOutcome): number | undefined {
+  /** Answers a request whose entry was applied, and returns it if it was pending. */
+  settle(id: bigint, outcome: ApplyOutcome): PendingProposal | undefined {
     const sequence = Number(id - this.#idBefore)
     if (sequence < 1 || sequence > this.#sequence) return undefined
     const request = this.#find(sequence)
-    // A request that has timed out is forgotten, but counts for the throughput.
-    const arrivedAt = (request?.due ?? -Infinity) - this.#limits.timeoutMs
-    if (ProposalOverloadDetector.concerns(this.#pending))
-      this.#congestion.applied(this.#clock.now(), arrivedAt)
-    if (request === undefined || request.over) return undefined
+    if (ProposalOverloadDetector.concerns(this.#pending)) {
+      // A light client's request has overtaken the queue, so the oldest one tells its length. A
+      // request that has timed out is forgotten, but counts for the throughput.
+      const oldest = request === undefined ? undefined : this.#waiting.at(0)
+      this.#congestion.applied(this.#clock.now(), oldest?.arrivedAt ?? -Infinity)
+    }
+    if (request === undefined || request.stage === 'answered') return undefined
+    this.#window.leave(request.position)
     this.#end(request)
     if ('reply' in outcome) request.settle(outcome.reply)
     else request.fail(outcome.refusal)
-    return arrivedAt
+    return request
   }
 
   /** The first entry of `term` is applied: fails the requests proposed in earlier terms. */
   termApplied(term: number): void {
-    const lost = [...this.#waiting].filter(({ proposedTerm = term }) => proposedTerm < term)
-    for (const request of lost) {
+    const isLost = ({ stage, proposedTerm }: PendingProposal): boolean =>
+      stage === 'proposed' && proposedTerm < term
+    for (const request of [...this.#waiting].filter(isLost)) {
       const text = 'the leader changed before it was applied'
       this.#fail(request, new MemberError('leaderChanged', text))
     }
@@ -218,9 +247,20 @@ export class RaftProposalTracker {
     return request?.sequence === sequence ? request : undefined
   }
 
-  #wait(data: Uint8Array, caller: Caller): PendingProposal {
-    const due = this.#clock.now() + this.#limits.timeoutMs
-    const request = new PendingProposal(this.#sequence, data, caller, due)
+  #wait(
+    data: Uint8Array,
+    caller: Caller,
+    account: LoadAccount | undefined,
+    operations: number,
+  ): PendingProposal {
+    const request = new PendingProposal(
+      this.#sequence,
+      data,
+      caller,
+      account,
+      this.#clock.now(),
+      operations,
+    )
     this.#waiting.push(request)
     this.#pending += 1
     this.#expiry ??= this.#clock.after(this.#limits.timeoutMs, () => this.#expire())
@@ -228,27 +268,40 @@ export class RaftProposalTracker {
   }
 
   #enqueue(request: PendingProposal): void {
+    request.stage = 'queued'
     this.#queue.push(request)
     this.#queued += 1
-    this.#queueBytes += request.data.length
   }
 
-  #leaveQueue({ data }: PendingProposal): void {
-    this.#queued -= 1
-    this.#queueBytes -= data.length
+  #evictFor(account: LoadAccount | undefined): boolean {
+    if (account !== undefined && this.#gate.isHeavy(account.connection.path)) return false
+    const evicted = this.#gate.evict()
+    if (evicted !== undefined) this.#refuse(evicted)
+    return evicted !== undefined
+  }
+
+  #refuse(request: PendingProposal): void {
+    request.account?.add(Measure.refused, 1)
+    this.#end(request)
+    request.fail(TOO_MANY_REQUESTS)
   }
 
   #fail(request: PendingProposal, error: MemberError): void {
-    if (request.over) return
+    if (request.stage === 'answered') return
     this.#end(request)
     this.failed += 1
     request.fail(error)
   }
 
   #end(request: PendingProposal): void {
-    if (request.queued) this.#leaveQueue(request)
-    request.over = true
+    const { stage, data } = request
+    request.stage = 'answered'
+    request.data = EMPTY_BYTES
+    if (stage !== 'proposed') this.#queueBytes -= data.length
+    if (stage === 'queued') this.#queued -= 1
+    if (stage === 'held') this.#gate.left()
     this.#pending -= 1
+    if (this.#pending === this.#gate.held) this.#window.empty()
     tidy(this.#waiting, this.#pending)
     tidy(this.#queue, this.#queued)
   }
@@ -258,8 +311,9 @@ export class RaftProposalTracker {
     this.#expiry = undefined
     const now = this.#clock.now()
     for (let first = this.#waiting.at(0); first !== undefined; first = this.#waiting.at(0)) {
-      if (first.due > now) {
-        this.#expiry ??= this.#clock.after(first.due - now, () => this.#expire())
+      const due = first.arrivedAt + this.#limits.timeoutMs
+      if (due > now) {
+        this.#expiry ??= this.#clock.after(due - now, () => this.#expire())
         return
       }
       this.#fail(first, TOO_LATE)
@@ -269,8 +323,8 @@ export class RaftProposalTracker {
 
 /** Removes finished requests: at once from the front, and from the middle when they pile up. */
 function tidy(requests: Fifo<PendingProposal>, live: number): void {
-  while (requests.at(0)?.over === true) requests.shift()
-  if (requests.length > 2 * live + OVER_MAX) requests.filter(({ over }) => !over)
+  while (requests.at(0)?.stage === 'answered') requests.shift()
+  if (requests.length > 2 * live + OVER_MAX) requests.filter(({ stage }) => stage !== 'answered')
 }
 
 function cancelled(): MemberError {

@@ -1,9 +1,12 @@
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { SyncListenerPromise } from '../../base/index.ts'
-import { MemberError, type Caller, type ProposedRequest } from '../api.ts'
+import { MemberError, TOO_MANY_REQUESTS, type Caller, type ProposedRequest } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import { LIMITS } from '../limits.ts'
-import { TOO_MANY_REQUESTS } from './proposals.ts'
+import type { LoadAccount } from '../load/accounts.ts'
+import { Measure } from '../load/counts.ts'
+import type { LoadLedger } from '../load/ledger.ts'
+import { writtenBytesOf } from '../load/request-keys.ts'
 import type { Replication } from './replication.ts'
 import { RaftRequestEncoder } from './request-encoder.ts'
 
@@ -13,32 +16,47 @@ export interface StorageQuotaCheck {
   refuse(request: ProposedRequest): SyncListenerPromise<ApplyReply> | undefined
 }
 
-/** Admits write requests: checks load, quota and size, then queues them for Raft. */
+/** Admits write requests: checks limits, load, quota and size, then queues them for Raft. */
 export class RaftProposalAdmitter {
   readonly #context: MemberContext
   readonly #replication: Replication
   readonly #quota: StorageQuotaCheck
+  readonly #load: LoadLedger
   readonly #encoder = new RaftRequestEncoder()
 
-  constructor(context: MemberContext, replication: Replication, quota: StorageQuotaCheck) {
+  constructor(
+    context: MemberContext,
+    replication: Replication,
+    quota: StorageQuotaCheck,
+    load: LoadLedger,
+  ) {
     this.#context = context
     this.#replication = replication
     this.#quota = quota
+    this.#load = load
   }
 
   /** See `Member.propose`. A request that is refused here is never applied. */
   propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply> {
     try {
       const refusal = this.#replication.unavailable()
-      return refusal === undefined
-        ? this.#admit(request, caller)
-        : SyncListenerPromise.failed(refusal)
+      if (refusal !== undefined) return SyncListenerPromise.failed(refusal)
+      if (caller.peer === undefined) return this.#admit(request, caller, undefined)
+      const account = isLimited(request)
+        ? this.#load.admit(caller, request, writtenBytesOf(request))
+        : this.#load.connectionOf(caller)
+      if (account === undefined) return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
+      return this.#admit(request, caller, account)
     } catch (error) {
       return SyncListenerPromise.failed(error)
     }
   }
 
-  #admit(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply> {
+  #admit(
+    request: ProposedRequest,
+    caller: Caller,
+    account: LoadAccount | undefined,
+  ): SyncListenerPromise<ApplyReply> {
     const { options, storage } = this.#context
     const { loop, proposals } = this.#replication
     const author = storage.machine.auth.enabled ? caller.author : undefined
@@ -48,7 +66,8 @@ export class RaftProposalAdmitter {
       const code = request.authenticate === undefined ? 'noSpace' : 'stopped'
       return SyncListenerPromise.failed(new MemberError(code, 'the disk is full'))
     }
-    if (loop.backlog > LIMITS.applyBacklogEntries || proposals.crowded) {
+    if (loop.backlog > LIMITS.applyBacklogEntries || proposals.isCrowdedFor(account)) {
+      account?.add(Measure.refused, 1)
       return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
     }
     const refused = this.#quota.refuse(request)
@@ -59,8 +78,15 @@ export class RaftProposalAdmitter {
       const text = `a request of ${data.length} bytes is too large`
       return SyncListenerPromise.failed(new MemberError('requestTooLarge', text))
     }
-    const applied = proposals.add(data, caller)
+    const { txn } = request
+    const operations = (txn?.success?.length ?? 0) + (txn?.failure?.length ?? 0)
+    const applied = proposals.add(data, caller, account, operations)
     loop.schedule()
     return applied
   }
+}
+
+/** Whether the operator's limits apply. None refuses a login or the end of a lease. */
+function isLimited({ put, txn, deleteRange, leaseGrant }: ProposedRequest): boolean {
+  return (put ?? txn ?? deleteRange ?? leaseGrant) !== undefined
 }

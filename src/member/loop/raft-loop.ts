@@ -304,6 +304,8 @@ export class RaftLoop {
       this.#turning = false
       this.#noteStatus()
       if (this.#runs) this.#resumeTicks()
+      // What this turn has applied has left the window.
+      if (this.#parts.proposals.mayRelease) this.schedule()
     })
   }
 
@@ -316,6 +318,7 @@ export class RaftLoop {
 
   #propose(): void {
     const { proposals, raft } = this.#parts
+    proposals.release()
     if (proposals.queued === 0) return
     // A leader that was just deposed must not forward proposals that it made as leader.
     this.#noteStatus()

@@ -6,6 +6,7 @@ import { isNoSpace } from '../disk/disk-space.ts'
 import type { OpenedStateMachine } from '../disk/state.ts'
 import type { MemberRunState } from './run-state.ts'
 import { requestTimeoutMs } from '../limits.ts'
+import type { ClientMix } from '../load/client-mix.ts'
 import { RaftPeerMetricsTracker } from '../metrics/peer-counts.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { FullDiskHandler } from './full-disk.ts'
@@ -14,6 +15,7 @@ import { RaftProposalTracker } from './proposals.ts'
 import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts'
 import { LinearizableReadQueue } from './read-queue.ts'
 import { RaftSnapshotTransfer } from './snapshot-transfer.ts'
+import { WriteWindow } from './write-window.ts'
 
 /** What replication reports to the rest of the member. */
 export interface ReplicationEvents extends Omit<RaftLoopEvents, 'fatal'> {
@@ -46,16 +48,19 @@ export class Replication {
     raft: Raft,
     runState: MemberRunState,
     events: ReplicationEvents,
+    mix: Pick<ClientMix, 'isShared'>,
   ) {
     const { options, storage, transport, deps } = context
     const timeoutMs = requestTimeoutMs(options)
     this.#runState = runState
     this.#events = events
     this.clusterClock = new ClusterClock(deps.clock, transport)
-    this.proposals = new RaftProposalTracker(deps.clock, deps.random, {
-      timeoutMs,
-      queueBytesMax: options.pendingBytesMax,
-    })
+    this.proposals = new RaftProposalTracker(
+      deps.clock,
+      deps.random,
+      { timeoutMs, queueBytesMax: options.pendingBytesMax },
+      new WriteWindow(deps.clock, options.writeWindow, () => mix.isShared),
+    )
     this.reads = new LinearizableReadQueue(deps.clock, deps.random, timeoutMs, {
       readIndex: (readId) => raft.readIndex(readId),
       askSoon: () => this.loop.schedule(),

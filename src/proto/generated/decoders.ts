@@ -60,6 +60,15 @@ const newHealthCheckResponse = zeros['grpc.health.v1.HealthCheckResponse']
 const newChainPosition = zeros['keelson.changes.ChainPosition']
 const newChange = zeros['keelson.changes.Change']
 const newStateRecord = zeros['keelson.changes.StateRecord']
+const newLoadCounts = zeros['keelson.load.LoadCounts']
+const newLoadSeries = zeros['keelson.load.LoadSeries']
+const newClientLoad = zeros['keelson.load.ClientLoad']
+const newConnectionLoad = zeros['keelson.load.ConnectionLoad']
+const newPrefixLoad = zeros['keelson.load.PrefixLoad']
+const newMemberLoad = zeros['keelson.load.MemberLoad']
+const newDiskLoad = zeros['keelson.load.DiskLoad']
+const newPeerLoad = zeros['keelson.load.PeerLoad']
+const newLaggingWatch = zeros['keelson.load.LaggingWatch']
 const newMoveRequest = zeros['keelson.move.MoveRequest']
 const newCopiedHistory = zeros['keelson.move.CopiedHistory']
 const newCopiedWrite = zeros['keelson.move.CopiedWrite']
@@ -3344,6 +3353,494 @@ function readStateRecord(
   return message
 }
 
+function readLoadRequest(
+  reader: WireReader,
+  message: Draft<types.LoadRequest>,
+  end: number,
+): types.LoadRequest {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.seconds = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readLoadResponse(
+  reader: WireReader,
+  message: Draft<types.LoadResponse>,
+  end: number,
+): types.LoadResponse {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.header = readResponseHeader(
+          reader,
+          message.header ?? newResponseHeader(),
+          reader.lengthEnd(),
+        )
+        break
+      case 16:
+        message.coveredMs = reader.int64()
+        break
+      case 24:
+        message.stepMs = reader.int64()
+        break
+      case 34:
+        message.total = readLoadCounts(reader, message.total ?? newLoadCounts(), reader.lengthEnd())
+        break
+      case 42:
+        message.clients = added(
+          message.clients,
+          readClientLoad(reader, newClientLoad(), reader.lengthEnd()),
+        )
+        break
+      case 50:
+        message.otherClients = readLoadCounts(
+          reader,
+          message.otherClients ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      case 58:
+        message.prefixes = added(
+          message.prefixes,
+          readPrefixLoad(reader, newPrefixLoad(), reader.lengthEnd()),
+        )
+        break
+      case 66:
+        message.hiddenPrefixes = readLoadCounts(
+          reader,
+          message.hiddenPrefixes ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      case 74:
+        message.members = added(
+          message.members,
+          readMemberLoad(reader, newMemberLoad(), reader.lengthEnd()),
+        )
+        break
+      case 82:
+        message.laggingWatches = added(
+          message.laggingWatches,
+          readLaggingWatch(reader, newLaggingWatch(), reader.lengthEnd()),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readLoadCounts(
+  reader: WireReader,
+  message: Draft<types.LoadCounts>,
+  end: number,
+): types.LoadCounts {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.requests = reader.int64()
+        break
+      case 16:
+        message.refused = reader.int64()
+        break
+      case 24:
+        message.delayed = reader.int64()
+        break
+      case 32:
+        message.writtenBytes = reader.int64()
+        break
+      case 40:
+        message.sentBytes = reader.int64()
+        break
+      case 48:
+        message.busyMicros = reader.int64()
+        break
+      case 56:
+        message.writeMicros = reader.int64()
+        break
+      case 64:
+        message.writes = reader.int64()
+        break
+      case 72:
+        message.events = reader.int64()
+        break
+      case 80:
+        message.leases = reader.int64()
+        break
+      case 88:
+        message.watchers = reader.int64()
+        break
+      case 96:
+        message.cost = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readLoadSeries(
+  reader: WireReader,
+  message: Draft<types.LoadSeries>,
+  end: number,
+): types.LoadSeries {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.requests = added(message.requests, reader.int64())
+        break
+      case 10: {
+        const outer = reader.narrow(reader.lengthEnd())
+        while (reader.at < reader.end) message.requests = added(message.requests, reader.int64())
+        reader.end = outer
+        break
+      }
+      case 16:
+        message.bytes = added(message.bytes, reader.int64())
+        break
+      case 18: {
+        const outer = reader.narrow(reader.lengthEnd())
+        while (reader.at < reader.end) message.bytes = added(message.bytes, reader.int64())
+        reader.end = outer
+        break
+      }
+      case 24:
+        message.busyMicros = added(message.busyMicros, reader.int64())
+        break
+      case 26: {
+        const outer = reader.narrow(reader.lengthEnd())
+        while (reader.at < reader.end)
+          message.busyMicros = added(message.busyMicros, reader.int64())
+        reader.end = outer
+        break
+      }
+      case 32:
+        message.events = added(message.events, reader.int64())
+        break
+      case 34: {
+        const outer = reader.narrow(reader.lengthEnd())
+        while (reader.at < reader.end) message.events = added(message.events, reader.int64())
+        reader.end = outer
+        break
+      }
+      case 40:
+        message.cost = added(message.cost, reader.int64())
+        break
+      case 42: {
+        const outer = reader.narrow(reader.lengthEnd())
+        while (reader.at < reader.end) message.cost = added(message.cost, reader.int64())
+        reader.end = outer
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readClientLoad(
+  reader: WireReader,
+  message: Draft<types.ClientLoad>,
+  end: number,
+): types.ClientLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.user = reader.text()
+        break
+      case 18:
+        message.address = reader.text()
+        break
+      case 26:
+        message.counts = readLoadCounts(
+          reader,
+          message.counts ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      case 34:
+        message.series = readLoadSeries(
+          reader,
+          message.series ?? newLoadSeries(),
+          reader.lengthEnd(),
+        )
+        break
+      case 42:
+        message.connections = added(
+          message.connections,
+          readConnectionLoad(reader, newConnectionLoad(), reader.lengthEnd()),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readConnectionLoad(
+  reader: WireReader,
+  message: Draft<types.ConnectionLoad>,
+  end: number,
+): types.ConnectionLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.peer = reader.text()
+        break
+      case 18:
+        message.member = reader.text()
+        break
+      case 26:
+        message.agent = reader.text()
+        break
+      case 34:
+        message.prefix = reader.bytes()
+        break
+      case 42:
+        message.counts = readLoadCounts(
+          reader,
+          message.counts ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readPrefixLoad(
+  reader: WireReader,
+  message: Draft<types.PrefixLoad>,
+  end: number,
+): types.PrefixLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.prefix = reader.bytes()
+        break
+      case 18:
+        message.counts = readLoadCounts(
+          reader,
+          message.counts ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      case 26:
+        message.series = readLoadSeries(
+          reader,
+          message.series ?? newLoadSeries(),
+          reader.lengthEnd(),
+        )
+        break
+      case 32:
+        message.keys = reader.int64()
+        break
+      case 40:
+        message.gainedKeys = reader.int64()
+        break
+      case 48:
+        message.gainedMs = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readMemberLoad(
+  reader: WireReader,
+  message: Draft<types.MemberLoad>,
+  end: number,
+): types.MemberLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.id = reader.uint64Id()
+        break
+      case 18:
+        message.name = reader.text()
+        break
+      case 26:
+        message.error = reader.text()
+        break
+      case 32:
+        message.isLeader = reader.bool()
+        break
+      case 42:
+        message.counts = readLoadCounts(
+          reader,
+          message.counts ?? newLoadCounts(),
+          reader.lengthEnd(),
+        )
+        break
+      case 48:
+        message.queuedWrites = reader.int64()
+        break
+      case 58:
+        message.disk = readDiskLoad(reader, message.disk ?? newDiskLoad(), reader.lengthEnd())
+        break
+      case 66:
+        message.peers = added(
+          message.peers,
+          readPeerLoad(reader, newPeerLoad(), reader.lengthEnd()),
+        )
+        break
+      case 72:
+        message.dbSizeInUse = reader.int64()
+        break
+      case 80:
+        message.quotaBytes = reader.int64()
+        break
+      case 88:
+        message.limitsRevision = reader.int64()
+        break
+      case 98:
+        message.limitsError = reader.text()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readDiskLoad(
+  reader: WireReader,
+  message: Draft<types.DiskLoad>,
+  end: number,
+): types.DiskLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.syncs = reader.int64()
+        break
+      case 16:
+        message.medianMicros = reader.int64()
+        break
+      case 24:
+        message.longestMicros = reader.int64()
+        break
+      case 32:
+        message.stalledMicros = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readPeerLoad(
+  reader: WireReader,
+  message: Draft<types.PeerLoad>,
+  end: number,
+): types.PeerLoad {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.id = reader.uint64Id()
+        break
+      case 16:
+        message.isUp = reader.bool()
+        break
+      case 24:
+        message.roundTripMicros = reader.int64()
+        break
+      case 32:
+        message.behindEntries = reader.int64()
+        break
+      case 40:
+        message.behindMs = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readLaggingWatch(
+  reader: WireReader,
+  message: Draft<types.LaggingWatch>,
+  end: number,
+): types.LaggingWatch {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.user = reader.text()
+        break
+      case 18:
+        message.peer = reader.text()
+        break
+      case 26:
+        message.member = reader.text()
+        break
+      case 32:
+        message.watchers = reader.int64()
+        break
+      case 42:
+        message.prefix = reader.bytes()
+        break
+      case 48:
+        message.behindRevisions = reader.int64()
+        break
+      case 56:
+        message.isStalled = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 function readChangeContext(
   reader: WireReader,
   message: Draft<types.ChangeContext>,
@@ -4985,6 +5482,17 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'keelson.changes.ChainPosition': readChainPosition,
   'keelson.changes.Change': readChange,
   'keelson.changes.StateRecord': readStateRecord,
+  'keelson.load.LoadRequest': readLoadRequest,
+  'keelson.load.LoadResponse': readLoadResponse,
+  'keelson.load.LoadCounts': readLoadCounts,
+  'keelson.load.LoadSeries': readLoadSeries,
+  'keelson.load.ClientLoad': readClientLoad,
+  'keelson.load.ConnectionLoad': readConnectionLoad,
+  'keelson.load.PrefixLoad': readPrefixLoad,
+  'keelson.load.MemberLoad': readMemberLoad,
+  'keelson.load.DiskLoad': readDiskLoad,
+  'keelson.load.PeerLoad': readPeerLoad,
+  'keelson.load.LaggingWatch': readLaggingWatch,
   'keelson.membership.ChangeContext': readChangeContext,
   'keelson.move.MoveRequest': readMoveRequest,
   'keelson.move.CopiedHistory': readCopiedHistory,

@@ -3952,6 +3952,653 @@ function writeStateRecord(message: EncodableMessage<types.StateRecord>, writer: 
   }
 }
 
+function sizeLoadRequest(
+  message: EncodableMessage<types.LoadRequest>,
+  _writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.seconds !== undefined && message.seconds !== 0) {
+    size += 1 + int64Size(message.seconds, 'keelson.load.LoadRequest.seconds')
+  }
+  return size
+}
+
+function writeLoadRequest(message: EncodableMessage<types.LoadRequest>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.seconds !== undefined && message.seconds !== 0) {
+    writer.tag(8).count(message.seconds)
+  }
+}
+
+function sizeLoadResponse(
+  message: EncodableMessage<types.LoadResponse>,
+  writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.header !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeResponseHeader(message.header, writer))
+  }
+  if (message.coveredMs !== undefined && message.coveredMs !== 0) {
+    size += 1 + int64Size(message.coveredMs, 'keelson.load.LoadResponse.coveredMs')
+  }
+  if (message.stepMs !== undefined && message.stepMs !== 0) {
+    size += 1 + int64Size(message.stepMs, 'keelson.load.LoadResponse.stepMs')
+  }
+  if (message.total !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.total, writer))
+  }
+  if (message.clients !== undefined) {
+    for (const item of message.clients)
+      size += 1 + writer.leave(writer.enter(), sizeClientLoad(item, writer))
+  }
+  if (message.otherClients !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.otherClients, writer))
+  }
+  if (message.prefixes !== undefined) {
+    for (const item of message.prefixes)
+      size += 1 + writer.leave(writer.enter(), sizePrefixLoad(item, writer))
+  }
+  if (message.hiddenPrefixes !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.hiddenPrefixes, writer))
+  }
+  if (message.members !== undefined) {
+    for (const item of message.members)
+      size += 1 + writer.leave(writer.enter(), sizeMemberLoad(item, writer))
+  }
+  if (message.laggingWatches !== undefined) {
+    for (const item of message.laggingWatches)
+      size += 1 + writer.leave(writer.enter(), sizeLaggingWatch(item, writer))
+  }
+  return size
+}
+
+function writeLoadResponse(
+  message: EncodableMessage<types.LoadResponse>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.header !== undefined) {
+    writer.tag(10).length()
+    writeResponseHeader(message.header, writer)
+  }
+  if (message.coveredMs !== undefined && message.coveredMs !== 0) {
+    writer.tag(16).count(message.coveredMs)
+  }
+  if (message.stepMs !== undefined && message.stepMs !== 0) {
+    writer.tag(24).count(message.stepMs)
+  }
+  if (message.total !== undefined) {
+    writer.tag(34).length()
+    writeLoadCounts(message.total, writer)
+  }
+  if (message.clients !== undefined) {
+    for (const item of message.clients) {
+      writer.tag(42).length()
+      writeClientLoad(item, writer)
+    }
+  }
+  if (message.otherClients !== undefined) {
+    writer.tag(50).length()
+    writeLoadCounts(message.otherClients, writer)
+  }
+  if (message.prefixes !== undefined) {
+    for (const item of message.prefixes) {
+      writer.tag(58).length()
+      writePrefixLoad(item, writer)
+    }
+  }
+  if (message.hiddenPrefixes !== undefined) {
+    writer.tag(66).length()
+    writeLoadCounts(message.hiddenPrefixes, writer)
+  }
+  if (message.members !== undefined) {
+    for (const item of message.members) {
+      writer.tag(74).length()
+      writeMemberLoad(item, writer)
+    }
+  }
+  if (message.laggingWatches !== undefined) {
+    for (const item of message.laggingWatches) {
+      writer.tag(82).length()
+      writeLaggingWatch(item, writer)
+    }
+  }
+}
+
+function sizeLoadCounts(message: EncodableMessage<types.LoadCounts>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.requests !== undefined && message.requests !== 0) {
+    size += 1 + int64Size(message.requests, 'keelson.load.LoadCounts.requests')
+  }
+  if (message.refused !== undefined && message.refused !== 0) {
+    size += 1 + int64Size(message.refused, 'keelson.load.LoadCounts.refused')
+  }
+  if (message.delayed !== undefined && message.delayed !== 0) {
+    size += 1 + int64Size(message.delayed, 'keelson.load.LoadCounts.delayed')
+  }
+  if (message.writtenBytes !== undefined && message.writtenBytes !== 0) {
+    size += 1 + int64Size(message.writtenBytes, 'keelson.load.LoadCounts.writtenBytes')
+  }
+  if (message.sentBytes !== undefined && message.sentBytes !== 0) {
+    size += 1 + int64Size(message.sentBytes, 'keelson.load.LoadCounts.sentBytes')
+  }
+  if (message.busyMicros !== undefined && message.busyMicros !== 0) {
+    size += 1 + int64Size(message.busyMicros, 'keelson.load.LoadCounts.busyMicros')
+  }
+  if (message.writeMicros !== undefined && message.writeMicros !== 0) {
+    size += 1 + int64Size(message.writeMicros, 'keelson.load.LoadCounts.writeMicros')
+  }
+  if (message.writes !== undefined && message.writes !== 0) {
+    size += 1 + int64Size(message.writes, 'keelson.load.LoadCounts.writes')
+  }
+  if (message.events !== undefined && message.events !== 0) {
+    size += 1 + int64Size(message.events, 'keelson.load.LoadCounts.events')
+  }
+  if (message.leases !== undefined && message.leases !== 0) {
+    size += 1 + int64Size(message.leases, 'keelson.load.LoadCounts.leases')
+  }
+  if (message.watchers !== undefined && message.watchers !== 0) {
+    size += 1 + int64Size(message.watchers, 'keelson.load.LoadCounts.watchers')
+  }
+  if (message.cost !== undefined && message.cost !== 0) {
+    size += 1 + int64Size(message.cost, 'keelson.load.LoadCounts.cost')
+  }
+  return size
+}
+
+function writeLoadCounts(message: EncodableMessage<types.LoadCounts>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.requests !== undefined && message.requests !== 0) {
+    writer.tag(8).count(message.requests)
+  }
+  if (message.refused !== undefined && message.refused !== 0) {
+    writer.tag(16).count(message.refused)
+  }
+  if (message.delayed !== undefined && message.delayed !== 0) {
+    writer.tag(24).count(message.delayed)
+  }
+  if (message.writtenBytes !== undefined && message.writtenBytes !== 0) {
+    writer.tag(32).count(message.writtenBytes)
+  }
+  if (message.sentBytes !== undefined && message.sentBytes !== 0) {
+    writer.tag(40).count(message.sentBytes)
+  }
+  if (message.busyMicros !== undefined && message.busyMicros !== 0) {
+    writer.tag(48).count(message.busyMicros)
+  }
+  if (message.writeMicros !== undefined && message.writeMicros !== 0) {
+    writer.tag(56).count(message.writeMicros)
+  }
+  if (message.writes !== undefined && message.writes !== 0) {
+    writer.tag(64).count(message.writes)
+  }
+  if (message.events !== undefined && message.events !== 0) {
+    writer.tag(72).count(message.events)
+  }
+  if (message.leases !== undefined && message.leases !== 0) {
+    writer.tag(80).count(message.leases)
+  }
+  if (message.watchers !== undefined && message.watchers !== 0) {
+    writer.tag(88).count(message.watchers)
+  }
+  if (message.cost !== undefined && message.cost !== 0) {
+    writer.tag(96).count(message.cost)
+  }
+}
+
+function sizeLoadSeries(message: EncodableMessage<types.LoadSeries>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.requests !== undefined && message.requests.length > 0) {
+    const slot = writer.enter()
+    let packed = 0
+    for (const item of message.requests)
+      packed += int64Size(item, 'keelson.load.LoadSeries.requests')
+    size += 1 + writer.leave(slot, packed)
+  }
+  if (message.bytes !== undefined && message.bytes.length > 0) {
+    const slot = writer.enter()
+    let packed = 0
+    for (const item of message.bytes) packed += int64Size(item, 'keelson.load.LoadSeries.bytes')
+    size += 1 + writer.leave(slot, packed)
+  }
+  if (message.busyMicros !== undefined && message.busyMicros.length > 0) {
+    const slot = writer.enter()
+    let packed = 0
+    for (const item of message.busyMicros)
+      packed += int64Size(item, 'keelson.load.LoadSeries.busyMicros')
+    size += 1 + writer.leave(slot, packed)
+  }
+  if (message.events !== undefined && message.events.length > 0) {
+    const slot = writer.enter()
+    let packed = 0
+    for (const item of message.events) packed += int64Size(item, 'keelson.load.LoadSeries.events')
+    size += 1 + writer.leave(slot, packed)
+  }
+  if (message.cost !== undefined && message.cost.length > 0) {
+    const slot = writer.enter()
+    let packed = 0
+    for (const item of message.cost) packed += int64Size(item, 'keelson.load.LoadSeries.cost')
+    size += 1 + writer.leave(slot, packed)
+  }
+  return size
+}
+
+function writeLoadSeries(message: EncodableMessage<types.LoadSeries>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.requests !== undefined && message.requests.length > 0) {
+    writer.tag(10).length()
+    for (const item of message.requests) writer.count(item)
+  }
+  if (message.bytes !== undefined && message.bytes.length > 0) {
+    writer.tag(18).length()
+    for (const item of message.bytes) writer.count(item)
+  }
+  if (message.busyMicros !== undefined && message.busyMicros.length > 0) {
+    writer.tag(26).length()
+    for (const item of message.busyMicros) writer.count(item)
+  }
+  if (message.events !== undefined && message.events.length > 0) {
+    writer.tag(34).length()
+    for (const item of message.events) writer.count(item)
+  }
+  if (message.cost !== undefined && message.cost.length > 0) {
+    writer.tag(42).length()
+    for (const item of message.cost) writer.count(item)
+  }
+}
+
+function sizeClientLoad(message: EncodableMessage<types.ClientLoad>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.user !== undefined && message.user.length > 0) {
+    size += 1 + lengthSize(textSize(message.user))
+  }
+  if (message.address !== undefined && message.address.length > 0) {
+    size += 1 + lengthSize(textSize(message.address))
+  }
+  if (message.counts !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.counts, writer))
+  }
+  if (message.series !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadSeries(message.series, writer))
+  }
+  if (message.connections !== undefined) {
+    for (const item of message.connections)
+      size += 1 + writer.leave(writer.enter(), sizeConnectionLoad(item, writer))
+  }
+  return size
+}
+
+function writeClientLoad(message: EncodableMessage<types.ClientLoad>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.user !== undefined && message.user.length > 0) {
+    writer.tag(10).text(message.user)
+  }
+  if (message.address !== undefined && message.address.length > 0) {
+    writer.tag(18).text(message.address)
+  }
+  if (message.counts !== undefined) {
+    writer.tag(26).length()
+    writeLoadCounts(message.counts, writer)
+  }
+  if (message.series !== undefined) {
+    writer.tag(34).length()
+    writeLoadSeries(message.series, writer)
+  }
+  if (message.connections !== undefined) {
+    for (const item of message.connections) {
+      writer.tag(42).length()
+      writeConnectionLoad(item, writer)
+    }
+  }
+}
+
+function sizeConnectionLoad(
+  message: EncodableMessage<types.ConnectionLoad>,
+  writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.peer !== undefined && message.peer.length > 0) {
+    size += 1 + lengthSize(textSize(message.peer))
+  }
+  if (message.member !== undefined && message.member.length > 0) {
+    size += 1 + lengthSize(textSize(message.member))
+  }
+  if (message.agent !== undefined && message.agent.length > 0) {
+    size += 1 + lengthSize(textSize(message.agent))
+  }
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    size += 1 + lengthSize(message.prefix.length)
+  }
+  if (message.counts !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.counts, writer))
+  }
+  return size
+}
+
+function writeConnectionLoad(
+  message: EncodableMessage<types.ConnectionLoad>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.peer !== undefined && message.peer.length > 0) {
+    writer.tag(10).text(message.peer)
+  }
+  if (message.member !== undefined && message.member.length > 0) {
+    writer.tag(18).text(message.member)
+  }
+  if (message.agent !== undefined && message.agent.length > 0) {
+    writer.tag(26).text(message.agent)
+  }
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    writer.tag(34).bytes(message.prefix)
+  }
+  if (message.counts !== undefined) {
+    writer.tag(42).length()
+    writeLoadCounts(message.counts, writer)
+  }
+}
+
+function sizePrefixLoad(message: EncodableMessage<types.PrefixLoad>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    size += 1 + lengthSize(message.prefix.length)
+  }
+  if (message.counts !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.counts, writer))
+  }
+  if (message.series !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadSeries(message.series, writer))
+  }
+  if (message.keys !== undefined && message.keys !== 0) {
+    size += 1 + int64Size(message.keys, 'keelson.load.PrefixLoad.keys')
+  }
+  if (message.gainedKeys !== undefined && message.gainedKeys !== 0) {
+    size += 1 + int64Size(message.gainedKeys, 'keelson.load.PrefixLoad.gainedKeys')
+  }
+  if (message.gainedMs !== undefined && message.gainedMs !== 0) {
+    size += 1 + int64Size(message.gainedMs, 'keelson.load.PrefixLoad.gainedMs')
+  }
+  return size
+}
+
+function writePrefixLoad(message: EncodableMessage<types.PrefixLoad>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    writer.tag(10).bytes(message.prefix)
+  }
+  if (message.counts !== undefined) {
+    writer.tag(18).length()
+    writeLoadCounts(message.counts, writer)
+  }
+  if (message.series !== undefined) {
+    writer.tag(26).length()
+    writeLoadSeries(message.series, writer)
+  }
+  if (message.keys !== undefined && message.keys !== 0) {
+    writer.tag(32).count(message.keys)
+  }
+  if (message.gainedKeys !== undefined && message.gainedKeys !== 0) {
+    writer.tag(40).count(message.gainedKeys)
+  }
+  if (message.gainedMs !== undefined && message.gainedMs !== 0) {
+    writer.tag(48).count(message.gainedMs)
+  }
+}
+
+function sizeMemberLoad(message: EncodableMessage<types.MemberLoad>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.id) {
+    size += 1 + idSize(message.id)
+  }
+  if (message.name !== undefined && message.name.length > 0) {
+    size += 1 + lengthSize(textSize(message.name))
+  }
+  if (message.error !== undefined && message.error.length > 0) {
+    size += 1 + lengthSize(textSize(message.error))
+  }
+  if (message.isLeader) size += 2
+  if (message.counts !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeLoadCounts(message.counts, writer))
+  }
+  if (message.queuedWrites !== undefined && message.queuedWrites !== 0) {
+    size += 1 + int64Size(message.queuedWrites, 'keelson.load.MemberLoad.queuedWrites')
+  }
+  if (message.disk !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeDiskLoad(message.disk, writer))
+  }
+  if (message.peers !== undefined) {
+    for (const item of message.peers)
+      size += 1 + writer.leave(writer.enter(), sizePeerLoad(item, writer))
+  }
+  if (message.dbSizeInUse !== undefined && message.dbSizeInUse !== 0) {
+    size += 1 + int64Size(message.dbSizeInUse, 'keelson.load.MemberLoad.dbSizeInUse')
+  }
+  if (message.quotaBytes !== undefined && message.quotaBytes !== 0) {
+    size += 1 + int64Size(message.quotaBytes, 'keelson.load.MemberLoad.quotaBytes')
+  }
+  if (message.limitsRevision !== undefined && message.limitsRevision !== 0) {
+    size += 1 + int64Size(message.limitsRevision, 'keelson.load.MemberLoad.limitsRevision')
+  }
+  if (message.limitsError !== undefined && message.limitsError.length > 0) {
+    size += 1 + lengthSize(textSize(message.limitsError))
+  }
+  return size
+}
+
+function writeMemberLoad(message: EncodableMessage<types.MemberLoad>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.id) {
+    writer.tag(8).id(message.id)
+  }
+  if (message.name !== undefined && message.name.length > 0) {
+    writer.tag(18).text(message.name)
+  }
+  if (message.error !== undefined && message.error.length > 0) {
+    writer.tag(26).text(message.error)
+  }
+  if (message.isLeader) {
+    writer.tag(32).bool(message.isLeader)
+  }
+  if (message.counts !== undefined) {
+    writer.tag(42).length()
+    writeLoadCounts(message.counts, writer)
+  }
+  if (message.queuedWrites !== undefined && message.queuedWrites !== 0) {
+    writer.tag(48).count(message.queuedWrites)
+  }
+  if (message.disk !== undefined) {
+    writer.tag(58).length()
+    writeDiskLoad(message.disk, writer)
+  }
+  if (message.peers !== undefined) {
+    for (const item of message.peers) {
+      writer.tag(66).length()
+      writePeerLoad(item, writer)
+    }
+  }
+  if (message.dbSizeInUse !== undefined && message.dbSizeInUse !== 0) {
+    writer.tag(72).count(message.dbSizeInUse)
+  }
+  if (message.quotaBytes !== undefined && message.quotaBytes !== 0) {
+    writer.tag(80).count(message.quotaBytes)
+  }
+  if (message.limitsRevision !== undefined && message.limitsRevision !== 0) {
+    writer.tag(88).count(message.limitsRevision)
+  }
+  if (message.limitsError !== undefined && message.limitsError.length > 0) {
+    writer.tag(98).text(message.limitsError)
+  }
+}
+
+function sizeDiskLoad(message: EncodableMessage<types.DiskLoad>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.syncs !== undefined && message.syncs !== 0) {
+    size += 1 + int64Size(message.syncs, 'keelson.load.DiskLoad.syncs')
+  }
+  if (message.medianMicros !== undefined && message.medianMicros !== 0) {
+    size += 1 + int64Size(message.medianMicros, 'keelson.load.DiskLoad.medianMicros')
+  }
+  if (message.longestMicros !== undefined && message.longestMicros !== 0) {
+    size += 1 + int64Size(message.longestMicros, 'keelson.load.DiskLoad.longestMicros')
+  }
+  if (message.stalledMicros !== undefined && message.stalledMicros !== 0) {
+    size += 1 + int64Size(message.stalledMicros, 'keelson.load.DiskLoad.stalledMicros')
+  }
+  return size
+}
+
+function writeDiskLoad(message: EncodableMessage<types.DiskLoad>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.syncs !== undefined && message.syncs !== 0) {
+    writer.tag(8).count(message.syncs)
+  }
+  if (message.medianMicros !== undefined && message.medianMicros !== 0) {
+    writer.tag(16).count(message.medianMicros)
+  }
+  if (message.longestMicros !== undefined && message.longestMicros !== 0) {
+    writer.tag(24).count(message.longestMicros)
+  }
+  if (message.stalledMicros !== undefined && message.stalledMicros !== 0) {
+    writer.tag(32).count(message.stalledMicros)
+  }
+}
+
+function sizePeerLoad(message: EncodableMessage<types.PeerLoad>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.id) {
+    size += 1 + idSize(message.id)
+  }
+  if (message.isUp) size += 2
+  if (message.roundTripMicros !== undefined && message.roundTripMicros !== 0) {
+    size += 1 + int64Size(message.roundTripMicros, 'keelson.load.PeerLoad.roundTripMicros')
+  }
+  if (message.behindEntries !== undefined && message.behindEntries !== 0) {
+    size += 1 + int64Size(message.behindEntries, 'keelson.load.PeerLoad.behindEntries')
+  }
+  if (message.behindMs !== undefined && message.behindMs !== 0) {
+    size += 1 + int64Size(message.behindMs, 'keelson.load.PeerLoad.behindMs')
+  }
+  return size
+}
+
+function writePeerLoad(message: EncodableMessage<types.PeerLoad>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.id) {
+    writer.tag(8).id(message.id)
+  }
+  if (message.isUp) {
+    writer.tag(16).bool(message.isUp)
+  }
+  if (message.roundTripMicros !== undefined && message.roundTripMicros !== 0) {
+    writer.tag(24).count(message.roundTripMicros)
+  }
+  if (message.behindEntries !== undefined && message.behindEntries !== 0) {
+    writer.tag(32).count(message.behindEntries)
+  }
+  if (message.behindMs !== undefined && message.behindMs !== 0) {
+    writer.tag(40).count(message.behindMs)
+  }
+}
+
+function sizeLaggingWatch(
+  message: EncodableMessage<types.LaggingWatch>,
+  _writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.user !== undefined && message.user.length > 0) {
+    size += 1 + lengthSize(textSize(message.user))
+  }
+  if (message.peer !== undefined && message.peer.length > 0) {
+    size += 1 + lengthSize(textSize(message.peer))
+  }
+  if (message.member !== undefined && message.member.length > 0) {
+    size += 1 + lengthSize(textSize(message.member))
+  }
+  if (message.watchers !== undefined && message.watchers !== 0) {
+    size += 1 + int64Size(message.watchers, 'keelson.load.LaggingWatch.watchers')
+  }
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    size += 1 + lengthSize(message.prefix.length)
+  }
+  if (message.behindRevisions !== undefined && message.behindRevisions !== 0) {
+    size += 1 + int64Size(message.behindRevisions, 'keelson.load.LaggingWatch.behindRevisions')
+  }
+  if (message.isStalled) size += 2
+  return size
+}
+
+function writeLaggingWatch(
+  message: EncodableMessage<types.LaggingWatch>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.user !== undefined && message.user.length > 0) {
+    writer.tag(10).text(message.user)
+  }
+  if (message.peer !== undefined && message.peer.length > 0) {
+    writer.tag(18).text(message.peer)
+  }
+  if (message.member !== undefined && message.member.length > 0) {
+    writer.tag(26).text(message.member)
+  }
+  if (message.watchers !== undefined && message.watchers !== 0) {
+    writer.tag(32).count(message.watchers)
+  }
+  if (message.prefix !== undefined && message.prefix.length > 0) {
+    writer.tag(42).bytes(message.prefix)
+  }
+  if (message.behindRevisions !== undefined && message.behindRevisions !== 0) {
+    writer.tag(48).count(message.behindRevisions)
+  }
+  if (message.isStalled) {
+    writer.tag(56).bool(message.isStalled)
+  }
+}
+
 function sizeChangeContext(
   message: EncodableMessage<types.ChangeContext>,
   writer: WireWriter,
@@ -6180,6 +6827,17 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
   'keelson.changes.ChainPosition': { size: sizeChainPosition, write: writeChainPosition },
   'keelson.changes.Change': { size: sizeChange, write: writeChange },
   'keelson.changes.StateRecord': { size: sizeStateRecord, write: writeStateRecord },
+  'keelson.load.LoadRequest': { size: sizeLoadRequest, write: writeLoadRequest },
+  'keelson.load.LoadResponse': { size: sizeLoadResponse, write: writeLoadResponse },
+  'keelson.load.LoadCounts': { size: sizeLoadCounts, write: writeLoadCounts },
+  'keelson.load.LoadSeries': { size: sizeLoadSeries, write: writeLoadSeries },
+  'keelson.load.ClientLoad': { size: sizeClientLoad, write: writeClientLoad },
+  'keelson.load.ConnectionLoad': { size: sizeConnectionLoad, write: writeConnectionLoad },
+  'keelson.load.PrefixLoad': { size: sizePrefixLoad, write: writePrefixLoad },
+  'keelson.load.MemberLoad': { size: sizeMemberLoad, write: writeMemberLoad },
+  'keelson.load.DiskLoad': { size: sizeDiskLoad, write: writeDiskLoad },
+  'keelson.load.PeerLoad': { size: sizePeerLoad, write: writePeerLoad },
+  'keelson.load.LaggingWatch': { size: sizeLaggingWatch, write: writeLaggingWatch },
   'keelson.membership.ChangeContext': { size: sizeChangeContext, write: writeChangeContext },
   'keelson.move.MoveRequest': { size: sizeMoveRequest, write: writeMoveRequest },
   'keelson.move.CopiedHistory': { size: sizeCopiedHistory, write: writeCopiedHistory },

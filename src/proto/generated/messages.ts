@@ -946,6 +946,160 @@ export interface StateRecord {
   readonly value: Uint8Array
 }
 
+/** Asks for about the last `seconds`, which are at most 300. 0 stands for 60. */
+export interface LoadRequest {
+  readonly seconds: number
+}
+
+/** Clients, prefixes and connections are sorted by cost, the largest first. */
+export interface LoadResponse {
+  readonly header: ResponseHeader | undefined
+  /** The time that the counts cover. A count divided by it is a rate. */
+  readonly coveredMs: number
+  /** The length of each step of a series. The last step is still under way. */
+  readonly stepMs: number
+  readonly total: LoadCounts | undefined
+  readonly clients: readonly ClientLoad[]
+  /** The clients that are too small to list. A user that is not root gets only itself listed. */
+  readonly otherClients: LoadCounts | undefined
+  readonly prefixes: readonly PrefixLoad[]
+  /** The prefixes that the caller may not read in full. */
+  readonly hiddenPrefixes: LoadCounts | undefined
+  readonly members: readonly MemberLoad[]
+  readonly laggingWatches: readonly LaggingWatch[]
+}
+
+/** Sums over the covered time, except for `watchers`. */
+export interface LoadCounts {
+  readonly requests: number
+  /** Requests that were refused, by a limit or for overload. */
+  readonly refused: number
+  /** Requests that had to queue for their share of the store. */
+  readonly delayed: number
+  /** The bytes of the writes that it asked for. */
+  readonly writtenBytes: number
+  /** The bytes of the keys and values in replies and events. */
+  readonly sentBytes: number
+  /** The members' time for reading, for sending events, and for applying a write once. */
+  readonly busyMicros: number
+  /** The time from the arrival of writes to their answers. */
+  readonly writeMicros: number
+  /** The writes that `write_micros` is the sum of. */
+  readonly writes: number
+  readonly events: number
+  /** For a client, the leases that it asked for. For a prefix, the puts with a lease. */
+  readonly leases: number
+  /** The watchers that are open now. */
+  readonly watchers: number
+  /** One figure for all of the above, by which shares are compared. It has no unit. */
+  readonly cost: number
+}
+
+/** One value for each step, the oldest first. */
+export interface LoadSeries {
+  readonly requests: readonly number[]
+  /** Written and sent. */
+  readonly bytes: readonly number[]
+  readonly busyMicros: readonly number[]
+  readonly events: readonly number[]
+  readonly cost: readonly number[]
+}
+
+/**
+ * A user at an address. The user is the common name of the client's certificate if it did not log
+ * in, and empty if it has neither.
+ */
+export interface ClientLoad {
+  readonly user: string
+  readonly address: string
+  readonly counts: LoadCounts | undefined
+  readonly series: LoadSeries | undefined
+  /** Its largest connections. */
+  readonly connections: readonly ConnectionLoad[]
+}
+
+/** One connection of a client. */
+export interface ConnectionLoad {
+  /** The client's address and port. */
+  readonly peer: string
+  /** The name of the member at the other end. */
+  readonly member: string
+  /** The client's `user-agent`. */
+  readonly agent: string
+  /** The listed prefix of a key that it used when it was busiest. Empty if there is none. */
+  readonly prefix: Uint8Array
+  readonly counts: LoadCounts | undefined
+}
+
+/**
+ * The keys with this prefix that no longer prefix of the list has. The empty prefix is the rest.
+ * Above 1,000 requests a second on a member, the counts are estimates from a sample.
+ */
+export interface PrefixLoad {
+  readonly prefix: Uint8Array
+  readonly counts: LoadCounts | undefined
+  readonly series: LoadSeries | undefined
+  /** All keys with this prefix, now. */
+  readonly keys: number
+  /** How many more that is than `gained_ms` ago. Both are 0 if the prefix was not written to. */
+  readonly gainedKeys: number
+  readonly gainedMs: number
+}
+
+/** What one member has done, and how its disk and its peers keep up. */
+export interface MemberLoad {
+  readonly id: bigint
+  readonly name: string
+  /** Why the member gave no report. All fields below are then empty. */
+  readonly error: string
+  readonly isLeader: boolean
+  readonly counts: LoadCounts | undefined
+  /** The writes that wait for their turn now. */
+  readonly queuedWrites: number
+  readonly disk: DiskLoad | undefined
+  readonly peers: readonly PeerLoad[]
+  /** The size of the history, and its quota. A negative quota stands for none. */
+  readonly dbSizeInUse: number
+  readonly quotaBytes: number
+  /** The revision that wrote the limits which this member enforces; 0 if there are none. */
+  readonly limitsRevision: number
+  /** Why the stored limits cannot be read. The member then enforces none. */
+  readonly limitsError: string
+}
+
+/** The last syncs of the log within the covered time, up to 256. */
+export interface DiskLoad {
+  readonly syncs: number
+  readonly medianMicros: number
+  readonly longestMicros: number
+  /** The age of the write that is under way. */
+  readonly stalledMicros: number
+}
+
+/** Another member, as the reporting member sees it. */
+export interface PeerLoad {
+  readonly id: bigint
+  readonly isUp: boolean
+  /** Of the last probe. */
+  readonly roundTripMicros: number
+  /** From the leader only: the entries that the peer lacks, and the first one's age, up to 60 s. */
+  readonly behindEntries: number
+  readonly behindMs: number
+}
+
+/** The watchers of one connection that have not received all their events. */
+export interface LaggingWatch {
+  readonly user: string
+  readonly peer: string
+  readonly member: string
+  readonly watchers: number
+  /** Of the one that lags most. The prefix is empty if the caller may not read it. */
+  readonly prefix: Uint8Array
+  readonly behindRevisions: number
+  /** Whether it waits for the client to read, and not for the member. */
+  readonly isStalled: boolean
+}
+
 /**
  * The context of a ConfChangeV2. Its first three fields are those of membershippb.Member, which
  * founding entries hold.
@@ -1474,6 +1628,17 @@ export interface MessageTypes {
   readonly 'keelson.changes.ChainPosition': ChainPosition
   readonly 'keelson.changes.Change': Change
   readonly 'keelson.changes.StateRecord': StateRecord
+  readonly 'keelson.load.LoadRequest': LoadRequest
+  readonly 'keelson.load.LoadResponse': LoadResponse
+  readonly 'keelson.load.LoadCounts': LoadCounts
+  readonly 'keelson.load.LoadSeries': LoadSeries
+  readonly 'keelson.load.ClientLoad': ClientLoad
+  readonly 'keelson.load.ConnectionLoad': ConnectionLoad
+  readonly 'keelson.load.PrefixLoad': PrefixLoad
+  readonly 'keelson.load.MemberLoad': MemberLoad
+  readonly 'keelson.load.DiskLoad': DiskLoad
+  readonly 'keelson.load.PeerLoad': PeerLoad
+  readonly 'keelson.load.LaggingWatch': LaggingWatch
   readonly 'keelson.membership.ChangeContext': ChangeContext
   readonly 'keelson.move.MoveRequest': MoveRequest
   readonly 'keelson.move.CopiedHistory': CopiedHistory
@@ -2048,6 +2213,100 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     key: noBytes,
     value: noBytes,
   }),
+  'keelson.load.LoadRequest': () => ({
+    seconds: 0,
+  }),
+  'keelson.load.LoadResponse': () => ({
+    header: undefined,
+    coveredMs: 0,
+    stepMs: 0,
+    total: undefined,
+    clients: noItems,
+    otherClients: undefined,
+    prefixes: noItems,
+    hiddenPrefixes: undefined,
+    members: noItems,
+    laggingWatches: noItems,
+  }),
+  'keelson.load.LoadCounts': () => ({
+    requests: 0,
+    refused: 0,
+    delayed: 0,
+    writtenBytes: 0,
+    sentBytes: 0,
+    busyMicros: 0,
+    writeMicros: 0,
+    writes: 0,
+    events: 0,
+    leases: 0,
+    watchers: 0,
+    cost: 0,
+  }),
+  'keelson.load.LoadSeries': () => ({
+    requests: noItems,
+    bytes: noItems,
+    busyMicros: noItems,
+    events: noItems,
+    cost: noItems,
+  }),
+  'keelson.load.ClientLoad': () => ({
+    user: '',
+    address: '',
+    counts: undefined,
+    series: undefined,
+    connections: noItems,
+  }),
+  'keelson.load.ConnectionLoad': () => ({
+    peer: '',
+    member: '',
+    agent: '',
+    prefix: noBytes,
+    counts: undefined,
+  }),
+  'keelson.load.PrefixLoad': () => ({
+    prefix: noBytes,
+    counts: undefined,
+    series: undefined,
+    keys: 0,
+    gainedKeys: 0,
+    gainedMs: 0,
+  }),
+  'keelson.load.MemberLoad': () => ({
+    id: 0n,
+    name: '',
+    error: '',
+    isLeader: false,
+    counts: undefined,
+    queuedWrites: 0,
+    disk: undefined,
+    peers: noItems,
+    dbSizeInUse: 0,
+    quotaBytes: 0,
+    limitsRevision: 0,
+    limitsError: '',
+  }),
+  'keelson.load.DiskLoad': () => ({
+    syncs: 0,
+    medianMicros: 0,
+    longestMicros: 0,
+    stalledMicros: 0,
+  }),
+  'keelson.load.PeerLoad': () => ({
+    id: 0n,
+    isUp: false,
+    roundTripMicros: 0,
+    behindEntries: 0,
+    behindMs: 0,
+  }),
+  'keelson.load.LaggingWatch': () => ({
+    user: '',
+    peer: '',
+    member: '',
+    watchers: 0,
+    prefix: noBytes,
+    behindRevisions: 0,
+    isStalled: false,
+  }),
   'keelson.membership.ChangeContext': () => ({
     ID: 0n,
     raftAttributes: undefined,
@@ -2597,6 +2856,14 @@ export interface Services {
       readonly response: HealthCheckResponse
       readonly requestStream: false
       readonly responseStream: true
+    }
+  }
+  readonly 'keelson.load.Load': {
+    readonly Report: {
+      readonly request: LoadRequest
+      readonly response: LoadResponse
+      readonly requestStream: false
+      readonly responseStream: false
     }
   }
   readonly 'keelson.past.Past': {

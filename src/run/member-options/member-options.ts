@@ -52,6 +52,7 @@ export function memberOptions(flags: ServerSettings): MemberOptions {
     clusterVersion: CLUSTER_VERSION,
     mendsDisk: true,
     pendingBytesMax: Math.floor(bufferBytes() / 2),
+    writeWindow: MEMBER_DEFAULTS.writeWindow,
     leaseGraceSeconds: MEMBER_DEFAULTS.leaseGraceSeconds,
   }
 }

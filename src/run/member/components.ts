@@ -16,7 +16,7 @@ import {
   type Member,
 } from '../../member/index.ts'
 import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
-import { ConnectionAcceptor, hostAddressesOf } from '../../rpc/index.ts'
+import { ConnectionAcceptor, hostAddressesOf, type RpcClientShares } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, CallWorkHistograms } from '../../server/index.ts'
 import type { RunningBackupSchedule } from '../backups/member-backups.ts'
@@ -164,10 +164,14 @@ export async function startComponents(
   const web = { ...acceptor, onHttp1: clients.site.accept }
   // As in etcd, the client URLs also serve HTTP/1, unless it has URLs of its own.
   const hasWebUrls = flags.listenClientHttpUrls.length > 0
+  const shares: RpcClientShares = {
+    isShared: () => member.load.mix.isShared,
+    clientOf: (connection) => member.load.pathOf(connection),
+  }
   const rpc = await supervisor.start({
     name: 'the gRPC server',
     start: () =>
-      engine.createServer(clients.services, { ...limits, ...(hasWebUrls ? acceptor : web) }),
+      engine.createServer(clients.services, { ...limits, shares, ...(hasWebUrls ? acceptor : web) }),
     stop: (server) => server.close(CLOSE_GRACE_MS),
   })
   for (const url of flags.listenMetricsUrls) {

@@ -40,6 +40,7 @@ const RULES: Readonly<
   '/etcdserverpb.Auth/RoleGet': 'keys',
   '/keelson.past.Past/Stamps': 'login',
   '/keelson.past.Past/RevisionAt': 'login',
+  '/keelson.load.Load/Report': 'login',
   '/grpc.health.v1.Health/Check': 'open',
   '/grpc.health.v1.Health/List': 'open',
   '/grpc.health.v1.Health/Watch': 'open',
@@ -53,23 +54,34 @@ function ruleOf({
   return RULES[path] ?? (service === 'etcdserverpb.Auth' ? 'login' : 'root')
 }
 
-/** Wraps services to identify the caller, and to refuse it if the method's rule is not met. */
+/** These count their requests themselves, by their keys or by each message of their stream. */
+const SELF_COUNTING = /^\/etcdserverpb\.(KV\/(?!Compact)|Watch\/|Lease\/Lease(Grant|KeepAlive))/
+
+/**
+ * Wraps services to identify the caller, to count its request, and to refuse it if the method's
+ * rule is not met.
+ */
 export function authorized(
   services: RpcServiceTable,
-  member: Pick<Member, 'auth'>,
+  member: Pick<Member, 'auth' | 'load'>,
   callers: CallerAuthenticator,
 ): RpcServiceTable {
   return intercept(services, (method) => {
     const rule = ruleOf(method)
-    if (rule === 'open') return {}
+    const count = SELF_COUNTING.test(method.path)
+      ? undefined
+      : (caller: Caller): undefined => void member.load.count(caller)
+    if (rule === 'open') return { enter: count }
     return {
       enter: (context, request) => {
-        if (!member.auth.enabled) return undefined
+        if (!member.auth.enabled) return count?.(context)
         const wanted = typeof rule === 'function' ? rule(request) : rule
         const enter = (author: RequestAuthor | undefined): AuthenticatedCall => {
+          const call = new AuthenticatedCall(context, author)
+          count?.(call)
           if (wanted === 'root') permitRoot(member.auth, author ?? NOBODY)
           if (wanted === 'login' && author === undefined) throw new AuthError('userNameEmpty')
-          return new AuthenticatedCall(context, author)
+          return call
         }
         const author = callers.identify(context)
         return author instanceof Promise ? author.then(enter) : enter(author)
@@ -79,7 +91,7 @@ export function authorized(
 }
 
 /** A call context with its authenticated user, which is recorded in the call's proposals. */
-class AuthenticatedCall implements RpcCallContext, Caller {
+export class AuthenticatedCall implements RpcCallContext, Caller {
   readonly author: RequestAuthor | undefined
   readonly #call: RpcCallContext
 

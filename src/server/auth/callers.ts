@@ -79,6 +79,11 @@ export function authorOf(call: Caller): RequestAuthor {
   return call.author ?? NOBODY
 }
 
+/** Whether a caller has the role root, or needs none. */
+export function isRoot({ auth }: Pick<Member, 'auth'>, { author }: Caller): boolean {
+  return !auth.enabled || auth.user(author?.username ?? '')?.roles.includes(ROOT) === true
+}
+
 function valid(author: OptionalRequestAuthor): RequestAuthor {
   if (author === undefined) throw new AuthError('invalidToken')
   return author

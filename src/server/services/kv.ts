@@ -1,6 +1,17 @@
 import { AuthError } from '../../state/auth/index.ts'
 import { SyncListenerPromise, TimeSliceScheduler } from '../../base/index.ts'
-import type { ApplyReply, Caller, Member, ProposedRequest } from '../../member/index.ts'
+import {
+  keyValueBytes,
+  Measure,
+  TOO_MANY_REQUESTS,
+  txnReplyBytes,
+  type ApplyReply,
+  type Caller,
+  type KeyedRequest,
+  type LoadAccount,
+  type Member,
+  type ProposedRequest,
+} from '../../member/index.ts'
 import {
   checkDeleteRange,
   checkPut,
@@ -31,6 +42,8 @@ import {
   type ReplySink,
 } from '../../rpc/index.ts'
 import { headerOf, withHeader } from '../header.ts'
+import { ClientSlices } from './client-slices.ts'
+import { ReadScheduler } from './read-scheduler.ts'
 import { checkSame, isLongRange, longRange } from './long-range.ts'
 import type { EtcdServiceOptions } from '../options.ts'
 import { checkReader, checkTxnReader } from '../auth/read-permission.ts'
@@ -47,16 +60,13 @@ export function createKvService(
   member: Member,
   options: Pick<EtcdServiceOptions, 'clock' | 'maxTxnOps' | 'workTimes'>,
 ): ServiceImplementation<'etcdserverpb.KV'> {
-  /** Calls `answer` at once for a serializable read, and otherwise after a read index. */
-  const read = <Request, Reply>(
-    serializable: boolean,
-    answer: (point: void, request: Request, call: RpcCallContext) => Reply,
-    request: Request,
-    call: RpcCallContext,
-  ): Reply | SyncListenerPromise<Reply> =>
-    serializable
-      ? answer(undefined, request, call)
-      : member.linearizable().map(answer, request, call)
+  const reads = new ReadScheduler(member, options.clock)
+  /** Counts a read, and throws if a limit refuses it. */
+  const admit = (call: Caller, request: KeyedRequest, isLong: boolean): LoadAccount => {
+    const account = member.load.admit(call, request, 0, isLong)
+    if (account === undefined) throw TOO_MANY_REQUESTS
+    return account
+  }
   /** Refuses anonymous writes before they reach the Raft log and every member's disk. */
   const propose = (request: ProposedRequest, call: Caller): SyncListenerPromise<ApplyReply> =>
     member.auth.enabled && call.author === undefined
@@ -66,35 +76,42 @@ export function createKvService(
   const putReply = ({ put }: ApplyReply) => withHeader(member, put)
   const deleteReply = ({ deleteRange }: ApplyReply) => withHeader(member, deleteRange)
   const txnReply = ({ txn }: ApplyReply) => withHeader(member, txn)
-  const readRange = (_: void, request: RangeRequest, call: RpcCallContext) => {
+  const readRange = (request: RangeRequest, call: RpcCallContext, account: LoadAccount) => {
     checkReader(member, call, request)
-    return withHeader(member, range(member.store, request))
+    const answer = range(member.store, request)
+    account.add(Measure.sentBytes, keyValueBytes(answer.kvs))
+    return withHeader(member, answer)
   }
-  const readWithin = (_: void, request: TxnRequest, call: RpcCallContext) => {
+  const readWithin = (request: TxnRequest, call: RpcCallContext, account: LoadAccount) => {
     checkTxnReader(member, call, request)
-    return withHeader(member, readTxn(member.store, request))
+    const answer = readTxn(member.store, request)
+    account.add(Measure.sentBytes, txnReplyBytes(answer))
+    return withHeader(member, answer)
   }
   const { workTimes } = options
   const answerRange: typeof readRange =
     workTimes === undefined
       ? readRange
-      : (point, request, call) => workTimes.range(() => readRange(point, request, call))
+      : (request, call, account) => workTimes.range(() => readRange(request, call, account))
   const time = { clock: options.clock, turns: new TimeSliceScheduler(options.clock), workTimes }
   return {
     Range: (request, call) => {
       checkRange(request)
-      if (isLongRange(member, request)) return longRange(member, request, call, time)
-      return read(request.serializable, answerRange, request, call)
+      const isLong = isLongRange(member, request)
+      const account = admit(call, { range: request }, isLong)
+      if (isLong) return longRange(member, request, call, time, account)
+      return reads.run(request.serializable, answerRange, request, call, account)
     },
 
     RangeStream: async (request, replies, call) => {
       checkRange(request)
       refuseUnstreamable(request)
+      const account = admit(call, { range: request }, true)
       if (request.countOnly || !isPlainRange(request)) {
-        return streamWhole(replies, await longRange(member, request, call, time))
+        return streamWhole(replies, await longRange(member, request, call, time, account))
       }
       if (!request.serializable) await member.linearizable()
-      await streamRange(member, request, replies, call, time.turns)
+      await streamRange(member, request, replies, call, new ClientSlices(time, account))
     },
 
     Put: (request, call) => {
@@ -110,7 +127,8 @@ export function createKvService(
     Txn: (request, call) => {
       checkTxn(request, options.maxTxnOps)
       if (!isReadOnlyTxn(request)) return propose({ txn: request }, call).map(txnReply)
-      return read(isSerializableTxn(request), readWithin, request, call)
+      const account = admit(call, { txn: request }, false)
+      return reads.run(isSerializableTxn(request), readWithin, request, call, account)
     },
 
     Compact: async (request, call) => {
@@ -166,7 +184,7 @@ async function streamRange(
   request: RangeRequest,
   replies: ReplySink<RangeStreamResponse>,
   call: RpcCallContext,
-  turns: TimeSliceScheduler,
+  slices: ClientSlices,
 ): Promise<void> {
   const { store } = member
   const pages = new PagedRangeReader(store, request)
@@ -179,11 +197,12 @@ async function streamRange(
       const header = last ? headerOf(member, pages.headerRevision) : undefined
       const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })
       const flowing = replies.sendEncoded(bytes)
+      slices.worked(bytes.length)
       if (last) return
       if (!flowing) await replies.drained()
       keys = nextPageKeys(keys, bytes.length)
     }
-    await turns.next()
+    await slices.next()
   }
 }
 

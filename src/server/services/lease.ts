@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { AuthError, permitLease, permitLeaseName, permitReads } from '../../state/auth/index.ts'
 import { bytesToLatin1, TimeSliceScheduler } from '../../base/index.ts'
 import { checkGrant, LeaseError, minTtlSeconds } from '../../state/lease/index.ts'
-import type { Member } from '../../member/index.ts'
+import { TOO_MANY_REQUESTS, type Caller, type Member } from '../../member/index.ts'
 import {
   codec,
   type LeaseKeepAliveRequest,
@@ -15,6 +15,7 @@ import {
   type ServiceImplementation,
   type ReplySink,
 } from '../../rpc/index.ts'
+import { AuthenticatedCall } from '../auth/authorization.ts'
 import { authorOf, type CallerAuthenticator } from '../auth/callers.ts'
 import { isRenewedWithoutLogin } from '../auth/moved-leases.ts'
 import { headerOf, withHeader } from '../header.ts'
@@ -54,7 +55,9 @@ export function createLeaseService(
     LeaseGrant: (request, call) => {
       const grant = checkGrant(request, minTtl)
       const chosen = grant.ID === 0n ? { ...grant, ID: newId() } : grant
-      const applied = member.propose({ leaseGrant: chosen }, call)
+      const answered = member.load.reserveLease(call, chosen.ID)
+      if (answered === undefined) throw TOO_MANY_REQUESTS
+      const applied = member.propose({ leaseGrant: chosen }, call).finally(answered)
       return applied.map(({ leaseGrant }) => withHeader(member, leaseGrant))
     },
 
@@ -126,7 +129,8 @@ async function keepAlive(
   // Each renewal that a follower forwards listens to the signal.
   setMaxListeners(0, call.signal)
   const answer = async ({ ID }: LeaseKeepAliveRequest) => {
-    if (member.auth.enabled) await permitRenewal(member, callers, call, ID)
+    const caller = member.auth.enabled ? await permitRenewal(member, callers, call, ID) : call
+    member.load.renewed(caller, ID)
     // Taken before the renewal, as in etcd: a client may compare it with a later change.
     const header = headerOf(member, member.store.revision)
     return { ID, TTL: await renew(member, ID, call.signal), header }
@@ -142,11 +146,12 @@ async function permitRenewal(
   callers: CallerAuthenticator,
   call: RpcCallContext,
   id: bigint,
-): Promise<void> {
-  if (isRenewedWithoutLogin(member.move.record, id)) return
+): Promise<Caller> {
+  if (isRenewedWithoutLogin(member.move.record, id)) return call
   const author = await callers.identify(call)
   if (author === undefined) throw new AuthError('userNameEmpty')
   permitLease(member, author, id)
+  return new AuthenticatedCall(call, author)
 }
 
 async function renew(member: Member, id: bigint, signal: AbortSignal): Promise<number> {

@@ -1,5 +1,5 @@
 import { assert, type Clock, type TimeSliceScheduler } from '../../base/index.ts'
-import { MemberError, type Member } from '../../member/index.ts'
+import { MemberError, type LoadAccount, type Member } from '../../member/index.ts'
 import {
   countKeys,
   isLongAgo,
@@ -22,6 +22,7 @@ import {
 } from '../../rpc/index.ts'
 import { headerOf } from '../header.ts'
 import { checkReader } from '../auth/read-permission.ts'
+import { ClientSlices } from './client-slices.ts'
 import type { CallWorkHistograms } from '../work-times.ts'
 
 /** A reply with more keys or bytes than this is built in time slices. */
@@ -72,6 +73,7 @@ export async function longRange(
   request: RangeRequest,
   call: RpcCallContext,
   time: TimeSlicingDeps,
+  account: LoadAccount,
 ): Promise<EncodedReplyPieces<RangeResponse>> {
   if (!request.serializable) await member.linearizable()
   checkReader(member, call, request)
@@ -83,8 +85,9 @@ export async function longRange(
     : new SortedOrFilteredRangeScan(store, request)
   const pin = store.pin(range.revision)
   const release = releaseInTime(pin, call, time.clock)
+  const slices = new ClientSlices(time, account)
   const nextTurn = async (): Promise<number> => {
-    const end = await time.turns.next()
+    const end = await slices.next()
     if (call.aborted) throw new MemberError('cancelled', 'the client cancelled the call')
     checkSame(member, store)
     if (!pin.held && pin.revision < store.compactRevision) throw new MvccError('compacted')
@@ -100,7 +103,9 @@ export async function longRange(
     const tail = reply.encode({ more: range.more, count: range.count })
     const length = head.length + range.bytes + tail.length
     if (length > serverHeldBytesMax) throw tooLong()
-    const keys = keyPieces(range, time.clock, nextTurn)
+    // The whole reply counts now, so that a limit on bytes refuses the client's next range.
+    slices.worked(length)
+    const keys = keyPieces(range, time.clock, nextTurn, slices)
     time.workTimes?.noteRange(since, true)
     return new EncodedReplyPieces(length, piecesOf(head, keys, tail, release))
   } catch (error) {
@@ -142,6 +147,7 @@ async function* keyPieces(
   range: TwoPassRangeScan,
   clock: Clock,
   nextTurn: () => Promise<number>,
+  slices: ClientSlices,
 ): AsyncGenerator<Uint8Array, void, void> {
   let length = 0
   while (range.left > 0) {
@@ -152,6 +158,7 @@ async function* keyPieces(
     while (range.left > 0 && bytesLeft > 0 && kvs.length < PIECE_KEYS && clock.now() < end)
     const piece = reply.encode({ kvs })
     length += piece.length
+    slices.worked(0)
     yield piece
   }
   assert(length === range.bytes, 'a range reply has its measured length')

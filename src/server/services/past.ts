@@ -2,8 +2,8 @@ import { bytesToLatin1, EMPTY_BYTES, TimeSliceScheduler } from '../../base/index
 import type { Caller, Member } from '../../member/index.ts'
 import type { KeyWrite, Stamp } from '../../proto/index.ts'
 import { RpcError, type ServiceImplementation } from '../../rpc/index.ts'
-import { ROOT } from '../../state/auth/index.ts'
 import { oldestPoint, revisionAt } from '../../state/mvcc/index.ts'
+import { isRoot } from '../auth/callers.ts'
 import { checkReader } from '../auth/read-permission.ts'
 import { headerOf } from '../header.ts'
 import type { EtcdServiceOptions } from '../options.ts'
@@ -56,8 +56,4 @@ function stampOf(member: Member, call: Caller, { key, revision }: KeyWrite): Sta
   if (run === undefined || run.isUpperBound) return NO_STAMP
   const mayKnowUser = run.user !== '' && store.hasWritten(bytesToLatin1(key), revision)
   return { time: run.time, user: mayKnowUser ? run.user : '' }
-}
-
-function isRoot({ auth }: Member, { author }: Caller): boolean {
-  return !auth.enabled || auth.user(author?.username ?? '')?.roles.includes(ROOT) === true
 }

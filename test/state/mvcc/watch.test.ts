@@ -510,3 +510,17 @@ test('the span tree finds the same ranges for a key as a linear search', async (
   }
   return t.pass('all seeds agree')
 })
+
+test("a client's one watcher catches up before the many watchers of another", async (t) => {
+  const world = new HubWorld({ liveBatches: 10, cohortWatchers: 10 })
+  const watch = (user: string): ListSink =>
+    world.watch(ALL, 0, { sink: Object.assign(new ListSink(), { client: [user, '', ''] }) }).sink
+  const many = Array.from({ length: 1000 }, () => watch('many'))
+  const one = watch('one')
+  fill(world, 1)
+  while (one.batches.length === 0) world.hub.pump(() => false)
+  const served = many.filter(({ batches }) => batches.length > 0).length
+  t.ok(served <= 20, `${served} came first`)
+  world.pump()
+  t.ok(many.every(({ lines }) => lines.join() === 'put k=1@2'))
+})

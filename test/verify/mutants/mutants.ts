@@ -257,7 +257,7 @@ const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'proposes again what a leader may have taken',
-    patch: patch('member/loop/proposals', '|| !undelivered.has(data)', ''),
+    patch: patch('member/loop/proposals', '|| !undelivered.has(request.data)', ''),
     world: RUSH,
     seedsMax: 20,
   },
@@ -538,6 +538,22 @@ const CLIENT: readonly Mutant[] = [
       'timeoutMs',
     ),
     world: FIREWALLED,
+    seedsMax: 5,
+  },
+  {
+    name: 'does not charge a client for its turn, so that a flood starves the others',
+    patch: patch('base/collections/fair-queue', 'member.#served += item.cost', ''),
+    world: members(['neighbours']),
+    seedsMax: 5,
+  },
+  {
+    name: 'leaves the last of the held writes waiting for their turn',
+    patch: patch(
+      'member/loop/write-gate',
+      'if (this.#held === 0) return false',
+      'if (this.#held < 20) return false',
+    ),
+    world: members(['neighbours']),
     seedsMax: 5,
   },
 ]

@@ -75,7 +75,9 @@ test('member simulation seeds that once found a bug now pass', async (t) => {
   for (const seed of [73_500_031, 73_500_076]) {
     // As they were drawn then.
     const { faults, load, ...drawn } = drawMemberRun(seed)
-    const workloads = load.workloads.filter((kind) => kind !== 'objects' && kind !== 'deadlines')
+    const workloads = load.workloads.filter(
+      (kind) => !['objects', 'deadlines', 'neighbours'].includes(kind),
+    )
     const kinds = faults.kinds.filter((kind) => kind !== 'firewall')
     const options = { ...drawn, load: { ...load, workloads }, faults: { ...faults, kinds } }
     const report = ({ problem }: SimSeedReport) => t.equal(problem, undefined, `seed ${seed}`)

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { assert, tell } from '../../../base/index.ts'
+import { assert, tell, UNKNOWN_CLIENT } from '../../../base/index.ts'
 import { decodeRequest, encodeFailure } from '../../answers.ts'
 import { EncodedReplyPieces } from '../../encoded-pieces.ts'
 import {
@@ -71,7 +71,10 @@ export class Http2ServerConnection
     this.#received = new ConnectionReceiveBudget(Math.max(connectionBufferBytesMax, halfOfAll))
     this.#reader = new GrpcMessageReader(options.receiveBytesMax, this.#received, share.held, this)
     this.#heads = new HeaderBytesBudget(share.heads)
-    const input = new Http2ServerInput(this.#connection)
+    const input = new Http2ServerInput(
+      this.#connection,
+      () => options.shares?.clientOf(this) ?? UNKNOWN_CLIENT,
+    )
     readInPlace(socket, (chunk) => share.reads.read(input, chunk))
     this.#connection.sendSettings(streamsAllowed(options.concurrentStreamsMax))
     this.#pings = new GrpcPingEnforcer(options.keepaliveMinTimeMs)

@@ -26,7 +26,7 @@ export class Http2Server implements RpcServer {
     options: RpcServerOptions,
     onUnread?: Http2ServerSharedState['onUnread'],
   ) {
-    const reads = new InputReadScheduler()
+    const reads = new InputReadScheduler(() => options.shares?.isShared() === true)
     const held = new RpcBufferBudget(options.heldBytesMax ?? serverHeldBytesMax)
     this.#share = { routes, services, options, held, heads: { bytes: 0 }, reads, onUnread }
     this.#acceptor = new ConnectionAcceptor(options, (socket) => this.#accept(socket))

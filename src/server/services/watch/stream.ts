@@ -1,8 +1,13 @@
-import { deferred, type Clock, type Random, type Timer } from '../../../base/index.ts'
-import type { Member } from '../../../member/index.ts'
+import {
+  deferred,
+  type ClientPath,
+  type Clock,
+  type Random,
+  type Timer,
+} from '../../../base/index.ts'
+import { Measure, TOO_MANY_REQUESTS, type Member, type OpenWatch } from '../../../member/index.ts'
 import {
   keySpan,
-  type MvccKeySpan,
   type Watcher,
   type WatchBatch,
   type WatchBatchSink,
@@ -18,15 +23,17 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from '../../../proto/index.ts'
-import type { RpcCallContext } from '../../../rpc/index.ts'
+import type { RpcCallContext, RpcError } from '../../../rpc/index.ts'
 import { areMany, joinReply, wireEvents } from './events.ts'
 import { fragments } from './fragments.ts'
+import { cancelReasonOf, type WatchPermission } from './permission.ts'
+import { toRpcError } from '../../status.ts'
 import type { WatchReplies, CallWorkHistograms } from '../../work-times.ts'
 
 /** What the watch service needs of its member. */
 export type WatchServiceHost = Pick<
   Member,
-  'identity' | 'watchHub' | 'term' | 'leader' | 'onLeaderChange'
+  'identity' | 'load' | 'watchHub' | 'term' | 'leader' | 'onLeaderChange'
 >
 
 export interface WatchServiceOptions {
@@ -37,11 +44,11 @@ export interface WatchServiceOptions {
   /** etcd's max-request-bytes. */
   readonly requestBytesMax: number
   readonly electionMs: number
-  /** Resolves to why a caller may not create a watch; undefined if it may, or if auth is off. */
-  readonly refusalOf?: (
+  /** Decides whether a caller may create a watch. Returns undefined if auth is off. */
+  readonly permit?: (
     call: RpcCallContext,
     request: WatchCreateRequest,
-  ) => Promise<string | undefined> | undefined
+  ) => Promise<WatchPermission> | undefined
   /** Records send durations, if set. */
   readonly workTimes?: CallWorkHistograms | undefined
 }
@@ -53,11 +60,15 @@ const PROGRESS_NOTIFY_MIN_MS = 100
 /** What etcd allows a message beyond max-request-bytes. */
 const MESSAGE_OVERHEAD_BYTES = 512 * 1024
 
+/** One in this many deliveries is timed, because reading the clock would cost a tenth of each. */
+const TIMED_DELIVERY = 17
+
 const FIRST_KEY = Uint8Array.of(0)
 
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
 const EMPTY_RANGE = 'mvcc: watcher range is empty'
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
+const OVER_LIMIT = cancelReasonOf(toRpcError(TOO_MANY_REQUESTS) as RpcError)
 
 /**
  * One client's watch stream. While the client is not reading, the stream accepts no requests and
@@ -69,6 +80,7 @@ export class ServerWatchStream {
   readonly #replies: WatchReplies
   readonly #watches = new Map<number, StreamWatcherSink>()
   #nextId = 0
+  #deliveries = 0
   readonly #failed = deferred<never>()
   #drained: Promise<void> | undefined
   #closed = false
@@ -95,14 +107,11 @@ export class ServerWatchStream {
     while (this.#drained !== undefined) await this.#drained
   }
 
-  /**
-   * Handles a request. If `refusal` is set, a create is refused with that reason. As in etcd, an
-   * empty request is ignored.
-   */
-  handle(request: WatchRequest, refusal?: string): void {
+  /** Handles a request. As in etcd, an empty request is ignored. */
+  handle(request: WatchRequest, permission: WatchPermission): void {
     if (this.#closed) return
     const { createRequest, cancelRequest, progressRequest } = request
-    if (createRequest !== undefined) this.#create(createRequest, refusal)
+    if (createRequest !== undefined) this.#create(createRequest, permission)
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId)
     else if (progressRequest !== undefined) this.#reportProgress()
   }
@@ -111,7 +120,7 @@ export class ServerWatchStream {
   close(): void {
     this.#closed = true
     this.#progressTimer?.cancel()
-    for (const { watcher } of this.#watches.values()) this.#member.watchHub.cancel(watcher)
+    for (const watch of this.#watches.values()) this.#end(watch)
     this.#watches.clear()
   }
 
@@ -120,9 +129,13 @@ export class ServerWatchStream {
    * between other work, and the stream accepts nothing else until it is sent.
    */
   sendEvents(watch: StreamWatcherSink, batch: WatchBatch): void {
+    const { clock } = this.#options
+    const since = ++this.#deliveries % TIMED_DELIVERY === 0 ? clock.now() : undefined
     const events = wireEvents(batch, watch.prevKv)
     if (events !== undefined) this.#sendEncoded(watch, batch, events)
     else this.#waitFor(this.#sendLater(watch, batch))
+    if (since === undefined) return
+    watch.load.account.add(Measure.busyMs, (clock.now() - since) * TIMED_DELIVERY)
   }
 
   async #sendLater(watch: StreamWatcherSink, batch: WatchBatch): Promise<void> {
@@ -146,6 +159,10 @@ export class ServerWatchStream {
     batch: WatchBatch,
     events: readonly EncodedMessage<Event>[],
   ): void {
+    let bytes = 0
+    for (const { start, end } of events) bytes += end - start
+    watch.load.account.add(Measure.events, events.length)
+    watch.load.account.add(Measure.sentBytes, bytes)
     const header = this.#header(batch.revision)
     const reply = { header, watchId: watch.id, events }
     const bytesMax = this.#options.requestBytesMax + MESSAGE_OVERHEAD_BYTES
@@ -159,32 +176,35 @@ export class ServerWatchStream {
    * Reports that a watch was compacted. As in etcd, its ID stays taken until the client cancels.
    */
   sendCompacted(watch: StreamWatcherSink, compactRevision: number): void {
+    this.#member.load.closeWatch(watch.load)
     // etcd leaves the revision out here, and gives no reason.
     this.#send({ header: this.#header(0), watchId: watch.id, canceled: true, compactRevision })
   }
 
-  #create(request: WatchCreateRequest, refusal: string | undefined): void {
+  #create(request: WatchCreateRequest, permission: WatchPermission): void {
     if (request.startRevision < 0) return this.#refuse(COMPACTED)
-    if (refusal !== undefined) return this.#refuse(refusal)
+    if ('refusal' in permission) return this.#refuse(permission.refusal)
     const span = keySpan(request.key.length > 0 ? request.key : FIRST_KEY, request.rangeEnd)
     if (span.to !== undefined && span.to <= span.from) return this.#refuse(EMPTY_RANGE)
     if (this.#watches.has(request.watchId) && request.watchId !== 0) {
       return this.#refuse(DUPLICATE_ID)
     }
+    const load = this.#member.load.openWatch(permission.caller, span)
+    if (load === undefined) return this.#refuse(OVER_LIMIT)
     const id = request.watchId !== 0 ? request.watchId : this.#freeId()
-    this.#watches.set(id, this.#start(id, span, request))
+    this.#watches.set(id, this.#start(id, load, request))
     this.#send({ header: this.#header(this.#revision), watchId: id, created: true })
     if (request.progressNotify) this.#progressTimer ??= this.#nextNotification(this.#interval())
   }
 
-  #start(id: number, span: MvccKeySpan, request: WatchCreateRequest): StreamWatcherSink {
+  #start(id: number, load: OpenWatch, request: WatchCreateRequest): StreamWatcherSink {
     const { filters, startRevision } = request
     const without = {
       puts: filters.includes(FilterType.NOPUT),
       deletes: filters.includes(FilterType.NODELETE),
     }
-    return new StreamWatcherSink(this, id, request, (sink) =>
-      this.#member.watchHub.watch({ span, startRevision, without, sink }),
+    return new StreamWatcherSink(this, id, load, request, (sink) =>
+      this.#member.watchHub.watch({ span: load.span, startRevision, without, sink }),
     )
   }
 
@@ -201,9 +221,14 @@ export class ServerWatchStream {
   #cancel(id: number): void {
     const watch = this.#watches.get(id)
     if (watch === undefined) return
-    this.#member.watchHub.cancel(watch.watcher)
+    this.#end(watch)
     this.#watches.delete(id)
     this.#send({ header: this.#header(this.#revision), watchId: id, canceled: true })
+  }
+
+  #end({ watcher, load }: StreamWatcherSink): void {
+    this.#member.watchHub.cancel(watcher)
+    this.#member.load.closeWatch(load)
   }
 
   /** As in etcd, a progress request is answered only if every watch of the stream is synced. */
@@ -271,6 +296,7 @@ class StreamWatcherSink implements WatchBatchSink {
   readonly prevKv: boolean
   readonly fragment: boolean
   readonly progressNotify: boolean
+  readonly load: OpenWatch
   readonly watcher: Watcher
   /** Whether events were sent since the last progress tick. */
   heard = false
@@ -279,6 +305,7 @@ class StreamWatcherSink implements WatchBatchSink {
   constructor(
     stream: ServerWatchStream,
     id: number,
+    load: OpenWatch,
     request: WatchCreateRequest,
     start: (sink: WatchBatchSink) => Watcher,
   ) {
@@ -287,7 +314,12 @@ class StreamWatcherSink implements WatchBatchSink {
     this.prevKv = request.prevKv
     this.fragment = request.fragment
     this.progressNotify = request.progressNotify
-    this.watcher = start(this)
+    this.load = load
+    this.watcher = load.watcher = start(this)
+  }
+
+  get client(): ClientPath {
+    return this.load.account.connection.path
   }
 
   get ready(): boolean {

@@ -1,5 +1,10 @@
 import { aborted } from '../../../base/index.ts'
-import { RpcError, type BidiHandler, type ServiceImplementation } from '../../../rpc/index.ts'
+import {
+  RpcError,
+  type BidiHandler,
+  type RpcCallContext,
+  type ServiceImplementation,
+} from '../../../rpc/index.ts'
 import type { WatchRequest, WatchResponse } from '../../../proto/index.ts'
 import { requireLeader } from '../../require-leader.ts'
 import { ServerWatchStream, type WatchServiceHost, type WatchServiceOptions } from './stream.ts'
@@ -16,9 +21,7 @@ export function createWatchService(
     const timed = options.workTimes?.watchReplies(replies) ?? replies
     const stream = new ServerWatchStream(member, options, timed)
     try {
-      const refusalOf = (request: WatchRequest) =>
-        request.createRequest && options.refusalOf?.(call, request.createRequest)
-      const ends = [serve(stream, requests, refusalOf), aborted(call.signal), stream.failed]
+      const ends = [serve(stream, requests, call, options), aborted(call.signal), stream.failed]
       await Promise.race(guard === undefined ? ends : [...ends, guard.lost])
     } catch (error) {
       throw call.signal.aborted ? endOf(call.signal) : error
@@ -34,13 +37,14 @@ export function createWatchService(
 async function serve(
   stream: ServerWatchStream,
   requests: AsyncIterable<WatchRequest>,
-  refusalOf: (request: WatchRequest) => Promise<string | undefined> | undefined,
+  call: RpcCallContext,
+  { permit }: WatchServiceOptions,
 ): Promise<never> {
   for await (const request of requests) {
     // Backpressure: a client that sends without reading is stalled here, instead of buffered.
     await stream.writable()
-    const refusal = refusalOf(request)
-    stream.handle(request, refusal && (await refusal))
+    const permission = request.createRequest && permit?.(call, request.createRequest)
+    stream.handle(request, permission === undefined ? { caller: call } : await permission)
   }
   return new Promise<never>(() => {})
 }

@@ -1,4 +1,4 @@
-import { assert } from '../../../base/index.ts'
+import { assert, FairQueue, REQUEST_COST, UNKNOWN_CLIENT } from '../../../base/index.ts'
 import type { MvccStore } from '../store.ts'
 import { readHistory } from '../history/history.ts'
 import type { RevisionPin } from '../history/compaction.ts'
@@ -10,6 +10,15 @@ import { WATCH_LIMITS, type WatchLimits } from './limits.ts'
 import { Watcher, type WatchBatch, type WatcherOptions } from './watcher.ts'
 
 const ONE_REVISION = { revisionsMax: 1, bytesMax: Infinity }
+
+/** How many used turns may stay queued, beyond as many as there are unsynced watchers. */
+const USED_TURNS_MAX = 1024
+
+/** A watcher's place in the queue for catching up. It is used once `#unsynced` no longer has it. */
+interface CatchUpTurn {
+  readonly watcher: Watcher
+  readonly cost: number
+}
 
 /** How the hub is driven. */
 export interface WatchHubOptions {
@@ -37,7 +46,7 @@ export interface WatchHubStats {
 /**
  * Delivers events to watchers: every revision from their start on, in order, whole and once. Synced
  * watchers get a revision as it is applied. The others catch up from history in `pump`, without
- * slowing the synced ones.
+ * slowing the synced ones. There clients take turns, however many watchers each has.
  */
 export class WatchHub {
   readonly #onWork: () => void
@@ -47,8 +56,9 @@ export class WatchHub {
   /** The synced watchers, as a set and indexed by span. */
   readonly #synced = new Set<Watcher>()
   #index = new WatchersByKeyIndex()
-  /** In the order in which they catch up. */
-  readonly #unsynced = new Set<Watcher>()
+  /** In the order in which they fell behind. */
+  readonly #unsynced = new Map<Watcher, CatchUpTurn>()
+  readonly #turns = new FairQueue<CatchUpTurn>()
   #catchUp: WatcherCatchUp | undefined
   readonly #shared: SharedHistoryEvents
   #stalled = 0
@@ -127,7 +137,7 @@ export class WatchHub {
     this.#liveBatches = this.#limits.liveBatches
     let first = true
     for (;;) {
-      const [watcher] = this.#unsynced
+      const watcher = this.#nextToCatchUp()
       if (watcher === undefined) break
       if (!first && !mayGoOn()) return true
       first = false
@@ -135,7 +145,7 @@ export class WatchHub {
       if (this.#catchUp === undefined && this.#settle(watcher)) continue
       const past = this.#catchUp === undefined ? this.#shared.of(watcher) : undefined
       if (past !== undefined) this.#tellPast(watcher, past)
-      else this.#readOn(watcher.next, mayGoOn)
+      else this.#readOn(watcher, mayGoOn)
     }
     this.#endCatchUp()
     this.#workAnnounced = false
@@ -161,6 +171,16 @@ export class WatchHub {
       if (watcher.next > this.revision) this.#sync(watcher)
       else this.#queue(watcher)
     }
+  }
+
+  #nextToCatchUp(): Watcher | undefined {
+    const isUnused = (turn: CatchUpTurn): boolean => this.#unsynced.get(turn.watcher) === turn
+    if (this.#turns.length > 2 * this.#unsynced.size + USED_TURNS_MAX) this.#turns.filter(isUnused)
+    for (let turn = this.#turns.peek(); turn !== undefined; turn = this.#turns.peek()) {
+      if (isUnused(turn)) return turn.watcher
+      this.#turns.shift()
+    }
+    return undefined
   }
 
   #follow(store: MvccStore): number {
@@ -238,10 +258,11 @@ export class WatchHub {
     return true
   }
 
-  /** Begins a read of history at `from`, for all watchers whose next revision is near. */
-  #begin(from: number): WatcherCatchUp {
+  /** Begins a read of history for a watcher, and for all others whose next revision is near. */
+  #begin(first: Watcher): WatcherCatchUp {
+    const from = first.next
     const index = new WatchersByKeyIndex()
-    const cohort = new Map(this.#cohort(from).map((watcher) => [watcher, index.add(watcher)]))
+    const cohort = new Map(this.#cohort(first).map((watcher) => [watcher, index.add(watcher)]))
     const reading = new WatchHistoryRead(this.#store, index, from, this.#limits)
     return { reading, cohort, pin: this.pinFrom(from) }
   }
@@ -252,12 +273,12 @@ export class WatchHub {
   }
 
   /**
-   * Continues the current read, or begins one at `from`. All its watchers are served before the
+   * Continues the current read, or begins one for `first`. All its watchers are served before the
    * next read begins, over several pumps if needed. Otherwise a read that fills a time slice would
    * serve one watcher and be repeated for each of the others.
    */
-  #readOn(from: number, mayGoOn: () => boolean): void {
-    const { cohort, reading } = (this.#catchUp ??= this.#begin(from))
+  #readOn(first: Watcher, mayGoOn: () => boolean): void {
+    const { cohort, reading } = (this.#catchUp ??= this.#begin(first))
     if (!reading.step(mayGoOn)) return
     const { bytes, isLong, next } = reading
     const past = { bytes, cohort, next }
@@ -285,13 +306,14 @@ export class WatchHub {
     if (batch !== undefined) this.#deliver(watcher, batch)
   }
 
-  #cohort(from: number): readonly Watcher[] {
-    const cohort: Watcher[] = []
+  #cohort(first: Watcher): readonly Watcher[] {
+    const cohort = [first]
+    const from = first.next
     const end = from + this.#limits.batchRevisions
-    for (const watcher of this.#unsynced) {
-      if (watcher.next < from || watcher.next >= end || !watcher.sink.ready) continue
-      cohort.push(watcher)
+    for (const watcher of this.#unsynced.keys()) {
       if (cohort.length >= this.#limits.cohortWatchers) break
+      if (watcher.next < from || watcher.next >= end || !watcher.sink.ready) continue
+      if (watcher !== first) cohort.push(watcher)
     }
     return cohort
   }
@@ -309,7 +331,9 @@ export class WatchHub {
 
   #queue(watcher: Watcher): void {
     watcher.state = 'unsynced'
-    this.#unsynced.add(watcher)
+    const turn = { watcher, cost: REQUEST_COST }
+    this.#unsynced.set(watcher, turn)
+    this.#turns.push(watcher.sink.client ?? UNKNOWN_CLIENT, turn)
     if (this.#workAnnounced) return
     this.#workAnnounced = true
     this.#onWork()

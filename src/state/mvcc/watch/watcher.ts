@@ -1,3 +1,4 @@
+import type { ClientPath } from '../../../base/index.ts'
 import type { StoredEvent } from '../event.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 
@@ -13,6 +14,8 @@ export interface WatchBatch {
 export interface WatchBatchSink {
   /** Whether the sink can take a batch. Call the hub's `resume` when it turns true again. */
   readonly ready: boolean
+  /** Whose watcher it is. Clients take turns in catching up. */
+  readonly client?: ClientPath
   deliver(batch: WatchBatch): void
   /** The watcher was cancelled, because events it has not seen are compacted below `revision`. */
   compacted(revision: number): void

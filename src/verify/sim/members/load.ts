@@ -37,6 +37,7 @@ import { pick } from '../draw.ts'
 import { CLIENTS } from './fault-kinds.ts'
 import type { SimHost } from '../host.ts'
 import type { SimMemberCluster } from './cluster.ts'
+import { NeighbourWorkload } from './neighbours.ts'
 import { MemberReplacementWorkload } from './turnover.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import type { SimWorld } from '../world.ts'
@@ -51,6 +52,7 @@ export const WORKLOADS = [
   'turnover',
   'objects',
   'deadlines',
+  'neighbours',
 ] as const
 
 /** One of {@link WORKLOADS}. */
@@ -108,6 +110,7 @@ export class MemberSimWorkload {
   readonly context: WorkloadContext
   readonly turnover: MemberReplacementWorkload
   readonly objects: ObjectStorageWorkload | undefined
+  readonly neighbours: NeighbourWorkload | undefined
   readonly #host: SimHost
   readonly #cluster: SimMemberCluster
   /** Whether the run toggles auth. If so, clients log in as root unless they test access. */
@@ -147,6 +150,9 @@ export class MemberSimWorkload {
         seededRandom(seed + 701),
         this.context,
       )
+    }
+    if (plan.workloads.includes('neighbours')) {
+      this.neighbours = new NeighbourWorkload(this.#host, cluster)
     }
     this.#done = this.#run(seed, plan)
   }
@@ -231,7 +237,8 @@ export class MemberSimWorkload {
       const members = this.#cluster.names.map((name) => this.#putSender(name))
       return runDeadlineWriter(number, members, randomOf(number), context, signal)
     })
-    await Promise.all([clients, turned, kept, writers, this.objects?.run(signal)])
+    const flooded = this.neighbours?.disturb(signal)
+    await Promise.all([clients, turned, kept, writers, flooded, this.objects?.run(signal)])
     return {
       leases: (await leases).flat(),
       claims: (await claims).flat(),

@@ -7,7 +7,7 @@ import type { MemberSimRunOptions } from './run.ts'
 
 /** Each of these is in half of the runs. The other workloads are drawn separately. */
 const COMMON_WORKLOADS = WORKLOADS.filter(
-  (kind) => kind !== 'turnover' && kind !== 'objects' && kind !== 'deadlines',
+  (kind) => !['turnover', 'objects', 'deadlines', 'neighbours'].includes(kind),
 )
 
 /**
@@ -24,8 +24,9 @@ export function drawMemberRun(seed: number): MemberSimRunOptions {
   if (allowsDeadlines && chance(random, 0.5)) workloads.push('deadlines')
   const kinds = [...drawn.faults.kinds]
   if (chance(random, 0.25)) kinds.push('firewall')
-  const load = { ...drawn.load, workloads }
   const backups = chance(random, 0.5) && { backups: drawBackups(random) }
+  if (!workloads.includes('access') && chance(random, 0.25)) workloads.push('neighbours')
+  const load = { ...drawn.load, workloads }
   return { ...drawn, ...backups, load, faults: { ...drawn.faults, kinds } }
 }
 

@@ -8,6 +8,7 @@ import { RestoreJudge } from './restore-judge.ts'
 import { SimMemberCluster, type SimMemberClusterOptions } from './cluster.ts'
 import { MemberFaultInjector, type MemberSimFaultOptions } from './faults.ts'
 import { MemberSimWorkload, type SimLoadPlan } from './load.ts'
+import { NARROW_WRITE_WINDOW } from './neighbours.ts'
 import { MemberSimObserver } from './observer.ts'
 import type { RunningMember } from '../../../member/index.ts'
 import { RpcError } from '../../../rpc/index.ts'
@@ -89,6 +90,9 @@ export async function runMemberSeed(
   const backups = options.backups && new SimBackups(world, options.backups)
   const cluster = new SimMemberCluster(world, {
     ...options,
+    ...(options.load.workloads.includes('neighbours') && {
+      settings: { ...options.settings, writeWindow: NARROW_WRITE_WINDOW },
+    }),
     onStarted: (member, host) => backups?.start(member, host),
   })
   const restoreJudge = backups && new RestoreJudge(world, cluster)
@@ -106,6 +110,7 @@ export async function runMemberSeed(
   // A put whose client has given up may still be on its way.
   if (options.load.workloads.includes('deadlines')) await world.runFor(STRAGGLER_MS)
   await world.runUntil(() => agreed(cluster) && noLeases(cluster), QUIET_MS)
+  const starved = load.neighbours && (await world.settle(load.neighbours.contend(), QUIET_MS))
   await world.settle(observer.hash(), QUIET_MS)
   const revision = await watched(world, cluster, load)
   const { compactedAt, compactions, events } = evidence.archive
@@ -151,6 +156,7 @@ export async function runMemberSeed(
       ...divergenceReports(trace),
       ...observer.stamps.violations(records, faults.counts),
       ...(ofRestores ?? []),
+      ...(starved ?? []),
     ],
     restores: restoreJudge?.restores ?? 0,
     replaced: load.turnover.replaced,

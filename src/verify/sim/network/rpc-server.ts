@@ -26,6 +26,9 @@ export const STREAM_CALLS = {
   leave: 'leave',
 } as const
 
+/** The simulated network has no connections, so a call may name its own address and port. */
+export const PEER_METADATA = 'sim-peer'
+
 /** Queued replies at which `send` signals backpressure. It is low so that watches lag. */
 const REPLIES_MAX = 8
 
@@ -43,13 +46,13 @@ interface SimServerStream {
 
 /** Serves gRPC services on the simulated network. Each network call is one step of an RPC. */
 export function rpcHandler(services: RpcServiceTable, host: SimRpcServerHost): RaftPeerHandler {
-  const peer = host.name
   const streams = new Map<string, SimServerStream>()
   return {
     onFrame: () => {},
     onUpload: () => Promise.reject(new RpcError('Unimplemented', 'an rpc is not uploaded')),
     onCall: async (name, bytes, signal) => {
       const { body, metadata } = unpackCall(bytes)
+      const peer = metadata.get(PEER_METADATA) ?? host.name
       switch (name) {
         case STREAM_CALLS.open: {
           const { id, path } = unpackOpening(body)
