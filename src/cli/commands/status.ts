@@ -23,7 +23,7 @@ It does not use $KUBECONFIG; for any other cluster, run keelson why -A.
 
 If this host has no such cluster, or if you pass an etcdctl flag such as
 --endpoints or --cluster, it runs keelson ctl status instead. That prints one
-line for each endpoint of the store.
+line for each endpoint of the store. Both forms say why the store is slow.
 
 Exit status: 0 the cluster works, perhaps with warnings; 1 a check failed;
 2 usage error.`

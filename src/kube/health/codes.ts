@@ -80,6 +80,37 @@ export const CODES_BY_TOPIC = {
       advice: 'Run `keelson status --cluster --user NAME`.',
     },
   },
+  'The load of the store': {
+    ClientDominates: {
+      meaning: 'One client causes more than half of the load, and its load is heavy.',
+      advice: 'Stop the client, or limit it with the printed `keelson limit set` command.',
+    },
+    LimitRefuses: {
+      meaning: 'The store has limits, and has refused requests in the last minute.',
+      advice: 'If that is not intended, check `keelson limit list` and `keelson top --clients`.',
+    },
+    LimitsInvalid: {
+      meaning:
+        'The value of the key `__keelson/limits` is invalid, so the store enforces no limits.',
+      advice: 'Run `keelson limit remove --all`, and set the limits again.',
+    },
+    LogSyncSlow: {
+      meaning: "A running member's disk is slow to sync the log, or has stalled.",
+      advice: 'Stop other heavy users of that disk, or move the data directory to a faster disk.',
+    },
+    PeerSlow: {
+      meaning: 'A member is far behind the leader, or a round trip between the two is slow.',
+      advice: "Check that member's processor and disk, and its network path to the leader.",
+    },
+    PrefixGrows: {
+      meaning: 'A prefix gains keys quickly, or its writes will soon fill the quota.',
+      advice: 'Stop its writer or limit the prefix. Then delete the unwanted keys, and compact.',
+    },
+    WatcherLags: {
+      meaning: 'A watcher is many revisions behind the store.',
+      advice: 'Make its client read faster, or watch fewer keys.',
+    },
+  },
   'Nodes and their network': {
     AgentFails: {
       meaning: 'A host program that the agent needs, such as `nft` or `ip`, keeps failing.',

@@ -1,11 +1,20 @@
 // Asks the members of the store how they are doing.
 import { errorText } from '../../base/index.ts'
-import { ClientError, type Client, type MemberInfo } from '../../client/index.ts'
+import {
+  ClientError,
+  type Client,
+  type MemberInfo,
+  type WireCallOptions,
+} from '../../client/index.ts'
+import { method } from '../../proto/index.ts'
 import { verdictsOf, type HealthFinding } from './finding.ts'
+import { JUDGED_LOAD_SECONDS, judgeLoad } from './load.ts'
 import { askMember, hasQuorum } from './members.ts'
 import { judgeMembers, judgeQuorum, type MemberStatusResult } from './quorum.ts'
 
-/** The verdicts on the members and their quorum. */
+const reportMethod = method('keelson.load.Load', 'Report')
+
+/** The verdicts on the members, their quorum and their load. */
 export interface EtcdClusterHealth {
   readonly findings: readonly HealthFinding[]
   /** The member of this host comes first. */
@@ -26,14 +35,30 @@ export async function checkStore(
   } catch (error) {
     return withoutStore(own, error)
   }
-  const [members, isHeld] = await Promise.all([
+  const [members, isHeld, ofLoad = []] = await Promise.all([
     Promise.all(known.map((member) => askMember(store, member))),
     hasQuorum(store),
+    checkLoad(store),
   ])
   const rank = ({ endpoint }: MemberStatusResult): number => Number(endpoint !== own)
   members.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name))
-  const findings = [...judgeMembers(members), judgeQuorum(members, isHeld, isMachine)]
+  const findings = [...judgeMembers(members), judgeQuorum(members, isHeld, isMachine), ...ofLoad]
   return { findings, members, quorum: isHeld ? 'held' : 'lost' }
+}
+
+/**
+ * Why the store is slow. Undefined if it does not tell: it is etcd or an older release, it refuses
+ * this user, or it does not answer, which the check of the members reports.
+ */
+export async function checkLoad(
+  store: Client,
+  options: WireCallOptions = {},
+  storeFlags: readonly string[] = [],
+): Promise<HealthFinding[] | undefined> {
+  const load = await store
+    .call(reportMethod, { seconds: JUDGED_LOAD_SECONDS }, { ...options, kind: 'read' })
+    .catch(() => undefined)
+  return load && judgeLoad(load, storeFlags)
 }
 
 function withoutStore(endpoint: string, cause: unknown): EtcdClusterHealth {

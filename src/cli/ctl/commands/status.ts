@@ -1,12 +1,16 @@
 import { createColors } from 'picocolors'
-import { bytesText, errorText, metricValue } from '../../../base/index.ts'
+import { bytesText, errorText, groupBy, metricValue } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
+import type { HealthFinding } from '../../../kube/health/finding.ts'
+import { checkLoad } from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
 import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import type { GoJsonObject } from '../output/go-json.ts'
 import { lineOf, raw, type CtlOutputLine } from '../output/line.ts'
+import { storeWords } from '../past/rewind-line.ts'
+import { shellWord } from '../past/shell-word.ts'
 import type { CtlCommandContext } from '../session.ts'
 
 /** An endpoint's status, or the error that prevented reading it. */
@@ -39,18 +43,26 @@ const STALE_DATABASE =
 
 /** `status` (not in etcdctl): shows every member's status, including unresponsive ones. */
 export const statusCommand = command('status', {
-  about: 'Shows the status of each endpoint, including unresponsive ones',
+  about:
+    'Shows the status of each endpoint, including unresponsive ones, and why the store is slow',
   flags: CLUSTER,
-  run: async ({ flags, ctl }) => {
+  run: async ({ flags, given, ctl }) => {
     const endpoints = await clusterEndpoints(ctl, flags.cluster)
     const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
     const rows = reports.map((report) => reportRow(report, ctl.io.colors))
-    const metrics = await Promise.all(reports.map((report) => metricsOf(ctl, report)))
+    const [metrics, findings] = await Promise.all([
+      Promise.all(reports.map((report) => metricsOf(ctl, report))),
+      loadFindings(ctl, reports, storeWords(ctl, given).map(shellWord)),
+    ])
     const backups = backupsIn(reports, metrics)
     await ctl.show({
       simple: () => rows.map(simpleLine),
       table: () => ({ head: HEAD, rows }),
-      json: () => ({ endpoints: reports.map(reportJson), backups }),
+      json: () => ({
+        endpoints: reports.map(reportJson),
+        backups,
+        findings: findings?.map(findingJson),
+      }),
     })
     if (backups !== undefined) ctl.io.warn(`${backupText(backups)}\n`)
     for (const [at, { endpoint }] of reports.entries()) {
@@ -58,6 +70,8 @@ export const statusCommand = command('status', {
       if (metricValue(metrics[at] ?? '', 'keelson_stale_etcd_database') !== 1) continue
       ctl.io.warn(`Warning: at ${endpoint}, ${STALE_DATABASE}\n`)
     }
+    // Scripts read stdout as one line for each endpoint.
+    if (ctl.globals.writeOut !== 'json') ctl.io.warn((findings ?? []).map(findingText).join(''))
     const silent = reports.filter(({ status }) => status === undefined)
     if (silent.length === 0) return
     const names = silent.map(({ endpoint }) => endpoint).join(', ')
@@ -86,6 +100,32 @@ async function metricsOf(
   if (status === undefined) return ''
   const { urlOf, tls } = await ctl.connection()
   return readMetrics(urlOf(endpoint), tls, METRICS_MS).catch(() => '')
+}
+
+/** Asks one endpoint of each cluster. Undefined if none tells its load. */
+async function loadFindings(
+  ctl: CtlCommandContext,
+  reports: readonly EndpointStatusReport[],
+  storeFlags: readonly string[],
+): Promise<readonly HealthFinding[] | undefined> {
+  const answering = reports.filter(({ status }) => status !== undefined)
+  const clusters = [...groupBy(answering, ({ status }) => status?.clusterId).values()]
+  const results = await Promise.all(
+    clusters.map(async ([first]) => {
+      const { client, urlOf } = await ctl.connection()
+      return checkLoad(client, { endpoint: urlOf(first?.endpoint ?? '') }, storeFlags)
+    }),
+  )
+  return results.some(Boolean) ? results.flatMap((findings) => findings ?? []) : undefined
+}
+
+function findingJson({ subject, ...finding }: HealthFinding): GoJsonObject {
+  return { ...finding, subject: subject && { ...subject } }
+}
+
+function findingText({ level, message, remedy }: HealthFinding): string {
+  const advice = remedy === undefined ? '' : `  Advice: ${remedy}\n`
+  return `${level === 'ok' ? 'Note' : 'Warning'}: ${message}\n${advice}`
 }
 
 /** Undefined unless the leader is among the endpoints, and takes backups. */
