@@ -6,7 +6,8 @@ import { hasKeyForm } from './key-forms.ts'
  */
 export const CTL_COMMANDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Operate the store:': {
-    top: 'show members, rates and latencies live',
+    top: 'show members, or the load of clients and prefixes, live',
+    limit: 'set, list or remove limits for users and prefixes',
     snapshot: 'save, inspect or restore a snapshot file',
     migrate: 'copy all data from or to a running etcd',
     member: 'list, add, remove, update or promote members',

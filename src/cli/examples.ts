@@ -251,6 +251,12 @@ export const EXAMPLES: readonly (readonly [args: string, purpose: string])[] = [
   ['role revoke-permission reader /app/ --prefix', "Remove the role's permission for /app/"],
   ['role delete reader', 'Delete the role'],
   ['top --interval 2s', 'Refresh the view every two seconds'],
+  ['top --clients --prefixes', 'Show which clients and which keys cause the load'],
+  ['top --clients --since 5m -w json', 'Print the clients of the last five minutes as JSON'],
+  ['limit set --for-user alice --requests 100', 'Allow alice 100 requests a second on each member'],
+  ['limit set --prefix /logs/ --bytes 1MB --watchers 50', 'Limit the use of the keys under /logs/'],
+  ['limit list', 'List all limits'],
+  ['limit remove --for-user alice', 'Remove the limit of alice'],
   ['shell --endpoints 192.168.1.10:2379', 'Run several commands against one store'],
   ['migrate --from 192.168.1.5:2379', "Copy another store's keys, and follow its changes"],
   [

@@ -6,7 +6,7 @@ import { processIo, runCtl, textOf } from '../ctl/index.ts'
 import { realClock, realRandom } from '../../os/index.ts'
 
 /** The commands that write keys are left out: those keys are a cluster's objects. */
-const ON_MACHINE = 'status top snapshot member endpoint alarm defrag move-leader'.split(' ')
+const ON_MACHINE = 'status top limit snapshot member endpoint alarm defrag move-leader'.split(' ')
 /** These act on each endpoint, or want exactly one. */
 const PER_ENDPOINT = 'status top snapshot endpoint defrag'.split(' ')
 /** These reach no cluster. */

@@ -7,6 +7,7 @@
  * - `args/`: flag and argument parsing, help and completion.
  * - `commands/`: the commands, including Keelson's own (`status`, `top`, `shell`, `migrate`).
  * - `past/`: `history`, `rewind` and `get --at`, which escape the keys and values that they show.
+ * - `load/`: `limit`, and the tables of `top --clients` and `top --prefixes`.
  * - `output/`: views, tables, and Go's text and JSON formats.
  *
  * Stdout, exit codes and `Error:` lines match etcdctl 3.7 byte for byte, apart from times and IDs.

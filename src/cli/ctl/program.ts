@@ -13,6 +13,7 @@ import { getCommand } from './commands/get.ts'
 import { hashKvCommand } from './commands/hashkv.ts'
 import { historyCommand } from './past/history.ts'
 import { leaseCommand } from './commands/lease.ts'
+import { limitCommand } from './load/limit.ts'
 import { lockCommand } from './commands/lock.ts'
 import { makeMirrorCommand } from './commands/make-mirror.ts'
 import { memberCommand } from './commands/member.ts'
@@ -67,6 +68,7 @@ export const PROGRAM: CtlCommand = {
       'Keelson commands (not in etcdctl):',
       statusCommand,
       topCommand,
+      limitCommand,
       shellCommand,
       migrateCommand,
       historyCommand,

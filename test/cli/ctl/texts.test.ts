@@ -190,7 +190,7 @@ test("ctl's shell completion suggests commands, flags and flag values", (t) => {
   const words = (line: string): string[] => {
     return complete(PROGRAM, line.split(' ')).map(({ word }) => word)
   }
-  t.same(words('l'), ['lease', 'lock'])
+  t.same(words('l'), ['lease', 'lock', 'limit'])
   t.same(words('lease ti'), ['timetolive'])
   t.same(words('get --c'), [
     '--consistency',

@@ -108,12 +108,13 @@ function keysOf({ members }: CtlTopClusterSample): string {
   return known.length === 0 ? '-' : String(Math.max(...known))
 }
 
-function rate(value = 0): string {
+/** A rate, with a decimal only if it is small. */
+export function rate(value: number = 0): string {
   return value >= 10 || value === 0 ? value.toFixed(0) : value.toFixed(1)
 }
 
 /** A bar chart, scaled to the highest value. */
-function chart(values: readonly number[]): string {
+export function chart(values: readonly number[]): string {
   const most = Math.max(...values, 1)
   const steps = STEPS.length - 1
   return values.map((value) => STEPS[Math.ceil((value / most) * steps)] ?? ' ').join('')
