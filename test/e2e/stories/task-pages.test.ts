@@ -9,6 +9,7 @@ import { temporaryDir } from '../../harness/processes.ts'
 const PROGRAMS_OF_TASKS = {
   'key-history': [],
   'store-space': ['jq'],
+  'store-load': [],
   'moving-from-etcd': ['etcd', 'etcdctl'],
   'audit-and-encryption': ['kubectl', 'jq'],
   manifests: ['kubectl'],
