@@ -52,12 +52,14 @@ export interface Case extends Setup {
   /** Overrides the number of rounds, except in a single-round run. */
   readonly rounds?: number
   readonly marks: { readonly [Name in MetricName]?: Mark }
+  /** The targets against another commit, in a paired run. */
+  readonly commitMarks?: Case['marks']
   /** Called once with the reference contender. Returns the function that measures each one. */
   readonly prepare: (reference: Subject, times: BenchTimes) => Promise<Measure>
 }
 
 /** What a report needs of a case. */
-export type Titled = Pick<Case, 'name' | 'members' | 'keys' | 'marks'>
+export type Titled = Pick<Case, 'name' | 'members' | 'keys' | 'marks' | 'commitMarks'>
 
 /** A case's title. The key count is shown only if it is not the default. */
 export function title({ keys, members, name }: Titled): string {

@@ -5,7 +5,16 @@ import { wholeNumber } from '../../src/verify/chaos/usage.ts'
 export const EXIT_USAGE = 2
 
 /** The flags that a benchmark which runs only as a whole does not take. */
-const WHOLE_ONLY = ['only', 'chart', 'api', 'underKubernetes', 'layers', 'changes', 'draw']
+const WHOLE_ONLY = [
+  'only',
+  'chart',
+  'api',
+  'underKubernetes',
+  'neighbours',
+  'layers',
+  'changes',
+  'draw',
+]
 /** The flags that need a benchmark which can run another Keelson than the plain checkout. */
 const OTHER_KEELSON = ['side', 'nodeFlags', 'paired', 'against', 'againstNode']
 const PAIRABLE = ['cluster', 'idle', 'plan']
@@ -62,6 +71,7 @@ export interface Flags {
   readonly quick?: true
   readonly api?: true
   readonly underKubernetes?: true
+  readonly neighbours?: true
   readonly paired?: true
   readonly against?: readonly string[]
   readonly againstNode?: readonly string[]
@@ -114,7 +124,7 @@ export function parseFlags(): Flags {
     )
     .option(
       '--seconds <number>',
-      'size a measurement for about this long (default: 4, or 1 with --paired)',
+      'size a measurement for about this long (default: 4, 1 with --paired, 12 with --neighbours)',
       seconds,
     )
     .addOption(
@@ -137,6 +147,12 @@ export function parseFlags(): Flags {
         '--under-kubernetes',
         'benchmark the store under the Kubernetes on PATH instead',
       ).conflicts('api'),
+    )
+    .addOption(
+      new Option(
+        '--neighbours',
+        'measure a quiet client beside floods of the store instead; needs Go',
+      ).conflicts(['api', 'underKubernetes', 'layers', 'changes', 'chart', 'draw']),
     )
     .addOption(
       new Option(

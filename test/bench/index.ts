@@ -6,6 +6,7 @@
  * `cluster/` compares control planes of Keelson's and Kubernetes' parts.
  * `api/` compares the cost of their requests.
  * `pods/` does the same with real nodes. `scale/` measures a large cluster of simulated nodes.
+ * `neighbours.ts` measures a quiet client beside floods, with the Go clients of the twin runs.
  * `paired/` repeats a comparison, also with earlier commits, and gives its ratios intervals.
  * `measure/` measures Keelson alone: `npm run measure`. `tests/` tests the benchmark itself.
  * The servers are started by the tests' harness, `test/harness/`.

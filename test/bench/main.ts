@@ -31,6 +31,7 @@ import { etcd, keelson, withNodeFlags, type Contender } from '../harness/store/c
 import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
 import { LONE_PUT, PARTIAL_MEMBERS } from './layers/layers.ts'
+import { compareNeighbours, NEIGHBOUR_CASES, NEIGHBOURS_METHOD } from './neighbours.ts'
 import { findCommit, keelsonAt, keelsonOn } from './paired/commit.ts'
 import { pairedJson, showPaired } from './paired/report.ts'
 import { compareInRounds, type RunRound } from './paired/rounds.ts'
@@ -59,6 +60,8 @@ const TURNS: BenchTimes = { rounds: 12, areTurns: true, warmMs: 8000, measureMs:
 const QUICK_TURNS: BenchTimes = { rounds: 2, areTurns: true, warmMs: 200, measureMs: 200 }
 /** A turn lasts as long as one interval of the backup. */
 const CHANGES_TURNS: BenchTimes = { rounds: 3, areTurns: true, warmMs: 2000, measureMs: 2000 }
+/** The quiet client makes 480 calls in this time, so its p99 is the fifth longest. */
+const NEIGHBOUR_SECONDS = 12
 const BUSY_PUT = 'put, 100 in flight'
 const PAIRED_ROUNDS = 6
 /** What `--paired` measures of the store, unless `--only` or `--quick` chooses. */
@@ -98,6 +101,7 @@ async function main(): Promise<void> {
   if (flags.restore === true) return benchAlone(RESTORE, WHOLE.rounds)
   if (flags.api === true) return benchApi(other)
   if (flags.underKubernetes === true) return benchUnderKubernetes(other)
+  if (flags.neighbours === true) return benchNeighbours(other)
   if (flags.scale === true) return benchScale(other)
   if (flags.authorization === true) return benchAuthorization()
   if (flags.start === true) return benchCluster(FIRST_WRITE, other)
@@ -190,6 +194,21 @@ async function benchUnderKubernetes(other: Contender | undefined): Promise<void>
   const begin = performance.now()
   const result = await run(sides, times.rounds, (text) => progress(text, begin))
   finish(sides, result, showClusterResult(sides, result, UNDER_METHOD))
+}
+
+async function benchNeighbours(other: Contender | undefined): Promise<void> {
+  const cases = NEIGHBOUR_CASES.filter(isChosen)
+  if (cases.length === 0) return refuse(titles(NEIGHBOUR_CASES))
+  const measureMs = (flags.seconds ?? (flags.quick === true ? 1 : NEIGHBOUR_SECONDS)) * 1000
+  const run = (sides: readonly Contender[], rounds: number, tell: Progress): Promise<BenchResult> =>
+    compareNeighbours(sides, cases, { rounds, warmMs: measureMs / 4, measureMs }, tell)
+  if (flags.paired === true)
+    return benchPaired(other, NO_ETCD, (sides, tell) => run(sides, 1, tell))
+  const sides = chooseSides(other, NO_ETCD)
+  if (sides === undefined) return
+  const begin = performance.now()
+  const result = await run(sides, times.rounds, (text) => progress(text, begin))
+  finish(sides, result, showClusterResult(sides, result, NEIGHBOURS_METHOD))
 }
 
 /** The Kubernetes on PATH, with the command of its store. */

@@ -27,6 +27,11 @@ export function atMost(must: number): Mark {
   return { on: 'figure', must }
 }
 
+/** A goal for a figure that has no required value. */
+export function aimAtMost(aim: number): Mark {
+  return { on: 'figure', must: Infinity, aim }
+}
+
 /** The target values that apply against a version of etcd. */
 export function markAgainst(mark: Mark, version: string): Pick<Mark, 'must' | 'aim'> {
   const { aim, must, mustAgainst34 } = mark

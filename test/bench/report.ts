@@ -141,5 +141,6 @@ function showRatio(ratio: number | undefined): string {
 }
 
 function showMark(name: MetricName, mark: number | undefined): string {
-  return mark === undefined ? '' : `${METRICS[name].moreIsBetter ? '≥' : '≤'} ${mark}`
+  if (mark === undefined || mark === Infinity) return ''
+  return `${METRICS[name].moreIsBetter ? '≥' : '≤'} ${mark}`
 }

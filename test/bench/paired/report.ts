@@ -22,7 +22,7 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
       pair.ratio.toFixed(2),
       pair.interval?.map((bound) => bound.toFixed(2)).join(' to ') ?? 'needs two rounds',
       verdictOf(pair),
-      pair.mark ? `${pair.mark.must}${pair.mark.reached === 'missed' ? ', missed' : ''}` : '',
+      targetText(pair),
     ])
   }
   return [
@@ -39,6 +39,12 @@ export function pairedJson(sides: readonly Contender[], result: PairedResult): s
   const peers = sides.filter(isPeer).map(labelOf)
   const judged = result.pairs.filter(({ against }) => peers.includes(against))
   return JSON.stringify({ servers, machine: machine(), ...result, judged })
+}
+
+function targetText({ mark }: Paired): string {
+  if (mark === undefined) return ''
+  if (mark.must === Infinity) return `aim ${mark.aim}${mark.reached === 'aim' ? '' : ', missed'}`
+  return `${mark.must}${mark.reached === 'missed' ? ', missed' : ''}`
 }
 
 function verdictOf({ interval }: Paired): string {

@@ -16,7 +16,7 @@ export interface Paired extends Estimate {
   readonly theirs: number
   /** The ratio in each round in which both sides were measured. */
   readonly rounds: readonly number[]
-  /** Targets apply only to the ratios against the peer. */
+  /** A case has one set of targets against the peer, and another against a commit. */
   readonly mark: Judged['mark']
 }
 
@@ -40,6 +40,10 @@ const COMPARED: readonly MetricName[] = [
   'cpuSeconds',
   'idleCpu',
   'p50',
+  'quietP99',
+  'slowdown',
+  'floodRate',
+  'floodEvents',
   'available',
   'planned',
   'rss',
@@ -110,12 +114,17 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
         })
         if (both.length === 0) continue
         const found = { case: title(on), metric, ...summaryOf(both) }
-        const mark = isPeer(other) ? targetOf(on, found, other.version) : undefined
+        const mark = targetOf({ ...on, marks: marksAgainst(on, other) }, found, other.version)
         pairs.push({ ...found, against: labelOf(other), mark })
       }
     }
   }
   return pairs
+}
+
+function marksAgainst({ marks, commitMarks = {} }: Titled, other: Contender): Titled['marks'] {
+  if (isPeer(other)) return marks
+  return other.name === 'commit' ? commitMarks : {}
 }
 
 function summaryOf(

@@ -66,6 +66,8 @@ test('the bench command exits with status 2 on invalid arguments', (t) => {
   t.notOk(existsSync(svg))
   t.match(bench('--api', '--side', 'peer'), { status: 2, stderr: 'has nothing to measure' })
   t.match(bench('--api', '--only', 'no such case'), { status: 2, stderr: 'server-side apply' })
+  const floods = { status: 2, stderr: '30 lists to the leader' }
+  t.match(bench('--neighbours', '--only', 'no such case'), floods)
   t.equal(bench('--rounds', '0').status, 2)
   const { stderr } = benchIn({ TMPDIR: '/dev/shm' }, '--peer-bin', '/nowhere/etcd')
   t.match(stderr, '/dev/shm is in memory', 'nothing is synced there')

@@ -7,6 +7,7 @@ import { keelson } from '../../harness/index.ts'
 import { needsRelease } from '../promises/releases.ts'
 import { chart } from '../../bench/chart.ts'
 import { KEYS } from '../../bench/load/loads.ts'
+import { NEIGHBOUR_CASES } from '../../bench/neighbours.ts'
 import { estimate } from '../../bench/paired/interval.ts'
 import { pairedJson, showPaired } from '../../bench/paired/report.ts'
 import { compareInRounds, type PairedResult, type RunRound } from '../../bench/paired/rounds.ts'
@@ -72,6 +73,25 @@ test('paired benchmarks cancel out host speed, and a failed server loses only th
   const drawn = chart([JSON.parse(pairedJson(sides, result))])
   t.match(drawn, 'keelson 1 beside etcd 1')
   t.same(drawn.match(/class="(better|worse)"/g), ['class="worse"'], 'only the peer is drawn')
+})
+
+test('a paired flood has its target for latency against etcd, and for its rate against a commit', async (t) => {
+  const sides = ['keelson', 'commit', 'etcd'].map((name) => ({ ...keelson(), name, version: '1' }))
+  const figures = [
+    { quietP99: 10, slowdown: 4, floodRate: 80 },
+    { quietP99: 40, floodRate: 100 },
+    { quietP99: 200, slowdown: 40, floodRate: 100 },
+  ]
+  const comparisons = NEIGHBOUR_CASES.slice(1, 2).map((on) => ({ on, figures }))
+  const round: RunRound = async () => ({ comparisons, skipped: [], failed: [] })
+  const result = await compareInRounds(sides, 1, round, () => {})
+  t.same(
+    result.pairs.flatMap(({ metric, against, mark }) =>
+      mark ? `${metric}, ${against}: ${mark.reached}` : [],
+    ),
+    ['quietP99, etcd 1: must', 'slowdown, etcd 1: must', 'floodRate, commit 1: missed'],
+  )
+  t.match(showPaired(sides, result), 'aim 3, missed')
 })
 
 test(

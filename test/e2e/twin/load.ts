@@ -24,6 +24,10 @@ export interface LoadSpec {
     | 'connections'
     | 'compactions'
     | 'quota'
+    | 'quiet'
+    | 'putFlood'
+    | 'listFlood'
+    | 'watchFlood'
   readonly endpoints: readonly string[]
   readonly tls?: TlsFiles | undefined
   /** The number of callers, leases or watchers. Default 1. */
@@ -38,7 +42,20 @@ export interface LoadSpec {
   readonly timeoutMs?: number
   /** In seconds. Default 10. */
   readonly ttl?: number
+  /** Whether the client is built with Go's optimizer, as a measurement needs it. */
+  readonly isOptimized?: boolean
 }
+
+/** 20 puts and 20 gets a second, and one lease. */
+export const QUIET_CLIENT: Omit<LoadSpec, 'endpoints'> = {
+  workload: 'quiet',
+  pauseMs: 50,
+  timeoutMs: 5000,
+  ttl: 5,
+}
+
+/** A flag for members under a flood of writes, which would fill the default quota. */
+export const FLOOD_QUOTA = `--quota-backend-bytes=${8 * 2 ** 30}`
 
 /** A running process with etcd's Go client. */
 export interface Load {
@@ -54,7 +71,8 @@ export async function startLoad(
   spec: LoadSpec,
   prefix: readonly string[] = [],
 ): Promise<Load> {
-  const [program, ...args] = [...prefix, await buildClient('load'), JSON.stringify(spec)]
+  const client = await buildClient('load', spec.isOptimized)
+  const [program, ...args] = [...prefix, client, JSON.stringify(spec)]
   const child = spawn(program, args, { timeout: LONGEST_MS, killSignal: 'SIGKILL' })
   run.defer(() => child.kill('SIGKILL'))
   let errors = ''

@@ -12,6 +12,12 @@ export interface Outcome {
   readonly outageMs: number
   /** How often each error text came. */
   readonly errors: Readonly<Record<string, number>>
+  /** The latencies of the workload `quiet`, failed requests included. */
+  readonly p50Ms?: number
+  readonly p99Ms?: number
+  /** The rates of a flood, unless they are 0. */
+  readonly servedPerSecond?: number
+  readonly eventsPerSecond?: number
 }
 
 const MEASURES = ['leasesLost', 'refused', 'eventsMissed', 'writesLost', 'outageMs'] as const

@@ -16,7 +16,7 @@ export interface Scenario {
   /** Its row in the table. It describes the full form. */
   readonly title: string
   readonly needsRoot?: boolean
-  /** Set if no short form could reach the limit in question. The gate leaves it out. */
+  /** Set if no short form could reach the limit in question. `testShortForms` leaves it out. */
   readonly isFullOnly?: boolean
   readonly tolerance?: Tolerance
   play(run: Run): Promise<Outcome>
@@ -70,10 +70,19 @@ export async function byMajority(
   return second.worse.length > 0 ? second : once()
 }
 
-async function play(scenario: Scenario, contender: Contender, isFull: boolean): Promise<Outcome> {
+function play(scenario: Scenario, contender: Contender, isFull: boolean): Promise<Outcome> {
+  return withRun(contender, isFull, (run) => scenario.play(run))
+}
+
+/** Calls `work` with a new run, and cleans up after it. */
+export async function withRun<Result>(
+  contender: Contender,
+  isFull: boolean,
+  work: (run: Run) => Promise<Result>,
+): Promise<Result> {
   const cleanUps: (() => unknown)[] = []
   try {
-    return await scenario.play({ contender, isFull, defer: (step) => cleanUps.unshift(step) })
+    return await work({ contender, isFull, defer: (step) => cleanUps.unshift(step) })
   } finally {
     for (const cleanUp of cleanUps) await cleanUp()
   }

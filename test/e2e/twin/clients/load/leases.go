@@ -12,6 +12,14 @@ import (
 // no renewal was answered for a whole TTL. Each must be renewed once more after the scenario has
 // ended, because it may outlast a short run without any renewal.
 func leases(r *run) {
+	checkLeases := r.keepLeases()
+	r.ready()
+	<-r.stop
+	checkLeases()
+}
+
+// keepLeases grants Count leases and renews them. The function that it returns counts the lost ones.
+func (r *run) keepLeases() func() {
 	ids := make([]etcd.LeaseID, r.Count)
 	givenUp := make([]atomic.Bool, r.Count)
 	renewed := make([]atomic.Bool, r.Count)
@@ -26,8 +34,10 @@ func leases(r *run) {
 			givenUp[n].Store(true)
 		}()
 	})
-	r.ready()
-	<-r.stop
+	return func() { r.countLost(ids, renewed, givenUp) }
+}
+
+func (r *run) countLost(ids []etcd.LeaseID, renewed, givenUp []atomic.Bool) {
 	for n := range ids {
 		renewed[n].Store(false)
 	}

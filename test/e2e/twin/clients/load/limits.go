@@ -60,16 +60,7 @@ func logins(r *run) {
 // largeTxns compares and reads Count keys in one transaction, with and without a write. It
 // pauses once before that.
 func largeTxns(r *run) {
-	const batch = 100
-	each(r.Count/batch, 16, func(n int) {
-		var ops []etcd.Op
-		for i := range batch {
-			ops = append(ops, etcd.OpPut(fmt.Sprint("large/", n*batch+i), "value"))
-		}
-		retry(func(ctx context.Context) (*etcd.TxnResponse, error) {
-			return r.client(n).Txn(ctx).Then(ops...).Commit()
-		})
-	})
+	r.fill("large/", r.Count, "value")
 	r.ready()
 	r.pause()
 	allExist := etcd.Compare(etcd.Version("large/"), ">", 0).WithPrefix()

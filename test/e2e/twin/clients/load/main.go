@@ -52,6 +52,10 @@ var workloads = map[string]func(*run){
 	"connections":  connections,
 	"compactions":  compactions,
 	"quota":        quota,
+	"quiet":        quiet,
+	"putFlood":     putFlood,
+	"listFlood":    listFlood,
+	"watchFlood":   watchFlood,
 }
 
 var background = context.Background()
@@ -95,6 +99,10 @@ func (r *run) ready() {
 // pause waits between two requests, and reports whether the scenario still runs.
 func (r *run) pause() bool {
 	time.Sleep(time.Duration(r.PauseMs) * time.Millisecond)
+	return r.isRunning()
+}
+
+func (r *run) isRunning() bool {
 	select {
 	case <-r.stop:
 		return false

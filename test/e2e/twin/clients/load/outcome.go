@@ -15,6 +15,11 @@ type outcome struct {
 	OutageMs     int64          `json:"outageMs"`
 	Errors       map[string]int `json:"errors"`
 
+	P50Ms           float64 `json:"p50Ms,omitempty"`
+	P99Ms           float64 `json:"p99Ms,omitempty"`
+	ServedPerSecond float64 `json:"servedPerSecond,omitempty"`
+	EventsPerSecond float64 `json:"eventsPerSecond,omitempty"`
+
 	mutex    sync.Mutex
 	servedAt time.Time
 }

@@ -66,3 +66,17 @@ func (r *run) write(key, value string) *etcd.PutResponse {
 		return r.client(0).Put(ctx, key, value)
 	})
 }
+
+// fill writes count keys under a prefix, in transactions of 100.
+func (r *run) fill(prefix string, count int, value string) {
+	const batch = 100
+	each(count/batch, 16, func(n int) {
+		var ops []etcd.Op
+		for i := range batch {
+			ops = append(ops, etcd.OpPut(fmt.Sprint(prefix, n*batch+i), value))
+		}
+		retry(func(ctx context.Context) (*etcd.TxnResponse, error) {
+			return r.client(n).Txn(ctx).Then(ops...).Commit()
+		})
+	})
+}
