@@ -42,6 +42,7 @@ import {
   memberOptions,
   serverOptions,
 } from '../member-options/member-options.ts'
+import { isStoreAsOpenAsMetrics } from '../member-options/open-store.ts'
 import { startMove } from './start-move.ts'
 import { peerNetwork } from './peer-network.ts'
 
@@ -152,6 +153,10 @@ export async function startComponents(
     traffic: () => rpc.traffic(),
     damagedAt: () => damagedAt,
     hasStaleDatabase: () => existsSync(join(folder, 'snap', 'db')),
+    load: {
+      report: (periodMs) => member.ownLoad(periodMs),
+      mayShowPrefixes: () => !member.auth.enabled && isStoreAsOpenAsMetrics(flags),
+    },
   })
   const shown = { member, metrics, log }
   const limits = serverOptions(flags)
@@ -171,7 +176,11 @@ export async function startComponents(
   const rpc = await supervisor.start({
     name: 'the gRPC server',
     start: () =>
-      engine.createServer(clients.services, { ...limits, shares, ...(hasWebUrls ? acceptor : web) }),
+      engine.createServer(clients.services, {
+        ...limits,
+        shares,
+        ...(hasWebUrls ? acceptor : web),
+      }),
     stop: (server) => server.close(CLOSE_GRACE_MS),
   })
   for (const url of flags.listenMetricsUrls) {

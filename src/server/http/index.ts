@@ -4,7 +4,8 @@
  * Serves etcd's two styles of health check, `/version`, Prometheus metrics under etcd's names and
  * the debug pages, and routes `/v3/` to the gateway. Invariants: a health result is computed for
  * each request; the number of series does not grow with the data or with client input. Its own
- * endpoints must never expose a key or value, or change the member.
+ * endpoints must never change the member, or expose a value or a user's name. They show a key's
+ * prefix only if their callers may read all keys.
  */
 export type { HttpAccessPolicy } from './access.ts'
 export type { BackupMetrics } from './backup-metrics.ts'

@@ -12,6 +12,12 @@ import { addCalls } from './call-metrics.ts'
 import { fileDescriptors } from './file-descriptors.ts'
 import { addHistograms } from './histograms.ts'
 import { IDLE_METRICS } from './idle-metrics.ts'
+import {
+  addLoad,
+  readLargestLoads,
+  type LargestLoads,
+  type LoadMetricsSource,
+} from './load-metrics.ts'
 import type { CallStatsByMethod } from './observe.ts'
 import { addPeers } from './peer-metrics.ts'
 import { addWork } from './work-metrics.ts'
@@ -57,11 +63,13 @@ export interface MetricsOptions {
   readonly hasStaleDatabase?: () => boolean
   /** Reads undefined while no backups are scheduled. */
   readonly backups?: () => BackupMetrics | undefined
+  /** Without it, clients and prefixes have no series. */
+  readonly load?: LoadMetricsSource
 }
 
 /**
  * Creates the metrics, which read `member` at each scrape. Label values come from closed sets
- * (methods, statuses, checks, members), never from keys or client input.
+ * (methods, statuses, checks, members), except for the few largest clients and prefixes.
  */
 export function createMetrics(
   member: MemberMetricsSource,
@@ -70,6 +78,7 @@ export function createMetrics(
     features = [],
     traffic,
     backups,
+    load,
     damagedAt = () => 0,
     hasStaleDatabase = () => false,
   }: MetricsOptions = {},
@@ -79,6 +88,7 @@ export function createMetrics(
   // Read once per scrape, so that all values are consistent.
   let memberMetrics = member.figures()
   const read = (): MemberMetrics => memberMetrics
+  let largestLoads: LargestLoads | undefined
   addProcess(extensive, registry)
   addFiles(registry)
   addMemberMetrics(
@@ -91,6 +101,7 @@ export function createMetrics(
   addPeers(member.identity.id, read, registry)
   addRefused(read, registry)
   addPrefixes(read, registry)
+  addLoad(() => largestLoads, registry)
   addAlarms(read, registry)
   addDamage(damagedAt, registry)
   addStaleDatabase(hasStaleDatabase, registry)
@@ -104,6 +115,7 @@ export function createMetrics(
     calls: addCalls(extensive, registry),
     text: async () => {
       memberMetrics = member.figures()
+      largestLoads = load && readLargestLoads(load)
       showBackups(backups?.(), read, registry)
       return registry.metrics()
     },
