@@ -1,5 +1,6 @@
 import type { ConsoleInsightCalls } from './insight-calls.ts'
 import type { ConsoleKeyPastCalls } from './key-past-calls.ts'
+import type { ConsoleLoadCalls } from './load-calls.ts'
 import type { ConsoleUpFaultCalls } from './local-calls.ts'
 import type { ConsolePresentStoreCalls } from './store-calls.ts'
 
@@ -22,7 +23,7 @@ export interface ConsoleKubeCalls {
 }
 
 /** The calls that go to the store. */
-export type ConsoleStoreCalls = ConsolePresentStoreCalls & ConsoleKeyPastCalls
+export type ConsoleStoreCalls = ConsolePresentStoreCalls & ConsoleKeyPastCalls & ConsoleLoadCalls
 
 /** All calls by name. Each answers with a stream of items; most have exactly one. */
 export type ConsoleCalls = ConsoleKubeCalls &

@@ -121,7 +121,7 @@ interface CompareAndSwapParams extends KeyCallParams {
   readonly modRevision: number
 }
 
-/** The calls that go to the store, other than those for the past of a prefix. */
+/** The calls that go to the store, other than those for the past of a prefix and for load. */
 export interface ConsolePresentStoreCalls {
   /** A sample about every second, and rarely once no such call has started for a minute. */
   'store.members': { params: null; item: AllMembersSample }

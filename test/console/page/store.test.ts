@@ -16,6 +16,7 @@ import {
   leasePauseMs,
   listPauseMs,
 } from '../../../src/console/page/store/leases/pacing.ts'
+import { loadChartOf, rateText } from '../../../src/console/page/store/load/rows.ts'
 import {
   lagOf,
   roleOf,
@@ -190,4 +191,27 @@ test('the console polls leases less often when there are many leases or keys', a
   t.ok(leasePauseMs({ ...lease, keyCount: 100_000 }) > 60_000)
   t.ok(listPauseMs(100_000) > 60_000)
   t.strictSame([0, 245, 7500, 273_600].map(countdownText), ['0s', '4m 05s', '2h 05m', '3d 04h'])
+})
+
+test('a chart of load has the five rows that are largest in its own measure', (t) => {
+  const rows = [1, 2, 3, 4, 5, 6].map((n) => ({
+    name: `p${n}/`,
+    series: { requests: [10 - n, 0], bytes: [0, n] },
+  }))
+  const names = (measure: 'requests' | 'bytes'): string =>
+    loadChartOf(rows, [5000, 10_000], measure)
+      .lines.map(({ label }) => label)
+      .join('')
+  t.equal(names('requests'), 'p1/p2/p3/p4/p5/')
+  t.equal(names('bytes'), 'p6/p5/p4/p3/p2/')
+  const { lines, points } = loadChartOf(rows, [5000, 10_000], 'bytes')
+  t.strictSame(
+    points.map(({ time, values }) => [time, values[lines[0]?.id ?? '']]),
+    [
+      [5000, 0],
+      [10_000, 6],
+    ],
+  )
+  t.strictSame([0, 0.0167, 2.54, 1234.5].map(rateText), ['0', '0.017', '2.5', '1,235'])
+  t.end()
 })

@@ -264,6 +264,19 @@ async function times(t: Test, { client, call }: Session, kind: string): Promise<
   t.match(await call('store.revisionAt', { time: 1 }), { revision, time, asked: 1, oldest: time })
 }
 
+async function load(t: Test, { client, call }: Session, kind: string): Promise<void> {
+  for (const key of numbered('busy\xff/', 20))
+    await client.put(latin1ToBytes(key), Buffer.alloc(500_000))
+  const report = await call('store.load', { seconds: 300 })
+  if (kind !== 'keelson') return void t.equal(report, null)
+  const busy = report?.prefixes.find(({ prefix }) => prefix === 'busy\xff/')
+  t.equal(busy?.keys, 20)
+  t.equal(busy?.series.bytes.length, report?.times.length)
+  const writtenBytes = ((busy?.rates.writtenBytes ?? 0) * (report?.coveredMs ?? 0)) / 1000
+  t.equal(Math.round(writtenBytes / 1e6), 10, 'a rate is per second')
+  t.match(report?.clients[0], { address: /^127\./, connections: [{ peer: /^127\..*:\d+$/ }] })
+}
+
 async function badParams(t: Test, { failure }: Session): Promise<void> {
   const calls: [Name, unknown][] = [
     ['store.folder', null],
@@ -282,6 +295,7 @@ async function badParams(t: Test, { failure }: Session): Promise<void> {
     ['store.rewind', { prefix: 'a', revision: 1 }],
     ['store.disarm', { member: '1', type: 'NONE' }],
     ['store.revoke', { id: '-1' }],
+    ['store.load', { seconds: -1 }],
   ]
   for (const [name, params] of calls) t.equal(await failure(name, params), 'invalid', name)
 }
@@ -310,6 +324,15 @@ async function roles(t: Test, { url, client }: Session, kind: string): Promise<v
   t.same(await call('store.folder', { prefix: 't/b/', from: 't/b/' }), {
     entries: [{ key: 't/b/c/', count: 250 }],
   })
+  if (kind === 'keelson') {
+    const report = await call('store.load', { seconds: 300 })
+    t.strictSame(
+      report?.clients.map(({ user }) => user),
+      ['team'],
+    )
+    t.ok(report?.prefixes.every(({ prefix }) => prefix.startsWith('t/b/')))
+    t.ok(Number(report?.hiddenPrefixes.requests) > 0)
+  }
   const bounds = { since: revision - 1, until: 0 }
   const { revisions: listed } = await call('store.revisions', { prefix: 't/b/', ...bounds })
   t.strictSame(
@@ -339,6 +362,7 @@ const CASES = {
   'a time names a revision if the store records times': times,
   'a lease is listed, read and revoked': leases,
   'store.members reports the leader, the quota, rates and alarms': members,
+  'store.load names clients and prefixes, if the store counts them': load,
   "the console's store calls reject invalid parameters": badParams,
   'a user sees the prefix of its role, and nothing else': roles,
 }

@@ -1,6 +1,7 @@
 import type { ConsoleView } from '../shell/view.ts'
 import { KeysView } from './keys/keys-view.tsx'
 import { LeasesView } from './leases/leases-view.tsx'
+import { LoadView } from './load/load-view.tsx'
 import { MembersView } from './members/members-view.tsx'
 import { STORE_TIMELINE } from './past/store-timeline.ts'
 
@@ -16,4 +17,5 @@ export const STORE_VIEWS: readonly ConsoleView[] = [
     Content: KeysView,
   },
   { path: 'leases', title: 'Leases', half: 'store', icon: 'clock', Content: LeasesView },
+  { path: 'load', title: 'Load', half: 'store', icon: 'load', Content: LoadView },
 ]

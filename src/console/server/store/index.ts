@@ -1,5 +1,5 @@
 // The calls to the store. They use etcd's public API and `/metrics`, so any etcd serves them. Only
-// times and authors need Keelson.
+// times, authors and load need Keelson.
 import type { MemberInfo } from '../../../client/index.ts'
 import { leftToStatus } from '../../../kube/health/finding.ts'
 import { hasQuorum, nameOf } from '../../../kube/health/members.ts'
@@ -17,6 +17,7 @@ import {
 } from '../call.ts'
 import { changedKeys } from './changes.ts'
 import { readFolder } from './folder.ts'
+import { loadHandlers } from './load.ts'
 import { sampleMembers } from './member-sampler.ts'
 import {
   byteString,
@@ -38,6 +39,7 @@ const LEASE_KEYS_MAX = 1000
 /** The handlers of the store's calls. */
 export const storeHandlers: ConsoleCallHandlers<ConsoleStoreCalls, ConsoleStoreAccess> = {
   ...keyPastHandlers,
+  ...loadHandlers,
 
   'store.members': (_, context) => sampleMembers(context),
 

@@ -16,7 +16,7 @@ async function changedLines(within: Page | Locator, text: string): Promise<strin
   return (await lines.allInnerTexts()).map((line) => line.replace(/\s+/, ' '))
 }
 
-/** The views of members, keys and leases. */
+/** The views of members, keys, leases and load. */
 export const STORE_SCENARIOS: Scenarios = {
   'a key is found by keyboard and edited, and a conflict loses no text': async (rig) => {
     const { t, page, store, signIn } = rig
@@ -193,6 +193,23 @@ export const STORE_SCENARIOS: Scenarios = {
     await button(page.getByRole('dialog'), 'Revoke').click()
     await page.getByText('No leases').waitFor()
     t.equal(await store.get('/leased'), undefined)
+  },
+
+  'the Load view names a busy client and its prefix, and markup stays text': async (rig) => {
+    const { t, page, store, signIn } = rig
+    const name = '/<img src=x onerror=alert(1)>/'
+    for (let at = 0; at < 20; at++) await store.put(`${name}${at}`, Buffer.alloc(100_000))
+    await signIn('/load')
+    const table = (label: string): Locator => page.getByRole('table', { name: label })
+    await table('Clients').getByRole('link', { name: /127\./ }).first().click()
+    await table('Connections of').getByRole('link', { name }).first().waitFor()
+    await page.getByRole('tab', { name: 'Last 5 minutes' }).click()
+    const chart = page.getByRole('figure', { name: 'Bytes written and sent per second, by prefix' })
+    await chart.getByText(name).waitFor()
+    t.equal(await page.locator('main img').count(), 0)
+    await table('Prefixes').getByRole('link', { name }).click()
+    await row(page, '19').waitFor()
+    await store.delete(prefix(name))
   },
 
   "the console shows a new leader after a kill, and the member's recovery, without a reload":
