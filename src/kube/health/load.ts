@@ -2,7 +2,14 @@
 //
 // A cause is a warning only if it is large and has lasted, because scripts act on warnings and a
 // healthy store has bursts. A smaller or shorter one is a hint.
-import { bytesText, bytesToLatin1, counted, printable, textToBytes } from '../../base/index.ts'
+import {
+  bytesText,
+  bytesToLatin1,
+  counted,
+  printable,
+  shellBytes,
+  textToBytes,
+} from '../../base/index.ts'
 import { isObjectKey } from '../../client/index.ts'
 import type {
   ClientLoad,
@@ -13,7 +20,6 @@ import type {
   PrefixLoad,
 } from '../../proto/index.ts'
 import { verdictsOf, type HealthFinding } from './finding.ts'
-import { shellBytes } from './shell-bytes.ts'
 
 /** The period that the thresholds are meant for. */
 export const JUDGED_LOAD_SECONDS = 60

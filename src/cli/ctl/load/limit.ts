@@ -3,6 +3,7 @@ import {
   encodeLoadLimits,
   LOAD_LIMITS_KEY,
   sleep,
+  OLDER_RELEASE_ERROR,
   type LoadLimit,
 } from '../../../base/index.ts'
 import { compare, op } from '../../../client/index.ts'
@@ -29,8 +30,6 @@ import {
 } from './limit-changes.ts'
 import { memberName, readLoad } from './report.ts'
 
-/** The `error` that a report gives for a member of an older release. */
-const OLDER_RELEASE = 'its release does not count load'
 const FORMATS = ['simple', 'table', 'json']
 const SWAPS_MAX = 10
 const CONFIRM_MS = 3000
@@ -54,7 +53,7 @@ const setCommand = command('set', {
     checkCall('set', args, ctl)
     const subject = readSubject(flags, given)
     const bounds = readBounds(flags, given)
-    const older = (await readMembers(ctl)).filter(({ error }) => error === OLDER_RELEASE)
+    const older = (await readMembers(ctl)).filter(({ error }) => error === OLDER_RELEASE_ERROR)
     if (older.length > 0) {
       const names = older.map(memberName).join(', ')
       throw new CtlError(
@@ -196,7 +195,8 @@ async function awaitMembers(
     // A member of an older release has no limit to lift.
     const waiting = (await readMembers(ctl)).filter(
       (member) =>
-        member.error !== OLDER_RELEASE && !hasConfirmed(member, revision, limits.length === 0),
+        member.error !== OLDER_RELEASE_ERROR &&
+        !hasConfirmed(member, revision, limits.length === 0),
     )
     if (waiting.length === 0 || clock.now() >= deadline) return waiting
     await sleep(clock, POLL_MS)

@@ -4,6 +4,7 @@ import type { MemberInfo } from '../../../client/index.ts'
 import { leftToStatus } from '../../../kube/health/finding.ts'
 import { hasQuorum, nameOf } from '../../../kube/health/members.ts'
 import { judgeMembers, judgeQuorum, type MemberStatusResult } from '../../../kube/health/quorum.ts'
+import { checkLoad } from '../../../kube/health/store.ts'
 import { bytesToLatin1, latin1ToBytes, showId } from '../../../base/index.ts'
 import { compare, op, prefix as withPrefix, type WatchEvent } from '../../../client/index.ts'
 import { AlarmAction, AlarmType, method } from '../../../proto/index.ts'
@@ -50,9 +51,14 @@ export const storeHandlers: ConsoleCallHandlers<ConsoleStoreCalls, ConsoleStoreA
 
   async *'store.findings'(_, context) {
     if (context.readFaults) return yield await context.readFaults(context.signal)
-    const [members, isHeld] = await Promise.all([askMembers(context), hasQuorum(context.client)])
+    const { client, signal } = context
+    const [members, isHeld, load = []] = await Promise.all([
+      askMembers(context),
+      hasQuorum(client),
+      checkLoad(client, { signal }),
+    ])
     const rest = leftToStatus('API servers, clocks, backups and certificates')
-    yield [...judgeMembers(members), judgeQuorum(members, isHeld), rest]
+    yield [...judgeMembers(members), judgeQuorum(members, isHeld), ...load, rest]
   },
 
   async *'store.disarm'({ member, type }, { client, signal }) {
