@@ -60,10 +60,20 @@ test('writes that were lost block the window for half a second', async (t) => {
   t.ok(window.hasRoom(true), 'a light write still passes')
   for (const ms of [0, 400]) {
     pipeline.now += ms
-    window.emptyIfLost()
+    window.widenIfStalled()
     t.notOk(window.hasRoom(false))
   }
   pipeline.now += 101
-  window.emptyIfLost()
+  window.widenIfStalled()
   t.ok(window.hasRoom(false))
+})
+
+test('a burst of 10,000 writes enters a stalled pipeline well before its timeout', async (t) => {
+  const pipeline = new Pipeline()
+  const { window } = pipeline
+  for (let entered = 0; entered < 10_000; pipeline.now += 100) {
+    for (; window.hasRoom(false); entered++) window.enter(REQUEST_COST)
+    window.widenIfStalled()
+  }
+  t.ok(pipeline.now < 5000, `after ${pipeline.now} ms`)
 })

@@ -25,6 +25,8 @@ import { PrefixSampler } from './sampler.ts'
 import type { OpenWatch } from './watches.ts'
 
 const COLLECT_MS = 1000
+/** Of a transaction's keys, so many are counted for their prefixes. */
+const SAMPLED_KEYS_MAX = 8
 /** A request of this size is always counted for its prefix: there can only be few of them. */
 export const LARGE_REQUEST_BYTES: number = 16 * 1024
 
@@ -204,7 +206,9 @@ export class LoadLedger {
     // A request that will be denied must not use up the allowance of those who may use a prefix.
     const isAllowed = limiter.isEmpty || keys.every((used) => this.#host.mayUse(user, used))
     const limits = limiter.binding(user, isAllowed ? keys : [])
-    const prefixes = weight === 0 ? [] : keys.map(({ span }) => this.#tallyOf(connection, span))
+    const stride = Math.ceil(keys.length / SAMPLED_KEYS_MAX)
+    const sampled = weight === 0 ? [] : keys.filter((_, at) => at % stride === 0)
+    const prefixes = sampled.map(({ span }) => this.#tallyOf(connection, span))
     const allowances = limits.flatMap(({ bytes }) => bytes ?? [])
     const account = new DetailedAccount(connection, prefixes, weight, allowances)
     if (limits.length > 0 && !limiter.admit(limits, keys, writtenBytes)) {
@@ -213,7 +217,7 @@ export class LoadLedger {
       return undefined
     }
     for (const [at, prefix] of prefixes.entries()) {
-      if (keys[at]?.lease !== 0n) prefix.add(Measure.leases, weight)
+      if (sampled[at]?.lease !== 0n) prefix.add(Measure.leases, weight * stride)
     }
     return account
   }

@@ -138,7 +138,7 @@ export class RaftProposalTracker {
   /** Queues the held requests for which the window has room. */
   release(): void {
     if (this.#gate.held === 0) return
-    if (!this.#gate.isOpen) this.#window.emptyIfLost()
+    if (!this.#gate.isOpen) this.#window.widenIfStalled()
     for (let request = this.#gate.next(); request !== undefined; request = this.#gate.next()) {
       this.#enqueue(request)
       this.#gate.left()

@@ -12,8 +12,8 @@ const PROBE_MS_MIN = 50
 /** So many rounds of the smallest window, each so much too slow, mean that a disk has slowed. */
 const SLOW_ROUNDS = 3
 const SLOW_RATIO = 4
-/** A full window that nothing has left for this long is taken for lost. */
-const LOST_MS_MIN = 500
+/** A full window that nothing has left for this long has stalled, or lost its writes. */
+const STALLED_MS_MIN = 500
 
 /**
  * Bounds the cost of the writes that a member has in the log's pipeline, from its proposal until
@@ -73,9 +73,9 @@ export class WriteWindow {
 
   /** The write at this position was applied. Any before it were applied too, or are lost. */
   leave(position: number): void {
+    this.#fullSince = Infinity
     if (position <= this.#left) return
     this.#left = position
-    this.#fullSince = Infinity
     if (position < this.#timed) return
     this.#timed = Infinity
     this.#roundEnded(this.#clock.now() - this.#timedSince)
@@ -88,13 +88,20 @@ export class WriteWindow {
     this.#fullSince = Infinity
   }
 
-  /** Called while the window is full. A dropped message must not block all later writes. */
-  emptyIfLost(): void {
+  /**
+   * Called while the window is full. It doubles if nothing has left it for long: a dropped message
+   * must not block all later writes, and after a stall a burst needs large batches to end in time.
+   */
+  widenIfStalled(): void {
     const now = this.#clock.now()
     this.#fullSince = Math.min(this.#fullSince, now)
     const targetMs = this.#targetMs()
     const patienceMs = targetMs === Infinity ? 0 : SLOW_RATIO * targetMs
-    if (now - this.#fullSince > Math.max(patienceMs, LOST_MS_MIN)) this.empty()
+    if (now - this.#fullSince <= Math.max(patienceMs, STALLED_MS_MIN)) return
+    this.#fullSince = now
+    this.#isProbing = false
+    if (this.#size === this.#bounds.costMax) this.empty()
+    this.#size = Math.min(2 * this.#size, this.#bounds.costMax)
   }
 
   #targetMs(): number {
@@ -121,7 +128,9 @@ export class WriteWindow {
   }
 
   #resize(ratio: number): void {
-    const factor = Math.max(Math.min(ratio, this.#wasFull ? 2 : 1), 0.75)
+    // One slow round may be noise. A very slow one follows a stall, in which the window has grown.
+    const factorMin = ratio < 1 / SLOW_RATIO ? 1 / SLOW_RATIO : 0.75
+    const factor = Math.max(Math.min(ratio, this.#wasFull ? 2 : 1), factorMin)
     this.#size = Math.min(Math.max(this.#size * factor, this.#bounds.costMin), this.#bounds.costMax)
   }
 
