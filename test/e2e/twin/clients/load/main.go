@@ -56,7 +56,6 @@ var workloads = map[string]func(*run){
 	"putFlood":     putFlood,
 	"listFlood":    listFlood,
 	"watchFlood":   watchFlood,
-	"overload":     overload,
 }
 
 var background = context.Background()
