@@ -32,6 +32,7 @@ const OTHER_REFUSALS: readonly RegExp[] = [
   /^ResourceExhausted: grpc: received message larger than max /,
   /^NotFound: unknown service/,
   /^Unimplemented: RangeStream does not support /,
+  /^InvalidArgument: keelson: the load is known for at most /,
   /^Unknown: /,
 ]
 const { statuses } = JSON.parse(readFileSync('test/golden/statuses.json', 'utf8')) as {
