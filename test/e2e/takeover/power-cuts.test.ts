@@ -7,7 +7,7 @@ import { needsNodes } from '../../harness/nodes.ts'
 import { MAIN } from '../../harness/processes.ts'
 import { retryStep } from './old/cluster.ts'
 import { startK3s } from './old/k3s.ts'
-import { problemsIn, PROGRAMS, PROGRESS, Shop, takeover, type Outcome } from './shop.ts'
+import { problemsIn, PROGRAMS, Shop, takeover, WAITS_FOR_SERVER, type Outcome } from './shop.ts'
 
 const JOURNAL = '/var/lib/keelson/takeover/journal.json'
 const KEELSON = quote(process.execPath, MAIN)
@@ -59,7 +59,7 @@ void t.test(
 
     await shop.admin('kubectl create configmap last-write')
     const waiting = takeover(agent, ['--yes']).catch(() => undefined)
-    await retryStep('the agent waits', () => agent.shell(`grep 'waits for' ${PROGRESS}`))
+    await retryStep('the agent waits', () => agent.shell(WAITS_FOR_SERVER))
     await agent.cutPower()
     await waiting
     await cutDuring(server, [], 'stopping')

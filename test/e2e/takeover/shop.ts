@@ -164,7 +164,7 @@ export class Shop {
     // A worker that has ended will never wait, and a poll for that would outlive the test.
     let isOver = false
     const areWaiting = workers.map((host) => {
-      const waits = async () => isOver || host.shell(`grep 'waits for' ${PROGRESS}`)
+      const waits = async () => isOver || host.shell(WAITS_FOR_SERVER)
       return retryStep('the worker waits', waits)
     })
     await Promise.race([Promise.all(areWaiting), ...running]).finally(() => (isOver = true))
@@ -174,6 +174,9 @@ export class Shop {
 
 /** What the last command of {@link takeover} has told. */
 export const PROGRESS = '/run/takeover.progress'
+
+/** Succeeds once a worker is prepared. A warning of a slow disk says "waits for" earlier. */
+export const WAITS_FOR_SERVER = `grep 'waits for keelson takeover' ${PROGRESS}`
 
 /** Runs `keelson takeover`. Rejects with its progress and its error if it has no result. */
 export async function takeover(host: ChaosHost, args: readonly string[]): Promise<Outcome> {
