@@ -170,6 +170,8 @@ void test(
         t.match(await plain.verdict('status'), saysSaved(plain))
         await page.restore(host, { CLAIM: claimOf(plain) })
         await page.remove(host, { OLD: dead.name })
+        // The removal revokes the test's certificate, if the dead machine has issued it.
+        plain.client = await site.api(host)
         t.equal(await rowsOf(plain), 'first second')
       },
     )
