@@ -23,6 +23,14 @@ async function why({ t, box, cluster }: Scene, args: readonly string[], file = c
   return { code, lines: program.stdout.trimEnd().split('\n'), stderr: program.stderr }
 }
 
+/** The command gives up on a busy node after a few seconds, and says so. */
+function whyInTime(scene: Scene, args: readonly string[]) {
+  return scene.box.until('the node answers in time', async () => {
+    const one = await why(scene, args)
+    return !/running Keelson node|could not be read|answer in time/.test(one.lines.join()) && one
+  })
+}
+
 /** The command itself, its rights, and objects that work. */
 export const COMMAND: Breakages = {
   async 'why reports no finding for healthy objects'(scene) {
@@ -81,7 +89,7 @@ export const COMMAND: Breakages = {
     const { box, t } = scene
     await scene.deploy({})
     await scene.healthy('deployment/web')
-    t.match(await why(scene, ['deployment/web']), { code: 0, lines: [/^No finding/] })
+    t.match(await whyInTime(scene, ['deployment/web']), { code: 0, lines: [/^No finding/] })
     await box.kubectl(['set', 'image', 'deployment/web', 'main=keelson.test/tools:2'])
     await scene.finds('deployment/web', /has no image/)
     const { code, lines } = await why(scene, ['deploy/web'])
@@ -220,11 +228,6 @@ export const WHEN_CALM: Breakages = {
       /^Checked: +its rollout and pods/,
       /^Not checked: whether the app/,
     ]
-    // The command gives up on a busy node after a few seconds, and says so.
-    const answer = await box.until('the node answers in time', async () => {
-      const one = await why(scene, ['sts', 'web'])
-      return !/running Keelson node|could not be read/.test(one.lines.join()) && one
-    })
-    scene.t.match(answer, { code: 0, lines })
+    scene.t.match(await whyInTime(scene, ['sts', 'web']), { code: 0, lines })
   },
 }
