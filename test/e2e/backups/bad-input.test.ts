@@ -70,7 +70,9 @@ void test(
         const hasFailed = async () =>
           /warning +backups .*(has failed|is missing)/.test(await status())
         await until('status reports the failure', hasFailed, PATIENCE_MS)
-        const before = readdirSync(place)
+        // A backup that began with the old password writes this ledger last, and may still run.
+        const saved = () => readdirSync(place).filter((name) => !name.includes('verified.json'))
+        const before = saved()
         const manual = await keelson(t, [
           'backup',
           dataDir,
@@ -78,7 +80,7 @@ void test(
           `--password-file=${file}`,
         ])
         t.match(manual, { code: 1, err: /nothing was saved: wrong password/ })
-        t.same(readdirSync(place), before)
+        t.same(saved(), before)
         t.equal(filesOf('.db').length, 2)
         for (const name of filesOf('.keys.tar')) t.ok(await opensArchive('old', name), name)
       },
