@@ -8,8 +8,8 @@ export const LIMITS = {
   /** Committed entries handed to the applier at once. */
   committedBytes: 16 * 1024 * 1024,
   /**
-   * New requests are refused above this many committed, unapplied entries. etcd allows 5,000, but
-   * here a single batch of a burst can commit more than that.
+   * Above this many committed, unapplied entries, the writes of a flood are refused. etcd allows
+   * 5,000, but here a single batch of a burst can commit more than that.
    */
   applyBacklogEntries: 50_000,
   /**

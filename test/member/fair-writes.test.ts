@@ -1,6 +1,11 @@
 import { test } from 'tap'
-import { latin1ToBytes } from '../../src/base/index.ts'
+import { latin1ToBytes, seededRandom } from '../../src/base/index.ts'
 import type { Caller, MemberOptions, RunningMember } from '../../src/member/index.ts'
+import { ClientConnection } from '../../src/member/load/accounts.ts'
+import { RaftProposalTracker } from '../../src/member/loop/proposals.ts'
+import { WriteWindow } from '../../src/member/loop/write-window.ts'
+import { MEMBER_DEFAULTS } from '../../src/member/options.ts'
+import { createWorld } from '../../src/verify/sim/index.ts'
 import { SimulatedStore } from './simulated-store.ts'
 
 // Whole members whose pipeline holds about four writes.
@@ -99,4 +104,32 @@ test('held writes are applied after the leader has died', async (t) => {
   rig.crash(leader.identity.name)
   const outcomes = await world.settle(flooded)
   t.ok(outcomes.slice(50).every(Number.isInteger), 'only those on their way may be lost')
+})
+
+test('a member that is far behind with applying refuses only a flood, and feeds the log no more', async (t) => {
+  const world = createWorld(1)
+  const window = new WriteWindow(world.clock, MEMBER_DEFAULTS.writeWindow, () => true)
+  const limits = { timeoutMs: 7000, queueBytesMax: Infinity }
+  const proposals = new RaftProposalTracker(world.clock, seededRandom(1), limits, window)
+  const offer = (caller: Caller): boolean => {
+    const account = new ClientConnection(caller, () => {})
+    if (proposals.isCrowdedFor(account, true)) return false
+    proposals.newId()
+    proposals.add(new Uint8Array(10), caller, account).then(undefined, () => {})
+    return true
+  }
+  const admitted = Array.from({ length: 3000 }, () => offer(FLOOD)).filter(Boolean).length
+  t.equal(admitted, proposals.queued + 1000)
+  t.ok(offer(QUIET) && offer(QUIET))
+  t.equal(proposals.held, 1000, "the flood's newest writes have made room")
+
+  const queuedAfterStall = async (isBehind: boolean): Promise<number> => {
+    proposals.release(isBehind)
+    await world.runFor(1000)
+    proposals.release(isBehind)
+    return proposals.queued
+  }
+  const inWindow = proposals.queued
+  t.equal(await queuedAfterStall(true), inWindow)
+  t.ok((await queuedAfterStall(false)) > inWindow, 'another stall widens the window')
 })

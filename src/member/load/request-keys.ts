@@ -58,6 +58,13 @@ export function writtenBytesOf({ put, deleteRange, txn }: KeyedRequest): number 
   return bytes
 }
 
+/** The operations of a transaction, with those of the nested ones. */
+export function operationsOf(txn: KeyedRequest['txn']): number {
+  if (txn === undefined) return 0
+  const all = [...(txn.success ?? []), ...(txn.failure ?? [])]
+  return all.reduce((count, { requestTxn }) => count + operationsOf(requestTxn), all.length)
+}
+
 function usedBy(operation: KeyedOperation, isWrite: boolean): UsedKeys {
   const { key = EMPTY_BYTES, rangeEnd = EMPTY_BYTES, lease = 0n } = operation
   return { span: keySpan(key, rangeEnd), lease, isWrite }

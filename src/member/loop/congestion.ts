@@ -1,5 +1,5 @@
 /** Requests are never refused while fewer than this are pending. */
-const CROWD = 1000
+export const CROWD = 1000
 /** A queue is saturated while each request waits this long, and stalled after so long a pause. */
 const SLOW_MS = 1000
 /** The throughput of a saturated queue is measured over this time. */

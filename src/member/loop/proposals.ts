@@ -10,7 +10,7 @@ import {
 import { MemberError, TOO_MANY_REQUESTS, type Caller } from '../api.ts'
 import type { LoadAccount } from '../load/accounts.ts'
 import { Measure } from '../load/counts.ts'
-import { ProposalOverloadDetector } from './congestion.ts'
+import { CROWD, ProposalOverloadDetector } from './congestion.ts'
 import { PendingProposal } from './pending-proposal.ts'
 import { WriteGate } from './write-gate.ts'
 import type { WriteWindow } from './write-window.ts'
@@ -96,11 +96,15 @@ export class RaftProposalTracker {
   }
 
   /**
-   * Whether a new request must be refused, because it would time out behind the pending ones. If
-   * another client has queued more, one of that client's requests is refused in its place.
+   * Whether a new request must be refused, because it would time out behind the pending ones, or
+   * because many wait while the member `isFarBehind` with applying. If another client has queued
+   * more, one of that client's requests is refused in its place.
    */
-  isCrowdedFor(account: LoadAccount | undefined): boolean {
-    return this.#congestion.refuses(this.#clock.now(), this.#pending) && !this.#evictFor(account)
+  isCrowdedFor(account: LoadAccount | undefined, isFarBehind: boolean): boolean {
+    const isCrowded =
+      (isFarBehind && this.#gate.held >= CROWD) ||
+      this.#congestion.refuses(this.#clock.now(), this.#pending)
+    return isCrowded && !this.#evictFor(account)
   }
 
   /**
@@ -135,10 +139,13 @@ export class RaftProposalTracker {
     return request
   }
 
-  /** Queues the held requests for which the window has room. */
-  release(): void {
+  /**
+   * Queues the held requests for which the window has room. While the member `isBehind` with
+   * applying, a wider window would only add to its backlog.
+   */
+  release(isBehind: boolean): void {
     if (this.#gate.held === 0) return
-    if (!this.#gate.isOpen) this.#window.widenIfStalled()
+    if (!this.#gate.isOpen && !isBehind) this.#window.widenIfStalled()
     for (let request = this.#gate.next(); request !== undefined; request = this.#gate.next()) {
       this.#enqueue(request)
       this.#gate.left()

@@ -6,7 +6,7 @@ import { LIMITS } from '../limits.ts'
 import type { LoadAccount } from '../load/accounts.ts'
 import { Measure } from '../load/counts.ts'
 import type { LoadLedger } from '../load/ledger.ts'
-import { writtenBytesOf } from '../load/request-keys.ts'
+import { operationsOf, writtenBytesOf } from '../load/request-keys.ts'
 import type { Replication } from './replication.ts'
 import { RaftRequestEncoder } from './request-encoder.ts'
 
@@ -66,7 +66,7 @@ export class RaftProposalAdmitter {
       const code = request.authenticate === undefined ? 'noSpace' : 'stopped'
       return SyncListenerPromise.failed(new MemberError(code, 'the disk is full'))
     }
-    if (loop.backlog > LIMITS.applyBacklogEntries || proposals.isCrowdedFor(account)) {
+    if (proposals.isCrowdedFor(account, loop.backlog > LIMITS.applyBacklogEntries)) {
       account?.add(Measure.refused, 1)
       return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
     }
@@ -78,9 +78,7 @@ export class RaftProposalAdmitter {
       const text = `a request of ${data.length} bytes is too large`
       return SyncListenerPromise.failed(new MemberError('requestTooLarge', text))
     }
-    const { txn } = request
-    const operations = (txn?.success?.length ?? 0) + (txn?.failure?.length ?? 0)
-    const applied = proposals.add(data, caller, account, operations)
+    const applied = proposals.add(data, caller, account, operationsOf(request.txn))
     loop.schedule()
     return applied
   }

@@ -318,7 +318,7 @@ export class RaftLoop {
 
   #propose(): void {
     const { proposals, raft } = this.#parts
-    proposals.release()
+    proposals.release(this.backlog > 0)
     if (proposals.queued === 0) return
     // A leader that was just deposed must not forward proposals that it made as leader.
     this.#noteStatus()
