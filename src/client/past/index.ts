@@ -14,7 +14,12 @@ export type { GetAtOptions, GetAtResult } from './get-at.ts'
 export type { HistoryEntry, HistoryGap, HistoryOptions } from './history.ts'
 export { ObjectKeyError, PastError, type PastErrorCode } from './past-error.ts'
 export { pointText, type HistoryPoint, type PastTime } from './point.ts'
-export { isObjectKey, type RewindCounts, type RewindStep } from './rewind-steps.ts'
+export {
+  includesObjectKeys,
+  isObjectKey,
+  type RewindCounts,
+  type RewindStep,
+} from './rewind-steps.ts'
 export type { KeyRewind, RewindOptions } from './rewind.ts'
 export type { ArchivedKeys, ArchivePoint, KeyArchive } from './source.ts'
 export type { KeyArchiveFinder, PastOptions, StampedRevision, StoreBackups } from './source.ts'

@@ -75,6 +75,11 @@ export function isObjectKey(key: Uint8Array): boolean {
   return beginsWithAny(key, OBJECT_PREFIXES)
 }
 
+/** Whether a prefix is so short that it includes all of Kubernetes' objects or heartbeats. */
+export function includesObjectKeys(prefix: Uint8Array): boolean {
+  return OBJECT_PREFIXES.some((start) => start.startsWith(bytesToLatin1(prefix)))
+}
+
 /** Whether a step would change the state of Kubernetes. */
 export function changesObject({ key, past, current }: RewindStep): boolean {
   const isMarked = (kv?: KeyValue): boolean =>

@@ -6,11 +6,12 @@ import {
   bytesText,
   bytesToLatin1,
   counted,
+  OLDER_RELEASE_ERROR,
   printable,
   shellBytes,
   textToBytes,
 } from '../../base/index.ts'
-import { isObjectKey } from '../../client/index.ts'
+import { isObjectKey, includesObjectKeys } from '../../client/index.ts'
 import type {
   ClientLoad,
   LaggingWatch,
@@ -19,7 +20,7 @@ import type {
   MemberLoad,
   PrefixLoad,
 } from '../../proto/index.ts'
-import { verdictsOf, type HealthFinding } from './finding.ts'
+import { NOT_CHECKED, notChecked, verdictsOf, type HealthFinding } from './finding.ts'
 
 /** The period that the thresholds are meant for. */
 export const JUDGED_LOAD_SECONDS = 60
@@ -44,6 +45,8 @@ const PEER_ROUND_TRIP_MS = 100
 const STALLED_REVISIONS = { hint: 100, warning: 5000 }
 const UNSYNCED_REVISIONS = { hint: 5000, warning: 100_000 }
 
+const WATCHERS_FLAG = '--watchers'
+
 /** The most findings of a code that can have many. */
 const FINDINGS_MAX = 3
 
@@ -62,7 +65,7 @@ export function judgeLoad(load: LoadResponse, storeFlags: readonly string[] = []
       .slice(0, FINDINGS_MAX),
     ...load.members.flatMap((member) => {
       const subject = { kind: 'Member', name: member.name }
-      const findings = [judgeDisk(member), judgePeer(member, load)]
+      const findings = [judgeReport(member, load), judgeDisk(member), judgePeer(member, load)]
       return findings.flatMap((finding) => (finding ? { ...finding, subject } : []))
     }),
     ...load.laggingWatches
@@ -135,7 +138,7 @@ function boundFor({ counts }: ClientLoad, rateOf: (measure: keyof LoadSeries) =>
   const weightOf = (measure: keyof typeof HEAVY): number => rateOf(measure) / HEAVY[measure]
   // No limit refuses events, and they count as sent bytes too.
   if (weightOf('events') > weightOf('requests') && rateOf('events') > 10 * rateOf('requests')) {
-    return `--watchers ${tenthOf(counts?.watchers ?? 0)}`
+    return `${WATCHERS_FLAG} ${tenthOf(counts?.watchers ?? 0)}`
   }
   return weightOf('bytes') > weightOf('requests')
     ? `--bytes ${sizeArgument(tenthOf(rateOf('bytes')))}`
@@ -154,11 +157,18 @@ function limitAdvice(
   }
   const byUser = { flag: '--for-user', name: textToBytes(user) }
   const byPrefix = { flag: '--prefix', name: prefix }
+  // The built-in API server is the user root.
+  const harmless = [
+    ...(user === 'root' ? [] : [byUser]),
+    ...(includesObjectKeys(prefix) ? [] : [byPrefix]),
+  ]
   // An argument cannot hold a zero byte: the shell would cut the name there.
-  const subject = [byUser, byPrefix].find(({ name }) => name.length > 0 && !name.includes(0))
+  const subject = harmless.find(({ name }) => name.length > 0 && !name.includes(0))
   if (subject === undefined) return `run ${command('top --clients --prefixes')}`
   const limit = command(`limit set ${subject.flag} ${shellBytes(subject.name)} ${bound}`)
-  return `if this load is not intended, stop its client or run ${limit}`
+  // A limit refuses only new watchers.
+  const steps = bound.startsWith(WATCHERS_FLAG) ? ', or restart it after you run' : ' or run'
+  return `if this load is not intended, stop its client${steps} ${limit}`
 }
 
 function judgeGrowth(
@@ -209,6 +219,19 @@ function isGainOfLongerPrefix({ prefix, gainedKeys }: PrefixLoad, load: LoadResp
   )
 }
 
+/** The member that gives no report may be the busiest. One that is down has no load. */
+function judgeReport(member: MemberLoad, { members }: LoadResponse): HealthFinding | undefined {
+  const { id, name, error } = member
+  const isUp = members.some(({ peers }) => peers.some((peer) => peer.id === id && peer.isUp))
+  if (error === '' || !isUp) return undefined
+  const message = `The load of the member ${printable(name)} was not checked.`
+  if (error !== OLDER_RELEASE_ERROR) return notChecked('load', printable(error), message)
+  // A rolling upgrade is no reason for a warning, unless it defeats the operator's limits.
+  return members.some(({ limitsRevision }) => limitsRevision > 0)
+    ? notChecked('load', `${error}, and enforces no limits`, message)
+    : hint(NOT_CHECKED, message, error)
+}
+
 function judgeDisk({ name, disk }: MemberLoad): HealthFinding | undefined {
   if (disk === undefined) return undefined
   const { syncs, medianMicros, longestMicros, stalledMicros } = disk
@@ -228,11 +251,11 @@ function judgeDisk({ name, disk }: MemberLoad): HealthFinding | undefined {
   return (reaches(SYNC.warning) ? warning : hint)('LogSyncSlow', message, remedy)
 }
 
-/** A member that is down or gives no report is left to the check of the members. */
+/** A member that is down is left to the check of the members. */
 function judgePeer(member: MemberLoad, { members }: LoadResponse): HealthFinding | undefined {
   const leader = members.find(({ isLeader }) => isLeader)
   const seen = leader?.peers.find(({ id }) => id === member.id)
-  if (leader === undefined || !seen?.isUp || member.error !== '') return undefined
+  if (leader === undefined || !seen?.isUp) return undefined
   const start = `The member ${printable(member.name)}`
   const leaderName = `the leader ${printable(leader.name)}`
   const roundTrip = timeText(seen.roundTripMicros / 1000)

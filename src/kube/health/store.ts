@@ -2,17 +2,19 @@
 import { errorText } from '../../base/index.ts'
 import {
   ClientError,
+  unlessUnimplemented,
   type Client,
   type MemberInfo,
   type WireCallOptions,
 } from '../../client/index.ts'
 import { method } from '../../proto/index.ts'
-import { verdictsOf, type HealthFinding } from './finding.ts'
+import { notChecked, verdictsOf, type HealthFinding } from './finding.ts'
 import { JUDGED_LOAD_SECONDS, judgeLoad } from './load.ts'
 import { askMember, hasQuorum } from './members.ts'
 import { judgeMembers, judgeQuorum, type MemberStatusResult } from './quorum.ts'
 
 const reportMethod = method('keelson.load.Load', 'Report')
+const LOAD_UNCHECKED = 'The load of the store was not checked.'
 
 /** The verdicts on the members, their quorum and their load. */
 export interface EtcdClusterHealth {
@@ -46,19 +48,19 @@ export async function checkStore(
   return { findings, members, quorum: isHeld ? 'held' : 'lost' }
 }
 
-/**
- * Why the store is slow. Undefined if it does not tell: it is etcd or an older release, it refuses
- * this user, or it does not answer, which the check of the members reports.
- */
+/** Why the store is slow. Undefined for etcd and older releases, which do not count their load. */
 export async function checkLoad(
   store: Client,
   options: WireCallOptions = {},
   storeFlags: readonly string[] = [],
 ): Promise<HealthFinding[] | undefined> {
-  const load = await store
+  return store
     .call(reportMethod, { seconds: JUDGED_LOAD_SECONDS }, { ...options, kind: 'read' })
-    .catch(() => undefined)
-  return load && judgeLoad(load, storeFlags)
+    .catch(unlessUnimplemented)
+    .then(
+      (load) => load && judgeLoad(load, storeFlags),
+      (error: unknown) => [notChecked('load', errorText(error), LOAD_UNCHECKED)],
+    )
 }
 
 function withoutStore(endpoint: string, cause: unknown): EtcdClusterHealth {

@@ -1,8 +1,12 @@
 import { test } from 'tap'
+import { OLDER_RELEASE_ERROR } from '../../../src/base/index.ts'
+import { ClientError, type Client } from '../../../src/client/index.ts'
 import { findingText } from '../../../src/kube/health/finding.ts'
 import { judgeLoad } from '../../../src/kube/health/load.ts'
+import { checkLoad } from '../../../src/kube/health/store.ts'
 import type { Init, LoadResponse, PrefixLoad } from '../../../src/proto/index.ts'
 import type { DiskLoad, LaggingWatch, PeerLoad } from '../../../src/proto/index.ts'
+import type { RpcStatusName } from '../../../src/rpc/index.ts'
 import { bytes } from '../../harness/values.ts'
 import { clientOf, loadReport, seriesOf } from './load-reports.ts'
 
@@ -51,7 +55,7 @@ const HEALTHY: Readonly<Record<string, Report>> = {
   'few syncs, all slow': withDisk({ syncs: 6, medianMicros: 300_000, stalledMicros: 800_000 }),
   'one slow probe': withPeer({ roundTripMicros: 900_000, behindMs: 900 }, 1000),
   'a peer that is down': withPeer({ isUp: false, behindMs: 60_000 }),
-  'a peer without a report': withPeer({ behindMs: 60_000 }, 0, 'no answer'),
+  'a peer that is down and gives no report': withPeer({ isUp: false }, 0, 'no answer'),
   'a watcher that catches up': withWatch({ behindRevisions: 3000 }),
   'limits that refuse nothing': { members: [{ limitsRevision: 7 }] },
 }
@@ -75,7 +79,10 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
     flood('', "/it's/", seriesOf({ requests: 3, bytes: 9e7 })),
     /^warning .*The client at 10.0.0.7 .*limit set --prefix '\/it'\\''s\/' --bytes 9MB /,
   ],
-  'many watchers': [flood('w', '/a/', seriesOf({ events: 1e5 })), /--for-user w --watchers 300 /],
+  'many watchers': [
+    flood('w', '/a/', seriesOf({ events: 1e5 })),
+    /restart it after you run .* --for-user w --watchers 300 /,
+  ],
   'a name with control characters': [
     flood('a\u001b[2J\n', '/a/'),
     /^[ -~]* --for-user \$'a\\x1b\\x5b2J\\x0a' [ -~]*$/,
@@ -83,6 +90,8 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
   'a binary prefix': [flood('', Uint8Array.of(0xff, 0x2f)), /--prefix \$'\\xff\/' /],
   'a prefix that no argument can hold': [flood('', 'a\0/'), /; run keelson top --clients /],
   "a flood of Kubernetes' objects": [flood('api', '/registry/pods/'), /; find the Kubernetes /],
+  "a flood under the API server's user": [flood('root', '/a/'), /limit set --prefix \/a\/ /],
+  "a prefix that includes Kubernetes' objects": [flood('', '/'), /; run keelson top --clients /],
   'a prefix that gains keys, within another': [
     { prefixes: [growing('/a/', 31_000), growing('/a/b/', 30_000)], members: [ROOMY] },
     /^warning PrefixGrows: The prefix \/a\/b\/ .* gained 30000 keys in 55 s, and now has 30005;/,
@@ -102,6 +111,11 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
     withPeer({ behindMs: 20_000, behindEntries: 900 }),
     /^warning PeerSlow: The member m2 is 20 s behind the leader m1, and lacks 900 /,
   ],
+  'a running peer without a report': [
+    withPeer({}, 0, 'no answer'),
+    /^warning NotChecked: The load of the member m2 was not checked; no answer$/,
+  ],
+  'a peer of an older release': [withPeer({}, 0, OLDER_RELEASE_ERROR), /^ok NotChecked: .* m2 /],
   'a distant peer': [withPeer({ roundTripMicros: 2e5 }, 2e5), /^ok PeerSlow: .* takes 200 ms/],
   'a stalled watcher': [
     withWatch({ behindRevisions: 9000, isStalled: true }),
@@ -128,3 +142,14 @@ for (const [name, [report, expected]] of Object.entries(SLOW)) {
     for (const one of findings) t.match(`${one.level} ${one.code}: ${findingText(one)}`, expected)
   })
 }
+
+void test('the check of the load says if it gets no report, unless the store has none', async (t) => {
+  const failing = (status: RpcStatusName): Client => {
+    const error = new ClientError('unavailable', 'no answer', { status })
+    return { call: () => Promise.reject(error) } as unknown as Client
+  }
+  t.match(await checkLoad(failing('DeadlineExceeded')), [
+    { level: 'warning', code: 'NotChecked', remedy: 'no answer' },
+  ])
+  t.equal(await checkLoad(failing('Unimplemented')), undefined)
+})

@@ -1,7 +1,7 @@
 import { createColors } from 'picocolors'
-import { bytesText, errorText, groupBy, metricValue } from '../../../base/index.ts'
+import { bytesText, errorText, groupBy, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
-import type { HealthFinding } from '../../../kube/health/finding.ts'
+import { NOT_CHECKED, type HealthFinding } from '../../../kube/health/finding.ts'
 import { checkLoad } from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
 import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
@@ -102,7 +102,7 @@ async function metricsOf(
   return readMetrics(urlOf(endpoint), tls, METRICS_MS).catch(() => '')
 }
 
-/** Asks one endpoint of each cluster. Undefined if none tells its load. */
+/** Asks one endpoint of each cluster. Undefined if none counts its load. */
 async function loadFindings(
   ctl: CtlCommandContext,
   reports: readonly EndpointStatusReport[],
@@ -123,8 +123,9 @@ function findingJson({ subject, ...finding }: HealthFinding): GoJsonObject {
   return { ...finding, subject: subject && { ...subject } }
 }
 
-function findingText({ level, message, remedy }: HealthFinding): string {
-  const advice = remedy === undefined ? '' : `  Advice: ${remedy}\n`
+function findingText({ level, code, message, remedy }: HealthFinding): string {
+  const label = code === NOT_CHECKED ? 'Reason' : 'Advice'
+  const advice = remedy === undefined ? '' : `  ${label}: ${printable(remedy)}\n`
   return `${level === 'ok' ? 'Note' : 'Warning'}: ${message}\n${advice}`
 }
 
