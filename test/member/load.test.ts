@@ -10,7 +10,7 @@ import {
 import { Measure, spanOfPrefix } from '../../src/member/index.ts'
 import { LoadLedger, type LoadLedgerHost } from '../../src/member/load/ledger.ts'
 import { prefixOfKey, prefixOfSpan } from '../../src/member/load/prefixes.ts'
-import { countWatches } from '../../src/member/load/watches.ts'
+import { countWatches, laggingWatches } from '../../src/member/load/watches.ts'
 import { summarizeLoad, type LoadViewer } from '../../src/server/load-summary.ts'
 import { createWorld } from '../../src/verify/sim/index.ts'
 
@@ -159,6 +159,40 @@ test('a limit on requests or bytes refuses its subject and no other', async (t) 
   fixture.ledger.admit(BOB, wide, 0)?.add(Measure.sentBytes, 5000)
   t.notOk(fixture.put(BOB, 'big/1'), 'a reply counts too')
   t.equal(fixture.summary().clients.find(({ user }) => user === 'alice')?.counts?.refused, 85)
+})
+
+test('a read of the whole store closes a limited prefix only for a moment', async (t) => {
+  const fixture = new Fixture()
+  const read = (key: string, end: string): void => {
+    const range = { key: latin1ToBytes(key), rangeEnd: latin1ToBytes(end) }
+    fixture.ledger.admit(BOB, { range }, 0)?.add(Measure.sentBytes, 300_000)
+  }
+  fixture.limit({ prefix: 'big/', bytesPerSecond: 1000 })
+  read('\0', '\0')
+  await fixture.world.runFor(1100)
+  t.ok(fixture.put(ALICE, 'big/1'))
+  read('big/', 'big0')
+  await fixture.world.runFor(200_000)
+  t.notOk(fixture.put(ALICE, 'big/1'), 'a read within the prefix is paid in full')
+})
+
+test('the growth of a prefix is known if it is spread over many longer ones', async (t) => {
+  const fixture = new Fixture({ countKeys: () => 100 })
+  for (let tenant = 0; tenant < 70; tenant++) fixture.put(ALICE, `/tenants/${tenant}/a`)
+  await fixture.world.runFor(6000)
+  fixture.summary()
+  const { prefixes } = fixture.summary({ ...ROOT_VIEW, countKeys: () => 5000 })
+  t.match(prefixes, [{ prefix: latin1ToBytes('/tenants/'), gainedKeys: 4900 }])
+})
+
+test('lagging watchers that a connection has opened over time share one row', async (t) => {
+  const { ledger, world } = new Fixture()
+  for (let at = 0; at < 3; at++) {
+    const watch = ledger.openWatch(BOB, spanOfPrefix('b/'))
+    if (watch !== undefined) watch.watcher = { state: 'stalled', next: 1 + at }
+    await world.runFor(1500)
+  }
+  t.match(laggingWatches(ledger.watches, 9), { length: 1, 0: { watchers: 3, behindRevisions: 9 } })
 })
 
 test("a user without permission cannot use up a prefix's allowance", async (t) => {

@@ -10,6 +10,8 @@ export interface LoadCaller {
   readonly commonName?: string | undefined
   readonly author?: { readonly username: string } | undefined
   readonly metadata?: ReadonlyMap<string, string> | undefined
+  /** The request is counted, but none of the operator's limits refuses it. */
+  readonly isUnlimited?: boolean | undefined
 }
 
 /** Where the costs of one request or watcher are counted. */

@@ -8,7 +8,7 @@ import {
   totalOf,
   type LoadTotals,
 } from './counts.ts'
-import { rollUp } from './prefixes.ts'
+import { rollUp, withParents } from './prefixes.ts'
 
 /** The history has steps of this length, for this long. */
 export const LOAD_STEP_MS = 5000
@@ -41,7 +41,10 @@ export interface LoadStep {
   readonly clients: readonly ClientRow[]
   readonly connections: readonly ConnectionRow[]
   readonly prefixes: readonly (readonly [string, LoadTotals])[]
-  /** For the prefixes that were written to, from the step's end. */
+  /**
+   * From the step's end, for the prefixes that were written to. Their parents have a count too,
+   * because a summary may add the prefixes to those.
+   */
   readonly keyCounts: readonly KeyCount[]
 }
 
@@ -127,9 +130,13 @@ export class LoadHistory {
     if (this.#current?.index === index) return this.#current.builder
     if (this.#current !== undefined) {
       const step = this.#current.builder.build()
-      const keyCounts = step.prefixes
+      const written = step.prefixes
         .filter(([, totals]) => totalOf(totals, Measure.writtenBytes) > 0)
-        .map(([prefix]) => ({ prefix, keys: this.#countKeys(prefix) }))
+        .flatMap(([prefix]) => withParents(prefix))
+      const keyCounts = [...new Set(written)].map((prefix) => ({
+        prefix,
+        keys: this.#countKeys(prefix),
+      }))
       const oldest = index - LOAD_HISTORY_MS / LOAD_STEP_MS
       const kept = this.#finished.filter((finished) => finished.index >= oldest)
       this.#finished = [...kept, { ...step, keyCounts, countedAt: now, index: this.#current.index }]

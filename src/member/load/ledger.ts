@@ -105,7 +105,7 @@ export class LoadLedger {
   }
 
   /**
-   * Counts a request for keys or for a new lease, and returns the account for its further costs.
+   * Counts a request that a limit may refuse, and returns the account for its further costs.
    * Returns undefined if a limit refuses it.
    */
   admit(
@@ -119,7 +119,7 @@ export class LoadLedger {
     const account =
       weight === 0 && this.#currentLimiter().isEmpty
         ? connection
-        : this.#admitKeys(connection, keysOf(request), weight, writtenBytes)
+        : this.#admitKeys(caller, keysOf(request), weight, writtenBytes)
     account?.add(Measure.requests, 1)
     account?.add(Measure.writtenBytes, writtenBytes)
     return account
@@ -196,20 +196,21 @@ export class LoadLedger {
   }
 
   #admitKeys(
-    connection: ClientConnection,
+    caller: LoadCaller,
     keys: readonly UsedKeys[],
     weight: number,
     writtenBytes: number,
   ): LoadAccount | undefined {
     const limiter = this.#currentLimiter()
+    const connection = this.connectionOf(caller)
     const { user } = connection
     // A request that will be denied must not use up the allowance of those who may use a prefix.
     const isAllowed = limiter.isEmpty || keys.every((used) => this.#host.mayUse(user, used))
-    const limits = limiter.binding(user, isAllowed ? keys : [])
+    const limits = caller.isUnlimited ? [] : limiter.binding(user, isAllowed ? keys : [])
     const stride = Math.ceil(keys.length / SAMPLED_KEYS_MAX)
     const sampled = weight === 0 ? [] : keys.filter((_, at) => at % stride === 0)
     const prefixes = sampled.map(({ span }) => this.#tallyOf(connection, span))
-    const allowances = limits.flatMap(({ bytes }) => bytes ?? [])
+    const allowances = limits.flatMap((limit) => limit.bytesFor(keys) ?? [])
     const account = new DetailedAccount(connection, prefixes, weight, allowances)
     if (limits.length > 0 && !limiter.admit(limits, keys, writtenBytes)) {
       account.add(Measure.requests, 1)

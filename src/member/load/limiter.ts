@@ -35,6 +35,11 @@ class RateAllowance implements ByteAllowance {
   take(amount: number): void {
     this.#left -= amount
   }
+
+  /** Takes no more than leaves a second's debt. */
+  takePart(amount: number): void {
+    this.take(Math.min(amount, Math.max(this.#left + this.#perSecond, 0)))
+  }
 }
 
 /** One limit of the operator's, and what its subject has used on this member. */
@@ -69,6 +74,16 @@ export class EnforcedLimit {
     return (to === undefined || own.from < to) && (own.to === undefined || from < own.to)
   }
 
+  /**
+   * What the bytes of a request for these keys are charged to. Those of a wider request may all lie
+   * outside the prefix, so one read of the whole store must not close the prefix for minutes.
+   */
+  bytesFor(keys: readonly UsedKeys[]): ByteAllowance | undefined {
+    const { bytes } = this
+    if (bytes === undefined || keys.every(({ span }) => this.#contains(span))) return bytes
+    return { take: (amount) => bytes.takePart(amount) }
+  }
+
   hasRoomForLeases(count: number): boolean {
     const { leases: leasesMax = Infinity } = this.limit
     const fits = (): boolean => this.leases.size + this.grants + count <= leasesMax
@@ -86,6 +101,13 @@ export class EnforcedLimit {
       lease !== 0n && !this.leases.has(lease) && this.covers(span)
     const added = this.limit.leases === undefined ? [] : keys.filter(isNew)
     return new Set(added.map(({ lease }) => lease))
+  }
+
+  /** A user's limit contains all keys. */
+  #contains({ from, to }: MvccKeySpan): boolean {
+    const own = this.#span
+    if (own === undefined) return true
+    return own.from <= from && (own.to === undefined || (to !== undefined && to <= own.to))
   }
 }
 
@@ -130,7 +152,7 @@ export class LoadLimiter {
     if (!limits.every(isOpen)) return false
     for (const limit of limits) {
       limit.requests?.take(1)
-      limit.bytes?.take(bytes)
+      limit.bytesFor(keys)?.take(bytes)
       for (const lease of limit.newLeases(keys)) limit.leases.add(lease)
     }
     return true

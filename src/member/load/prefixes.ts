@@ -1,3 +1,4 @@
+import { bytesToLatin1, latin1ToBytes } from '../../base/index.ts'
 import type { MvccKeySpan } from '../../state/mvcc/index.ts'
 import { addTotals, addTotalsAt, largestShare, noTotals, type LoadTotals } from './counts.ts'
 
@@ -15,7 +16,9 @@ const STEM = /^[^\d._-]+[._-]?/
  */
 export function prefixOfKey(key: string): string {
   const start = key.slice(0, PREFIX_BYTES_MAX)
-  return (UP_TO_DEPTH.exec(start) ?? STEM.exec(start))?.[0] ?? ''
+  const prefix = (UP_TO_DEPTH.exec(start) ?? STEM.exec(start))?.[0] ?? ''
+  // A slice of a string keeps all of it in memory, and a key can have a megabyte.
+  return bytesToLatin1(latin1ToBytes(prefix))
 }
 
 /** The prefix of a range or a watch. The later pages of a list have that of its first page. */
@@ -31,6 +34,11 @@ export function prefixOfSpan({ from, to }: MvccKeySpan): string {
 /** The next shorter prefix. That of the empty prefix is empty. */
 export function parentPrefix(prefix: string): string {
   return UP_TO_DEPTH.exec(prefix.slice(0, -1))?.[0] ?? ''
+}
+
+/** A prefix and all shorter ones, down to the empty one. */
+export function withParents(prefix: string): string[] {
+  return prefix === '' ? [''] : [prefix, ...withParents(parentPrefix(prefix))]
 }
 
 /** The keys that begin with a prefix. */

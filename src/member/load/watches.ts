@@ -45,18 +45,19 @@ function watchers(count: number): LoadTotals {
 
 /** The connections whose watchers are furthest behind `revision`. */
 export function laggingWatches(watches: Iterable<OpenWatch>, revision: number): LaggingWatchRow[] {
-  const rows = new Map<ClientConnection, LaggingWatchRow>()
+  const rows = new Map<string, LaggingWatchRow>()
   for (const { account, prefix, watcher } of watches) {
     if (watcher?.state !== 'unsynced' && watcher?.state !== 'stalled') continue
-    const { connection } = account
-    const known = rows.get(connection)
+    // The ledger makes a new object for a connection each second.
+    const { user, peer } = account.connection
+    const name = `${peer} ${user}`
+    const known = rows.get(name)
     const behindRevisions = revision + 1 - watcher.next
     const worst =
       known !== undefined && known.behindRevisions >= behindRevisions
         ? known
         : { prefix, behindRevisions, isStalled: watcher.state === 'stalled' }
-    const { user, peer } = connection
-    rows.set(connection, { ...worst, user, peer, watchers: (known?.watchers ?? 0) + 1 })
+    rows.set(name, { ...worst, user, peer, watchers: (known?.watchers ?? 0) + 1 })
   }
   const sorted = [...rows.values()].sort((a, b) => b.behindRevisions - a.behindRevisions)
   return sorted.slice(0, LAGGING_MAX)

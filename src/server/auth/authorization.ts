@@ -1,5 +1,5 @@
 import { AuthError, NOBODY, permitRoot, type RequestAuthor } from '../../state/auth/index.ts'
-import type { Caller, Member } from '../../member/index.ts'
+import { TOO_MANY_REQUESTS, type Caller, type Member } from '../../member/index.ts'
 import { AlarmAction, type AlarmRequest, type Method } from '../../proto/index.ts'
 import type { RpcCallContext, RpcServiceTable } from '../../rpc/index.ts'
 import { intercept } from '../interceptors.ts'
@@ -54,8 +54,20 @@ function ruleOf({
   return RULES[path] ?? (service === 'etcdserverpb.Auth' ? 'login' : 'root')
 }
 
+type RequestCounter = (caller: Caller) => undefined
+
 /** These count their requests themselves, by their keys or by each message of their stream. */
 const SELF_COUNTING = /^\/etcdserverpb\.(KV\/(?!Compact)|Watch\/|Lease\/Lease(Grant|KeepAlive))/
+/** A user's limit refuses these too. An operator needs the other methods to lift a limit. */
+const LIMITED = /^\/(etcdserverpb\.Lease\/Lease(TimeToLive|Leases)$|keelson\.past\.)/
+
+function counterOf({ path }: Method, load: Member['load']): RequestCounter | undefined {
+  if (SELF_COUNTING.test(path)) return undefined
+  if (!LIMITED.test(path)) return (caller) => void load.count(caller)
+  return (caller) => {
+    if (load.admit(caller, {}, 0) === undefined) throw TOO_MANY_REQUESTS
+  }
+}
 
 /**
  * Wraps services to identify the caller, to count its request, and to refuse it if the method's
@@ -68,9 +80,7 @@ export function authorized(
 ): RpcServiceTable {
   return intercept(services, (method) => {
     const rule = ruleOf(method)
-    const count = SELF_COUNTING.test(method.path)
-      ? undefined
-      : (caller: Caller): undefined => void member.load.count(caller)
+    const count = counterOf(method, member.load)
     if (rule === 'open') return { enter: count }
     return {
       enter: (context, request) => {
@@ -93,7 +103,7 @@ export function authorized(
 /** A call context with its authenticated user, which is recorded in the call's proposals. */
 export class AuthenticatedCall implements RpcCallContext, Caller {
   readonly author: RequestAuthor | undefined
-  readonly #call: RpcCallContext
+  readonly #call: RpcCallContext & Caller
 
   constructor(call: RpcCallContext, author: RequestAuthor | undefined) {
     this.#call = call
@@ -118,5 +128,9 @@ export class AuthenticatedCall implements RpcCallContext, Caller {
 
   get commonName(): string | undefined {
     return this.#call.commonName
+  }
+
+  get isUnlimited(): boolean | undefined {
+    return this.#call.isUnlimited
   }
 }

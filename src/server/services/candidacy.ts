@@ -1,4 +1,5 @@
 import { assert, concatBytes, latin1ToBytes } from '../../base/index.ts'
+import type { Caller } from '../../member/index.ts'
 import {
   CompareTarget,
   method,
@@ -125,16 +126,37 @@ export async function newSession(
   return ID
 }
 
+/**
+ * The context for a call that confirms or gives up a place in a queue. If a limit refused it, the
+ * key would block all other clients for as long as its session lives.
+ */
+export function unlimited(
+  call: RpcCallContext,
+  signal: AbortSignal = call.signal,
+): RpcCallContext & Caller {
+  const { commonName, metadata, peer, isTrusted = false } = call
+  return {
+    get aborted(): boolean {
+      return signal.aborted
+    },
+    signal,
+    commonName,
+    metadata,
+    peer,
+    isTrusted,
+    isUnlimited: true,
+  }
+}
+
 /** Deletes an aborted caller's key, so that other waiters need not wait for its lease to expire. */
 async function dequeue(
   calls: InProcessServiceClient,
   { key, createRevision }: QueuedCandidateKey,
-  { commonName, metadata, peer }: RpcCallContext,
+  call: RpcCallContext,
 ): Promise<void> {
-  const { signal } = new AbortController()
-  const call = { aborted: false, signal, commonName, metadata, peer }
+  const cleanUp = unlimited(call, new AbortController().signal)
   try {
-    await ifStillThere(calls, key, createRevision, { requestDeleteRange: { key } }, call)
+    await ifStillThere(calls, key, createRevision, { requestDeleteRange: { key } }, cleanUp)
   } catch (error) {
     // The key then stays until its lease ends, as it would after a member crash.
     if (!(error instanceof RpcError)) throw error

@@ -13,7 +13,7 @@ import {
   type ServiceImplementation,
   type ReplySink,
 } from '../../rpc/index.ts'
-import { awaitTurn, ifStillThere, newSession, prefixOf, enqueue } from './candidacy.ts'
+import { awaitTurn, ifStillThere, newSession, prefixOf, enqueue, unlimited } from './candidacy.ts'
 import { prefixEnd, type KeyWaitQueuesByPrefix } from './creation-queue.ts'
 import { headerOf, type ResponseHeaderSource } from '../header.ts'
 import type { InProcessServiceClient } from './local-calls.ts'
@@ -66,7 +66,8 @@ export function createElectionService(
 
     Resign: async ({ leader }, call) => {
       const { key, rev } = given(leader)
-      const { header } = await ifStillThere(calls, key, rev, { requestDeleteRange: { key } }, call)
+      const removal = { requestDeleteRange: { key } }
+      const { header } = await ifStillThere(calls, key, rev, removal, unlimited(call))
       return { header }
     },
   }

@@ -20,6 +20,7 @@ import { authorOf, type CallerAuthenticator } from '../auth/callers.ts'
 import { isRenewedWithoutLogin } from '../auth/moved-leases.ts'
 import { headerOf, withHeader } from '../header.ts'
 import { answerInOrder } from './answer-in-order.ts'
+import { ClientSlices } from './client-slices.ts'
 import type { TimeSlicingDeps } from './long-range.ts'
 import type { EtcdServiceOptions } from '../options.ts'
 import { requireLeader } from '../require-leader.ts'
@@ -84,7 +85,7 @@ export function createLeaseService(
       const { auth } = member
       const pieces: Uint8Array[] = []
       for (let at = 0; at < attached.length; at += KEYS_AT_ONCE) {
-        if (at > 0) await turns.next()
+        if (at > 0) await turns.next(member.load.connectionOf(call).path)
         const some = attached.slice(at, at + KEYS_AT_ONCE)
         const names = some.map((key) => bytesToLatin1(key))
         if (auth.enabled) permitReads(auth, authorOf(call), names)
@@ -107,14 +108,16 @@ async function listLeases(
 ): Promise<EncodedReplyPieces<LeaseLeasesResponse>> {
   const { auth, lessor } = member
   const list = lessor.list(clock.now())
-  let end = await turns.next()
-  while (!list.gather(LISTED_AT_ONCE)) if (clock.now() >= end) end = await turns.next()
+  const slices = new ClientSlices({ clock, turns }, member.load.connectionOf(call))
+  let end = await slices.next()
+  while (!list.gather(LISTED_AT_ONCE)) if (clock.now() >= end) end = await slices.next()
   const pieces = [leasesReply.encode({ header: headerOf(member, member.store.revision) })]
   for (let ids = list.next(LISTED_AT_ONCE); ids.length > 0; ids = list.next(LISTED_AT_ONCE)) {
     for (const id of ids) if (auth.enabled) permitLeaseName(member, authorOf(call), id)
     pieces.push(leasesReply.encode({ leases: ids.map((ID) => ({ ID })) }))
-    if (clock.now() >= end) end = await turns.next()
+    if (clock.now() >= end) end = await slices.next()
   }
+  slices.worked(pieces.reduce((bytes, { length }) => bytes + length, 0))
   return EncodedReplyPieces.of(pieces)
 }
 

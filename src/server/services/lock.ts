@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, type ServiceImplementation } from '../../rpc/index.ts'
-import { awaitTurn, readKey, enqueue } from './candidacy.ts'
+import { awaitTurn, readKey, enqueue, unlimited } from './candidacy.ts'
 import type { KeyWaitQueuesByPrefix } from './creation-queue.ts'
 import type { InProcessServiceClient } from './local-calls.ts'
 
@@ -22,7 +22,7 @@ export function createLockService(
       const held = await awaitTurn(calls, queues, candidacy, call)
       if (isAlone) return { header, key }
       // Confirm with a linearizable read: this member may not have applied the lease's end yet.
-      const now = held ? await readKey(calls, key, call) : undefined
+      const now = held ? await readKey(calls, key, unlimited(call)) : undefined
       if (now?.kv?.createRevision !== createRevision) {
         throw new RpcError('Unknown', 'mutex: session is expired')
       }
@@ -30,7 +30,7 @@ export function createLockService(
     },
 
     Unlock: async ({ key }, call) => {
-      const { header } = await calls.unary(DELETE, { key }, call)
+      const { header } = await calls.unary(DELETE, { key }, unlimited(call))
       return { header }
     },
   }

@@ -68,6 +68,32 @@ void test('an operator finds a load, limits it, and lifts the limit', async (t) 
     t.match(status.out, /^[^\n]+\n$/, 'stdout keeps one line for each endpoint')
   })
 
+  await t.test('a limit never leaves a lock with a client that has given it up', async (t) => {
+    const channel = store.channel(0)
+    const name = bytes('/locks/a')
+    const lock = async (signal?: AbortSignal) => {
+      const request = { name, lease: await store.grant(0, 600) }
+      return channel.unary(method('v3lockpb.Lock', 'Lock'), request, signal && { signal })
+    }
+    const queued = async (count: number): Promise<void> => {
+      const isQueued = async () => (await client.range(prefix('/locks/'))).count === count
+      await until(`${count} keys wait`, isQueued)
+    }
+    const first = await lock()
+    const leaving = new AbortController()
+    const left = t.rejects(lock(leaving.signal))
+    await queued(2)
+    const third = lock()
+    await queued(3)
+    await run('limit set --prefix /locks/ --requests 0')
+    leaving.abort()
+    await left
+    await channel.unary(method('v3lockpb.Lock', 'Unlock'), { key: first.key })
+    t.match(Buffer.from((await third).key).toString(), '/locks/a/')
+    await t.rejects(lock(), REFUSED)
+    await run('limit remove --prefix /locks/')
+  })
+
   await t.test('a member that is down is named, and has the limits after its start', async (t) => {
     const down = (await store.leader()) === 2 ? 1 : 2
     await store.member(down).end('SIGTERM')
@@ -129,6 +155,7 @@ void test('with auth, a user sees only its own load, and root limits it', async 
   await store.member(0).end('SIGTERM')
   await store.start()
   await t.rejects(eve.get('/e'), REFUSED)
+  await t.rejects(eve.lease.list(), REFUSED)
   await t.resolves(root.get('/e'))
   t.equal(
     (await asRoot('limit list')).out,

@@ -63,7 +63,7 @@ const setCommand = command('set', {
     }
     const stored = await swapLimits(ctl, (limits) => withBounds(limits, subject, bounds))
     const changed = stored.limits.filter((limit) => isLimitOf(limit, subject))
-    await showChange(ctl, stored, `Limited ${changed.map(limitText).join('; ')}`)
+    await showChange(ctl, 'set', stored, `Limited ${changed.map(limitText).join('; ')}`)
   },
 })
 
@@ -83,10 +83,10 @@ const removeCommand = command('remove', {
     await readMembers(ctl)
     if (subject === undefined) {
       const { revision } = await (await ctl.client()).delete(LOAD_LIMITS_KEY)
-      return showChange(ctl, { limits: [], revision }, 'Removed all limits')
+      return showChange(ctl, 'remove', { limits: [], revision }, 'Removed all limits')
     }
     const stored = await swapLimits(ctl, (limits) => withoutLimit(limits, subject))
-    await showChange(ctl, stored, `Removed the limit of ${subjectText(subject)}`)
+    await showChange(ctl, 'remove', stored, `Removed the limit of ${subjectText(subject)}`)
   },
 })
 
@@ -156,10 +156,11 @@ async function swapLimits(
 /** Says `done` only once every member has confirmed the change. */
 async function showChange(
   ctl: CtlCommandContext,
+  verb: 'set' | 'remove',
   stored: StoredLimits,
   done: string,
 ): Promise<void> {
-  const unconfirmed = await awaitMembers(ctl, stored).catch((error: unknown) => {
+  const unconfirmed = await awaitMembers(ctl, verb, stored).catch((error: unknown) => {
     const message = `the change is stored, but no member has confirmed it: ${failureText(error)}`
     throw new CtlError('failed', message, { cause: error })
   })
@@ -180,13 +181,14 @@ async function showChange(
   throw new CtlError(
     'failed',
     `the change is stored, but these members have not confirmed it: ${reasons.join(', ')}\n` +
-      'A member follows the change as soon as it has caught up.',
+      'A member follows the change as soon as it has caught up, if its release has limits.',
   )
 }
 
 /** Resolves with the members that have not confirmed the change in time. */
 async function awaitMembers(
   ctl: CtlCommandContext,
+  verb: 'set' | 'remove',
   { limits, revision }: StoredLimits,
 ): Promise<readonly MemberLoad[]> {
   const { clock } = ctl.deps
@@ -195,7 +197,7 @@ async function awaitMembers(
     // A member of an older release has no limit to lift.
     const waiting = (await readMembers(ctl)).filter(
       (member) =>
-        member.error !== OLDER_RELEASE_ERROR &&
+        (verb === 'set' || member.error !== OLDER_RELEASE_ERROR) &&
         !hasConfirmed(member, revision, limits.length === 0),
     )
     if (waiting.length === 0 || clock.now() >= deadline) return waiting

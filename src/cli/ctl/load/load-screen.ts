@@ -93,7 +93,7 @@ function clientName({ user, address }: ClientLoad): string {
 
 function connectionLine(connection: ConnectionLoad, load: LoadResponse): string {
   const { peer, member, agent, prefix, counts } = connection
-  const port = /:(\d+)$/.exec(peer)?.[1]
+  const port = /(?<!^unix):(\d+)$/.exec(peer)?.[1]
   const facts = [
     printable(`${port === undefined ? peer : `port ${port}`} to ${member}`),
     ...(prefix.length > 0 ? [`prefix ${keyText(prefix)}`] : []),

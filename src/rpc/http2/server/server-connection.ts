@@ -39,6 +39,9 @@ const SMALL_BLOCK_BYTES = 200
 /** The limit on concurrent non-gRPC requests. Each needs an HTTP/1 relay, and browsers make few. */
 const PLAIN_MAX = 100
 
+/** Numbers the connections without an address, so that each gets its own share. */
+let socketsOpened = 0
+
 /** One client's connection: its calls and their handlers. */
 export class Http2ServerConnection
   implements Http2ConnectionEvents<ServerCall>, ServerCallConnection, RpcMessageReceiver<ServerCall>
@@ -61,7 +64,8 @@ export class Http2ServerConnection
 
   constructor(socket: Socket, share: Http2ServerSharedState) {
     const { remoteAddress, remotePort } = socket
-    this.peer = remoteAddress === undefined ? 'unix' : `${remoteAddress}:${remotePort}`
+    this.peer =
+      remoteAddress === undefined ? `unix:${++socketsOpened}` : `${remoteAddress}:${remotePort}`
     this.commonName = commonNameOf(socket)
     this.isTrusted = share.isTrusted === true
     this.#share = share
