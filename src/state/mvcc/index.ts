@@ -35,7 +35,7 @@ export { CLOCK_TOLERANCE_MS, oldestPoint, revisionAt } from './stamps/revision-a
 export type { RevisionAtTime, StampedHistory } from './stamps/revision-at.ts'
 export { RevisionStamps } from './stamps/revision-stamps.ts'
 export { decodeStampPage, encodeStampPage, STAMP_PAGE_KEYS } from './stamps/stamp-page.ts'
-export type { StampRun } from './stamps/stamp-page.ts'
+export { stampPageNumber, type StampRun } from './stamps/stamp-page.ts'
 export { createStore, type MvccStore, type MvccStoreOptions } from './store.ts'
 export { visitStoredPage, type StoredHistoryPage } from './history/stored-page.ts'
 export { isReadOnlyTxn, isSerializableTxn, readTxn, type TxnAnswer } from './txn.ts'

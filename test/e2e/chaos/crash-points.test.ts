@@ -29,7 +29,6 @@ test('a simulated cluster reaches every disk failpoint', async (t) => {
     throughDisk: (disk) => pointedDisk(disk, points),
   })
   const leader = await rig.led()
-  // While much comes, marks of the state ride with its pages: they go with the next that is little.
   for (let at = 0; at < 200; at++) {
     rig.put('m1', 10_000)
     if (at % 20 === 0) await rig.world.runFor(10)

@@ -6,6 +6,7 @@ import {
   type DiskWrite,
   type MemberNetwork,
 } from '../../../base/index.ts'
+import { stampPageNumber } from '../../../state/mvcc/index.ts'
 import type { FailpointName, FailpointRegistry } from './crash-points.ts'
 
 /** The file that names the current state store. Installing a snapshot replaces it. */
@@ -82,7 +83,10 @@ function aroundState(
   isReceived: boolean,
 ): BatchFailpoints {
   if (isReceived) return sync ? [['raftBeforeSaveSnap'], ['raftAfterSaveSnap']] : [[], []]
-  const names = writes.map(({ key, type }) => `${type === 'del' ? '-' : ''}${bytesToLatin1(key)}`)
+  // Each write of a client changes the stamps, whose keys look like those of a compaction's marks.
+  const names = writes
+    .filter(({ key }) => stampPageNumber(key) === undefined)
+    .map(({ key, type }) => `${type === 'del' ? '-' : ''}${bytesToLatin1(key)}`)
   const found = CONTENTS.filter(([head]) => names.some((name) => head.test(name)))
   const isThere = (point: FailpointName | undefined): point is FailpointName => point !== undefined
   return [
