@@ -35,7 +35,7 @@ async function refusal(args: readonly string[]): Promise<string | undefined> {
 }
 
 test('the server accepts every etcd 3.7 flag at its default value without a warning', async (t) => {
-  t.equal(Object.keys(SERVER_SETTINGS).length, 110 + 63, 'all but --version, and 63 of our own')
+  t.equal(Object.keys(SERVER_SETTINGS).length, 110 + 65, 'all but --version, and 65 of our own')
   const args = Object.entries(SERVER_SETTINGS).map(([name, row]) => `--${name}=${row.default}`)
   const { warnings } = await read(args.filter((arg) => !arg.startsWith('--config-file')))
   t.same(warnings, [])
