@@ -209,9 +209,7 @@ export class EtcdMoveService {
       (isProven || !this.#witness.isUnbroken) && performance.now() - this.#askedAt > ASK_MS
     if (member.leading || !isDue) return
     this.#askedAt = performance.now()
-    void this.#forward({ type: 'status' }).then(({ isFromLeader, isWitnessed, record }) => {
-      if (isFromLeader && (isWitnessed || record?.proof === undefined)) this.#witness.confirm()
-    })
+    void this.#forward({ type: 'status' })
   }
 
   #sourceMembers(): readonly SourceMemberState[] {
@@ -280,15 +278,20 @@ export class EtcdMoveService {
     return JSON.parse(bytesToLatin1(reply)) as Answer
   }
 
+  /** Each answer of the leader renews this member's trust, in case it becomes the next leader. */
   async #forward(order: EtcdMoveCommandRequest): Promise<EtcdMoveStatus> {
     const { member } = this.#host
-    if (member.leader() === 0n || member.move.record?.phase === 'open') return this.#status()
-    return this.#ask<EtcdMoveStatus>(member.leader(), order).catch((error: unknown) => {
-      return this.#status(
-        undefined,
-        isUnknownCall(error) ? `the leader ${WITHOUT_FLAG}` : undefined,
-      )
+    const leader = member.leader()
+    if (leader === 0n || member.move.record?.phase === 'open') return this.#status()
+    const status = await this.#ask<EtcdMoveStatus>(leader, order).catch((error: unknown) => {
+      const problem = isUnknownCall(error) ? `the leader ${WITHOUT_FLAG}` : undefined
+      return this.#status(undefined, problem)
     })
+    const { isFromLeader, isWitnessed, record } = status
+    const isTrusted = isFromLeader && (isWitnessed || record?.proof === undefined)
+    // A leader's own answer is no evidence.
+    if (isTrusted && leader !== member.identity.id) this.#witness.confirm()
+    return status
   }
 
   async #reports(): Promise<readonly EtcdMoveMemberReport[]> {
