@@ -73,8 +73,8 @@ export class Scene {
   }
 
   /** Waits until the first line names the cause. */
-  async finds(question: Question, cause: RegExp): Promise<WhyReport> {
-    const report = await this.says(question, cause)
+  async finds(question: Question, cause: RegExp, needsFix = false): Promise<WhyReport> {
+    const report = await this.says(question, cause, needsFix)
     this.t.equal(report.verdict, 'finding')
     this.t.comment(reportLines(report, Date.now()).join('\n'))
     return report
@@ -103,7 +103,8 @@ export class Scene {
 
   /** Finds the cause, runs the proposed command with its blanks filled in, and finds nothing. */
   async mends(question: Question, cause: RegExp, blanks: Record<string, string> = {}) {
-    await this.run(await this.finds(question, cause), blanks)
+    // A fix may need evidence from the node, which a busy one does not always give in time.
+    await this.run(await this.finds(question, cause, true), blanks)
     return this.healthy(question)
   }
 
@@ -118,9 +119,12 @@ export class Scene {
     if (fixKind !== undefined) appliedFixes.add(fixKind)
   }
 
-  async says(question: Question, pattern: RegExp): Promise<WhyReport> {
+  async says(question: Question, pattern: RegExp, needsFix = false): Promise<WhyReport> {
     let last: WhyReport | undefined
-    const matches = async () => pattern.test((last = await this.ask(question)).summary) && last
+    const matches = async () => {
+      last = await this.ask(question)
+      return pattern.test(last.summary) && (!needsFix || last.fix !== undefined) && last
+    }
     return this.box
       .until(`why ${question.toString()} says ${pattern.source}`, matches, PAUSE_MS)
       .catch((error: unknown) => {
