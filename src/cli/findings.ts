@@ -1,5 +1,5 @@
 import { printable } from '../base/index.ts'
-import { NOT_CHECKED, type HealthFinding } from '../kube/health/finding.ts'
+import { NOT_CHECKED, remedyLabel, type HealthFinding } from '../kube/health/finding.ts'
 import { colors, show, write, type OutputFormatFlag } from './printer.ts'
 
 const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }
@@ -31,6 +31,6 @@ function linesOf({ level, code, check, message, remedy }: HealthFinding): string
   const word = code === NOT_CHECKED ? 'unknown' : level
   const first = `${PAINTS[level](word.padEnd(LEVEL_WIDTH))}${check.padEnd(CHECK_WIDTH)}${printable(message)}\n`
   if (remedy === undefined) return first
-  const label = code === NOT_CHECKED ? 'Reason' : 'Advice'
+  const label = remedyLabel({ code })
   return `${first}${' '.repeat(LEVEL_WIDTH + CHECK_WIDTH)}${label}: ${printable(remedy)}\n`
 }

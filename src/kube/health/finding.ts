@@ -79,6 +79,11 @@ export function identityOf({ code, subject }: Pick<HealthFinding, 'code' | 'subj
   return path === '' ? code : `${code} of ${path}`
 }
 
+/** What to call a finding's `remedy`. */
+export function remedyLabel({ code }: Pick<HealthFinding, 'code'>): string {
+  return code === NOT_CHECKED ? 'Reason' : 'Advice'
+}
+
 /** A finding in one line, without a final period. */
 export function findingText({ message, remedy }: HealthFinding): string {
   const cause = message.replace(/\.$/, '')

@@ -36,7 +36,7 @@ class RateAllowance implements ByteAllowance {
     this.#left -= amount
   }
 
-  /** Takes no more than leaves a second's debt. */
+  /** Like `take`, but it adds to the debt only until that is one second's worth. */
   takePart(amount: number): void {
     this.take(Math.min(amount, Math.max(this.#left + this.#perSecond, 0)))
   }

@@ -1,7 +1,7 @@
 import { createColors } from 'picocolors'
 import { bytesText, errorText, groupBy, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
-import { NOT_CHECKED, type HealthFinding } from '../../../kube/health/finding.ts'
+import { remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
 import { checkLoad } from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
 import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
@@ -124,7 +124,7 @@ function findingJson({ subject, ...finding }: HealthFinding): GoJsonObject {
 }
 
 function findingText({ level, code, message, remedy }: HealthFinding): string {
-  const label = code === NOT_CHECKED ? 'Reason' : 'Advice'
+  const label = remedyLabel({ code })
   const advice = remedy === undefined ? '' : `  ${label}: ${printable(remedy)}\n`
   return `${level === 'ok' ? 'Note' : 'Warning'}: ${message}\n${advice}`
 }

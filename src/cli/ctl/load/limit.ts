@@ -181,7 +181,8 @@ async function showChange(
   throw new CtlError(
     'failed',
     `the change is stored, but these members have not confirmed it: ${reasons.join(', ')}\n` +
-      'A member follows the change as soon as it has caught up, if its release has limits.',
+      'A member follows the change as soon as it has caught up. ' +
+      'A member of an older release enforces no limits until you upgrade it.',
   )
 }
 
