@@ -105,7 +105,8 @@ export async function furthestOf(
   const chained = new Set(chainedSnapshots(await place.list()))
   let furthest = first
   for (const backup of older.filter(({ name }) => chained.has(name)).reverse()) {
-    const isEnough = point !== undefined && compareToPoint(furthest.end, point) >= 0
+    // A chain that ends at the point may lack changes of leases and users with the same revision.
+    const isEnough = point !== undefined && compareToPoint(furthest.end, point) > 0
     if (isEnough || furthest.chain?.stray !== undefined) break
     const other = await reach(place, backup).catch(unlessBroken)
     if (other === undefined) break
