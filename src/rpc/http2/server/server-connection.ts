@@ -296,6 +296,9 @@ export class Http2ServerConnection
       answer = route.handler(call.request, call)
     } catch (error) {
       return this.fail(call, error)
+    } finally {
+      // The collector would copy the request of each write that waits for its turn, twice.
+      call.request = undefined
     }
     tell<unknown>(answer, call)
   }
