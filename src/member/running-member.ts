@@ -32,6 +32,7 @@ import { readsSpans, WideTxnProposer } from './loop/wide-txns.ts'
 import { storeMetrics, type MemberMetrics, type MemberStatus } from './metrics/member-metrics.ts'
 import { StorageHousekeeper } from './upkeep/housekeeper.ts'
 import { Leases } from './upkeep/leases.ts'
+import { FloodBrake } from './upkeep/flood-brake.ts'
 import { LoadReporter } from './upkeep/load-reports.ts'
 import { MemberUpkeepTasks } from './upkeep/upkeep.ts'
 import { WatchHubDriver } from './upkeep/watch-pump.ts'
@@ -61,6 +62,7 @@ export class RunningMember implements Member {
   readonly #proposer: RaftProposalAdmitter
   readonly #wideTxns: WideTxnProposer
   readonly #loadReports: LoadReporter
+  readonly #floodBrake: FloodBrake
   #closed: Promise<void> | undefined
 
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
@@ -97,6 +99,7 @@ export class RunningMember implements Member {
     this.peerCalls.serve(CLOCK_CALL, () => replication.clusterClock.answer())
     this.#wideTxns = new WideTxnProposer(context, this.#proposer, this.peerCalls)
     this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
+    this.#floodBrake = new FloodBrake(context, replication, this.peerCalls, this.load.mix)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
@@ -300,6 +303,7 @@ export class RunningMember implements Member {
         this.#leases.expiry.applied()
         this.#keeper.applied()
         this.upkeep.applied()
+        this.#floodBrake.applied()
       },
       ticked: () => {
         this.#keeper.ticked()

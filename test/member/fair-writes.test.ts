@@ -5,6 +5,7 @@ import { ClientConnection } from '../../src/member/load/accounts.ts'
 import { RaftProposalTracker } from '../../src/member/loop/proposals.ts'
 import { WriteWindow } from '../../src/member/loop/write-window.ts'
 import { MEMBER_DEFAULTS } from '../../src/member/options.ts'
+import { FloodBrake } from '../../src/member/upkeep/flood-brake.ts'
 import { createWorld } from '../../src/verify/sim/index.ts'
 import { SimulatedStore } from './simulated-store.ts'
 
@@ -132,4 +133,48 @@ test('a member that is far behind with applying refuses only a flood, and feeds 
   const inWindow = proposals.queued
   t.equal(await queuedAfterStall(true), inWindow)
   t.ok((await queuedAfterStall(false)) > inWindow, 'another stall widens the window')
+})
+
+test("a member that lags with applying slows its peers' floods, but not their quiet clients", async (t) => {
+  const floodMs = async (lags: boolean, hasClient = true) => {
+    const { rig, world, leader, follower } = await start()
+    const read = { range: { key: latin1ToBytes('k') } }
+    if (hasClient) follower.load.admit(QUIET, read, 0)
+    await world.runFor(1000)
+    // Simulated applying takes no time, so the backlog is made up.
+    const replication = { loop: { applier: { backlog: 1, waitingSince: -Infinity } } }
+    const transport = { peers: () => [{ id: leader.identity.id }] }
+    const context = { deps: follower.deps, transport }
+    const peerCalls = { serve: () => {}, ask: follower.peerCalls.ask.bind(follower.peerCalls) }
+    const brake = new FloodBrake(
+      context as never,
+      replication as never,
+      peerCalls as never,
+      follower.load.mix,
+    )
+    const began = world.clock.now()
+    let isOver = false
+    const flooded = flood(leader, 600).then(() => (isOver = true))
+    // A new flood has as much credit as the quiet client.
+    await world.runFor(20)
+    let quietMs = 0
+    while (!isOver) {
+      if (lags) brake.applied()
+      const since = world.clock.now()
+      await world.settle(put(leader, QUIET))
+      quietMs = Math.max(quietMs, world.clock.now() - since)
+      await world.runFor(10)
+    }
+    await flooded
+    t.equal(await rig.led(), leader)
+    return { ms: world.clock.now() - began, quietMs }
+  }
+  const [usual, braked, unused] = [
+    await floodMs(false),
+    await floodMs(true),
+    await floodMs(true, false),
+  ]
+  t.ok(braked.ms > 1.3 * usual.ms && braked.ms < 2.2 * usual.ms, `${usual.ms}, ${braked.ms} ms`)
+  t.ok(braked.quietMs < usual.quietMs + 10, `${usual.quietMs}, ${braked.quietMs} ms`)
+  t.ok(unused.ms < 1.1 * usual.ms, 'a member without clients may lag')
 })

@@ -77,3 +77,20 @@ test('a burst of 10,000 writes enters a stalled pipeline well before its timeout
   }
   t.ok(pipeline.now < 5000, `after ${pipeline.now} ms`)
 })
+
+test("a backlog of other members' writes does not pass for a slow disk", async (t) => {
+  const pipeline = new Pipeline()
+  const { window } = pipeline
+  pipeline.flood(2000)
+  const writesOfRound = (backlogMs: number): number => {
+    let writes = 0
+    let position = 0
+    for (; window.hasRoom(false); writes++) position = window.enter(REQUEST_COST)
+    const committedAt = (pipeline.now += 1 + writes / 25)
+    pipeline.now += backlogMs
+    window.leave(position, committedAt)
+    return writes
+  }
+  const rounds = Array.from({ length: 100 }, () => writesOfRound(500))
+  t.equal(Math.max(...rounds.slice(10)), MEMBER_DEFAULTS.writeWindow.costMin / REQUEST_COST)
+})

@@ -23,7 +23,7 @@ export interface RaftEntryApplierHost {
   applyNormal(entry: Entry, request: InternalRaftRequest | undefined): ApplyOutcome | undefined
   applyConf(entry: ConfEntry): void
   /** Answers the request with this id, and returns it if it waits on this member. */
-  settle(id: bigint, outcome: ApplyOutcome): AnsweredRequest | undefined
+  settle(id: bigint, outcome: ApplyOutcome, committedAt: number): AnsweredRequest | undefined
   /** A slice ended at this entry. The host releases reads, serves watchers and notifies Raft. */
   sliceDone(index: number, term: number): void
   /** Whether applying must wait for a flush. The host calls `resume` after the flush. */
@@ -43,6 +43,8 @@ export class RaftEntryApplier {
   readonly #host: RaftEntryApplierHost
   readonly #log: Log
   readonly #queue = new Fifo<Entry>()
+  /** The batches that their first slice did not finish, and when each was committed. */
+  readonly #batches = new Fifo<{ readonly lastIndex: number; readonly at: number }>()
   /** The request of the last applied entry, if its caller waited on this member. */
   #answered: AnsweredRequest | undefined = undefined
   /** When applying began to wait for a flush; infinite while it does not wait. */
@@ -61,6 +63,11 @@ export class RaftEntryApplier {
     return this.#queue.length
   }
 
+  /** When the oldest entry of the backlog was committed, if it has waited for a whole slice. */
+  get waitingSince(): number {
+    return this.#batches.at(0)?.at ?? Infinity
+  }
+
   /**
    * How long applying has been blocked on a flush of the state, or 0. A slow flush does not count
    * until the memory limit is reached, because the log already holds the entries.
@@ -73,6 +80,8 @@ export class RaftEntryApplier {
   enqueue(entries: readonly Entry[]): void {
     for (const entry of entries) this.#queue.push(entry)
     if (!this.#scheduled) this.#slice()
+    const last = this.backlog === 0 ? undefined : entries.at(-1)
+    if (last !== undefined) this.#batches.push({ lastIndex: last.index, at: this.#clock.now() })
   }
 
   /** Continues after a flush. */
@@ -107,6 +116,7 @@ export class RaftEntryApplier {
         const next = this.#queue.shift()
         if (next === undefined) break
         last = next
+        if (this.#batches.length > 0) this.#dropBatchesTo(last.index - 1)
         const times = this.#apply(last)
         const before = now
         now = this.#clock.now()
@@ -125,7 +135,7 @@ export class RaftEntryApplier {
         account?.add(Measure.writeMs, now - arrivedAt)
         account?.add(Measure.writes, 1)
       } while (this.backlog > 0 && now < end && !this.#host.overloaded())
-      if (last !== undefined) this.#host.sliceDone(last.index, last.term)
+      if (last !== undefined) this.#sliceDone(last)
     } catch (error) {
       this.stop()
       this.#host.fatal(error)
@@ -137,6 +147,15 @@ export class RaftEntryApplier {
       this.#scheduled = false
       this.#slice()
     })
+  }
+
+  #sliceDone({ index, term }: Entry): void {
+    this.#dropBatchesTo(index)
+    this.#host.sliceDone(index, term)
+  }
+
+  #dropBatchesTo(index: number): void {
+    while ((this.#batches.at(0)?.lastIndex ?? Infinity) <= index) this.#batches.shift()
   }
 
   /** Returns the histograms in which to record the entry's duration. */
@@ -155,7 +174,7 @@ export class RaftEntryApplier {
     const outcome = this.#host.applyNormal(entry, request)
     if (outcome === undefined) return undefined
     const id = request.header?.ID
-    if (id !== undefined) this.#answered = this.#host.settle(id, outcome)
+    if (id !== undefined) this.#answered = this.#host.settle(id, outcome, this.waitingSince)
     if ('reply' in outcome)
       this.#answered?.account?.add(Measure.sentBytes, writeReplyBytes(outcome.reply))
     return this.times.of(request, outcome)

@@ -95,6 +95,16 @@ export class RaftProposalTracker {
     return this.#gate.isOpen
   }
 
+  /** Holds floods back until `resume`. A large window would make up for the pause at once. */
+  brake(): void {
+    this.#gate.isPaused = true
+    this.#window.halve()
+  }
+
+  resume(): void {
+    this.#gate.isPaused = false
+  }
+
   /**
    * Whether a new request must be refused, because it would time out behind the pending ones, or
    * because many wait while the member `isFarBehind` with applying. If another client has queued
@@ -204,8 +214,11 @@ export class RaftProposalTracker {
     for (const request of [...this.#queue]) this.#fail(request, error)
   }
 
-  /** Answers a request whose entry was applied, and returns it if it was pending. */
-  settle(id: bigint, outcome: ApplyOutcome): PendingProposal | undefined {
+  /**
+   * Answers a request whose entry was applied, and returns it if it was pending. See
+   * `WriteWindow.leave` for `committedAt`.
+   */
+  settle(id: bigint, outcome: ApplyOutcome, committedAt?: number): PendingProposal | undefined {
     const sequence = Number(id - this.#idBefore)
     if (sequence < 1 || sequence > this.#sequence) return undefined
     const request = this.#find(sequence)
@@ -216,7 +229,7 @@ export class RaftProposalTracker {
       this.#congestion.applied(this.#clock.now(), oldest?.arrivedAt ?? -Infinity)
     }
     if (request === undefined || request.stage === 'answered') return undefined
-    this.#window.leave(request.position)
+    this.#window.leave(request.position, committedAt)
     this.#end(request)
     if ('reply' in outcome) request.settle(outcome.reply)
     else request.fail(outcome.refusal)

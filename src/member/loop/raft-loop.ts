@@ -1,4 +1,3 @@
-import type { ApplyOutcome } from '../../state/apply/index.ts'
 import { errorText, type Timer } from '../../base/index.ts'
 import { codec } from '../../proto/index.ts'
 import {
@@ -99,7 +98,7 @@ export class RaftLoop {
       applyNormal: (entry, request) =>
         parts.storage.machine.applyNormal(entry.index, entry.term, request),
       applyConf: (entry) => this.#applyConf(entry),
-      settle: (id: bigint, outcome: ApplyOutcome) => parts.proposals.settle(id, outcome),
+      settle: (id, outcome, committedAt) => parts.proposals.settle(id, outcome, committedAt),
       sliceDone: (index, term) => this.#sliceDone(index, term),
       overloaded: () => parts.storage.state.backend.pendingBytes > LIMITS.unflushedStateBytes,
       fatal: (error) => events.fatal(error),

@@ -8,6 +8,8 @@ const ANSWERED_MAX = 1024
 
 /** Holds clients' writes back while the window is full, and lets them pass in a fair order. */
 export class WriteGate {
+  /** While it is paused, only the small writes of clients without a queue leave the queue. */
+  isPaused = false
   readonly #window: WriteWindow
   /** A request that is answered while it is held leaves when it reaches the front. */
   readonly #queue = new FairQueue<PendingProposal>()
@@ -25,7 +27,8 @@ export class WriteGate {
   get isOpen(): boolean {
     if (this.#held === 0) return false
     const isSmall = (this.#queue.peek()?.data.length ?? 0) < LARGE_REQUEST_BYTES
-    return this.#window.hasRoom(isSmall && this.#queue.isNextAlone)
+    const isLight = isSmall && this.#queue.isNextAlone
+    return (isLight || !this.isPaused) && this.#window.hasRoom(isLight)
   }
 
   /** Lets a request pass at once and returns true, or holds it. */

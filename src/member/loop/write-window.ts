@@ -71,14 +71,22 @@ export class WriteWindow {
     return this.#entered
   }
 
-  /** The write at this position was applied. Any before it were applied too, or are lost. */
-  leave(position: number): void {
+  /**
+   * The write at this position was applied. Any before it were applied too, or are lost. If it has
+   * waited in a backlog of committed entries, `committedAt` says since when.
+   */
+  leave(position: number, committedAt = Infinity): void {
     this.#fullSince = Infinity
     if (position <= this.#left) return
     this.#left = position
     if (position < this.#timed) return
     this.#timed = Infinity
-    this.#roundEnded(this.#clock.now() - this.#timedSince)
+    const now = this.#clock.now()
+    this.#roundEnded(now - this.#timedSince, Math.min(committedAt, now) - this.#timedSince)
+  }
+
+  halve(): void {
+    this.#size = Math.max(this.#size / 2, this.#bounds.costMin)
   }
 
   /** Forgets the writes in the pipeline. */
@@ -110,7 +118,7 @@ export class WriteWindow {
     return emptyMs + Math.min(emptyMs, OVERLAP_MS_MAX) + queueMs
   }
 
-  #roundEnded(tookMs: number): void {
+  #roundEnded(tookMs: number, commitMs: number): void {
     // The members share the pipeline, so they must empty it at the same time, by their wall clocks.
     const wallTime = this.#clock.wallTime()
     const period = Math.floor(wallTime / PERIOD_MS)
@@ -119,10 +127,12 @@ export class WriteWindow {
       this.#shortestBeforeMs = this.#shortestMs
       this.#shortestMs = Infinity
     }
-    this.#shortestMs = Math.min(this.#shortestMs, tookMs)
+    // A backlog may be full of other members' writes. If it counted as part of an empty pipeline,
+    // the members would enlarge their windows in turn.
+    this.#shortestMs = Math.min(this.#shortestMs, commitMs)
     const targetMs = this.#targetMs()
     if (!this.#isProbing) this.#resize(targetMs / tookMs)
-    this.#noteSlowness(tookMs, targetMs)
+    this.#noteSlowness(commitMs, targetMs)
     this.#isProbing = wallTime % PERIOD_MS < Math.max(1.5 * targetMs, PROBE_MS_MIN)
     this.#wasFull = false
   }
