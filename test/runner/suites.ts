@@ -153,6 +153,7 @@ export const ALONE = [
   'soak/bench/overload',
   'e2e/addons/federation',
   'e2e/store/full-device',
+  'e2e/twin/store/overload',
   // These compare how long members take to start, or hold short leases over slow links.
   'e2e/twin/network/',
   'e2e/twin/store/membership',

@@ -28,6 +28,7 @@ export interface LoadSpec {
     | 'putFlood'
     | 'listFlood'
     | 'watchFlood'
+    | 'overload'
   readonly endpoints: readonly string[]
   readonly tls?: TlsFiles | undefined
   /** The number of callers, leases or watchers. Default 1. */

@@ -43,3 +43,8 @@ test('the etcd comparison never passes a run that served no request', (t) => {
   t.strictSame(worseIn(got(), combine()), ['refused'])
   t.end()
 })
+
+test("a scenario can forbid refusals, whatever etcd's count is", (t) => {
+  t.strictSame(worseIn(got({ refused: 9 }), got({ refused: 1 }), { refusedMax: 0 }), ['refused'])
+  t.end()
+})

@@ -28,6 +28,8 @@ export type Measure = (typeof MEASURES)[number]
 export interface Tolerance {
   /** So many refusals pass even if etcd has fewer. They are not added to etcd's. */
   readonly refused?: number
+  /** More refusals never pass, whatever etcd refuses. */
+  readonly refusedMax?: number
   /** So many lost leases pass, whatever etcd loses. By default, etcd's count passes. */
   readonly leasesLost?: number
   /** By how much the outage may exceed etcd's. */
@@ -61,7 +63,7 @@ export function worseIn(etcd: Outcome, keelson: Outcome, tolerance: Tolerance = 
   const allowed: Record<Measure, number> = {
     ...etcd,
     leasesLost: tolerance.leasesLost ?? etcd.leasesLost,
-    refused: Math.max(etcd.refused, tolerance.refused ?? 0),
+    refused: tolerance.refusedMax ?? Math.max(etcd.refused, tolerance.refused ?? 0),
     outageMs: etcd.outageMs * OUTAGE.factor + (tolerance.outageMs ?? OUTAGE.toleranceMs),
   }
   return MEASURES.filter(

@@ -5,11 +5,15 @@ import { compare, obstacle, type Scenario } from './scenario.ts'
 export function testShortForms(scenarios: readonly Scenario[]): void {
   const chosen = new RegExp(process.env['SCENARIO'] ?? '')
   for (const scenario of scenarios.filter(({ title }) => chosen.test(title))) {
-    if (scenario.isFullOnly === true) continue
-    void test(scenario.title, { skip: obstacle(scenario) ?? false }, async (t) => {
-      const { worse, ...outcomes } = await compare(scenario, false)
-      t.comment(JSON.stringify(outcomes))
-      t.strictSame(worse, [], 'Keelson is no worse than etcd', outcomes)
-    })
+    if (scenario.isFullOnly !== true) testScenario(scenario, false)
   }
+}
+
+/** Makes a test of one form of a scenario. */
+export function testScenario(scenario: Scenario, isFull: boolean): void {
+  void test(scenario.title, { skip: obstacle(scenario) ?? false }, async (t) => {
+    const { worse, ...outcomes } = await compare(scenario, isFull)
+    t.comment(JSON.stringify(outcomes))
+    t.strictSame(worse, [], 'Keelson is no worse than etcd', outcomes)
+  })
 }

@@ -56,6 +56,7 @@ var workloads = map[string]func(*run){
 	"putFlood":     putFlood,
 	"listFlood":    listFlood,
 	"watchFlood":   watchFlood,
+	"overload":     overload,
 }
 
 var background = context.Background()
