@@ -2,7 +2,7 @@ import { test } from 'tap'
 import { backupsAmong } from '../../src/backup/archive/index.ts'
 import { writeChainStart } from '../../src/backup/changes/chain-start.ts'
 import { chainFileText, chainFolderName } from '../../src/backup/changes/names.ts'
-import { furthestOf } from '../../src/backup/changes/reach.ts'
+import { chainBeyond, reach } from '../../src/backup/changes/reach.ts'
 import { MemoryBucket } from '../../src/verify/sim/members/bucket.ts'
 import { present } from '../harness/values.ts'
 
@@ -25,12 +25,13 @@ async function saveChain(place: MemoryBucket, start: State, end?: State): Promis
 
 type State = ReturnType<typeof state>
 
-test('a revision is restored from the chain that has its last changes of leases', async (t) => {
+test('the restore of a revision goes on with the chain that has its last changes of leases', async (t) => {
   const place = new MemoryBucket(new Map())
   // The leader went on with the older chain, because the bucket failed during the snapshot.
   const continued = await saveChain(place, state(5, 10), state(9, 30))
   await saveChain(place, state(7, 20))
   const [older, newest] = backupsAmong(await place.list())
-  const { backup } = await furthestOf(place, present(newest), [present(older)], { revision: 7 })
-  t.equal(backup.name, continued)
+  const own = await reach(place, present(newest))
+  t.equal((await chainBeyond(place, own, [present(older)], { revision: 7 }))?.snapshot, continued)
+  t.equal(await chainBeyond(place, own, [], { revision: 7 }), undefined)
 })

@@ -5,7 +5,7 @@ import { BackupError } from '../errors.ts'
 import type { ListedChain } from './chain-list.ts'
 import { comparePositions, compareToPoint, pointText } from './position.ts'
 import type { BackupPoint } from './position.ts'
-import { furthestOf, lastBefore, reach, startOf, withMissing } from './reach.ts'
+import { chainBeyond, furthestOf, lastBefore, reach, startOf, withMissing } from './reach.ts'
 import type { FurthestBackup, ReachableBackup } from './reach.ts'
 
 /** The time in a snapshot's name is up to this much too early. */
@@ -44,7 +44,9 @@ export async function planRestore(
   const warnings = to === undefined ? [] : await checkReach(place, furthest, next, to)
   const plan = await fromIntactBase(place, own, furthest)
   const doubt = lossDoubt(furthest, to) ?? (await rivalDoubt(place, backups, newest, to))
-  return { ...plan, to, doubt, warnings: [...plan.warnings, ...warnings] }
+  const beyond = await chainBeyond(place, furthest, own.slice(0, own.indexOf(furthest.backup)), to)
+  const chains = beyond === undefined ? plan.chains : [...plan.chains, beyond]
+  return { ...plan, chains, to, doubt, warnings: [...plan.warnings, ...warnings] }
 }
 
 /** Members that start without their data have the same cluster id, and an empty store. */

@@ -105,8 +105,7 @@ export async function furthestOf(
   const chained = new Set(chainedSnapshots(await place.list()))
   let furthest = first
   for (const backup of older.filter(({ name }) => chained.has(name)).reverse()) {
-    // A chain that ends at the point may lack changes of leases and users with the same revision.
-    const isEnough = point !== undefined && compareToPoint(furthest.end, point) > 0
+    const isEnough = point !== undefined && compareToPoint(furthest.end, point) >= 0
     if (isEnough || furthest.chain?.stray !== undefined) break
     const other = await reach(place, backup).catch(unlessBroken)
     if (other === undefined) break
@@ -121,6 +120,22 @@ export async function furthestOf(
     if (other.chain?.stray !== undefined || other.chain?.files.length) break
   }
   return furthest
+}
+
+/**
+ * A chain that ends at the point may lack later changes of leases and users with the same revision.
+ * Returns the older chain that has them, if the member went on with one.
+ */
+export async function chainBeyond(
+  place: BackupStorage,
+  { backup, chain, end }: ReachableBackup,
+  older: readonly BackupCatalogEntry[],
+  point: BackupPoint | undefined,
+): Promise<ListedChain | undefined> {
+  if (chain === undefined || point === undefined || compareToPoint(end, point) !== 0)
+    return undefined
+  const other = await furthestOf(place, backup, older, undefined)
+  return comparePositions(other.end, end) > 0 ? other.chain : undefined
 }
 
 /** Within one history, a later state never has a lower revision. */
