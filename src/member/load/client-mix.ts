@@ -33,6 +33,11 @@ export class ClientMix {
     return now - this.#lightest.at < KNOWN_MS ? this.#lightest.cost : Infinity
   }
 
+  /** Whether a connection to this member has lately caused some load, but little. */
+  hasQuietClient(now: number): boolean {
+    return this.lightestCost(now) < BUSY_COST
+  }
+
   /** Takes the load that each active connection has caused in the last second. */
   noteSecond(now: number, costs: readonly number[]): void {
     const lightest = costs.reduce((a, b) => Math.min(a, b), Infinity)

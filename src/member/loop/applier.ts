@@ -43,7 +43,7 @@ export class RaftEntryApplier {
   readonly #host: RaftEntryApplierHost
   readonly #log: Log
   readonly #queue = new Fifo<Entry>()
-  /** The batches that their first slice did not finish, and when each was committed. */
+  /** The batches that their first slice did not finish, and when each began to wait. */
   readonly #batches = new Fifo<{ readonly lastIndex: number; readonly at: number }>()
   /** The request of the last applied entry, if its caller waited on this member. */
   #answered: AnsweredRequest | undefined = undefined
@@ -63,7 +63,7 @@ export class RaftEntryApplier {
     return this.#queue.length
   }
 
-  /** When the oldest entry of the backlog was committed, if it has waited for a whole slice. */
+  /** Since when the oldest entry has waited for a later slice; Infinity if none has to. */
   get waitingSince(): number {
     return this.#batches.at(0)?.at ?? Infinity
   }

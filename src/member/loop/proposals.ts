@@ -95,7 +95,7 @@ export class RaftProposalTracker {
     return this.#gate.isOpen
   }
 
-  /** Holds floods back until `resume`. A large window would make up for the pause at once. */
+  /** Holds floods back until `resume`. It also halves the window, which would undo the pause. */
   brake(): void {
     this.#gate.isPaused = true
     this.#window.halve()

@@ -13,8 +13,8 @@ const ANSWER_MS = 2000
 
 /**
  * Keeps a flood from leaving one member behind. Each member admits writes as fast as it applies
- * them itself, and a quorum needs none to be applied. So the slowest member would lag ever further,
- * and with it all of its clients. It therefore asks its peers to hold their floods back briefly.
+ * them itself, and a commit waits for no member to apply. So the slowest member would lag ever
+ * further, and with it all of its clients. It therefore asks its peers to hold their floods back.
  */
 export class FloodBrake {
   readonly #context: MemberContext
@@ -48,7 +48,7 @@ export class FloodBrake {
     if (applier.backlog === 0) return
     const now = this.#context.deps.clock.now()
     if (now - applier.waitingSince < LAG_MS || now - this.#askedAt < PAUSE_MS) return
-    if (!this.#mix.isShared || this.#mix.lightestCost(now) === Infinity) return
+    if (!this.#mix.hasQuietClient(now)) return
     this.#askedAt = now
     for (const { id } of this.#context.transport.peers()) {
       if (!this.#asked.has(id)) void this.#ask(id)

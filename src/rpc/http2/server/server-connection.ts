@@ -297,7 +297,7 @@ export class Http2ServerConnection
     } catch (error) {
       return this.fail(call, error)
     } finally {
-      // The collector would copy the request of each write that waits for its turn, twice.
+      // A write may wait long for its turn, and the garbage collector copies what stays alive.
       call.request = undefined
     }
     tell<unknown>(answer, call)
