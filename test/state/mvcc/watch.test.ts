@@ -250,7 +250,7 @@ test('a blocked watcher stays synced while no event matches its key', async (t) 
 })
 
 test('delivery to many watchers is deferred past a limit, and loses no event', async (t) => {
-  const world = new HubWorld({ liveBatches: 100 })
+  const world = new HubWorld({ liveBatches: 100, fanOutBatches: 100 })
   const sinks = Array.from({ length: 150 }, () => world.watch(oneKey('k')).sink)
   fill(world, 3)
   t.equal(sinks.filter(({ lines }) => lines.length > 0).length, 100, 'others wait for the pump')
@@ -259,6 +259,19 @@ test('delivery to many watchers is deferred past a limit, and loses no event', a
   t.equal(sinks.at(-1)?.batches.length, 1, 'and get the revisions in one batch')
   fill(world, 1)
   t.equal(sinks.filter(({ lines }) => lines.length === 4).length, 100, 'the share is renewed')
+})
+
+test('one turn serves only some watchers of a revision, but many revisions of one watcher', async (t) => {
+  const world = new HubWorld({ fanOutBatches: 10 })
+  const lone = world.watch(oneKey('k')).sink
+  fill(world, 50)
+  t.equal(lone.batches.length, 50)
+  const sinks = Array.from({ length: 45 }, () => world.watch(oneKey('k')).sink)
+  fill(world, 1)
+  const served = () => sinks.filter(({ lines }) => lines.length > 0).length
+  const turns = [served()]
+  for (let isDue = true; isDue; turns.push(served())) isDue = world.hub.pump(() => true)
+  t.same(turns, [10, 20, 30, 40, 45])
 })
 
 test('S8: after a snapshot install a watcher continues with no gap or repeat', async (t) => {

@@ -65,6 +65,10 @@ export class WatchHub {
   #workAnnounced = false
   /** Batches that may still go out while applying, before the next pump. */
   #liveBatches: number
+  #fanOutBatches: number
+  /** The revision of the last live batch. */
+  #liveRevision = 0
+  #batches = 0
   #events = 0
 
   /** `store` must be fully loaded. The hub becomes its listener. */
@@ -72,6 +76,7 @@ export class WatchHub {
     this.#onWork = options.onWork
     this.#limits = { ...WATCH_LIMITS, ...options.limits }
     this.#liveBatches = this.#limits.liveBatches
+    this.#fanOutBatches = this.#limits.fanOutBatches
     this.#shared = new SharedHistoryEvents(this.#limits.sharedBytes)
     this.#store = store
     this.#revision = this.#follow(store)
@@ -130,11 +135,14 @@ export class WatchHub {
   }
 
   /**
-   * Catches watchers up while `mayGoOn` allows, and always by at least one step. Returns true if
+   * Catches watchers up while `hasTime` allows, and always by at least one step. Returns true if
    * more work remains; call it again after yielding.
    */
-  pump(mayGoOn: () => boolean): boolean {
+  pump(hasTime: () => boolean): boolean {
     this.#liveBatches = this.#limits.liveBatches
+    this.#fanOutBatches = this.#limits.fanOutBatches
+    const batchesEnd = this.#batches + this.#limits.fanOutBatches
+    const mayGoOn = (): boolean => this.#batches < batchesEnd && hasTime()
     let first = true
     for (;;) {
       const watcher = this.#nextToCatchUp()
@@ -226,8 +234,7 @@ export class WatchHub {
       if (watcher.next > revision) continue
       const batch = interest.batch(revision, watcher.without, revision)
       if (batch === undefined) continue
-      if (watcher.sink.ready && this.#liveBatches > 0) {
-        this.#liveBatches -= 1
+      if (watcher.sink.ready && this.#takeLiveBatch(revision)) {
         watcher.next = revision + 1
         this.#deliver(watcher, batch)
       } else {
@@ -238,6 +245,15 @@ export class WatchHub {
         else this.#stall(watcher)
       }
     }
+  }
+
+  #takeLiveBatch(revision: number): boolean {
+    const isFanOut = revision === this.#liveRevision
+    if (this.#liveBatches === 0 || (isFanOut && this.#fanOutBatches === 0)) return false
+    this.#liveBatches -= 1
+    if (isFanOut) this.#fanOutBatches -= 1
+    this.#liveRevision = revision
+    return true
   }
 
   /** Reassigns a watcher that is stalled, compacted or up to date. Returns whether it did. */
@@ -319,6 +335,7 @@ export class WatchHub {
   }
 
   #deliver(watcher: Watcher, batch: WatchBatch): void {
+    this.#batches += 1
     this.#events += batch.events.length
     watcher.sink.deliver(batch)
   }

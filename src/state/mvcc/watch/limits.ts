@@ -19,6 +19,11 @@ export interface WatchLimits {
    * the pump's slices, where several revisions share a batch.
    */
   readonly liveBatches: number
+  /**
+   * The batches of one pump, and of those live ones that are not the first of their revision. Each
+   * may cost a write to a socket, which no slice of time covers.
+   */
+  readonly fanOutBatches: number
 }
 
 /** What a member runs with. */
@@ -31,4 +36,5 @@ export const WATCH_LIMITS: WatchLimits = {
   sharedBytes: 64 * 1024 * 1024,
   cohortWatchers: 512,
   liveBatches: 1024,
+  fanOutBatches: 64,
 }
