@@ -6,6 +6,7 @@ import {
   bytesText,
   bytesToLatin1,
   counted,
+  equalBytes,
   OLDER_RELEASE_ERROR,
   printable,
   shellBytes,
@@ -200,12 +201,23 @@ function judgeGrowth(
   if (fillsQuota) {
     sentences.push(`Without a compaction, the store reaches its quota in ${timeText(fullInMs)}.`)
   }
+  sentences.push(...largestWriterText(prefix, load))
   const bound = `--bytes ${sizeArgument(tenthOf(writtenPerSecond))}`
   const isLarge = fillsQuota || gainedKeys >= GAINED_KEYS.warning
   // One burst is not growth, however large it is.
   const activeMs = (series?.bytes.filter((bytes) => bytes > 0).length ?? 0) * load.stepMs
   const verdict = isLarge && activeMs > LASTING_MS ? warning : hint
   return verdict('PrefixGrows', sentences.join(' '), limitAdvice('', prefix, bound, command))
+}
+
+function largestWriterText(prefix: Uint8Array, { clients }: LoadResponse): string[] {
+  const writers = clients.flatMap(({ user, connections }) =>
+    connections
+      .filter((connection) => equalBytes(connection.prefix, prefix))
+      .map(({ peer, counts }) => ({ user, peer, bytes: counts?.writtenBytes ?? 0 })),
+  )
+  const [most] = writers.filter(({ bytes }) => bytes > 0).sort((a, b) => b.bytes - a.bytes)
+  return most && prefix.length > 0 ? [`${clientName(most.user, most.peer)} writes to it.`] : []
 }
 
 /** The keys of a prefix include those of the longer ones, which name the cause better. */

@@ -45,7 +45,7 @@ void test('top shows clients, connections and prefixes as text', async (t) => {
     '',
     'SHARE CLIENT              TREND  REQ/S  WRITE/S  WATCHERS',
     '  90% 10.0.0.7              ███   1000   100 kB         -',
-    '        90% port 41 to m1, prefix /a/, 1000 req/s, agent job/1',
+    '        90% port 41 to m1, prefix /a/, 1000 req/s, 100 kB/s, agent job/1',
     '  10% "e\\x1b[2J" at ::1       -    0.5        -         2',
     '',
     'SHARE PREFIX    REQ/S  WRITE/S  WATCHERS      KEYS',

@@ -96,6 +96,20 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
     { prefixes: [growing('/a/', 31_000), growing('/a/b/', 30_000)], members: [ROOMY] },
     /^warning PrefixGrows: The prefix \/a\/b\/ .* gained 30000 keys in 55 s, and now has 30005;/,
   ],
+  'a prefix that grows through one connection': [
+    {
+      prefixes: [growing('/a/', 3000)],
+      clients: [
+        {
+          connections: [
+            { peer: '10.0.0.7:1', prefix: Buffer.from('/b/'), counts: { writtenBytes: 9 } },
+            { peer: '10.0.0.7:2', prefix: Buffer.from('/a/'), counts: { writtenBytes: 5 } },
+          ],
+        },
+      ],
+    },
+    /^ok PrefixGrows: .* The client at 10.0.0.7:2 writes to it/,
+  ],
   'a prefix that gains fewer keys': [{ prefixes: [growing('/a/', 3000)] }, /^ok PrefixGrows/],
   'writes that fill the quota': [
     { prefixes: [growing('/a/', 0, 6e8)], members: [ROOMY] },

@@ -94,10 +94,12 @@ function clientName({ user, address }: ClientLoad): string {
 function connectionLine(connection: ConnectionLoad, load: LoadResponse): string {
   const { peer, member, agent, prefix, counts } = connection
   const port = /(?<!^unix):(\d+)$/.exec(peer)?.[1]
+  const bytes = (counts?.writtenBytes ?? 0) + (counts?.sentBytes ?? 0)
   const facts = [
     printable(`${port === undefined ? peer : `port ${port}`} to ${member}`),
     ...(prefix.length > 0 ? [`prefix ${keyText(prefix)}`] : []),
     `${rate(perSecond(counts?.requests ?? 0, load))} req/s`,
+    ...(bytes > 0 ? [`${byteRate(bytes, load)}/s`] : []),
     ...(agent === '' ? [] : [`agent ${nameText(agent)}`]),
   ]
   return `${' '.repeat(SHARE_WIDTH)}  ${shareText(counts, load).padStart(4)} ${facts.join(', ')}`
