@@ -1,3 +1,5 @@
+import type { ValuePartReader } from './disk.ts'
+
 /**
  * The state machine's durable map, as the code that applies entries sees it. A write is visible to
  * the next `get` at once. It reaches the disk later, in one atomic batch with the applied index and
@@ -6,6 +8,8 @@
  */
 export interface StateMachineBackend {
   get(key: Uint8Array): Uint8Array | undefined
+  /** Undefined unless a part of this value costs less than the whole. */
+  partsOf?(key: Uint8Array): ValuePartReader | undefined
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /**

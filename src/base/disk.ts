@@ -39,6 +39,12 @@ export interface DiskBatchOptions {
   readonly more?: boolean
 }
 
+/**
+ * Reads a part of a value into the start of `into`, and returns that. Nothing checks these bytes:
+ * they are wrong or too few if the value has moved or is damaged.
+ */
+export type ValuePartReader = (start: number, length: number, into: Uint8Array) => Uint8Array
+
 /** What reads see, pinned at one moment. Must be closed. */
 export interface DiskStoreReadView {
   get(key: Uint8Array): Uint8Array | undefined
@@ -60,6 +66,8 @@ export interface DiskStoreReadView {
 export interface OrderedKeyValueDb {
   batch(writes: readonly DiskWrite[], options: DiskBatchOptions): Promise<void>
   get(key: Uint8Array): Uint8Array | undefined
+  /** Undefined unless a part of this value costs less than the whole. */
+  partsOf?(key: Uint8Array): ValuePartReader | undefined
   scan(range: DiskScanOptions): AsyncIterable<readonly (readonly [Uint8Array, Uint8Array])[]>
   snapshot(): DiskStoreReadView
   /** Bytes the store takes on the disk, about. */
@@ -134,6 +142,7 @@ export function aroundStore(
   return {
     batch: (writes, options) => store.batch(writes, options),
     get: (key) => store.get(key),
+    partsOf: (key) => store.partsOf?.(key),
     scan: (range) => store.scan(range),
     snapshot: () => store.snapshot(),
     size: () => store.size(),

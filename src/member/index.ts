@@ -28,7 +28,8 @@
  * - A failed log write stops the member. If the disk is full, it first serves reads for a while.
  *
  * The simulator runs this code too, so it must reach time, randomness, files and sockets only
- * through `MemberDeps`. The exceptions are disk/level, disk/member-lock.ts and the debug socket.
+ * through `MemberDeps`. The exceptions are disk/level, disk/member-lock.ts, the debug socket, and
+ * the seed of a hash table in disk/state.ts, which changes no outcome.
  */
 // Programs import these from this released path.
 export { createFile, makeFolder, replaceFile, syncFolder } from '../os/index.ts'

@@ -5,6 +5,7 @@ import type {
   DiskStoreReadView,
   OrderedKeyValueDb,
   DiskWrite,
+  ValuePartReader,
 } from '../../base/index.ts'
 import { MemberError } from '../api.ts'
 
@@ -57,6 +58,12 @@ export class BatchingBackend implements StateMachineBackend {
       if (pending !== undefined) return pending ?? undefined
     }
     return this.#store.get(key)
+  }
+
+  partsOf(key: Uint8Array): ValuePartReader | undefined {
+    const name = bytesToLatin1(key)
+    if (this.#fresh.has(name) || this.#flushing.has(name)) return undefined
+    return this.#store.partsOf?.(key)
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

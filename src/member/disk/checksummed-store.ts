@@ -8,6 +8,7 @@ import type {
   OrderedKeyValueDb,
   DiskWrite,
   DiskRecordVisitor,
+  ValuePartReader,
 } from '../../base/index.ts'
 import { openHistoryLast } from './history-last-store.ts'
 
@@ -103,6 +104,11 @@ export class ChecksummedStore implements OrderedKeyValueDb {
     const isLost = value === undefined && this.#sums.has(key)
     if (isLost) throw damaged(this.#path, `the record ${nameOf(key)} is gone`)
     return value
+  }
+
+  /** A part has no checksum here, so the caller must have its own. */
+  partsOf(key: Uint8Array): ValuePartReader | undefined {
+    return this.#store.partsOf?.(key)
   }
 
   scan(range: DiskScanOptions): ChecksummedScan {

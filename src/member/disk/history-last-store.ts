@@ -67,6 +67,7 @@ export async function openHistoryLast(
     return aroundStore(store, {
       batch: (writes, options) => layout.batch(writes, options),
       get: (key) => layout.get(key),
+      partsOf: (key) => store.partsOf?.(storedKey(key)),
       scan: (range) => layout.scan(range),
       snapshot: () => layout.snapshot(),
     })
@@ -224,9 +225,7 @@ function isRider(stored: Uint8Array): boolean {
 function unpackMarks(path: string, packed: Uint8Array): Map<string, Uint8Array> {
   try {
     const marks = new Map<string, Uint8Array>()
-    for (const write of unpackRecords(packed)) {
-      if (write.type === 'put') marks.set(bytesToLatin1(write.key), write.value)
-    }
+    for (const { key, value } of unpackRecords(packed)) marks.set(bytesToLatin1(key), value)
     return marks
   } catch (cause) {
     const text = `the state in member/${path} is damaged: its applied index is unreadable`

@@ -1,57 +1,81 @@
-import { KeelsonError, type MemberDataDisk } from '../../base/index.ts'
+import { KeelsonError, type DiskWrite } from '../../base/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
+import type { MemberDeps } from '../options.ts'
 import { unpackRecords } from './snapshot-chunks.ts'
-import { loadState, type OpenedStateMachine } from './state.ts'
-import { openStateStore } from './checksummed-store.ts'
+import { StateLoader, type OpenedStateMachine } from './state.ts'
+import { openStateStore, type ChecksummedStore } from './checksummed-store.ts'
+
+/** Each batch costs a sync, and a larger one would delay the syncs of the log. */
+const BATCH_BYTES = 1024 * 1024
 
 /** Why a received state was not taken. */
 export class SnapshotRefused extends KeelsonError<'busy' | 'stale' | 'mismatch'> {}
 
 /**
- * Writes a peer's streamed state durably to a new store at `path`, and loads it. Throws `mismatch`
- * if it does not match `meta`, and whatever `chunks` throws; the store is then removed.
+ * Writes a peer's streamed state durably to a new store at `path`, and loads it meanwhile. Throws
+ * `mismatch` if it does not match `meta`, and whatever `chunks` throws; the store is then removed.
  */
 export async function receiveState(
-  disk: MemberDataDisk,
+  { clock, disk }: Pick<MemberDeps, 'clock' | 'disk'>,
   path: string,
   meta: SnapshotMeta,
   chunks: AsyncIterable<Uint8Array>,
   prefixes: readonly string[] = [],
 ): Promise<OpenedStateMachine> {
   await disk.remove(path)
-  let state: OpenedStateMachine
+  const loader = new StateLoader({ prefixes })
+  let store: ChecksummedStore | undefined
   try {
-    await writeChunks(disk, path, chunks)
-    state = await loadState(disk, path, meta.index, prefixes)
+    store = await openStateStore(disk, path)
+    await writeAndLoad(store, loader, chunks)
+    await loader.sortInSlices(clock)
+    const state = loader.finish(store, path, meta.index)
+    const { appliedIndex, appliedTerm } = state.machine
+    if (appliedIndex === meta.index && appliedTerm === meta.term) return state
+    const text = 'the snapshot does not match its announced index and term'
+    throw new SnapshotRefused('mismatch', text)
   } catch (error) {
-    await disk.remove(path)
+    await store?.close().catch(() => {
+      // The first error is the cause, and the next start removes what stays.
+    })
+    await disk.remove(path).catch(() => {})
     throw error
   }
-  if (state.machine.appliedIndex === meta.index && state.machine.appliedTerm === meta.term) {
-    return state
-  }
-  await discardState(disk, state)
-  throw new SnapshotRefused('mismatch', 'the snapshot does not match its announced index and term')
 }
 
 /** Closes a state that is not wanted, and removes it. */
-export async function discardState(disk: MemberDataDisk, state: OpenedStateMachine): Promise<void> {
+export async function discardState(
+  disk: MemberDeps['disk'],
+  state: OpenedStateMachine,
+): Promise<void> {
   await state.backend.close()
   await disk.remove(state.path)
 }
 
-async function writeChunks(
-  disk: MemberDataDisk,
-  path: string,
+/** One batch is written while the records of the next one arrive. */
+async function writeAndLoad(
+  store: ChecksummedStore,
+  loader: StateLoader,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const store = await openStateStore(disk, path)
-  try {
-    for await (const chunk of chunks) {
-      await store.batch(unpackRecords(chunk), { sync: false, more: true })
+  let written: Promise<void> = Promise.resolve()
+  let writes: DiskWrite[] = []
+  let bytes = 0
+  for await (const chunk of chunks) {
+    for (const write of unpackRecords(chunk)) {
+      loader.add(write.key, write.value)
+      writes.push(write)
     }
-    await store.batch([], { sync: true })
-  } finally {
-    await store.close()
+    bytes += chunk.length
+    if (bytes < BATCH_BYTES) continue
+    await written
+    written = store.batch(writes, { sync: false, more: true })
+    // The error surfaces when the batch is awaited.
+    written.catch(() => {})
+    writes = []
+    bytes = 0
   }
+  await written
+  await store.batch(writes, { sync: false, more: true })
+  await store.batch([], { sync: true })
 }

@@ -2,7 +2,7 @@ import {
   concatBytes,
   KeelsonError,
   type DiskStoreReadView,
-  type DiskWrite,
+  type DiskPut,
 } from '../../base/index.ts'
 
 /** A chunk is sent once it holds this much. */
@@ -39,10 +39,12 @@ export function packRecord(key: Uint8Array, value: Uint8Array): readonly Uint8Ar
   return [head, key, value]
 }
 
-/** Decodes a chunk into the writes that store its records. */
-export function unpackRecords(chunk: Uint8Array): DiskWrite[] {
+/** Decodes a chunk into the writes that store its records. The values are views of it. */
+export function unpackRecords(bytes: Uint8Array): DiskPut[] {
+  // The `slice` of a Buffer would make no copy.
+  const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.byteLength)
-  const writes: DiskWrite[] = []
+  const writes: DiskPut[] = []
   let at = 0
   while (at < chunk.length) {
     if (at + HEAD_BYTES > chunk.length) throw malformed()
@@ -50,7 +52,7 @@ export function unpackRecords(chunk: Uint8Array): DiskWrite[] {
     const end = keyEnd + view.getUint32(at + 4)
     if (end > chunk.length) throw malformed()
     const key = chunk.slice(at + HEAD_BYTES, keyEnd)
-    writes.push({ type: 'put', key, value: chunk.slice(keyEnd, end) })
+    writes.push({ type: 'put', key, value: chunk.subarray(keyEnd, end) })
     at = end
   }
   return writes

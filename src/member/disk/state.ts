@@ -1,11 +1,15 @@
+import { randomInt } from 'node:crypto'
 import { createStateMachine, type StateMachine } from '../../state/apply/index.ts'
-import { assert, DiskError, type MemberDataDisk } from '../../base/index.ts'
+import { assert, DiskError, type Clock, type MemberDataDisk } from '../../base/index.ts'
 import { RECORD_PREFIX, type MvccStoreOptions } from '../../state/mvcc/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
 import { readMirrored, readChecksummed, writeMirrored } from './checksummed-file.ts'
 import { openStateStore, type ChecksummedStore } from './checksummed-store.ts'
 import { BatchingBackend } from './batching-backend.ts'
+
+/** The steps of the key index between two turns of the event loop. */
+const SLICE_STEPS = 2
 
 /** The file that names the current state store. */
 export const CURRENT = 'CURRENT'
@@ -61,20 +65,46 @@ export async function loadState(
   prefixes: readonly string[] = [],
   limits: Partial<Pick<MvccStoreOptions, 'txnKeysMax'>> = {},
 ): Promise<OpenedStateMachine> {
-  const backend = new BatchingBackend()
-  const machine = createStateMachine({ backend, store: { prefixes, ...limits } })
-  const store = await openStateStore(disk, path, (key, value) => {
-    // The state machine keeps only the locations of history pages, but may retain other values.
-    machine.restore(key, key[0] === RECORD_PREFIX ? value : value.slice())
-  })
+  const loader = new StateLoader({ prefixes, ...limits })
+  const store = await openStateStore(disk, path, (key, value) => loader.add(key, value))
   try {
-    machine.finishRestore()
+    return loader.finish(store, path, receivedAt)
   } catch (error) {
     await store.close()
     throw error
   }
-  backend.open(store)
-  return { path, receivedAt, store, backend, machine }
+}
+
+/** Builds a state machine from the records of its store. It throws `damaged` for a bad one. */
+export class StateLoader {
+  readonly #backend = new BatchingBackend()
+  readonly #machine: StateMachine
+
+  constructor(options: Partial<MvccStoreOptions>) {
+    const store = { ...options, hashSeed: randomInt(2 ** 31) }
+    this.#machine = createStateMachine({ backend: this.#backend, store })
+  }
+
+  /** The records of the history must come in key order. */
+  add(key: Uint8Array, value: Uint8Array): void {
+    // The state machine keeps only the locations of history pages, but may retain other values.
+    this.#machine.restore(key, key[0] === RECORD_PREFIX ? value : value.slice())
+  }
+
+  /** Does the long part of `finish` without blocking a member that runs. */
+  async sortInSlices(clock: Pick<Clock, 'defer'>): Promise<void> {
+    const steps = this.#machine.store.restoreSteps()
+    for (let step = 1; steps.next().done !== true; step++) {
+      if (step % SLICE_STEPS === 0) await new Promise<void>((resolve) => clock.defer(resolve))
+    }
+  }
+
+  /** Call it after the last record. */
+  finish(store: ChecksummedStore, path: string, receivedAt: number): OpenedStateMachine {
+    this.#machine.finishRestore()
+    this.#backend.open(store)
+    return { path, receivedAt, store, backend: this.#backend, machine: this.#machine }
+  }
 }
 
 /** The index, term and configuration of the state, as Raft names a snapshot. */

@@ -234,9 +234,8 @@ export class RaftSnapshotTransfer {
     try {
       const { machine, path } = this.#storage.state
       const prefixes = machine.store.prefixUsages.map(({ prefix }) => prefix)
-      const { disk } = this.#deps
       const next = nextStatePath(path)
-      const state = await receiveState(disk, next, message.snapshot, chunks, prefixes)
+      const state = await receiveState(this.#deps, next, message.snapshot, chunks, prefixes)
       counts.succeeded += 1
       const took = clock.now() - begun
       counts.times.note(took)

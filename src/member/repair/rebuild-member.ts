@@ -356,7 +356,7 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
     const { disk } = this.#deps
     this.#storing = true
     const path = await freeStatePath(disk)
-    const state = await receiveState(disk, path, message.snapshot, chunks).finally(() => {
+    const state = await receiveState(this.#deps, path, message.snapshot, chunks).finally(() => {
       this.#storing = false
     })
     if (message.from === this.#asked) this.#received = state

@@ -1,5 +1,5 @@
 import type { Member } from '../../member/index.ts'
-import { fileDescriptors } from './file-descriptors.ts'
+import { fileDescriptors } from '../../os/index.ts'
 
 /** Flags whose value may hold a password or a cluster token. */
 const SECRET = /^--?(?:[\w-]*password|discovery-user|(?:initial-cluster|discovery)-token)(?==|$)/

@@ -9,7 +9,7 @@ import type { CallWorkHistograms } from '../work-times.ts'
 import { MEMBER_METRICS, type MemberMetricDefinition } from './member-metrics.ts'
 import { backupMetricDefinitions, type BackupMetrics } from './backup-metrics.ts'
 import { addCalls } from './call-metrics.ts'
-import { fileDescriptors } from './file-descriptors.ts'
+import { fileDescriptors } from '../../os/index.ts'
 import { addHistograms } from './histograms.ts'
 import { IDLE_METRICS } from './idle-metrics.ts'
 import {

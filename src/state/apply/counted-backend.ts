@@ -1,4 +1,4 @@
-import type { StateMachineBackend } from '../../base/index.ts'
+import type { StateMachineBackend, ValuePartReader } from '../../base/index.ts'
 
 /** A backend that counts what is written through it, to prove that a refusal wrote nothing. */
 export class WriteCountingBackend implements StateMachineBackend {
@@ -12,6 +12,10 @@ export class WriteCountingBackend implements StateMachineBackend {
 
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#backend.get(key)
+  }
+
+  partsOf(key: Uint8Array): ValuePartReader | undefined {
+    return this.#backend.partsOf?.(key)
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -49,6 +49,8 @@ export interface MvccStoreOptions extends HistoryPagesOptions {
   readonly prefixes: readonly string[]
   /** See {@link TXN_KEYS_MAX}. It decides outcomes, so all members must have the same. */
   readonly txnKeysMax: number
+  /** Decides only how fast the keys are loaded. It should be one that no client can guess. */
+  readonly hashSeed: number
 }
 
 const DEFAULTS: MvccStoreOptions = {
@@ -56,6 +58,7 @@ const DEFAULTS: MvccStoreOptions = {
   deletesAtOnce: 1000,
   prefixes: [],
   txnKeysMax: TXN_KEYS_MAX,
+  hashSeed: 0,
 }
 
 /** A store on `backend`, empty until the records found there are fed to `restore`. */
@@ -89,7 +92,7 @@ export class MvccStore implements MvccReadView {
   #listener: RevisionListener | undefined
 
   constructor(backend: StateMachineBackend, options: MvccStoreOptions) {
-    this.keys = new MvccKeyTree(options.deletesAtOnce, options.prefixes)
+    this.keys = new MvccKeyTree(options.deletesAtOnce, options.prefixes, options.hashSeed)
     this.#txnKeysMax = options.txnKeysMax
     this.pages = new HistoryPages(backend, options)
     this.stamps = new RevisionStamps(backend)
@@ -173,6 +176,11 @@ export class MvccStore implements MvccReadView {
     if (recordKey[0] === DEAD_PREFIX) return this.pages.restoreMarks(recordKey, value)
     if (recordKey[0] !== RECORD_PREFIX) throw new MvccError('damaged', 'prefix of a key')
     this.pages.restore(recordKey, value, this.#restoreRecord)
+  }
+
+  /** The long part of `finishRestore`, for a caller that does other work between the steps. */
+  restoreSteps(): Iterator<void> {
+    return this.keys.restoreSteps()
   }
 
   /**

@@ -1,11 +1,11 @@
-import { assert, bytesToLatin1 } from '../../base/index.ts'
-import { EncodedMessage, type KeyValue } from '../../proto/generated/messages.ts'
+import { bytesToLatin1 } from '../../base/index.ts'
+import type { KeyValue } from '../../proto/generated/messages.ts'
 import { MvccError } from './errors.ts'
 import { readKeyValue } from './history/key-value-bytes.ts'
 import type { MvccKeyTree } from './key-index/key-tree.ts'
 import type { MvccKeySpan } from './key-index/key-span.ts'
 import type { MvccOperationCounts } from './operation-counts.ts'
-import type { HistoryPageReader } from './history/page-reader.ts'
+import type { HistoryPutReader } from './history/put-reader.ts'
 import type { HistoryPages } from './history/pages.ts'
 
 /** The state that a read sees: the store between writes, or the revision being written. */
@@ -47,23 +47,9 @@ export function readRevision(view: MvccReadView, requested: number): number {
 }
 
 /** Decodes the put at a history position taken from the index. */
-export function readPut(pages: HistoryPageReader, main: number, sub: number): KeyValue {
-  const { bytes, end, start } = storedPut(pages, main, sub)
+export function readPut(pages: HistoryPutReader, main: number, sub: number): KeyValue {
+  const { bytes, end, start } = pages.putAt(main, sub)
   return readKeyValue(bytes, start, end)
-}
-
-/** Like {@link readPut}, but leaves the put encoded. */
-export function storedPut(
-  pages: HistoryPageReader,
-  main: number,
-  sub: number,
-): EncodedMessage<KeyValue> {
-  const page = pages.pageOf(main, sub)
-  const at = page.find(main, sub)
-  // The index is built from the same records: a gap is lost data, not a missing key.
-  assert(page.has(at, main, sub), 'each place in the index has its record')
-  assert(!page.deleteAt(at), 'the index knows a delete from a put')
-  return new EncodedMessage(page.bytes, page.startAt(at), page.endAt(at))
 }
 
 /** The key as it stood at `revision`; undefined when it did not exist. */

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import {
@@ -10,6 +10,7 @@ import {
 import { writeMirrored } from '../../../src/member/disk/checksummed-file.ts'
 import { IDENTITY, readIdentity } from '../../../src/member/disk/data-dir.ts'
 import { openStateStore } from '../../../src/member/disk/checksummed-store.ts'
+import { ValueLogFiles } from '../../../src/member/disk/level/value-files.ts'
 import { encodePointer } from '../../../src/member/disk/values/pointer.ts'
 import { VALUE_LIMITS } from '../../../src/member/index.ts'
 import { readMember } from '../../../src/member/lifecycle/upgrade-data.ts'
@@ -151,7 +152,7 @@ test('a stored value that looks like a value-file pointer reads back unchanged',
   }
 })
 
-test('value files share few descriptors, and are deleted only after snapshots release them', async (t) => {
+test('value files are deleted only after snapshots release them, and keep no descriptor', async (t) => {
   const folder = newFolder()
   const disk = factory.at(folder)
   const names = Array.from({ length: 40 }, (_, at) => `k${at}`)
@@ -163,16 +164,30 @@ test('value files share few descriptors, and are deleted only after snapshots re
   }
   const store = await disk.open('state-1')
   const descriptors = readdirSync('/dev/fd').length
+  const readPart = store.partsOf?.(bytes('k0'))
+  t.same(readPart?.(3, 10, new Uint8Array(10)), PAGE.slice(3, 13))
   const pinned = store.snapshot()
   await store.batch(names.map(del), SYNC)
   await store.compact()
   t.ok(names.every((name) => equalBytes(pinned.get(bytes(name)) ?? VALUE, PAGE)))
-  t.ok(readdirSync('/dev/fd').length - descriptors < names.length)
   await pinned.close()
   await store.compact()
   t.strictSame(valueFiles(join(folder, 'state-1')), ['000041.val'])
   t.ok((await store.size()) < PAGE.length)
+  t.equal(readPart?.(0, 10, new Uint8Array(10)).length, 0)
+  t.ok(readdirSync('/dev/fd').length - descriptors < 3)
   await store.close()
+})
+
+test('value files take only a share of the descriptors that the process may have', async (t) => {
+  const folder = newFolder()
+  mkdirSync(folder, { recursive: true })
+  const files = new ValueLogFiles(folder, true, () => 640)
+  for (let file = 1; file <= 100; file++) writeFileSync(files.nameOf(file), 'value')
+  const descriptors = readdirSync('/dev/fd').length
+  for (let file = 1; file <= 100; file++) files.readNow({ file, offset: 0, length: 5 })
+  t.equal(readdirSync('/dev/fd').length - descriptors, 40)
+  await files.close()
 })
 
 test('garbage in value files stays bounded even if every file holds a live value', async (t) => {

@@ -1,5 +1,11 @@
 import { test } from 'tap'
-import { DiskError, latin1ToBytes, sleep, type MemberDataDisk } from '../../../src/base/index.ts'
+import {
+  aroundStore,
+  DiskError,
+  latin1ToBytes,
+  sleep,
+  type MemberDataDisk,
+} from '../../../src/base/index.ts'
 import type { MemberError } from '../../../src/member/index.ts'
 import { SimulatedStore } from '../simulated-store.ts'
 import { seedsOf } from '../../harness/seeds.ts'
@@ -135,11 +141,18 @@ test('a snapshot that fails after a long disk hang is retried promptly', async (
   t.equal(rig.member(behind).store.revision, rig.revision)
 })
 
-test('S31: a received snapshot is deleted if there is no disk space to open it', async (t) => {
+test('S31: a received snapshot is deleted if the disk has no space to finish it', async (t) => {
   const { device, lag, world } = await cluster(1)
   await lag()
   let opens = 0
-  device.opening = async () => ((opens += 1) % 2 === 0 ? noRoom() : undefined)
+  const open = device.disk.open.bind(device.disk)
+  device.disk.open = async (...asked) => {
+    const store = await open(...asked)
+    opens += 1
+    return aroundStore(store, {
+      batch: (writes, options) => (options.sync ? noRoom() : store.batch(writes, options)),
+    })
+  }
   await world.runFor(30_000)
   const states = (await world.settle(device.disk.list(''))).filter((name) =>
     name.startsWith('state'),

@@ -6,10 +6,11 @@ import { assert, EMPTY_BYTES, unzeroedBytes } from '../../../base/index.ts'
 import type { ValueExtent, ValueFolder } from '../values/value-folder.ts'
 import { asDiskError, levelError } from './errors.ts'
 import { isMissing, namesIn } from './files.ts'
-import { syncFile, syncFolder } from '../../../os/index.ts'
+import { fileDescriptors, syncFile, syncFolder } from '../../../os/index.ts'
 
-/** How many files stay open for reading. */
-const OPEN_MAX = 32
+/** The files that stay open for reading may take this share of the process's descriptors. */
+const OPEN_SHARE = 1 / 16
+const OPEN_MIN = 32
 const NAME = /^\d+\.val$/
 /**
  * These zeros are written after a short append that would grow its file. Later appends overwrite
@@ -42,12 +43,19 @@ interface AppendableValueFile {
 export class ValueLogFiles implements ValueFolder {
   readonly #folder: string
   readonly #neverSync: boolean
-  /** The least recently used comes first. */
+  /** The oldest goes first: a scattered range uses all alike, so the last use tells nothing. */
   readonly #readers = new Map<number, ReadableValueFile>()
+  readonly #descriptorsMax: () => number
+  #openMax: number | undefined
   #tail: AppendableValueFile | undefined
   #isClosed = false
 
-  constructor(folder: string, neverSync: boolean) {
+  constructor(
+    folder: string,
+    neverSync: boolean,
+    descriptorsMax = (): number => fileDescriptors().limit || 0,
+  ) {
+    this.#descriptorsMax = descriptorsMax
     this.#folder = folder
     this.#neverSync = neverSync
   }
@@ -155,21 +163,25 @@ export class ValueLogFiles implements ValueFolder {
   #use(file: number): ReadableValueFile | undefined {
     // A scan may outlive its store. It must fail, and not with an answer that looks like damage.
     if (this.#isClosed) throw new Error('the store is closed')
-    let reader = this.#readers.get(file)
+    const reader = this.#readers.get(file) ?? this.#open(file)
+    if (reader !== undefined) reader.users += 1
+    return reader
+  }
+
+  #open(file: number): ReadableValueFile | undefined {
+    const [oldest] = this.#readers.keys()
+    if (oldest !== undefined && this.#readers.size >= OPEN_MIN) {
+      this.#openMax ??= this.#descriptorsMax() * OPEN_SHARE
+      if (this.#readers.size >= this.#openMax) this.#evict(oldest)
+    }
     try {
-      reader ??= { fd: openSync(this.nameOf(file), 'r'), users: 1 }
+      const reader = { fd: openSync(this.nameOf(file), 'r'), users: 1 }
+      this.#readers.set(file, reader)
+      return reader
     } catch (error) {
       if (isMissing(error)) return undefined
       throw error
     }
-    reader.users += 1
-    this.#readers.delete(file)
-    this.#readers.set(file, reader)
-    for (const oldest of this.#readers.keys()) {
-      if (this.#readers.size <= OPEN_MAX) break
-      this.#evict(oldest)
-    }
-    return reader
   }
 
   #evict(file: number): void {

@@ -58,6 +58,10 @@ export class ValueFileUsageTracker {
     this.of(extent.file).liveBytes += extent.length
   }
 
+  extentOf(name: string): ValueExtent | undefined {
+    return this.#extents.get(name)
+  }
+
   /** Whether the key still points to the extent that {@link livingIn} gave. */
   isCurrent(name: string, extent: ValueExtent): boolean {
     return this.#extents.get(name) === extent

@@ -1,4 +1,4 @@
-import { assert, DiskError } from '../../../base/index.ts'
+import { assert, bytesToLatin1, DiskError, EMPTY_BYTES } from '../../../base/index.ts'
 import type {
   DiskBatchOptions,
   DiskScanOptions,
@@ -7,6 +7,7 @@ import type {
   OrderedKeyValueDb,
   DiskWrite,
   ScrubbedFile,
+  ValuePartReader,
 } from '../../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
 import { ValueFileReclaimer } from './reclaimer.ts'
@@ -54,6 +55,19 @@ export class ValueFileStore implements OrderedKeyValueDb {
   get(key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen()
     return getValue(this.#view, key)
+  }
+
+  partsOf(key: Uint8Array): ValuePartReader | undefined {
+    const { folder, usage } = this.#parts
+    const extent = usage.extentOf(bytesToLatin1(key))
+    if (extent === undefined) return undefined
+    const { file, offset } = extent
+    const use = usage.of(file)
+    // A read would open a file again that is being removed, and so keep its space in use.
+    return (start, length, into) =>
+      use.liveBytes === 0
+        ? EMPTY_BYTES
+        : folder.readNow({ file, offset: offset + start, length }, into)
   }
 
   scan(range: DiskScanOptions): ValueFileScan {

@@ -55,9 +55,7 @@ export function pointedDisk(disk: MemberDataDisk, points: FailpointRegistry): Me
       await points.reach('applyBeforeOpenSnapshot')
     },
     open: async (path, visit) => {
-      const isReceived = path !== 'log' && path !== current && (await disk.exists(path))
       const store = await disk.open(path, visit)
-      if (isReceived) await points.reach('applyAfterOpenSnapshot')
       const around = (writes: readonly DiskWrite[], sync: boolean) =>
         path === 'log' ? aroundLog(writes) : aroundState(writes, sync, path !== current)
       return pointedStore(store, points, around)
@@ -82,7 +80,12 @@ function aroundState(
   sync: boolean,
   isReceived: boolean,
 ): BatchFailpoints {
-  if (isReceived) return sync ? [['raftBeforeSaveSnap'], ['raftAfterSaveSnap']] : [[], []]
+  if (isReceived) {
+    // A received state is loaded while it is written, so it is open once it is saved.
+    return sync
+      ? [['raftBeforeSaveSnap'], ['raftAfterSaveSnap', 'applyAfterOpenSnapshot']]
+      : [[], []]
+  }
   // Each write of a client changes the stamps, whose keys look like those of a compaction's marks.
   const names = writes
     .filter(({ key }) => stampPageNumber(key) === undefined)

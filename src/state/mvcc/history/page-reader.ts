@@ -1,31 +1,53 @@
 import { assert } from '../../../base/index.ts'
+import { EncodedMessage, type KeyValue } from '../../../proto/generated/messages.ts'
 import type { HistoryPage } from './page.ts'
 import type { HistoryPages } from './pages.ts'
-
-/** Finds the page that holds a record. */
-export interface HistoryPageReader {
-  pageOf(main: number, sub: number): HistoryPage
-}
+import { putIn, type HistoryPutReader } from './put-reader.ts'
 
 /**
- * A reader for large one-time scans, which bypasses the page cache. It keeps its last page, because
- * neighbouring keys were often written together. That page stays valid after a rewrite: pages are
- * immutable, and the caller has pinned its revision.
+ * Reads the puts of one range. It keeps its last page, because neighbouring keys may have been
+ * written together. That page stays valid after a rewrite: pages are immutable, and the caller has
+ * pinned its revision. A page that served only one key gets an outline, by which this and later
+ * ranges read its other records singly.
  */
-export class UncachedPageReader implements HistoryPageReader {
+export class RangePutReader implements HistoryPutReader {
   readonly #pages: HistoryPages
+  readonly #isCaching: boolean
   #last: HistoryPage | undefined
+  #lastServed = 0
+  /** The revision of the last put, if that was read singly. */
+  #singleMain = -Infinity
 
-  constructor(pages: HistoryPages) {
+  /** A long range must not be caching, because it would evict all other pages. */
+  constructor(pages: HistoryPages, kind: 'caching' | 'passing') {
     this.#pages = pages
+    this.#isCaching = kind === 'caching'
   }
 
-  pageOf(main: number, sub: number): HistoryPage {
+  putAt(main: number, sub: number): EncodedMessage<KeyValue> {
     const last = this.#last
-    if (last?.has(last.find(main, sub), main, sub) === true) return last
-    const page = this.#pages.passedPage({ main, sub })
+    if (last?.has(last.find(main, sub), main, sub) === true) {
+      this.#lastServed += 1
+      return putIn(last, main, sub)
+    }
+    // Keys that were written one after another are read faster by the page.
+    const isAdjacent = Math.abs(main - this.#singleMain) <= 1
+    const single = isAdjacent ? undefined : this.#pages.singleRecord(main, sub)
+    this.#singleMain = single === undefined ? -Infinity : main
+    return single === undefined
+      ? putIn(this.#turnTo(main, sub), main, sub)
+      : new EncodedMessage(single)
+  }
+
+  #turnTo(main: number, sub: number): HistoryPage {
+    const pages = this.#pages
+    const staysCached = this.#isCaching && pages.fitsCache
+    if (this.#last !== undefined && this.#lastServed === 1 && !staysCached)
+      pages.outline(this.#last)
+    const page = this.#isCaching ? pages.pageOf(main, sub) : pages.passedPage({ main, sub })
     assert(page !== undefined, 'history that is read has a page')
     this.#last = page
+    this.#lastServed = 1
     return page
   }
 }

@@ -1,5 +1,5 @@
 import { assert, type StateMachineBackend, type SortedKeySequence } from '../../../base/index.ts'
-import type { KeyValue } from '../../../proto/generated/messages.ts'
+import type { EncodedMessage, KeyValue } from '../../../proto/generated/messages.ts'
 import { all, copyInto, copyRecords } from './copy-records.ts'
 import { addMarks, deadKey, placeName, readMarks } from './dead-marks.ts'
 import { keyValueBytes, writeKeyValue } from './key-value-bytes.ts'
@@ -12,6 +12,8 @@ import {
   type HistoryWriteVisitor,
 } from './page.ts'
 import { HistoryPageCache } from './page-cache.ts'
+import { PageOutlines } from './page-outlines.ts'
+import { putIn, type HistoryPutReader } from './put-reader.ts'
 import { removeEmpty, HistoryPageSummary } from './slot.ts'
 import { visitLiving } from './stored-page.ts'
 
@@ -56,7 +58,7 @@ export type IsRecordLive = (page: HistoryPage, at: number) => boolean
  * A dead record that stays in its page is marked before any later record is removed. Otherwise a
  * restart could load an old put without the delete that followed it, and revive the key.
  */
-export class HistoryPages {
+export class HistoryPages implements HistoryPutReader {
   readonly #backend: StateMachineBackend
   readonly #options: HistoryPagesOptions
   #slots: HistoryPageSummary[] = []
@@ -66,6 +68,7 @@ export class HistoryPages {
   /** Pages that were closed since the last flush. */
   #full = 0
   readonly #cache: HistoryPageCache
+  readonly #outlines = new PageOutlines()
   /** The bytes of the records in all closed pages. */
   #closedBytes = 0
   /** The slot that the last lookup found. */
@@ -149,6 +152,38 @@ export class HistoryPages {
     const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
     assert(slot !== undefined, 'history that is read has a page')
     return this.#pageIn(slot)
+  }
+
+  putAt(main: number, sub: number): EncodedMessage<KeyValue> {
+    return putIn(this.pageOf(main, sub), main, sub)
+  }
+
+  /** Whether all history could be in the cache at once. */
+  get fitsCache(): boolean {
+    return this.bytes <= this.#options.cacheBytes
+  }
+
+  /** Makes {@link singleRecord} work for a page, if the backend can read a part of it. */
+  outline(page: HistoryPage): void {
+    const slot = this.#slots[this.#slotOf(page.main, page.sub)]
+    if (slot === undefined || slot === this.#open || slot.outline !== undefined) return
+    // A compaction may have rewritten or removed the page since it was read.
+    const isSame = slot.main === page.main && slot.sub === page.sub && slot.used === page.used
+    if (!isSame || slot.count === 1) return
+    const read = this.#backend.partsOf?.(pageKey(slot))
+    slot.outline = read && this.#outlines.outline(page, read)
+  }
+
+  /**
+   * Reads a record without its page. Undefined if the page is cached or has no valid outline. The
+   * caller then reads the page, which reports any damage.
+   */
+  singleRecord(main: number, sub: number): Uint8Array | undefined {
+    const slot = this.#slots[this.#slotOf(main, sub)]
+    if (slot?.outline === undefined || slot.page !== undefined) return undefined
+    const record = this.#outlines.record(slot.outline, main, sub)
+    if (record === undefined) this.#dropOutline(slot)
+    return record
   }
 
   /** The first page that begins after a position. */
@@ -276,6 +311,7 @@ export class HistoryPages {
     this.#backend.del(pageKey(slot))
     if (slot.marked) this.#backend.del(deadKey(slot))
     this.#cache.forget(slot)
+    this.#dropOutline(slot)
     this.#closedBytes -= slot.used
     slot.count = 0
     slot.used = 0
@@ -285,10 +321,16 @@ export class HistoryPages {
 
   #replace(slot: HistoryPageSummary, page: HistoryPage): void {
     this.#cache.forget(slot)
+    this.#dropOutline(slot)
     this.#closedBytes += page.used - slot.used
     slot.count = page.count
     slot.used = page.used
     this.#backend.put(pageKey(slot), page.seal())
+  }
+
+  #dropOutline(slot: HistoryPageSummary): void {
+    if (slot.outline !== undefined) this.#outlines.release(slot.outline)
+    slot.outline = undefined
   }
 
   #pageFor(place: HistoryPosition, bytes: number): HistoryPage {

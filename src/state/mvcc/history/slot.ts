@@ -1,4 +1,5 @@
 import type { HistoryPage, HistoryPosition } from './page.ts'
+import type { PageOutline } from './page-outlines.ts'
 
 /** The in-memory summary of a page, whether or not the page is cached. */
 export class HistoryPageSummary implements HistoryPosition {
@@ -11,6 +12,7 @@ export class HistoryPageSummary implements HistoryPosition {
   /** Pairs of main and sub: the dead records whose marks are not stored yet. */
   unmarked: number[] = []
   page: HistoryPage | undefined
+  outline: PageOutline | undefined
   /** Whether the page was read since the last eviction round. */
   touched = false
 

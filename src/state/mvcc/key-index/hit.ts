@@ -3,8 +3,7 @@ import type { EncodedMessage, KeyValue } from '../../../proto/generated/messages
 import type { KeyIndex } from './key-index.ts'
 import type { IndexedKeyVersion } from './key-version.ts'
 import { readKeyValue, recordBytes } from '../history/key-value-bytes.ts'
-import type { HistoryPageReader } from '../history/page-reader.ts'
-import { storedPut } from '../view.ts'
+import type { HistoryPutReader } from '../history/put-reader.ts'
 
 /**
  * A key that existed at the revision being read. Its record is read lazily, since filters, limits
@@ -12,7 +11,7 @@ import { storedPut } from '../view.ts'
  * `key`, the key is taken from the record.
  */
 export class KeyIndexHit {
-  readonly #pages: HistoryPageReader
+  readonly #pages: HistoryPutReader
   readonly #index: KeyIndex
   readonly #main: number
   readonly #sub: number
@@ -20,7 +19,7 @@ export class KeyIndexHit {
   #whole: KeyValue | undefined
 
   /** The hit for the put at `place` in the key's index. */
-  constructor(pages: HistoryPageReader, index: KeyIndex, place: number, key?: string) {
+  constructor(pages: HistoryPutReader, index: KeyIndex, place: number, key?: string) {
     this.#pages = pages
     this.#index = index
     this.#main = index.mainAt(place)
@@ -34,7 +33,7 @@ export class KeyIndexHit {
 
   /** The encoded key-value. */
   stored(): EncodedMessage<KeyValue> {
-    return storedPut(this.#pages, this.#main, this.#sub)
+    return this.#pages.putAt(this.#main, this.#sub)
   }
 
   /** The size of {@link stored}. Needs no page read unless the key was written since. */

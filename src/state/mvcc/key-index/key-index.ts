@@ -18,9 +18,6 @@ const OLDER_LIST = 11
 
 type IndexedPutMetadata = Omit<IndexedKeyVersion, 'modRevision'>
 
-/** Stands in for an older put, of which the index knows no details. */
-const SOME_PUT: IndexedPutMetadata = { createRevision: 0, version: 1, lease: NO_LEASE }
-
 /** A block of key records: one buffer, viewed as three number types. */
 export class KeyIndexRecordBlock {
   readonly numbers = new Float64Array(PIECE_RECORDS * RECORD_NUMBERS)
@@ -128,16 +125,6 @@ export class KeyIndex {
   tombstone(main: number, sub: number): void {
     this.#advance(main, sub)
     this.#piece.describe(this.#record, undefined, 0)
-  }
-
-  /** Appends the writes of a later record of the same key, which can then be removed. */
-  follow(next: KeyIndex): void {
-    for (let place = 0; place < next.newest; place++) {
-      this.#advance(next.mainAt(place), next.subAt(place))
-      this.#piece.describe(this.#record, next.liveAt(place) ? SOME_PUT : undefined, 0)
-    }
-    this.#advance(next.main, next.sub)
-    this.#piece.describe(this.#record, next, next.valueBytes)
   }
 
   /** The place of the last write at or before `revision`; -1 when there is none. */

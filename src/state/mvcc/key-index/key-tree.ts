@@ -1,4 +1,5 @@
 import {
+  assert,
   BTree,
   createKeyArena,
   type SortedKeySequence,
@@ -8,10 +9,11 @@ import {
 import type { MvccKeySpan } from './key-span.ts'
 import type { KeyIndex } from './key-index.ts'
 import type { IndexedKeyVersion } from './key-version.ts'
-import { KeyIndexLoadBatch } from './key-batch.ts'
 import { KeyIndexRecordArena } from './key-records.ts'
 import type { EncodedKeyValueLayout } from '../history/key-value-bytes.ts'
 import { PendingIndexDeletes } from './late-deletes.ts'
+import { LoadedKeys } from './loaded-keys.ts'
+import { KeySorter } from './sort-keys.ts'
 import { PrefixQuotaUsageTracker, type PrefixUsage } from './prefix-usage.ts'
 
 /** The quota cost of a key on top of its key and value bytes (etcd's figure). */
@@ -31,8 +33,9 @@ export class MvccKeyTree {
     (number) => (this.#records.isLive(number) ? 1 : 0),
     createKeyArena(),
   )
-  /** Writes loaded at startup that are not in the tree yet. */
-  #restored = new KeyIndexLoadBatch()
+  /** The loaded keys, until they are in the tree. Each has the number of its record. */
+  #loaded: LoadedKeys | undefined
+  readonly #hashSeed: number
   readonly #deletesAtOnce: number
   #liveBytes = 0
   /** Undefined if no prefix is tracked, which keeps writes cheap. */
@@ -40,7 +43,8 @@ export class MvccKeyTree {
   #late: PendingIndexDeletes | undefined
 
   /** A revision with more than `deletesAtOnce` deletes is applied to the index lazily. */
-  constructor(deletesAtOnce: number, prefixes: readonly string[] = []) {
+  constructor(deletesAtOnce: number, prefixes: readonly string[] = [], hashSeed = 0) {
+    this.#hashSeed = hashSeed
     this.#deletesAtOnce = deletesAtOnce
     if (prefixes.length > 0) this.#prefixes = new PrefixQuotaUsageTracker(prefixes)
   }
@@ -100,18 +104,17 @@ export class MvccKeyTree {
     this.#tree.insert(key, this.#records.addWrite(main, sub))
   }
 
-  /**
-   * Loads a stored put; writes come in history order. Keys enter the tree in batches, so some are
-   * missing until `finishRestore`.
-   */
+  /** Loads a stored put; writes come in history order. No key is found before `restoreSteps`. */
   restorePut(bytes: Uint8Array, put: EncodedKeyValueLayout, sub: number): void {
     const { keyEnd, keyStart, valueEnd, valueStart } = put
     const valueBytes = valueEnd - valueStart
-    const number = this.#records.addWrite(put.modRevision, sub, put, valueBytes)
+    const index = this.#loadedIndex(bytes, keyStart, keyEnd)
     const cost = KEY_COST_BYTES + keyEnd - keyStart + valueBytes
-    this.#liveBytes += cost
-    this.#prefixes?.addAt(bytes, keyStart, keyEnd, cost)
-    this.#restore(bytes, keyStart, keyEnd, number)
+    const added = index?.live === true ? valueBytes - index.valueBytes : cost
+    this.#liveBytes += added
+    this.#prefixes?.addAt(bytes, keyStart, keyEnd, added)
+    if (index === undefined) this.#records.addWrite(put.modRevision, sub, put, valueBytes)
+    else index.put(sub, put, valueBytes)
   }
 
   /** Loads a stored delete of the key in `bytes` from `start` to `end`. */
@@ -121,30 +124,43 @@ export class MvccKeyTree {
     main: number,
     sub: number,
   ): void {
-    this.#restore(bytes, start, end, this.#records.addWrite(main, sub))
+    const index = this.#loadedIndex(bytes, start, end)
+    if (index === undefined) return void this.#records.addWrite(main, sub)
+    const cost = index.live ? KEY_COST_BYTES + end - start + index.valueBytes : 0
+    this.#liveBytes -= cost
+    this.#prefixes?.addAt(bytes, start, end, -cost)
+    index.tombstone(main, sub)
   }
 
-  /** Completes the index after all stored writes are loaded. */
-  finishRestore(): void {
-    this.#insertRestored()
-    this.#restored = new KeyIndexLoadBatch()
-  }
-
-  #restore(bytes: Uint8Array, start: number, end: number, number: number): void {
-    this.#restored.add(bytes, start, end, number)
-    if (this.#restored.full) this.#insertRestored()
-  }
-
-  #insertRestored(): void {
-    const join = (key: string, there: number, added: number): number => {
-      const index = this.#records.at(there)
-      if (index.live) this.#charge(key, -costOf(key, index))
-      index.follow(this.#records.at(added))
-      this.#records.remove(added)
-      return there
+  /** Completes the index after all stored writes are loaded, in steps of about a millisecond. */
+  *restoreSteps(): Generator<void, void, void> {
+    const loaded = this.#loaded
+    if (loaded === undefined) return
+    this.#loaded = undefined
+    for (const numbers of new KeySorter(loaded).steps()) {
+      if (numbers !== undefined) {
+        const values: number[] = []
+        for (const number of numbers) values.push(number)
+        this.#tree.insertAll({ keys: loaded.pack(numbers), values, join: neverJoin })
+      }
+      yield
     }
-    this.#tree.insertAll(this.#restored.sorted(join))
-    this.#restored.clear()
+  }
+
+  /** Runs all of {@link restoreSteps}. */
+  finishRestore(): void {
+    for (const steps = this.restoreSteps(); steps.next().done !== true;);
+  }
+
+  /**
+   * The record of a key that was loaded before. Otherwise the caller must add a record. No record
+   * is removed while loading, so that one gets the same number as the key.
+   */
+  #loadedIndex(bytes: Uint8Array, start: number, end: number): KeyIndex | undefined {
+    const loaded = (this.#loaded ??= new LoadedKeys(this.#hashSeed))
+    const { count } = loaded
+    const number = loaded.numberOf(bytes, start, end)
+    return number < count ? this.#records.at(number) : undefined
   }
 
   /** Removes a key whose newest write is a delete that is compacted. */
@@ -237,4 +253,8 @@ export class MvccKeyTree {
 
 function costOf(key: string, index: KeyIndex): number {
   return KEY_COST_BYTES + key.length + index.valueBytes
+}
+
+function neverJoin(): never {
+  assert(false, 'the loaded keys are distinct')
 }

@@ -1,6 +1,6 @@
 import { KeyIndexHit } from './hit.ts'
 import type { MvccKeySpan } from './key-span.ts'
-import type { HistoryPageReader } from '../history/page-reader.ts'
+import type { HistoryPutReader } from '../history/put-reader.ts'
 import type { MvccReadView } from '../view.ts'
 import { visitSome } from './visit-some.ts'
 
@@ -9,7 +9,7 @@ export interface KeyScanOptions {
   readonly revision: number
   /** Whether hits need their keys without a read of their records. */
   readonly named: boolean
-  readonly pages: HistoryPageReader
+  readonly pages: HistoryPutReader
 }
 
 /**

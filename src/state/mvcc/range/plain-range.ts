@@ -3,7 +3,7 @@ import type { KeyIndexHit } from '../key-index/hit.ts'
 import { IncrementalKeyCounter } from '../key-index/key-count.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { storedBytes, type TwoPassRangeScan } from './measured-range.ts'
-import { UncachedPageReader } from '../history/page-reader.ts'
+import { RangePutReader } from '../history/page-reader.ts'
 import { answerBytes, limitOf, rangeAnswer, type RangeReplyKeyValue } from './range.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
@@ -17,7 +17,7 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
   count = 0
   more = false
   readonly #view: MvccReadView
-  readonly #pages: UncachedPageReader
+  readonly #pages: RangePutReader
   readonly #request: RangeRequest
   readonly #limit: number
   readonly #whole: MvccKeySpan
@@ -29,7 +29,7 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
   /** Throws `futureRevision` or `compacted`. */
   constructor(view: MvccReadView, request: RangeRequest) {
     this.#view = view
-    this.#pages = new UncachedPageReader(view.pages)
+    this.#pages = new RangePutReader(view.pages, 'passing')
     this.#request = request
     this.revision = readRevision(view, request.revision)
     this.headerRevision = view.revision

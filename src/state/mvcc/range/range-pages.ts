@@ -2,7 +2,7 @@ import type { RangeRequest } from '../../../proto/generated/messages.ts'
 import type { KeyIndexHit } from '../key-index/hit.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { IncrementalKeyCounter } from '../key-index/key-count.ts'
-import { UncachedPageReader } from '../history/page-reader.ts'
+import { RangePutReader } from '../history/page-reader.ts'
 import { rangeAnswer, wantsKeys, type RangeReplyKeyValue } from './range.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
@@ -24,7 +24,7 @@ export class PagedRangeReader {
   /** The store's revision at the start, for the header of the last part. */
   readonly headerRevision: number
   readonly #view: MvccReadView
-  readonly #pages: UncachedPageReader
+  readonly #pages: RangePutReader
   readonly #request: RangeRequest
   readonly revision: number
   readonly #limit: number
@@ -37,7 +37,7 @@ export class PagedRangeReader {
   /** Throws `futureRevision` or `compacted`. */
   constructor(view: MvccReadView, request: RangeRequest) {
     this.#view = view
-    this.#pages = new UncachedPageReader(view.pages)
+    this.#pages = new RangePutReader(view.pages, 'passing')
     this.#request = request
     this.revision = readRevision(view, request.revision)
     this.headerRevision = view.revision

@@ -13,6 +13,7 @@ import { countKeys } from '../key-index/key-count.ts'
 import type { KeyIndexVisitor } from '../key-index/key-tree.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { keyValueBytes, NO_LEASE } from '../history/key-value-bytes.ts'
+import { RangePutReader } from '../history/page-reader.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 
 /** A key-value of a reply. It stays encoded unless fields are left out. */
@@ -100,10 +101,11 @@ export function findKeys(
   named: boolean,
 ): KeyIndexHit[] {
   const hits: KeyIndexHit[] = []
+  const puts = new RangePutReader(view.pages, 'caching')
   const visit: KeyIndexVisitor = (index, keys, at) => {
     const place = index.find(revision)
     if (place >= 0 && index.liveAt(place)) {
-      hits.push(new KeyIndexHit(view.pages, index, place, named ? keys.at(at) : undefined))
+      hits.push(new KeyIndexHit(puts, index, place, named ? keys.at(at) : undefined))
     }
     return hits.length < limit
   }

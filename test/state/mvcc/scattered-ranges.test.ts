@@ -1,0 +1,107 @@
+import { test } from 'tap'
+import { bytesToLatin1, latin1ToBytes, seededRandom } from '../../../src/base/index.ts'
+import { codec } from '../../../src/proto/index.ts'
+import { PagedRangeReader, range, type RangeReplyKeyValue } from '../../../src/state/mvcc/index.ts'
+import { shuffled } from '../../../src/verify/sim/draw.ts'
+import { seedsOf } from '../../harness/seeds.ts'
+import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
+
+const KEYS = Array.from({ length: 2000 }, (_, at) => `key${String(at).padStart(4, '0')}`)
+const PAGES = { pageBytes: 1000, cacheBytes: 4000 }
+const ALL = codec('etcdserverpb.RangeRequest').decode(
+  codec('etcdserverpb.RangeRequest').encode({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }),
+)
+const putCodec = codec('etcdserverpb.PutRequest')
+const replyCodec = codec('etcdserverpb.RangeResponse')
+
+/** Counts its reads. Like a value file, it reads parts from the place where a value once lay. */
+class PartedBackend extends MemoryBackend {
+  wholeReads = 0
+  partReads = 0
+  /** Changes each part that is read. */
+  spoil = (part: Uint8Array): Uint8Array => part
+
+  override get(key: Uint8Array) {
+    this.wholeReads += 1
+    return super.get(key)
+  }
+
+  partsOf(key: Uint8Array) {
+    const value = super.get(key)
+    if (value === undefined) return undefined
+    return (start: number, length: number) => {
+      this.partReads += 1
+      return this.spoil(value.slice(start, start + length))
+    }
+  }
+}
+
+function filledStore(keys: readonly string[]) {
+  const backend = new PartedBackend()
+  const store = restoredStore(backend, PAGES)
+  const put = (key: string, value: string) => {
+    const request = putCodec.encode({ key: latin1ToBytes(key), value: latin1ToBytes(value) })
+    store.put(putCodec.decode(request), new MemoryLeases([]))
+  }
+  for (const key of keys) put(key, `old ${key}`)
+  backend.flush()
+  const long = () => {
+    const kvs: RangeReplyKeyValue[] = []
+    const reader = new PagedRangeReader(store, ALL)
+    for (let isLast = false; !isLast;) {
+      const page = reader.next(100)
+      kvs.push(...page.kvs)
+      isLast = page.last
+    }
+    return valuesOf(kvs)
+  }
+  return { backend, store, put, readers: { long, short: () => valuesOf(range(store, ALL).kvs) } }
+}
+
+function valuesOf(kvs: readonly RangeReplyKeyValue[]): string[] {
+  return replyCodec.decode(replyCodec.encode({ kvs })).kvs.map(({ value }) => bytesToLatin1(value))
+}
+
+const OLD = KEYS.map((key) => `old ${key}`)
+
+for (const kind of ['long', 'short'] as const) {
+  test(`a ${kind} range over scattered keys reads each page only a few times`, (t) => {
+    for (const seed of seedsOf(t, 2)) {
+      const { backend, store, readers } = filledStore(shuffled(seededRandom(seed), KEYS))
+      t.strictSame(readers[kind](), OLD)
+      t.ok(backend.wholeReads < 2 * store.historyStats().pages, `${backend.wholeReads} reads`)
+    }
+    t.end()
+  })
+
+  test(`a ${kind} range over keys that were written in order reads no record singly`, (t) => {
+    const { backend, readers } = filledStore(KEYS)
+    for (let round = 0; round < 2; round++) t.strictSame(readers[kind](), OLD)
+    t.equal(backend.partReads, 0)
+    t.end()
+  })
+
+  test(`a ${kind} range returns no record that is damaged, short or outdated`, (t) => {
+    for (const seed of seedsOf(t, 2)) {
+      const random = seededRandom(seed)
+      const { backend, store, put, readers } = filledStore(shuffled(random, KEYS))
+      readers[kind]()
+      const flip = (part: Uint8Array) => part.with(0, (part[0] ?? 0) ^ 1)
+      for (const spoil of [flip, (part: Uint8Array) => part.subarray(1)]) {
+        backend.spoil = spoil
+        backend.partReads = 0
+        t.strictSame(readers[kind](), OLD)
+        t.ok(backend.partReads > 0, 'records were read singly')
+      }
+      backend.spoil = (part) => part
+      const renewed = new Set(shuffled(random, KEYS).slice(0, KEYS.length / 2))
+      for (const key of renewed) put(key, `new ${key}`)
+      store.compact(store.revision)
+      while (!store.compactStep(100));
+      backend.flush()
+      const wanted = KEYS.map((key) => `${renewed.has(key) ? 'new' : 'old'} ${key}`)
+      for (let round = 0; round < 2; round++) t.strictSame(readers[kind](), wanted)
+    }
+    t.end()
+  })
+}
