@@ -11,6 +11,7 @@ const WHOLE_ONLY = [
   'api',
   'underKubernetes',
   'neighbours',
+  'large',
   'layers',
   'changes',
   'draw',
@@ -72,6 +73,7 @@ export interface Flags {
   readonly api?: true
   readonly underKubernetes?: true
   readonly neighbours?: true
+  readonly large?: true
   readonly paired?: true
   readonly against?: readonly string[]
   readonly againstNode?: readonly string[]
@@ -153,6 +155,12 @@ export function parseFlags(): Flags {
         '--neighbours',
         'measure a quiet client beside floods of the store instead; needs Go',
       ).conflicts(['api', 'underKubernetes', 'layers', 'changes', 'chart', 'draw']),
+    )
+    .addOption(
+      new Option(
+        '--large',
+        "measure starts, scans and new members of large stores instead; needs Go and etcd's tool",
+      ).conflicts(['api', 'underKubernetes', 'neighbours', 'layers', 'changes', 'chart', 'draw']),
     )
     .addOption(
       new Option(

@@ -30,6 +30,8 @@ import { compare, type BenchResult, type Progress } from './compare.ts'
 import { etcd, keelson, withNodeFlags, type Contender } from '../harness/store/contender.ts'
 import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
+import { compareLarge, LARGE_CASES, LARGE_METHOD } from './large-stores.ts'
+import { QUICK_LARGE_CASE, USUAL_LARGE_CASES } from './large-stores.ts'
 import { LONE_PUT, PARTIAL_MEMBERS } from './layers/layers.ts'
 import { compareNeighbours, NEIGHBOUR_CASES, NEIGHBOURS_METHOD } from './neighbours.ts'
 import { findCommit, keelsonAt, keelsonOn } from './paired/commit.ts'
@@ -102,6 +104,7 @@ async function main(): Promise<void> {
   if (flags.api === true) return benchApi(other)
   if (flags.underKubernetes === true) return benchUnderKubernetes(other)
   if (flags.neighbours === true) return benchNeighbours(other)
+  if (flags.large === true) return benchLarge(other)
   if (flags.scale === true) return benchScale(other)
   if (flags.authorization === true) return benchAuthorization()
   if (flags.start === true) return benchCluster(FIRST_WRITE, other)
@@ -183,32 +186,44 @@ async function benchUnderKubernetes(other: Contender | undefined): Promise<void>
   const cases = UNDER_CASES.filter(isChosen)
   if (cases.length === 0) return refuse(titles(UNDER_CASES))
   if (upstreamVersion() === undefined) return refuse('a server of Kubernetes is not on PATH')
-  const run = (sides: readonly Contender[], rounds: number, tell: Progress): Promise<BenchResult> =>
+  return benchInTurn(other, UNDER_METHOD, (sides, rounds, tell) =>
     compareInTurn(sides, cases, rounds, tell, (side, tellOfSide) =>
       measureUnder(side, cases, tellOfSide),
-    )
-  if (flags.paired === true)
-    return benchPaired(other, NO_ETCD, (sides, tell) => run(sides, 1, tell))
-  const sides = chooseSides(other, NO_ETCD)
-  if (sides === undefined) return
-  const begin = performance.now()
-  const result = await run(sides, times.rounds, (text) => progress(text, begin))
-  finish(sides, result, showClusterResult(sides, result, UNDER_METHOD))
+    ),
+  )
 }
 
 async function benchNeighbours(other: Contender | undefined): Promise<void> {
   const cases = NEIGHBOUR_CASES.filter(isChosen)
   if (cases.length === 0) return refuse(titles(NEIGHBOUR_CASES))
   const measureMs = (flags.seconds ?? (flags.quick === true ? 1 : NEIGHBOUR_SECONDS)) * 1000
-  const run = (sides: readonly Contender[], rounds: number, tell: Progress): Promise<BenchResult> =>
-    compareNeighbours(sides, cases, { rounds, warmMs: measureMs / 4, measureMs }, tell)
+  return benchInTurn(other, NEIGHBOURS_METHOD, (sides, rounds, tell) =>
+    compareNeighbours(sides, cases, { rounds, warmMs: measureMs / 4, measureMs }, tell),
+  )
+}
+
+async function benchLarge(other: Contender | undefined): Promise<void> {
+  const usual = flags.quick === true ? [QUICK_LARGE_CASE] : USUAL_LARGE_CASES
+  const cases = flags.only === undefined ? usual : LARGE_CASES.filter(isChosen)
+  if (cases.length === 0) return refuse(titles(LARGE_CASES))
+  return benchInTurn(other, LARGE_METHOD, (sides, rounds, tell) =>
+    compareLarge(sides, cases, rounds, tell),
+  )
+}
+
+/** Runs a benchmark of the store whose sides run one after another, paired or not. */
+async function benchInTurn(
+  other: Contender | undefined,
+  method: string,
+  run: (sides: readonly Contender[], rounds: number, tell: Progress) => Promise<BenchResult>,
+): Promise<void> {
   if (flags.paired === true)
     return benchPaired(other, NO_ETCD, (sides, tell) => run(sides, 1, tell))
   const sides = chooseSides(other, NO_ETCD)
   if (sides === undefined) return
   const begin = performance.now()
   const result = await run(sides, times.rounds, (text) => progress(text, begin))
-  finish(sides, result, showClusterResult(sides, result, NEIGHBOURS_METHOD))
+  finish(sides, result, showClusterResult(sides, result, method))
 }
 
 /** The Kubernetes on PATH, with the command of its store. */

@@ -99,6 +99,11 @@ export function residentMb(pids: readonly number[]): number {
   return sumOf(pids, 'status', /^VmRSS:\s+(\d+) kB$/m) / 1024
 }
 
+/** Their memory in megabytes, without mapped files. */
+export function ownMb(pids: readonly number[]): number {
+  return sumOf(pids, 'status', /^RssAnon:\s+(\d+) kB$/m) / 1024
+}
+
 /**
  * Their memory in megabytes, with each mapping of a file counted once, where it is largest. The
  * kernel's PSS would charge a part of Node's code to the benchmark, which runs on Node too.

@@ -68,6 +68,7 @@ test('the bench command exits with status 2 on invalid arguments', (t) => {
   t.match(bench('--api', '--only', 'no such case'), { status: 2, stderr: 'server-side apply' })
   const floods = { status: 2, stderr: '30 lists to the leader' }
   t.match(bench('--neighbours', '--only', 'no such case'), floods)
+  t.match(bench('--large', '--only', 'no such case'), { status: 2, stderr: '2,000,000 keys' })
   t.equal(bench('--rounds', '0').status, 2)
   const { stderr } = benchIn({ TMPDIR: '/dev/shm' }, '--peer-bin', '/nowhere/etcd')
   t.match(stderr, '/dev/shm is in memory', 'nothing is synced there')

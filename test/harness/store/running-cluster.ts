@@ -158,7 +158,7 @@ function memberStatus(member: Member): Promise<StatusResponse | undefined> {
  * Returns undefined if the call fails. Each call opens a new connection, to avoid a channel's
  * reconnect backoff.
  */
-async function asked<T>(
+export async function asked<T>(
   member: Member,
   ask: (channel: RpcChannel) => Promise<T>,
 ): Promise<T | undefined> {
