@@ -114,12 +114,13 @@ export async function runMemberSeed(
   await world.settle(observer.hash(), QUIET_MS)
   const revision = await watched(world, cluster, load)
   const { compactedAt, compactions, events } = evidence.archive
-  const access = (name: string) => accessOf(cluster.member(name)?.auth)
   const members = await Promise.all(
     cluster.names.map((name) => {
-      const read = () => readMember(name, load.channel(name), revision, DEADLINE_MS, events)
-      const state = world.settle(onceThere(world.clock, read), QUIET_MS)
-      return state.then((found) => ({ ...found, access: access(name) }))
+      const read = async () => {
+        const found = await readMember(name, load.channel(name), revision, DEADLINE_MS, events)
+        return { ...found, access: accessOf(cluster.member(name)) }
+      }
+      return world.settle(onceThere(world.clock, read), QUIET_MS)
     }),
   )
   const objects = load.objects && (await world.settle(load.objects.evidence(revision), QUIET_MS))
@@ -245,8 +246,9 @@ async function onceThere<Answer>(clock: Clock, ask: () => Promise<Answer>): Prom
 }
 
 /** A member's auth state, one line per user or role. */
-function accessOf(auth: RunningMember['auth'] | undefined): readonly string[] {
-  if (auth === undefined) return []
+function accessOf(member: RunningMember | undefined): readonly string[] {
+  if (member === undefined) throw new RpcError('Unavailable', 'the member has just stopped')
+  const { auth } = member
   const { enabled, revision } = auth
   const lines = [{ enabled, revision }, ...auth.users(), ...auth.roles()]
   return lines.map((line) => JSON.stringify(line))
