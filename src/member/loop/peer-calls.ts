@@ -1,11 +1,29 @@
-import { NetworkError } from '../../base/index.ts'
+import { NetworkError, type Clock } from '../../base/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
+
+const ANSWER_MS = 2000
 
 type RaftPeerRpcHandler = (body: Uint8Array) => Promise<Uint8Array>
 
 /** Whether a peer has refused a call because it serves none of that name, as an older one does. */
 export function isUnknownCall(error: unknown): boolean {
   return error instanceof NetworkError && error.peerCode === 'notLeader'
+}
+
+/** Asks a peer, and rejects if it has not answered after `ANSWER_MS`. */
+export async function askInTime(
+  clock: Pick<Clock, 'after'>,
+  ask: (signal: AbortSignal) => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  const limit = new AbortController()
+  const timer = clock.after(ANSWER_MS, () => limit.abort())
+  try {
+    return await ask(limit.signal)
+  } catch (error) {
+    throw limit.signal.aborted ? new Error(`it gave no answer in ${ANSWER_MS / 1000} s`) : error
+  } finally {
+    timer.cancel()
+  }
 }
 
 /** Named calls that any member answers, over the members' own connections. */

@@ -4,11 +4,10 @@ import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
 import type { Caller, ProposedRequest } from '../api.ts'
 import type { MemberContext } from '../context.ts'
-import { isUnknownCall, type RaftPeerRpcRouter } from './peer-calls.ts'
+import { askInTime, isUnknownCall, type RaftPeerRpcRouter } from './peer-calls.ts'
 import type { RaftProposalAdmitter } from './proposer.ts'
 
 const ASK = 'member/wide-txns'
-const ANSWER_MS = 2000
 /** In a smaller store, 128 ranges over all keys stay below the limit. */
 const ASK_AHEAD_FROM_KEYS = 750
 
@@ -89,15 +88,12 @@ export class WideTxnProposer {
 
   /** Whether the peer knows the mark; undefined if it gives no answer. */
   async #ask(peer: bigint): Promise<boolean | undefined> {
-    const limit = new AbortController()
-    const timer = this.#context.deps.clock.after(ANSWER_MS, () => limit.abort())
+    const { clock } = this.#context.deps
     try {
-      await this.#peerCalls.ask(peer, ASK, EMPTY_BYTES, limit.signal)
+      await askInTime(clock, (signal) => this.#peerCalls.ask(peer, ASK, EMPTY_BYTES, signal))
       return true
     } catch (error) {
       return isUnknownCall(error) ? false : undefined
-    } finally {
-      timer.cancel()
     }
   }
 }

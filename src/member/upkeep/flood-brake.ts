@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import type { ClientMix } from '../load/client-mix.ts'
-import type { RaftPeerRpcRouter } from '../loop/peer-calls.ts'
+import { askInTime, type RaftPeerRpcRouter } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
 const PAUSE_CALL = 'load/pause'
@@ -9,7 +9,6 @@ const PAUSE_CALL = 'load/pause'
 const LAG_MS = 100
 /** After a pause, a flood runs for as long again, so that no member can stop it. */
 const PAUSE_MS = 20
-const ANSWER_MS = 2000
 
 /**
  * Keeps a flood from leaving one member behind. Each member admits writes as fast as it applies
@@ -56,13 +55,13 @@ export class FloodBrake {
   }
 
   async #ask(peer: bigint): Promise<void> {
-    const limit = new AbortController()
-    const timer = this.#context.deps.clock.after(ANSWER_MS, () => limit.abort())
     this.#asked.add(peer)
-    // A peer that is down has no flood, and an older one cannot pause.
-    await Promise.allSettled([this.#peerCalls.ask(peer, PAUSE_CALL, EMPTY_BYTES, limit.signal)])
+    await askInTime(this.#context.deps.clock, (signal) =>
+      this.#peerCalls.ask(peer, PAUSE_CALL, EMPTY_BYTES, signal),
+    ).catch(() => {
+      // A peer that is down has no flood, and an older one cannot pause.
+    })
     this.#asked.delete(peer)
-    timer.cancel()
   }
 
   #pause(): void {

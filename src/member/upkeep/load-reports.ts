@@ -5,12 +5,11 @@ import type { MemberContext } from '../context.ts'
 import { LOAD_HISTORY_MS, LOAD_STEP_MS } from '../load/history.ts'
 import type { DiskReport, MemberLoadAnswer, MemberLoadReport, PeerReport } from '../load/report.ts'
 import { countWatches, laggingWatches } from '../load/watches.ts'
-import { isUnknownCall, type RaftPeerRpcRouter } from '../loop/peer-calls.ts'
+import { askInTime, isUnknownCall, type RaftPeerRpcRouter } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
 const REPORT_CALL = 'load/report'
 const LIGHTEST_CALL = 'load/lightest'
-const ANSWER_MS = 2000
 /** How long the times of the log's entries are remembered. */
 const LOG_TIMES_MS = 60_000
 
@@ -128,17 +127,11 @@ export class LoadReporter {
   }
 
   async #ask(peer: bigint, call: string, question: object): Promise<Record<string, unknown>> {
-    const limit = new AbortController()
-    const timer = this.#context.deps.clock.after(ANSWER_MS, () => limit.abort())
-    try {
-      const body = await this.#peerCalls.ask(peer, call, encodeJson(question), limit.signal)
-      const answer = decodeJson(body)
-      if (answer === undefined) throw new Error('its answer cannot be read')
-      return answer
-    } catch (error) {
-      throw limit.signal.aborted ? new Error(`it gave no answer in ${ANSWER_MS / 1000} s`) : error
-    } finally {
-      timer.cancel()
-    }
+    const body = await askInTime(this.#context.deps.clock, (signal) =>
+      this.#peerCalls.ask(peer, call, encodeJson(question), signal),
+    )
+    const answer = decodeJson(body)
+    if (answer === undefined) throw new Error('its answer cannot be read')
+    return answer
   }
 }
