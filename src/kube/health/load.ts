@@ -217,7 +217,9 @@ function largestWriterText(prefix: Uint8Array, { clients }: LoadResponse): strin
       .map(({ peer, counts }) => ({ user, peer, bytes: counts?.writtenBytes ?? 0 })),
   )
   const [most] = writers.filter(({ bytes }) => bytes > 0).sort((a, b) => b.bytes - a.bytes)
-  return most && prefix.length > 0 ? [`${clientName(most.user, most.peer)} writes to it.`] : []
+  return most && prefix.length > 0
+    ? [`${clientName(most.user, most.peer)} writes to this prefix.`]
+    : []
 }
 
 /** The keys of a prefix include those of the longer ones, which name the cause better. */

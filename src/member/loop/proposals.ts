@@ -95,7 +95,10 @@ export class RaftProposalTracker {
     return this.#gate.isOpen
   }
 
-  /** Holds floods back until `resume`. It also halves the window, which would undo the pause. */
+  /**
+   * Holds floods back until `resume`. It also halves the window, because a flood would refill a
+   * large one at once, and so make up for the pause.
+   */
   brake(): void {
     this.#gate.isPaused = true
     this.#window.halve()

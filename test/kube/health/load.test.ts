@@ -108,7 +108,7 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
         },
       ],
     },
-    /^ok PrefixGrows: .* The client at 10.0.0.7:2 writes to it/,
+    /^ok PrefixGrows: .* The client at 10.0.0.7:2 writes to this prefix/,
   ],
   'a prefix that gains fewer keys': [{ prefixes: [growing('/a/', 3000)] }, /^ok PrefixGrows/],
   'writes that fill the quota': [

@@ -24,7 +24,7 @@ export class LoadedKeys {
   /** Each slot holds a key's number plus one, or 0. At most half of them are in use. */
   #slots = new Int32Array(2 * ENTRIES_FIRST)
 
-  /** Whoever knows `seed` can choose keys that collide, and so make a start take for ever. */
+  /** A client that knew `seed` could write keys whose hashes collide, and so stall every start. */
   constructor(seed: number) {
     this.#seed = seed
   }

@@ -20,8 +20,9 @@ export interface WatchLimits {
    */
   readonly liveBatches: number
   /**
-   * The batches of one pump, and of those live ones that are not the first of their revision. Each
-   * may cost a write to a socket, which no slice of time covers.
+   * One pump hands out at most this many batches. Between two pumps, applying also hands out at
+   * most this many, not counting the first of each revision. The limit is a count because each
+   * batch may cost a write to a socket, which happens after the slice of time has ended.
    */
   readonly fanOutBatches: number
 }
