@@ -11,8 +11,7 @@ Run it on your machines, as root:
   token        print a join command for another machine, with token create
   join         join this machine to a cluster
 Day to day:
-  status       show members, quorum, nodes, backups and certificates
-  top          show the members live; with --clients, who causes the load
+  status|top   check members, nodes and backups; top --clients shows the load
   console      see and change the cluster in a browser
   plan|why     preview a change; find the cause of a fault
   settings     show and change the settings of all machines
