@@ -21,9 +21,13 @@ export function unzeroedBytes(length: number): Uint8Array {
   return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
 }
 
+/** For fewer bytes, the way through a Buffer costs more than the zeros do. */
+const UNZEROED_FROM = 16 * 1024
+
 /** The parts, one after another, in one new array. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
+  const length = parts.reduce((sum, part) => sum + part.length, 0)
+  const whole = length < UNZEROED_FROM ? new Uint8Array(length) : unzeroedBytes(length)
   let at = 0
   for (const part of parts) {
     whole.set(part, at)

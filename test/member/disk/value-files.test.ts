@@ -12,6 +12,7 @@ import { IDENTITY, readIdentity } from '../../../src/member/disk/data-dir.ts'
 import { openStateStore } from '../../../src/member/disk/checksummed-store.ts'
 import { ValueLogFiles } from '../../../src/member/disk/level/value-files.ts'
 import { encodePointer } from '../../../src/member/disk/values/pointer.ts'
+import { createReadAhead } from '../../../src/member/disk/values/read-ahead.ts'
 import { VALUE_LIMITS } from '../../../src/member/index.ts'
 import { readMember } from '../../../src/member/lifecycle/upgrade-data.ts'
 import { readCut } from '../../../src/member/disk/cut-marker.ts'
@@ -188,6 +189,32 @@ test('value files take only a share of the descriptors that the process may have
   for (let file = 1; file <= 100; file++) files.readNow({ file, offset: 0, length: 5 })
   t.equal(readdirSync('/dev/fd').length - descriptors, 40)
   await files.close()
+})
+
+test('a pass over a store fetches the next value file, once and one at a time', async (t) => {
+  const fetched: number[] = []
+  const readAhead = createReadAhead({ prefetch: async (file) => void fetched.push(file) })
+  for (const files of [[1, 1, 5], [1], [5, 2], [2]]) {
+    for (const file of files) readAhead(file)
+    await Promise.resolve()
+  }
+  t.strictSame(fetched, [2, 6, 3])
+})
+
+const LINUX = { skip: process.platform !== 'linux' && 'it needs /proc' }
+
+void test('a prefetch reads a whole value file, and keeps no descriptor', LINUX, async (t) => {
+  const folder = newFolder()
+  mkdirSync(folder, { recursive: true })
+  const files = new ValueLogFiles(folder, true)
+  writeFileSync(files.nameOf(1), new Uint8Array(VALUE_LIMITS.fileBytes))
+  const readBytes = () => Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))?.[1])
+  const descriptors = readdirSync('/dev/fd').length
+  const before = readBytes()
+  await files.prefetch(1)
+  await files.prefetch(2)
+  t.ok(readBytes() - before >= VALUE_LIMITS.fileBytes)
+  t.equal(readdirSync('/dev/fd').length, descriptors)
 })
 
 test('garbage in value files stays bounded even if every file holds a live value', async (t) => {

@@ -1,5 +1,5 @@
 import { close, closeSync, constants, open, openSync, read, readSync, writev } from 'node:fs'
-import { rm, stat } from 'node:fs/promises'
+import { open as openHandle, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { assert, EMPTY_BYTES, unzeroedBytes } from '../../../base/index.ts'
@@ -18,6 +18,9 @@ const NAME = /^\d+\.val$/
  */
 const FILLING = new Uint8Array(32 * 1024)
 const SHORT_BYTES = FILLING.length / 4
+/** A prefetch reads a usual file with one call, and each piece overwrites the one before it. */
+const PREFETCH_PIECE_BYTES = 64 * 1024
+const PREFETCH_PIECES = 272
 
 const openFd = promisify(open)
 const closeFd = promisify(close)
@@ -140,6 +143,18 @@ export class ValueLogFiles implements ValueFolder {
       throw levelError(error, this.nameOf(file))
     } finally {
       if (reader !== undefined) release(reader)
+    }
+  }
+
+  /** Node has no `posix_fadvise`, so this reads the file, and discards what it reads. */
+  async prefetch(file: number): Promise<void> {
+    try {
+      const handle = await openHandle(this.nameOf(file))
+      const piece = unzeroedBytes(PREFETCH_PIECE_BYTES)
+      const pieces = Array.from({ length: PREFETCH_PIECES }, () => piece)
+      await handle.readv(pieces, 0).finally(() => handle.close())
+    } catch {
+      // The read of a value reports what is wrong with its file.
     }
   }
 

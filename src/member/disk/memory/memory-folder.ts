@@ -48,6 +48,7 @@ export class InMemoryValueFolder {
       sync: async () => {},
       read: (extent) => later().then(() => this.#read(extent)),
       readNow: (extent) => this.#read(extent),
+      prefetch: async () => {},
       remove: (file) =>
         ask(() => this.#queue.push(this.#device.writeMs(false), () => this.files.delete(file))),
       nameOf: (file) => `${name}/${file}.val`,

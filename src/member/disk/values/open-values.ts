@@ -5,6 +5,7 @@ import { ValueFileUsageTracker } from './file-usage.ts'
 import { CURSOR_KEY, cursorWrite, decodeCursor, NO_FRAMES, readFrames } from './journal.ts'
 import { replayOffset, type JournalReplay } from './journal.ts'
 import { decodePointer } from './pointer.ts'
+import { createReadAhead } from './read-ahead.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
 import { ValueFileStore } from './value-file-store.ts'
 import type { ValueFileStoreParts } from './value-writer.ts'
@@ -35,6 +36,7 @@ export async function openValueStore(
 ): Promise<OrderedKeyValueDb> {
   const { folder, limits } = source
   const usage = new ValueFileUsageTracker()
+  const readAhead = createReadAhead(folder)
   let scratch: Uint8Array | undefined
   try {
     await countFiles(folder, usage)
@@ -42,7 +44,9 @@ export async function openValueStore(
       const extent = decodePointer(stored)
       if (extent === undefined) return visit?.(key, stored)
       usage.add(bytesToLatin1(key), extent)
-      visit?.(key, folder.readNow(extent, (scratch ??= new Uint8Array(SCRATCH_BYTES))))
+      if (visit === undefined) return
+      readAhead(extent.file)
+      visit(key, folder.readNow(extent, (scratch ??= new Uint8Array(SCRATCH_BYTES))))
     })
     return new ValueFileStore({ inner, folder, usage, limits, isJournal: false })
   } catch (error) {

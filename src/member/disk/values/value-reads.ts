@@ -7,6 +7,7 @@ import type {
 } from '../../../base/index.ts'
 import { CURSOR_KEY } from './journal.ts'
 import { decodePointer } from './pointer.ts'
+import { createReadAhead } from './read-ahead.ts'
 import type { ValueFolder } from './value-folder.ts'
 
 /** A slice of a scan ends after this many bytes of values. */
@@ -34,11 +35,13 @@ export function getValue(view: ValueFileReadView, key: Uint8Array): Uint8Array |
 /** The records of a range, with their values in place of pointers. */
 export async function* scanValues(view: ValueFileReadView, range: DiskScanOptions): ValueReadScan {
   let left = range.limit ?? Infinity
+  const isPass = range.limit === undefined && range.reverse !== true
+  const readAhead = isPass ? createReadAhead(view.folder) : undefined
   for await (const found of scanStored(view, range)) {
     const slice = found.filter(([key]) => !equalBytes(key, CURSOR_KEY)).slice(0, left)
     left -= slice.length
     for (const part of inParts(slice, ([, value]) => (decodePointer(value) ?? value).length)) {
-      yield await readValues(view.folder, part)
+      yield await readValues(view.folder, part, readAhead)
     }
     if (left <= 0) return
   }
@@ -65,6 +68,7 @@ export function* inParts<Item>(
 export async function readValues(
   folder: ValueFolder,
   stored: readonly StoredRecord[],
+  readAhead?: (file: number) => void,
 ): Promise<readonly StoredRecord[]> {
   const extents = stored.map(([, value]) => decodePointer(value))
   const pairs = [...stored]
@@ -77,6 +81,7 @@ export async function readValues(
       if (next.offset !== first.offset + length) break
       run.push({ at, start: length, end: (length += next.length) })
     }
+    readAhead?.(first.file)
     const bytes = await folder.read({ ...first, length })
     for (const value of run) {
       const [key] = stored[value.at] as StoredRecord
