@@ -36,9 +36,8 @@ class PartedBackend extends MemoryBackend {
   }
 }
 
-function filledStore(keys: readonly string[]) {
-  const backend = new PartedBackend()
-  const store = restoredStore(backend, PAGES)
+function filledStore(keys: readonly string[], backend = new PartedBackend(), pages = PAGES) {
+  const store = restoredStore(backend, pages)
   const put = (key: string, value: string) => {
     const request = putCodec.encode({ key: latin1ToBytes(key), value: latin1ToBytes(value) })
     store.put(putCodec.decode(request), new MemoryLeases([]))
@@ -105,3 +104,32 @@ for (const kind of ['long', 'short'] as const) {
     t.end()
   })
 }
+
+test('large records are read singly from the first range on, also after a restart', (t) => {
+  for (const seed of seedsOf(t, 1)) {
+    const random = seededRandom(seed)
+    const keys = KEYS.slice(0, 400)
+    const values = keys.map((key) => key.padEnd(3000, '.'))
+    const pages = { pageBytes: 16_000, cacheBytes: 40_000 }
+    const { backend, store, put, readers } = filledStore([], undefined, pages)
+    const readsFewPages = (read: () => string[], when: string) => {
+      backend.flush()
+      backend.wholeReads = 0
+      t.strictSame(read(), values, when)
+      t.ok(backend.wholeReads < 15, `${when}: ${backend.wholeReads} of 80 pages were read whole`)
+    }
+    for (const key of shuffled(random, keys)) put(key, key.padEnd(3000, '.'))
+    readsFewPages(readers.long, 'as written')
+    for (const key of shuffled(random, keys).slice(200)) put(key, key.padEnd(3000, '.'))
+    store.compact(store.revision)
+    while (!store.compactStep(100));
+    readsFewPages(readers.long, 'after a compaction')
+    readsFewPages(filledStore([], backend, pages).readers.long, 'after a restart')
+    const cached = filledStore([], backend, { ...pages, cacheBytes: 1e7 })
+    cached.readers.short()
+    backend.partReads = backend.wholeReads = 0
+    t.strictSame(cached.readers.short(), values)
+    t.equal(backend.partReads + backend.wholeReads, 0, 'a store that fits the cache is read once')
+  }
+  t.end()
+})

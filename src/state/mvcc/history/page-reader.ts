@@ -32,17 +32,20 @@ export class RangePutReader implements HistoryPutReader {
     }
     // Keys that were written one after another are read faster by the page.
     const isAdjacent = Math.abs(main - this.#singleMain) <= 1
-    const single = isAdjacent ? undefined : this.#pages.singleRecord(main, sub)
+    const single = isAdjacent || this.#staysCached ? undefined : this.#pages.singleRecord(main, sub)
     this.#singleMain = single === undefined ? -Infinity : main
     return single === undefined
       ? putIn(this.#turnTo(main, sub), main, sub)
       : new EncodedMessage(single)
   }
 
+  get #staysCached(): boolean {
+    return this.#isCaching && this.#pages.fitsCache
+  }
+
   #turnTo(main: number, sub: number): HistoryPage {
     const pages = this.#pages
-    const staysCached = this.#isCaching && pages.fitsCache
-    if (this.#last !== undefined && this.#lastServed === 1 && !staysCached)
+    if (this.#last !== undefined && this.#lastServed === 1 && !this.#staysCached)
       pages.outline(this.#last)
     const page = this.#isCaching ? pages.pageOf(main, sub) : pages.passedPage({ main, sub })
     assert(page !== undefined, 'history that is read has a page')

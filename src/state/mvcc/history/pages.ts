@@ -48,6 +48,12 @@ const FULL_PAGES = 2
 /** A page has room for this many records like its first, within as many times the usual size. */
 const LARGE_RECORDS = 4
 
+/**
+ * Pages with records of this average size are outlined as soon as they are loaded or written. For
+ * smaller records that would slow a start, and so they are outlined only when a range needs it.
+ */
+const OUTLINED_RECORD_BYTES = 2048
+
 /** Whether a record is still needed. */
 export type IsRecordLive = (page: HistoryPage, at: number) => boolean
 
@@ -116,6 +122,7 @@ export class HistoryPages implements HistoryPutReader {
     const slot = new HistoryPageSummary(page)
     this.#slots.push(slot)
     this.#closedBytes += slot.used
+    this.#outlineIfLarge(slot, page)
     const name = placeName(page.main, page.sub)
     slot.dead = visitLiving(page, this.#marks.get(name), visit)
     this.#marks.delete(name)
@@ -169,9 +176,7 @@ export class HistoryPages implements HistoryPutReader {
     if (slot === undefined || slot === this.#open || slot.outline !== undefined) return
     // A compaction may have rewritten or removed the page since it was read.
     const isSame = slot.main === page.main && slot.sub === page.sub && slot.used === page.used
-    if (!isSame || slot.count === 1) return
-    const read = this.#backend.partsOf?.(pageKey(slot))
-    slot.outline = read && this.#outlines.outline(page, read)
+    if (isSame && this.#readsParts(slot)) this.#outlines.add(slot, page)
   }
 
   /**
@@ -181,8 +186,9 @@ export class HistoryPages implements HistoryPutReader {
   singleRecord(main: number, sub: number): Uint8Array | undefined {
     const slot = this.#slots[this.#slotOf(main, sub)]
     if (slot?.outline === undefined || slot.page !== undefined) return undefined
-    const record = this.#outlines.record(slot.outline, main, sub)
-    if (record === undefined) this.#dropOutline(slot)
+    if (!this.#readsParts(slot)) return undefined
+    const record = this.#outlines.record(slot, main, sub)
+    if (record === undefined) slot.readPart = undefined
     return record
   }
 
@@ -311,7 +317,7 @@ export class HistoryPages implements HistoryPutReader {
     this.#backend.del(pageKey(slot))
     if (slot.marked) this.#backend.del(deadKey(slot))
     this.#cache.forget(slot)
-    this.#dropOutline(slot)
+    this.#outlines.drop(slot)
     this.#closedBytes -= slot.used
     slot.count = 0
     slot.used = 0
@@ -321,16 +327,21 @@ export class HistoryPages implements HistoryPutReader {
 
   #replace(slot: HistoryPageSummary, page: HistoryPage): void {
     this.#cache.forget(slot)
-    this.#dropOutline(slot)
+    this.#outlines.drop(slot)
     this.#closedBytes += page.used - slot.used
     slot.count = page.count
     slot.used = page.used
+    this.#outlineIfLarge(slot, page)
     this.#backend.put(pageKey(slot), page.seal())
   }
 
-  #dropOutline(slot: HistoryPageSummary): void {
-    if (slot.outline !== undefined) this.#outlines.release(slot.outline)
-    slot.outline = undefined
+  #outlineIfLarge(slot: HistoryPageSummary, page: HistoryPage): void {
+    if (page.used >= page.count * OUTLINED_RECORD_BYTES) this.#outlines.add(slot, page)
+  }
+
+  /** Whether the backend can read parts of a page. */
+  #readsParts(slot: HistoryPageSummary): boolean {
+    return (slot.readPart ??= this.#backend.partsOf?.(pageKey(slot))) !== undefined
   }
 
   #pageFor(place: HistoryPosition, bytes: number): HistoryPage {
@@ -362,6 +373,7 @@ export class HistoryPages implements HistoryPutReader {
     this.#full += 1
     this.#open = undefined
     this.#closedBytes += slot.used
+    this.#outlineIfLarge(slot, page)
     this.#cache.addWritten(slot)
   }
 

@@ -1,5 +1,5 @@
+import type { ValuePartReader } from '../../../base/index.ts'
 import type { HistoryPage, HistoryPosition } from './page.ts'
-import type { PageOutline } from './page-outlines.ts'
 
 /** The in-memory summary of a page, whether or not the page is cached. */
 export class HistoryPageSummary implements HistoryPosition {
@@ -12,7 +12,10 @@ export class HistoryPageSummary implements HistoryPosition {
   /** Pairs of main and sub: the dead records whose marks are not stored yet. */
   unmarked: number[] = []
   page: HistoryPage | undefined
-  outline: PageOutline | undefined
+  /** The block of its outline in `PageOutlines`. It has `count` entries. */
+  outline: number | undefined
+  /** Reads from the place where the backend last had the page. */
+  readPart: ValuePartReader | undefined
   /** Whether the page was read since the last eviction round. */
   touched = false
 
