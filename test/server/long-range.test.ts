@@ -167,6 +167,22 @@ test('RangeStream counts keys at an old revision in time slices', async (t) => {
   t.ok(rig.clock.slices > 3, `${rig.clock.slices} slices`)
 })
 
+test('a message of RangeStream stays small where large values follow small ones', async (t) => {
+  const rig = new RangeFixture()
+  for (let at = 0; at < 100; at++) rig.put(`z${at}`, 'v'.repeat(100_000))
+  const service = createKvService(rig.member, { clock: rig.time.clock, maxTxnOps: 128 })
+  const sent: Uint8Array[] = []
+  const replies = {
+    sendEncoded: (bytes: Uint8Array) => sent.push(bytes) > 0,
+  } as unknown as ReplySink<RangeStreamResponse>
+  const call = { signal: new AbortController().signal } as RpcCallContext
+  await service.RangeStream(allKeys(), replies, call)
+  const pages = sent.map((bytes) => codec('etcdserverpb.RangeStreamResponse').decode(bytes))
+  t.equal(pages.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).length, KEYS + 100)
+  const longest = Math.max(...sent.map(({ length }) => length))
+  t.ok(longest < 700_000, `the longest has ${longest} bytes`)
+})
+
 test('a long Range reads one revision despite concurrent writes and compactions', async (t) => {
   for (const seed of seedsOf(t, 4)) {
     const random = seededRandom(seed)

@@ -50,8 +50,12 @@ import { checkReader, checkTxnReader } from '../auth/read-permission.ts'
 
 /** The keys in the first page of a streamed range, as in etcd. */
 const FIRST_PAGE_KEYS = 10
-/** The target size of later pages. A page is built in one go, so it is smaller than etcd's. */
-const PAGE_BYTES = 128 * 1024
+/**
+ * The limits of later pages. A page is built in one go, so it is smaller than etcd's. Either limit
+ * takes about two milliseconds to reach.
+ */
+const PAGE_KEYS = 400
+const PAGE_BYTES = 512 * 1024
 
 const streamReply = codec('etcdserverpb.RangeStreamResponse')
 
@@ -192,7 +196,7 @@ async function streamRange(
   while (!call.aborted) {
     checkSame(member, store)
     checkReader(member, call, request)
-    const { kvs, last, count, more } = pages.next(keys)
+    const { kvs, last, count, more } = pages.next(keys, PAGE_BYTES)
     if (last || kvs.length > 0) {
       const header = last ? headerOf(member, pages.headerRevision) : undefined
       const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })
@@ -200,14 +204,8 @@ async function streamRange(
       slices.worked(bytes.length)
       if (last) return
       if (!flowing) await replies.drained()
-      keys = nextPageKeys(keys, bytes.length)
+      keys = PAGE_KEYS
     }
     await slices.next()
   }
-}
-
-/** Doubles the page while it is small, halves it when it is large. */
-function nextPageKeys(keys: number, bytes: number): number {
-  if (bytes > PAGE_BYTES) return Math.max(1, Math.floor(keys / 2))
-  return bytes * 2 <= PAGE_BYTES ? keys * 2 : keys
 }

@@ -3,6 +3,7 @@ import type { KeyIndexHit } from '../key-index/hit.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { IncrementalKeyCounter } from '../key-index/key-count.ts'
 import { RangePutReader } from '../history/page-reader.ts'
+import { storedBytes } from './measured-range.ts'
 import { rangeAnswer, wantsKeys, type RangeReplyKeyValue } from './range.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
@@ -48,9 +49,10 @@ export class PagedRangeReader {
 
   /**
    * Returns up to `keysMax` more keys; possibly none, since at most `LOOKS_MAX` are examined.
-   * Throws `compacted` if the revision was compacted meanwhile.
+   * The part ends with the key that reaches `bytesMax`. Throws `compacted` if the revision was
+   * compacted meanwhile.
    */
-  next(keysMax: number): RangePage {
+  next(keysMax: number, bytesMax = Infinity): RangePage {
     readRevision(this.#view, this.revision)
     const kvs: RangeReplyKeyValue[] = []
     const limit = Math.min(keysMax, this.#limit - this.#answered)
@@ -62,11 +64,17 @@ export class PagedRangeReader {
       }
       const { to } = this.#rest
       let next: KeyIndexHit | undefined
-      this.#rest = visitHits(this.#view, this.#rest, search, LOOKS_MAX, (hit) => {
+      let bytes = 0
+      this.#rest = visitHits(this.#view, this.#rest, search, LOOKS_MAX, (hit, keyBytes) => {
         // Examine one more key, to learn whether this part is the last.
-        if (kvs.length === limit) next = hit
-        else kvs.push(rangeAnswer(hit, this.#request))
-        return next === undefined
+        if (kvs.length === limit || bytes >= bytesMax) {
+          next = hit
+          return false
+        }
+        const kv = rangeAnswer(hit, this.#request)
+        kvs.push(kv)
+        bytes += Math.max(storedBytes(kv), keyBytes)
+        return true
       })
       if (next !== undefined) this.#rest = { from: next.key, to }
       this.#answered += kvs.length
