@@ -21,6 +21,8 @@ export const METRICS = {
   idleCpu: { title: '% of a core', digits: 2, moreIsBetter: false },
   written: { title: 'to disk, bytes/call', digits: 0, moreIsBetter: false },
   writtenHourly: { title: 'to disk, MB an hour', digits: 1, moreIsBetter: false },
+  writtenMb: { title: 'MB written, as the process counts', digits: 0, moreIsBetter: false },
+  deviceMb: { title: 'MB that the device took', digits: 0, moreIsBetter: false },
   disk: { title: 'disk MB', digits: 0, moreIsBetter: false },
   serving: { title: 'start to serving, ms', digits: 0, moreIsBetter: false },
   gap: { title: 'gap ms', digits: 0, moreIsBetter: false },

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -6,6 +7,8 @@ import { becomesTrue } from './until.ts'
 /** The unit of CPU time in /proc. */
 const TICK_MS = 10
 const BLOCK_BYTES = 512
+/** The field of a block device's `stat` file. */
+const WRITTEN_BLOCKS_AT = 6
 const MEGABYTE = 1024 * 1024
 /** The file system type of tmpfs in statfs(2). */
 const TMPFS = 0x01021994
@@ -69,6 +72,21 @@ export interface Usage {
 /** The total usage of these processes. Throws if one has exited. */
 export function usageOf(pids: readonly number[]): Usage {
   return { cpuMs: cpuMs(pids), diskBytes: sumOf(pids, 'io', /^write_bytes: (\d+)$/m) }
+}
+
+/**
+ * The bytes that the block device under `dir` has taken from all processes, with the file system's
+ * own writes. It flushes that file system first. Undefined without such a device, as on btrfs.
+ *
+ * A process's own count can be far from this. It has neither the file system's journal nor only the
+ * blocks that were changed: Linux counts a whole folio of the page cache for one changed byte.
+ */
+export function deviceBytes(dir: string): number | undefined {
+  const device = execFileSync('stat', ['--format=%Hd:%Ld', dir], { encoding: 'utf8' }).trim()
+  const counts = `/sys/dev/block/${device}/stat`
+  if (!existsSync(counts)) return undefined
+  execFileSync('sync', ['--file-system', dir])
+  return Number(readFileSync(counts, 'utf8').trim().split(/\s+/)[WRITTEN_BLOCKS_AT]) * BLOCK_BYTES
 }
 
 /** The cost per call, in CPU microseconds and bytes written. */

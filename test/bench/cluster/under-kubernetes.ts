@@ -6,7 +6,7 @@ import type { Contender } from '../../harness/store/contender.ts'
 import type { Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
-import { cpuMs, residentMb } from '../../harness/usage.ts'
+import { deviceBytes, residentMb, usageOf } from '../../harness/usage.ts'
 import { addNodes, measureRollout } from './rollout.ts'
 import { Stack } from '../../harness/control-plane/stack.ts'
 
@@ -18,14 +18,18 @@ const STAGES = [
     name: 'under Kubernetes, 600 pods three times',
     marks: { cpuSeconds: ratio(0.9, 0.4), rss: ratio(1.2, 0.8) },
   },
-  { name: 'under Kubernetes, the next three times', marks: { cpuSeconds: ratio(0.6, 0.25) } },
+  {
+    name: 'under Kubernetes, the next three times',
+    marks: { cpuSeconds: ratio(0.6, 0.25), writtenMb: ratio(1, 0.5), deviceMb: ratio(1, 0.5) },
+  },
 ]
 
 /** What a reader of the figures must know. */
 export const UNDER_METHOD: string =
   `kube-apiserver, the controller manager and the scheduler start and delete ${PODS} pods on ` +
   `${NODES} simulated nodes. Only the store's processes count. Memory is what is resident ` +
-  "at the end, with etcd's mapped file. Keelson has MALLOC_ARENA_MAX=1, as in its release."
+  "at the end, with etcd's mapped file. Keelson has MALLOC_ARENA_MAX=1, as in its release. " +
+  "The device's count includes all other writes to the file system of TMPDIR."
 
 /** The targets are those of one member. */
 export const UNDER_CASES: readonly Titled[] = [1, 3].flatMap((members) =>
@@ -50,14 +54,31 @@ export async function measureUnder(
       await addNodes(world, NODES)
       for (const on of needed) {
         progress(on.name)
-        const pids = stack.storePids
-        const before = cpuMs(pids)
-        for (let time = 0; time < TIMES; time++) await measureRollout(stack, world, pods)
-        found.set(on, { cpuSeconds: (cpuMs(pids) - before) / 1000, rss: residentMb(pids) })
+        const rollOut = async (): Promise<void> => {
+          for (let time = 0; time < TIMES; time++) await measureRollout(stack, world, pods)
+        }
+        found.set(on, await storeCostOf(stack, rollOut))
       }
     } finally {
       await stack.stop()
     }
   }
   return found
+}
+
+async function storeCostOf(
+  { place: { dir }, storePids }: Stack,
+  work: () => Promise<void>,
+): Promise<Figures> {
+  const takenBefore = deviceBytes(dir)
+  const before = usageOf(storePids)
+  await work()
+  const after = usageOf(storePids)
+  const taken = deviceBytes(dir)
+  return {
+    cpuSeconds: (after.cpuMs - before.cpuMs) / 1000,
+    rss: residentMb(storePids),
+    writtenMb: (after.diskBytes - before.diskBytes) / 1e6,
+    ...(taken !== undefined && { deviceMb: (taken - (takenBefore ?? 0)) / 1e6 }),
+  }
 }

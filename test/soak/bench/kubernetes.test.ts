@@ -10,12 +10,13 @@ const noKubernetes = upstreamVersion() === undefined && 'Kubernetes is not on PA
 const noRoot = process.getuid?.() !== 0 && 'it needs root'
 
 void test(
-  "the benchmark under Kubernetes measures only the store's CPU and memory",
+  "the benchmark under Kubernetes measures only the store's CPU, memory and writes",
   { skip: noKubernetes },
   async (t) => {
     const [figures] = (await measureUnder(keelson(), UNDER_CASES.slice(0, 1), () => {}, 5)).values()
-    const { cpuSeconds = 0, rss = 0 } = figures ?? {}
+    const { cpuSeconds = 0, rss = 0, writtenMb = 0 } = figures ?? {}
     t.ok(cpuSeconds > 0 && rss > 40 && rss < 200, `${cpuSeconds} s, ${rss} MB`)
+    t.ok(writtenMb > 0 && writtenMb < 100, `${writtenMb} MB written`)
   },
 )
 
