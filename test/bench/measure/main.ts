@@ -7,7 +7,7 @@ import { measureApiStall } from './api-stall.ts'
 import { measureDamage, type Part } from './block-damage.ts'
 import { measureDurability } from './durability.ts'
 import { measureFailover } from './failover-gap.ts'
-import { LARGE_WORKS, measureLargeStore, type LargeWork } from './large-store.ts'
+import { LARGE_WORKS, measureLargeStore, type LargeWork } from './large/large-store.ts'
 import { measureMachineMemory } from './machine-memory.ts'
 import { showJson, showTable, type Measurement } from './measurement.ts'
 import { measureLeaks, type LeakOptions } from './leaks/leaks.ts'
@@ -29,7 +29,9 @@ interface Flags extends OverloadOptions, Omit<LeakOptions, 'tell'> {
   readonly peerBin?: string
   readonly valueBytes: number
   readonly members: number
-  readonly work: readonly LargeWork[]
+  readonly callers: number
+  readonly aloneSeconds: number
+  readonly work?: readonly LargeWork[]
   readonly dataDir?: string
   readonly output: 'text' | 'json'
 }
@@ -64,10 +66,10 @@ function program(): Command {
   )
     .option('--value-bytes <n>', 'size of a value', wholeNumber, 8192)
     .option('--members <n>', 'number of members', wholeNumber, 1)
+    .option('--callers <n>', 'callers that put and get meanwhile', wholeNumber, 1)
+    .option('--alone-seconds <n>', 'how long they run before each task', wholeNumber, 10)
     .option('--data-dir <dir>', 'keep the cluster here, and reuse it in the next run')
-    .addOption(
-      new Option('--work <names...>', 'tasks to measure').choices(LARGE_WORKS).default(LARGE_WORKS),
-    )
+    .addOption(new Option('--work <names...>', 'measure only these').choices(LARGE_WORKS))
   add(measure, 'leases', 'lateness of lease expiry, at 500 a second', ['leases', 5_000], (flags) =>
     measureLeases(flags.leases),
   )

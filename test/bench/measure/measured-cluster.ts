@@ -24,12 +24,7 @@ export class MeasuredCluster {
 
   private constructor(processes: RunningCluster) {
     this.processes = processes
-    this.client = connect({
-      endpoints: processes.members.map(({ url }) => url),
-      openChannel: (url) => http2Engine.connect(url),
-      clock: realClock,
-      random: realRandom(),
-    })
+    this.client = this.connectTo(processes.members)
   }
 
   /** Runs `measure` on a cluster, and always stops the cluster afterwards. */
@@ -50,6 +45,16 @@ export class MeasuredCluster {
       if (dir !== undefined) await Promise.all(processes.members.map((one) => one.end('SIGTERM')))
       await processes.stop()
     }
+  }
+
+  /** A further client, which the caller closes. */
+  connectTo(members: readonly Member[]): Client {
+    return connect({
+      endpoints: members.map(({ url }) => url),
+      openChannel: (url) => http2Engine.connect(url),
+      clock: realClock,
+      random: realRandom(),
+    })
   }
 
   /** Returns the leader once every running member follows it. */
