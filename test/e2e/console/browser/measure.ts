@@ -1,5 +1,5 @@
 // `node dist/test/e2e/console/browser/measure.js idle large`, with TAP_TIMEOUT=0, prints the
-// console's figures in docs/performance.md. It needs Chromium and a quiet machine.
+// console's figures; see test/bench/README.md. It needs Chromium and a quiet machine.
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { test } from 'tap'
 import { op } from '../../../../src/client/index.ts'
