@@ -1,5 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
 import {
   equalBytes,
@@ -191,14 +192,13 @@ test('value files take only a share of the descriptors that the process may have
   await files.close()
 })
 
-test('a pass over a store fetches the next value file, once and one at a time', async (t) => {
-  const fetched: number[] = []
-  const readAhead = createReadAhead({ prefetch: async (file) => void fetched.push(file) })
-  for (const files of [[1, 1, 5], [1], [5, 2], [2]]) {
-    for (const file of files) readAhead(file)
-    await Promise.resolve()
-  }
-  t.strictSame(fetched, [2, 6, 3])
+test('a pass over a store prefetches each next value file once, when the folder is free', (t) => {
+  const asked: number[] = []
+  const prefetch = (file: number) => (asked.push(file) === 2 ? undefined : Promise.resolve())
+  const readAhead = createReadAhead({ prefetch })
+  for (const file of [1, 1, 5, 5, 5, 1, 2]) readAhead(file)
+  t.strictSame(asked, [2, 6, 6, 3])
+  t.end()
 })
 
 const LINUX = { skip: process.platform !== 'linux' && 'it needs /proc' }
@@ -211,7 +211,9 @@ void test('a prefetch reads a whole value file, and keeps no descriptor', LINUX,
   const readBytes = () => Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))?.[1])
   const descriptors = readdirSync('/dev/fd').length
   const before = readBytes()
-  await files.prefetch(1)
+  const running = files.prefetch(1)
+  t.equal(files.prefetch(1), undefined, 'only one runs at a time')
+  await running
   await files.prefetch(2)
   t.ok(readBytes() - before >= VALUE_LIMITS.fileBytes)
   t.equal(readdirSync('/dev/fd').length, descriptors)
@@ -229,6 +231,22 @@ test('garbage in value files stays bounded even if every file holds a live value
   t.ok((await store.size()) < 1.1 * 101_000)
   const kept = Array.from({ length: 100 }, (_, at) => 10 * at)
   t.ok(kept.every((at) => equalBytes(store.get(bytes(`k${at}`)) ?? VALUE, valueOf(at))))
+  await store.close()
+})
+
+test("a defragmentation waits for a short scan, such as the scrubber's, and finishes", async (t) => {
+  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000, pendingWrites: 256 }
+  const disk = new MemoryDisk({ clock: rushingClock(), random: seededRandom(1), valueLimits })
+  const store = await disk.open('state-1')
+  const value = PAGE.subarray(0, 1000)
+  for (let at = 0; at < 200; at++) await putPage(store, at % 5 ? `k${at}` : 'hot', value)
+  const before = await store.size()
+  const scan = store.scan({ limit: 12 })[Symbol.asyncIterator]()
+  await scan.next()
+  const sizeAfter = store.compact().then(() => store.size())
+  await wait(100)
+  await scan.return?.()
+  t.ok((await sizeAfter) < before - 2 * valueLimits.fileBytes)
   await store.close()
 })
 

@@ -3,7 +3,7 @@ import { open as openHandle, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { assert, EMPTY_BYTES, unzeroedBytes } from '../../../base/index.ts'
-import type { ValueExtent, ValueFolder } from '../values/value-folder.ts'
+import { VALUE_LIMITS, type ValueExtent, type ValueFolder } from '../values/value-folder.ts'
 import { asDiskError, levelError } from './errors.ts'
 import { isMissing, namesIn } from './files.ts'
 import { fileDescriptors, syncFile, syncFolder } from '../../../os/index.ts'
@@ -18,9 +18,9 @@ const NAME = /^\d+\.val$/
  */
 const FILLING = new Uint8Array(32 * 1024)
 const SHORT_BYTES = FILLING.length / 4
-/** A prefetch reads a usual file with one call, and each piece overwrites the one before it. */
+/** A prefetch is one call, whose pieces share a buffer. A file can be larger than its limit. */
 const PREFETCH_PIECE_BYTES = 64 * 1024
-const PREFETCH_PIECES = 272
+const PREFETCH_PIECES = (2 * VALUE_LIMITS.fileBytes) / PREFETCH_PIECE_BYTES
 
 const openFd = promisify(open)
 const closeFd = promisify(close)
@@ -51,6 +51,7 @@ export class ValueLogFiles implements ValueFolder {
   readonly #descriptorsMax: () => number
   #openMax: number | undefined
   #tail: AppendableValueFile | undefined
+  #isPrefetching = false
   #isClosed = false
 
   constructor(
@@ -146,16 +147,10 @@ export class ValueLogFiles implements ValueFolder {
     }
   }
 
-  /** Node has no `posix_fadvise`, so this reads the file, and discards what it reads. */
-  async prefetch(file: number): Promise<void> {
-    try {
-      const handle = await openHandle(this.nameOf(file))
-      const piece = unzeroedBytes(PREFETCH_PIECE_BYTES)
-      const pieces = Array.from({ length: PREFETCH_PIECES }, () => piece)
-      await handle.readv(pieces, 0).finally(() => handle.close())
-    } catch {
-      // The read of a value reports what is wrong with its file.
-    }
+  prefetch(file: number): Promise<void> | undefined {
+    if (this.#isPrefetching) return undefined
+    this.#isPrefetching = true
+    return readIntoCache(this.nameOf(file)).finally(() => (this.#isPrefetching = false))
   }
 
   /** Closes it first: the last close of a deleted file would free its blocks on this thread. */
@@ -209,6 +204,18 @@ export class ValueLogFiles implements ValueFolder {
     const fd = this.#tail?.fd
     this.#tail = undefined
     if (fd !== undefined) await closeFd(fd)
+  }
+}
+
+/** Node has no `posix_fadvise`, so this reads the file, and discards what it reads. */
+async function readIntoCache(path: string): Promise<void> {
+  try {
+    const handle = await openHandle(path)
+    const piece = unzeroedBytes(PREFETCH_PIECE_BYTES)
+    const pieces = Array.from({ length: PREFETCH_PIECES }, () => piece)
+    await handle.readv(pieces, 0).finally(() => handle.close())
+  } catch {
+    // The read of a value reports what is wrong with its file.
   }
 }
 

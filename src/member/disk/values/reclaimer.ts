@@ -1,4 +1,4 @@
-import { latin1ToBytes, type DiskWrite } from '../../../base/index.ts'
+import { deferred, latin1ToBytes, type DiskWrite } from '../../../base/index.ts'
 import type { ValueFileLiveBytes } from './file-usage.ts'
 import { encodePointer } from './pointer.ts'
 import { inParts, readValues } from './value-reads.ts'
@@ -10,6 +10,13 @@ const DEAD_SHARE = 1 / 2
 const DEFRAGMENT_SHARE = 1 / 16
 /** Values are moved in batches of this size, between which other batches take their turn. */
 const MOVE_BYTES = 1024 * 1024
+
+/** A scan or a snapshot, which may read any file that existed when it began. */
+interface ValueFileReader {
+  /** Whether it ends within moments, so that a defragmentation can wait for it. */
+  readonly isBrief: boolean
+  readonly ended: Promise<void>
+}
 
 /** The store that a reclaimer works for. */
 export interface ValueFileReclaimerHost {
@@ -25,9 +32,9 @@ export interface ValueFileReclaimerHost {
 export class ValueFileReclaimer {
   readonly #parts: ValueFileStoreParts
   readonly #host: ValueFileReclaimerHost
-  readonly #readers = new Set<object>()
+  readonly #readers = new Set<ValueFileReader>()
   /** Empty files, each with the readers that may still point to it. */
-  readonly #doomed = new Map<number, readonly object[]>()
+  readonly #doomed = new Map<number, readonly ValueFileReader[]>()
   /** The files that a defragmentation has yet to move. */
   #sparse: ValueFileLiveBytes[] = []
   #work: Promise<void> = Promise.resolve()
@@ -39,11 +46,13 @@ export class ValueFileReclaimer {
   }
 
   /** Keeps all present files until the returned function is called. */
-  pin(): () => void {
-    const reader = {}
+  pin(kind: 'brief' | 'long'): () => void {
+    const { promise: ended, resolve: end } = deferred<void>()
+    const reader = { isBrief: kind === 'brief', ended }
     this.#readers.add(reader)
     return () => {
       this.#readers.delete(reader)
+      end()
       if (this.#doomed.size > 0) this.wake()
     }
   }
@@ -61,18 +70,24 @@ export class ValueFileReclaimer {
   }
 
   /**
-   * Rewrites every file that has a notable share of dead bytes. If a reader keeps an emptied file,
-   * it resolves early, and the rest follows when that reader ends.
+   * Rewrites every file that has a notable share of dead bytes. If a long reader keeps an emptied
+   * file, it resolves early, and the rest follows when that reader ends.
    */
-  defragment(): Promise<void> {
+  async defragment(): Promise<void> {
     const { usage } = this.#parts
     const isSparse = (use: ValueFileLiveBytes): boolean => deadShareOf(use) > DEFRAGMENT_SHARE
-    return this.#queue(async () => {
+    await this.#queue(async () => {
       if (usage.newest === 0) return
       if (isSparse(usage.of(usage.newest))) await this.#host.inTurn((writer) => writer.rotate())
       this.#sparse = usage.sealed.filter(isSparse)
       await this.#reclaim()
     })
+    while ((this.#sparse.length > 0 || this.#doomed.size > 0) && !this.#host.isClosing()) {
+      const holders = [...this.#doomed.values()].flat().filter((one) => this.#readers.has(one))
+      if (!holders.every(({ isBrief }) => isBrief)) return
+      await Promise.all(holders.map(({ ended }) => ended))
+      await this.#queue(() => this.#reclaim())
+    }
   }
 
   /** Resolves when the work that was begun has ended. */

@@ -79,7 +79,7 @@ export class ValueFileStore implements OrderedKeyValueDb {
     this.#assertOpen()
     const inner = this.#parts.inner.snapshot()
     const view = { inner, folder: this.#parts.folder, pending: new Map(this.#writer.pending) }
-    const unpin = this.#reclaimer.pin()
+    const unpin = this.#reclaimer.pin('long')
     return {
       get: (key) => getValue(view, key),
       scan: (range) => scanValues(view, range),
@@ -147,7 +147,7 @@ export class ValueFileStore implements OrderedKeyValueDb {
   }
 
   async *#scanPinned(view: ValueFileReadView, range: DiskScanOptions): ValueFileScan {
-    const unpin = this.#reclaimer.pin()
+    const unpin = this.#reclaimer.pin(range.limit === undefined ? 'long' : 'brief')
     try {
       yield* scanValues(view, range)
     } finally {

@@ -21,8 +21,11 @@ export interface ValueFolder {
   read(extent: ValueExtent): Promise<Uint8Array>
   /** May use the memory of `scratch`, if that is large enough. */
   readNow(extent: ValueExtent, scratch?: Uint8Array): Uint8Array
-  /** Brings a file into the system's cache, if it exists. It never rejects. */
-  prefetch(file: number): Promise<void>
+  /**
+   * Brings a file into the system's cache, if it exists, and never rejects. Returns undefined and
+   * does nothing while another prefetch runs, which leaves threads for the log's writes.
+   */
+  prefetch(file: number): Promise<void> | undefined
   remove(file: number): Promise<void>
   /** The file's name in messages. */
   nameOf(file: number): string
