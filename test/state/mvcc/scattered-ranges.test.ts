@@ -133,3 +133,20 @@ test('large records are read singly from the first range on, also after a restar
   }
   t.end()
 })
+
+test('a step of a compaction reads few pages, however large their records are', (t) => {
+  const { backend, store, put } = filledStore([], undefined, { ...PAGES, pageBytes: 64 * 1024 })
+  const keys = KEYS.slice(0, 200)
+  const everyOther = keys.filter((_, at) => at % 2 === 0)
+  for (const key of [...keys, ...everyOther]) put(key, key.padEnd(50_000, '.'))
+  store.compact(store.revision)
+  let mostReads = 0
+  for (let isDone = false; !isDone;) {
+    backend.wholeReads = 0
+    isDone = store.compactStep(500)
+    mostReads = Math.max(mostReads, backend.wholeReads)
+  }
+  t.ok(mostReads > 0 && mostReads <= 6, `${mostReads} pages of 200 kB in one step`)
+  t.equal(store.historyStats().records, keys.length)
+  t.end()
+})

@@ -17,12 +17,12 @@ export class CompactionHashes {
     this.#pending = hasher
   }
 
-  /** Hashes about `recordsMax` records. Returns true when the compaction may remove history. */
-  step(recordsMax: number): boolean {
+  /** Does about `workMax` of work. Returns true when the compaction may remove history. */
+  step(workMax: number): boolean {
     const hasher = this.#pending
     if (hasher === undefined) return true
-    const end = hasher.recordsRead + recordsMax
-    while (hasher.step()) if (hasher.recordsRead >= end) return false
+    const end = hasher.workDone + workMax
+    while (hasher.step()) if (hasher.workDone >= end) return false
     if (this.#hashes.push(hasher.result) > HASHES_KEPT) this.#hashes.shift()
     this.#pending = undefined
     return true

@@ -5,7 +5,7 @@ import {
   writeUint32,
   writeVarint,
 } from '../../../base/index.ts'
-import { type HistoryPage, type HistoryPosition } from './page.ts'
+import { workOfPage, type HistoryPage, type HistoryPosition } from './page.ts'
 import { findKeys } from '../range/range.ts'
 import { keyAt } from './record.ts'
 import { readRevision, type MvccReadView } from '../view.ts'
@@ -43,7 +43,7 @@ export class HistoryHasher {
   readonly #putPlace = this.#deletePlace.subarray(0, -1)
   #next: HistoryPosition = { main: 0, sub: 0 }
   #hash = crc32c(BUCKET)
-  #recordsRead = 0
+  #workDone = 0
 
   /** A `revision` of 0 is the newest. Throws `futureRevision` or `compacted`. */
   constructor(view: MvccReadView, revision: number) {
@@ -61,7 +61,7 @@ export class HistoryHasher {
     const { pages } = this.#view
     const page = pages.passedPage(this.#next)
     if (page === undefined) return false
-    this.#recordsRead += page.count
+    this.#workDone += workOfPage(page)
     for (let at = page.find(this.#next.main, this.#next.sub); at < page.count; at++) {
       if (page.mainAt(at) > this.revision) return false
       if (page.mainAt(at) > this.compactRevision || this.#isKept(page, at)) this.#add(page, at)
@@ -72,9 +72,9 @@ export class HistoryHasher {
     return true
   }
 
-  /** A measure of the work done so far. */
-  get recordsRead(): number {
-    return this.#recordsRead
+  /** The work done so far; see {@link workOfPage}. */
+  get workDone(): number {
+    return this.#workDone
   }
 
   /** The hash of the pages read so far. */

@@ -38,8 +38,8 @@ export class PageOutlines {
     slot.outline = block
   }
 
-  /** Call it before the slot gets another page. */
-  drop(slot: HistoryPageSummary): void {
+  /** Call it before the slot's `count` changes. */
+  release(slot: HistoryPageSummary): void {
     if (slot.outline !== undefined) this.#arena.give(slot.outline, slot.count)
     slot.outline = undefined
     slot.readPart = undefined

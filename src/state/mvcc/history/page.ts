@@ -298,3 +298,8 @@ export function parsePageKey(key: Uint8Array): HistoryPosition {
   if (!Number.isSafeInteger(main)) throw new MvccError('damaged', 'revision of a page key')
   return { main, sub: readUint32(key, 9) }
 }
+
+/** The work of reading a page, in small records. A kilobyte of a large record counts as one. */
+export function workOfPage({ count, used }: Pick<HistoryPage, 'count' | 'used'>): number {
+  return Math.max(count, Math.floor(used / 1024))
+}

@@ -1,4 +1,9 @@
-import { assert, type StateMachineBackend, type SortedKeySequence } from '../../../base/index.ts'
+import {
+  assert,
+  type StateMachineBackend,
+  type SortedKeySequence,
+  type ValuePartReader,
+} from '../../../base/index.ts'
 import type { EncodedMessage, KeyValue } from '../../../proto/generated/messages.ts'
 import { all, copyInto, copyRecords } from './copy-records.ts'
 import { addMarks, deadKey, placeName, readMarks } from './dead-marks.ts'
@@ -8,6 +13,7 @@ import {
   HistoryPage,
   pageKey,
   parsePageKey,
+  workOfPage,
   type HistoryPosition,
   type HistoryWriteVisitor,
 } from './page.ts'
@@ -176,7 +182,7 @@ export class HistoryPages implements HistoryPutReader {
     if (slot === undefined || slot === this.#open || slot.outline !== undefined) return
     // A compaction may have rewritten or removed the page since it was read.
     const isSame = slot.main === page.main && slot.sub === page.sub && slot.used === page.used
-    if (isSame && this.#readsParts(slot)) this.#outlines.add(slot, page)
+    if (isSame && this.#findPartReader(slot) !== undefined) this.#outlines.add(slot, page)
   }
 
   /**
@@ -186,7 +192,7 @@ export class HistoryPages implements HistoryPutReader {
   singleRecord(main: number, sub: number): Uint8Array | undefined {
     const slot = this.#slots[this.#slotOf(main, sub)]
     if (slot?.outline === undefined || slot.page !== undefined) return undefined
-    if (!this.#readsParts(slot)) return undefined
+    if (this.#findPartReader(slot) === undefined) return undefined
     const record = this.#outlines.record(slot, main, sub)
     if (record === undefined) slot.readPart = undefined
     return record
@@ -269,7 +275,7 @@ export class HistoryPages implements HistoryPutReader {
 
   /**
    * Moves a page's live records into the previous page if they fit, or else into a new page.
-   * Returns the number of records processed. Nothing is cached, to spare the garbage collector.
+   * Returns the work that it has done. Nothing is cached, to spare the garbage collector.
    */
   #rewrite(
     slot: HistoryPageSummary,
@@ -282,6 +288,7 @@ export class HistoryPages implements HistoryPutReader {
       return count
     }
     const page = slot.page ?? this.#read(slot)
+    const work = workOfPage(page)
     const kept: number[] = []
     let bytes = 0
     for (let at = 0; at < page.count; at++) {
@@ -291,19 +298,19 @@ export class HistoryPages implements HistoryPutReader {
     }
     this.#remove(slot)
     const [first] = kept
-    if (first === undefined) return count
+    if (first === undefined) return work
     if (before !== undefined && before.used + bytes <= this.#options.pageBytes) {
       const joined = before.page ?? this.#read(before)
       const whole = copyRecords(joined, all(joined), joined.used + bytes)
       if (whole.takes(page.mainAt(page.count - 1), bytes)) {
         this.#replace(before, copyInto(whole, page, kept))
-        return count + before.count
+        return work + workOfPage(before)
       }
     }
     slot.main = page.mainAt(first)
     slot.sub = page.subAt(first)
     this.#replace(slot, copyRecords(page, kept, bytes))
-    return count
+    return work
   }
 
   #mark(slot: HistoryPageSummary): void {
@@ -317,7 +324,7 @@ export class HistoryPages implements HistoryPutReader {
     this.#backend.del(pageKey(slot))
     if (slot.marked) this.#backend.del(deadKey(slot))
     this.#cache.forget(slot)
-    this.#outlines.drop(slot)
+    this.#outlines.release(slot)
     this.#closedBytes -= slot.used
     slot.count = 0
     slot.used = 0
@@ -327,7 +334,7 @@ export class HistoryPages implements HistoryPutReader {
 
   #replace(slot: HistoryPageSummary, page: HistoryPage): void {
     this.#cache.forget(slot)
-    this.#outlines.drop(slot)
+    this.#outlines.release(slot)
     this.#closedBytes += page.used - slot.used
     slot.count = page.count
     slot.used = page.used
@@ -339,9 +346,9 @@ export class HistoryPages implements HistoryPutReader {
     if (page.used >= page.count * OUTLINED_RECORD_BYTES) this.#outlines.add(slot, page)
   }
 
-  /** Whether the backend can read parts of a page. */
-  #readsParts(slot: HistoryPageSummary): boolean {
-    return (slot.readPart ??= this.#backend.partsOf?.(pageKey(slot))) !== undefined
+  /** Keeps it in the slot. Undefined if the backend cannot read parts of this page. */
+  #findPartReader(slot: HistoryPageSummary): ValuePartReader | undefined {
+    return (slot.readPart ??= this.#backend.partsOf?.(pageKey(slot)))
   }
 
   #pageFor(place: HistoryPosition, bytes: number): HistoryPage {
