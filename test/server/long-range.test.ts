@@ -152,7 +152,11 @@ test('a Range at a revision before a mass delete counts as expensive', (t) => {
 
 test('RangeStream counts keys at an old revision in time slices', async (t) => {
   const rig = new RangeFixture()
-  const service = createKvService(rig.member, { clock: rig.time.clock, maxTxnOps: 128 })
+  const service = createKvService(rig.member, {
+    clock: rig.time.clock,
+    maxRequestBytes: 1_500_000,
+    maxTxnOps: 128,
+  })
   const sent: Uint8Array[] = []
   const replies = {
     sendEncoded: (bytes: Uint8Array) => sent.push(bytes) > 0,
@@ -170,7 +174,11 @@ test('RangeStream counts keys at an old revision in time slices', async (t) => {
 test('a message of RangeStream stays small where large values follow small ones', async (t) => {
   const rig = new RangeFixture()
   for (let at = 0; at < 100; at++) rig.put(`z${at}`, 'v'.repeat(100_000))
-  const service = createKvService(rig.member, { clock: rig.time.clock, maxTxnOps: 128 })
+  const service = createKvService(rig.member, {
+    clock: rig.time.clock,
+    maxRequestBytes: 1_500_000,
+    maxTxnOps: 128,
+  })
   const sent: Uint8Array[] = []
   const replies = {
     sendEncoded: (bytes: Uint8Array) => sent.push(bytes) > 0,

@@ -153,7 +153,12 @@ test('with --metrics extensive, ranges and watch sends are timed', async (t) => 
   const leader = leaderOf(cluster)
   for (let at = 0; at < 2001; at++) await put(world, leader, `k${at}`)
   const workTimes = new CallWorkHistograms(world.clock)
-  const kv = createKvService(leader, { clock: world.clock, maxTxnOps: 128, workTimes })
+  const kv = createKvService(leader, {
+    clock: world.clock,
+    maxRequestBytes: 1_500_000,
+    maxTxnOps: 128,
+    workTimes,
+  })
   const context = { signal: FOREVER, aborted: false, metadata: new Map(), peer: 'test' }
   const range = async (request: Init<RangeRequest>): Promise<unknown> => {
     const wire = codec('etcdserverpb.RangeRequest')

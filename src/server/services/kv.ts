@@ -51,8 +51,8 @@ import { checkReader, checkTxnReader } from '../auth/read-permission.ts'
 /** The keys in the first page of a streamed range, as in etcd. */
 const FIRST_PAGE_KEYS = 10
 /**
- * The limits of later pages. A page is built in one go, so it is smaller than etcd's. Either limit
- * takes about two milliseconds to reach.
+ * The limits of later pages. A page is built in one go, so it is smaller than etcd's. From cached
+ * files, either limit takes about two milliseconds to reach.
  */
 const PAGE_KEYS = 400
 const PAGE_BYTES = 512 * 1024
@@ -62,7 +62,7 @@ const streamReply = codec('etcdserverpb.RangeStreamResponse')
 /** etcd's KV service on one member. */
 export function createKvService(
   member: Member,
-  options: Pick<EtcdServiceOptions, 'clock' | 'maxTxnOps' | 'workTimes'>,
+  options: Pick<EtcdServiceOptions, 'clock' | 'maxRequestBytes' | 'maxTxnOps' | 'workTimes'>,
 ): ServiceImplementation<'etcdserverpb.KV'> {
   const reads = new ReadScheduler(member, options.clock)
   /** Counts a read, and throws if a limit refuses it. */
@@ -115,7 +115,9 @@ export function createKvService(
         return streamWhole(replies, await longRange(member, request, call, time, account))
       }
       if (!request.serializable) await member.linearizable()
-      await streamRange(member, request, replies, call, new ClientSlices(time, account))
+      // etcd sizes its pages by the limit of a request.
+      const pageBytes = Math.min(PAGE_BYTES, options.maxRequestBytes)
+      await streamRange(member, request, replies, call, new ClientSlices(time, account), pageBytes)
     },
 
     Put: (request, call) => {
@@ -189,6 +191,7 @@ async function streamRange(
   replies: ReplySink<RangeStreamResponse>,
   call: RpcCallContext,
   slices: ClientSlices,
+  pageBytes: number,
 ): Promise<void> {
   const { store } = member
   const pages = new PagedRangeReader(store, request)
@@ -196,7 +199,7 @@ async function streamRange(
   while (!call.aborted) {
     checkSame(member, store)
     checkReader(member, call, request)
-    const { kvs, last, count, more } = pages.next(keys, PAGE_BYTES)
+    const { kvs, last, count, more } = pages.next(keys, pageBytes)
     if (last || kvs.length > 0) {
       const header = last ? headerOf(member, pages.headerRevision) : undefined
       const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })

@@ -17,13 +17,15 @@ export function snapshotHandler(
     let bytes = 0
     log.info('sending database snapshot to client', { peer: call.peer })
     try {
-      for await (const { blob, remainingBytes } of writeBackup(pinned, clock, STORAGE_VERSION)) {
+      const pieces = writeBackup(pinned, clock, STORAGE_VERSION, call.signal)
+      for await (const { blob, remainingBytes } of pieces) {
         if (call.aborted) return
         bytes += blob.length
         const flowing = replies.send({ remainingBytes, blob, version: STORAGE_VERSION })
         if (!flowing) await replies.drained()
       }
     } catch (error) {
+      if (call.aborted && error === call.signal.reason) return
       checkSame(member, store)
       throw error
     } finally {
