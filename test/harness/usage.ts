@@ -78,8 +78,8 @@ export function usageOf(pids: readonly number[]): Usage {
  * The bytes that the block device under `dir` has taken from all processes, with the file system's
  * own writes. It flushes that file system first. Undefined without such a device, as on btrfs.
  *
- * A process's own count can be far from this. It has neither the file system's journal nor only the
- * blocks that were changed: Linux counts a whole folio of the page cache for one changed byte.
+ * A process's own count can be far from this. It leaves out the file system's journal, and includes
+ * a whole folio of the page cache for one changed byte.
  */
 export function deviceBytes(dir: string): number | undefined {
   const device = execFileSync('stat', ['--format=%Hd:%Ld', dir], { encoding: 'utf8' }).trim()

@@ -147,6 +147,7 @@ export const ON_HOST_NETWORK = [
 export const ALONE = [
   'e2e/bench/api',
   'e2e/bench/command',
+  'e2e/bench/large',
   'soak/bench/compare',
   'soak/bench/go',
   'soak/bench/kubernetes',

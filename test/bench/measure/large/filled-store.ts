@@ -9,6 +9,7 @@ const TXN_BYTES = 512 * 1024
 const IN_FLIGHT = 8
 /** Consecutive puts go to keys this far apart. It is a prime, so that they reach every key. */
 const STRIDE = 7919
+const RUN_PUTS = 22
 const TRIES = 5
 
 /** The cluster under measurement, and what it holds. */
@@ -23,26 +24,33 @@ export async function fill(store: FilledStore): Promise<void> {
   const { count } = await store.cluster.client.range(prefix(KEY_PREFIX), { countOnly: true })
   if (count >= store.keys) return
   // The transactions that were in flight at an interruption may have left gaps.
-  await putKeys(store, Math.max(count - 10 * IN_FLIGHT * TXN_KEYS, 0), 1)
+  const from = Math.max(count - 10 * IN_FLIGHT * TXN_KEYS, 0)
+  await putKeys(store, store.keys - from, (at) => from + at)
 }
 
-/** Puts every `step`th key again, which leaves garbage in all of the store's files. */
-export function scatterGarbage(store: FilledStore, step: number): Promise<void> {
-  return putKeys(store, 0, step)
+/**
+ * Repeats a tenth of the fill's puts, in runs that are spread over its history. A run is long enough
+ * that a compaction rewrites its pages. Each `tenth`, from 0 to 9, has other runs.
+ */
+export function scatterGarbage(store: FilledStore, tenth: number): Promise<void> {
+  const runs = Math.floor(store.keys / (10 * RUN_PUTS))
+  const startOf = (run: number): number => (10 * run + tenth) * RUN_PUTS
+  return putKeys(
+    store,
+    runs * RUN_PUTS,
+    (at) => startOf(Math.floor(at / RUN_PUTS)) + (at % RUN_PUTS),
+  )
 }
 
-function putKeys(store: FilledStore, from: number, step: number): Promise<void> {
+/** `placeOf` gives each put's place in the order of the fill. */
+function putKeys(store: FilledStore, puts: number, placeOf: (at: number) => number): Promise<void> {
   const { cluster, keys, valueBytes } = store
   const stride = keys % STRIDE === 0 ? keys - 1 : STRIDE
-  const puts = Math.ceil((keys - from) / step)
   const txnKeys = Math.min(TXN_KEYS, Math.ceil(TXN_BYTES / valueBytes))
   return repeat(Math.ceil(puts / txnKeys), IN_FLIGHT, (txn) => {
     const first = txn * txnKeys
     const length = Math.min(txnKeys, puts - first)
-    const numbers = Array.from(
-      { length },
-      (_, at) => ((from + (first + at) * step) * stride) % keys,
-    )
+    const numbers = Array.from({ length }, (_, at) => (placeOf(first + at) * stride) % keys)
     return putAll(cluster.client, numbers, valueBytes)
   })
 }

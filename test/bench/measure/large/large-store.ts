@@ -63,7 +63,7 @@ type Row = { readonly [Column in (typeof COLUMNS)[number]]?: number }
 /**
  * Measures the start of a large store, and the longest put with and without each long task. Also
  * measures the disk's longest sync meanwhile, which is latency that no store could avoid. It passes
- * if no task causes an election or a failed call, and the members have the same keys in the end.
+ * if nothing causes an election or a failed call, and the members have the same keys in the end.
  */
 export function measureLargeStore(options: LargeStoreOptions): Promise<Measurement> {
   const { dataDir: keptDir, megabytes, members, report, valueBytes } = options
@@ -72,13 +72,23 @@ export function measureLargeStore(options: LargeStoreOptions): Promise<Measureme
   const measure = async (cluster: MeasuredCluster): Promise<Measurement> => {
     const store = { cluster, keys: Math.ceil((megabytes * 1e6) / valueBytes), valueBytes }
     const rows = new Map<string, Row>()
-    const note = (work: string, figures: Row): void => {
-      rows.set(work, { ...figures, ...footprintOf(cluster) })
+    const note = async (work: string, run: () => Promise<Row>): Promise<void> => {
+      const termBefore = await termOf(cluster)
+      const figures = await run()
+      // Members that all start anew must hold an election.
+      const elections = (await termOf(cluster)) - termBefore
+      rows.set(work, {
+        ...figures,
+        ...footprintOf(cluster),
+        ...(work !== 'start' && { elections }),
+      })
       report(`${work}: ${rounded(figures.s ?? 0)} s`)
     }
-    note('fill', { s: (await timed(() => fill(store))) / 1000 })
+    await note('fill', async () => ({ s: (await timed(() => fill(store))) / 1000 }))
     for (const work of LARGE_WORKS.filter(isChosen)) {
-      note(work, await (work === 'start' ? restart(cluster) : measureTask(work, store, options)))
+      await note(work, () =>
+        work === 'start' ? restart(cluster) : measureTask(work, store, options),
+      )
     }
     const areEqual = await haveEqualKeys(cluster)
     if (!areEqual) report('the members have different keys')
@@ -116,8 +126,6 @@ async function measureTask(
   try {
     const run = await prepareTask(task, store, { client, leader, leaving })
     await wait(Math.min(REST_MS, 1000 * aloneSeconds))
-    const term = async (): Promise<number> => (await client.status(leader.url)).raftTerm
-    const termBefore = await term()
     const alone = await loadBeside(store, client, callers, () => wait(1000 * aloneSeconds))
     const longestSync = probeSyncs(dir, SYNC_MS)
     const beside = await loadBeside(store, client, callers, run).catch(async (error: unknown) => {
@@ -136,11 +144,14 @@ async function measureTask(
       'sync ms': await longestSync(),
       'goal ms': GOAL_MS,
       'failed calls': failures.length,
-      elections: (await term()) - termBefore,
     }
   } finally {
     client.close()
   }
+}
+
+async function termOf(cluster: MeasuredCluster): Promise<number> {
+  return (await cluster.client.status((await cluster.leader()).url)).raftTerm
 }
 
 async function haveEqualKeys({ client, processes }: MeasuredCluster): Promise<boolean> {

@@ -1,17 +1,19 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { Client } from '../../../../src/client/index.ts'
 import { MAIN } from '../../../../src/run/program-path.ts'
 import type { Member } from '../../../harness/store/member.ts'
-import { eventually } from '../../../harness/until.ts'
+import { until } from '../../../harness/until.ts'
+import { diskMb } from '../../../harness/usage.ts'
 import { scatterGarbage, type FilledStore } from './filled-store.ts'
 
 export const TASK_TIMEOUT_MS = 1_800_000
-/** Every nth key is rewritten before a compaction. */
-const REPLACED_STEP = 10
+/** A member is removed only once its peers have been connected for this long. */
+const STEADY_MS = 5000
 const PROMOTE_PAUSE_MS = 200
 
 /** What runs beside the load, in this order. `restore` uses the file from `save`. */
@@ -27,7 +29,7 @@ export const LARGE_TASKS = [
 export type LargeTask = (typeof LARGE_TASKS)[number]
 
 /** The members that a task concerns, and a client of those that stay. */
-export interface TaskPlace {
+export interface TaskMembers {
   readonly leader: Member
   /** The follower that `replace` replaces. */
   readonly leaving: Member | undefined
@@ -38,7 +40,7 @@ export interface TaskPlace {
 export async function prepareTask(
   task: LargeTask,
   store: FilledStore,
-  { client, leader, leaving }: TaskPlace,
+  { client, leader, leaving }: TaskMembers,
 ): Promise<() => Promise<void>> {
   const endpoints = `--endpoints=${leader.url}`
   const { dir } = store.cluster.processes
@@ -46,12 +48,12 @@ export async function prepareTask(
   const restored = join(dir, 'restored')
   switch (task) {
     case 'compact':
-      await scatterGarbage(store, REPLACED_STEP)
+      await scatterGarbage(store, 0)
       return () => compact(client)
     case 'defragment':
-      await scatterGarbage(store, REPLACED_STEP)
+      await scatterGarbage(store, 1)
       await compact(client)
-      return () => keelson('defrag', endpoints, `--command-timeout=${TASK_TIMEOUT_MS}ms`)
+      return () => defragment(store.cluster.processes.members, leader)
     case 'stream':
       return () => streamBackup(store, leader)
     case 'save':
@@ -63,6 +65,7 @@ export async function prepareTask(
       return () => keelson('snapshot', 'restore', file, `--data-dir=${restored}`)
     case 'replace':
       if (leaving === undefined) throw new Error('the task replace needs --members 3')
+      await wait(STEADY_MS)
       return () => replace(client, leaving)
   }
 }
@@ -72,6 +75,21 @@ async function compact(client: Client): Promise<void> {
   await client.compact(revision, { physical: true, timeoutMs: TASK_TIMEOUT_MS })
 }
 
+/** Defragments one member after another. The leader has surely finished its compaction. */
+async function defragment(members: readonly Member[], leader: Member): Promise<void> {
+  const before = await stateMb(leader)
+  const endpoints = `--endpoints=${members.map(({ url }) => url).join(',')}`
+  await keelson('defrag', endpoints, `--command-timeout=${TASK_TIMEOUT_MS}ms`)
+  const after = await stateMb(leader)
+  if (after >= before) throw new Error(`the leader's state went from ${before} MB to ${after} MB`)
+}
+
+async function stateMb({ dataDir }: Member): Promise<number> {
+  const folder = join(dataDir, 'member')
+  const states = (await readdir(folder)).filter((name) => name.startsWith('state-'))
+  return diskMb(states.map((name) => join(folder, name)))
+}
+
 /** Checks a backup and discards it, as if it went to another machine's disk. */
 async function streamBackup(store: FilledStore, leader: Member): Promise<void> {
   const client = store.cluster.connectTo([leader])
@@ -79,7 +97,9 @@ async function streamBackup(store: FilledStore, leader: Member): Promise<void> {
   let last: Uint8Array = new Uint8Array(0)
   let bytes = 0
   try {
-    for await (const { blob } of client.snapshot()) {
+    for await (const { blob } of client.snapshot({
+      signal: AbortSignal.timeout(TASK_TIMEOUT_MS),
+    })) {
       hash.update(last)
       last = blob
       bytes += blob.length
@@ -100,11 +120,16 @@ async function replace(client: Client, member: Member): Promise<void> {
   const { addedId } = await client.membership.add([member.peer], { learner: true })
   member.launch('--initial-cluster-state=existing')
   await member.ready(TASK_TIMEOUT_MS)
-  const promote = (): Promise<unknown> => client.membership.promote(addedId)
-  await eventually('the new member is promoted', promote, TASK_TIMEOUT_MS, PROMOTE_PAUSE_MS)
+  const isPromoted = async (): Promise<boolean> => {
+    if (!member.running) throw new Error(`the new member has ended: ${member.lastLogLine()}`)
+    // The leader refuses until the learner has caught up.
+    await client.membership.promote(addedId).catch(() => {})
+    return (await client.members()).some(({ id, isLearner }) => id === addedId && !isLearner)
+  }
+  await until('the new member is promoted', isPromoted, TASK_TIMEOUT_MS, PROMOTE_PAUSE_MS)
 }
 
 /** Runs a `keelson` command in its own process. */
 async function keelson(...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(process.execPath, [MAIN, ...args])
+  await promisify(execFile)(process.execPath, [MAIN, ...args], { timeout: TASK_TIMEOUT_MS })
 }
