@@ -82,7 +82,7 @@ export class DiskSpaceTracker {
   async #holdReserve(freeBytes: number): Promise<number> {
     let free = freeBytes
     for (const file of RESERVE) {
-      if (!(await this.#holds(file)) && free >= AMPLE * file.bytes) free -= await this.#create(file)
+      if (!(await this.#holds(file)) && free >= AMPLE * file.bytes) free = await this.#create(file)
     }
     return free
   }
@@ -93,7 +93,7 @@ export class DiskSpaceTracker {
     for (const file of HEADROOM) {
       const isHeld = await this.#holds(file)
       if (isHeld && free < RELEASE_BELOW_BYTES) free += await this.#release(file)
-      else if (!isHeld && free >= HOLD_FROM_BYTES) free -= await this.#create(file)
+      else if (!isHeld && free >= HOLD_FROM_BYTES) free = await this.#create(file)
     }
     return free
   }
@@ -104,10 +104,11 @@ export class DiskSpaceTracker {
     return this.#held.has(file)
   }
 
+  /** Returns the free space afterwards. Another program may have taken some of it meanwhile. */
   async #create(file: ReserveFile): Promise<number> {
     await this.#disk.writeFile(file.path, new Uint8Array(file.bytes))
     this.#held.add(file)
-    return file.bytes
+    return this.#disk.freeBytes()
   }
 
   async #release(file: ReserveFile): Promise<number> {

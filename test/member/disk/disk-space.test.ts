@@ -66,3 +66,14 @@ test('a member that starts on a full disk deletes all its reserve files to free 
   await useReserve(disk)
   t.equal(state.freeMib, 80)
 })
+
+test('a member stops creating reserve files when another program fills the disk meanwhile', async (t) => {
+  const { disk, state } = diskWith(500)
+  const write = disk.writeFile.bind(disk)
+  disk.writeFile = async (path, bytes) => {
+    await write(path, bytes)
+    if (state.writes === 3) state.freeMib = 40
+  }
+  await new DiskSpaceTracker(disk).look()
+  t.equal(state.freeMib, 40)
+})
