@@ -155,6 +155,8 @@ export const ALONE = [
   'e2e/addons/federation',
   'e2e/store/full-device',
   'e2e/twin/store/overload',
+  // Its bursts must cause no election, and do where a member gets a tenth of a core.
+  'e2e/twin/store/limits',
   // These compare how long members take to start, or hold short leases over slow links.
   'e2e/twin/network/',
   'e2e/twin/store/membership',

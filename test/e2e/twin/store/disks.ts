@@ -13,9 +13,8 @@ async function fillDisk(run: Run, role: Role, leftBytes: number, down?: Role): P
   const cluster = await startMembers(run, { adapt: (command) => disk.mount(command) })
   const roles = await rolesOf(cluster)
   if (down !== undefined) await roles[down].end('SIGKILL')
+  await disk.untilAllocated(roles[role].pid)
   const fault = async (): Promise<void> => {
-    // Both stores allocate space in advance soon after their start.
-    await wait(1500)
     await disk.fill(roles[role].pid, leftBytes)
     await wait(2000)
   }

@@ -1,15 +1,20 @@
 import { mkdtemp, open, rmdir, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { untilUnchanged } from '../../../harness/until.ts'
 import type { Run } from '../scenario.ts'
 
 /** etcd allocates two log files of 64 MB in advance. */
 const DISK_BYTES = 256 * 1024 * 1024
+/** Keelson looks at its disk twice a second. */
+const STEADY_MS = 1500
 
 /** A small file system for each member that gets one. Only that member's namespace has it. */
 export interface OwnDisk {
   /** The command line of a member on this disk. */
   mount(command: readonly string[]): string[]
+  /** Waits until an idle member has allocated its space, as both stores do after their start. */
+  untilAllocated(pid: number): Promise<void>
   /** Takes all space but `leftBytes` from a running member. */
   fill(pid: number, leftBytes: number): Promise<void>
 }
@@ -29,6 +34,10 @@ export async function ownDisk(run: Run): Promise<OwnDisk> {
       ...command,
       `--data-dir=${dir}/data`,
     ],
+    untilAllocated(pid) {
+      const free = async () => (await statfs(`/proc/${pid}/root${dir}`)).bavail
+      return untilUnchanged('the free space stays the same', free, STEADY_MS)
+    },
     async fill(pid, leftBytes) {
       const inside = `/proc/${pid}/root${dir}`
       const { bavail, blocks, bsize } = await statfs(inside)
