@@ -55,6 +55,7 @@ export class SimProcessDisk implements MemberDataDisk {
     return {
       batch: (writes, options) => this.#ask(() => store.batch(writes, options)),
       get: (key) => store.get(key),
+      partsOf: (key) => store.partsOf?.(key),
       scan: (range) => this.#scan(store.scan(range)),
       snapshot: () => this.#snapshot(store.snapshot()),
       size: () => this.#ask(() => store.size()),
