@@ -2,7 +2,6 @@ import { test } from 'tap'
 import { SILENT_LOG, type DiskScanOptions } from '../../src/base/index.ts'
 import type { Member } from '../../src/member/index.ts'
 import { realClock } from '../../src/os/index.ts'
-import type { SnapshotRequest } from '../../src/proto/index.ts'
 import type { RpcCallContext } from '../../src/rpc/index.ts'
 import { snapshotHandler } from '../../src/server/services/snapshot.ts'
 import { LEASE_PREFIX } from '../../src/state/lease/index.ts'
@@ -28,6 +27,6 @@ test('a snapshot that is cancelled before its first byte stops reading the state
     },
   } as RpcCallContext
   const handle = snapshotHandler(member, { clock: realClock, log: SILENT_LOG })
-  await handle({} as SnapshotRequest, undefined as never, call)
+  await handle({}, undefined as never, call)
   t.ok(isClosed)
 })

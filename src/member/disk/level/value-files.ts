@@ -213,7 +213,11 @@ async function readIntoCache(path: string): Promise<void> {
     const handle = await openHandle(path)
     const piece = unzeroedBytes(PREFETCH_PIECE_BYTES)
     const pieces = Array.from({ length: PREFETCH_PIECES }, () => piece)
-    await handle.readv(pieces, 0).finally(() => handle.close())
+    try {
+      await handle.readv(pieces, 0)
+    } finally {
+      await handle.close()
+    }
   } catch {
     // The read of a value reports what is wrong with its file.
   }
