@@ -33,7 +33,7 @@ const MEASURED_KEYS = 100
 const ANSWERED_KEYS = 10
 /** The approximate size limit of one piece of a reply. */
 const PIECE_KEYS = 250
-const PIECE_BYTES = 64 * 1024
+const PIECE_BYTES = 256 * 1024
 /** How long a reader delays compaction. A slower one may find its revision compacted. */
 const PINNED_MS = 30_000
 
