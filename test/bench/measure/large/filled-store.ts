@@ -29,8 +29,8 @@ export async function fill(store: FilledStore): Promise<void> {
 }
 
 /**
- * Repeats a tenth of the fill's puts, in runs that are spread over its history. A run is long enough
- * that a compaction rewrites its pages. Each `tenth`, from 0 to 9, has other runs.
+ * Repeats a tenth of the fill's puts, in runs that are spread over its history. A run is long
+ * enough that a compaction rewrites its pages. Each `tenth`, from 0 to 9, has other runs.
  */
 export function scatterGarbage(store: FilledStore, tenth: number): Promise<void> {
   const runs = Math.floor(store.keys / (10 * RUN_PUTS))
