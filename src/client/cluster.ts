@@ -2,6 +2,7 @@ import { method, type Member, type StatusResponse } from '../proto/index.ts'
 import { RpcError } from '../rpc/index.ts'
 import type { RetryingCaller, RequestOptions } from './caller.ts'
 import { checkedId } from './checks.ts'
+import { ClientError } from './error.ts'
 
 const memberListMethod = method('etcdserverpb.Cluster', 'MemberList')
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
@@ -92,7 +93,9 @@ export function callCompact(
   options: RequestOptions & { readonly physical?: boolean | undefined },
 ): Promise<void> {
   const { physical, ...rest } = options
-  const plan = { ...rest, name: 'the compaction', kind: 'repeatable' } as const
+  // A large store takes minutes, and only the first attempt can wait for the end.
+  const attemptTimeoutMs = physical === true ? Infinity : undefined
+  const plan = { ...rest, attemptTimeoutMs, name: 'the compaction', kind: 'repeatable' } as const
   return caller.run(plan, async (channel, call, again) => {
     try {
       await channel.unary(compactMethod, { revision, physical }, call)
@@ -100,6 +103,9 @@ export function callCompact(
       // An earlier attempt succeeded, but its reply was lost.
       const done = error instanceof RpcError && error.message.includes(COMPACTED)
       if (!again || !done) throw error
+      if (physical !== true) return
+      const text = 'the history is compacted, but it is unknown whether it has left the disk yet'
+      throw new ClientError('unknownOutcome', text, { cause: error })
     }
   })
 }

@@ -1,5 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { test } from 'tap'
+import { sleep } from '../../src/base/index.ts'
 import { freePort, realClock, realRandom } from '../../src/os/index.ts'
 import {
   between,
@@ -340,6 +341,24 @@ test('the client retries idempotent writes: lease grant, lease revoke and compac
   for (const each of own.members) each.answer = lose
   const chosen = own.clock.settle(own.client.lease.grant(10, { id: 77n }))
   await t.rejects(chosen, { code: 'unknownOutcome' }, 'an id of the caller says nothing')
+})
+
+test('a physical compaction succeeds only when a member has reported its end', async (t) => {
+  const physical = { physical: true, timeoutMs: 60_000 }
+  const compacted = () => {
+    throw new RpcError('OutOfRange', 'etcdserver: mvcc: required revision has been compacted')
+  }
+  const slow = world(2)
+  slow.member(1).answer = () => sleep(slow.clock, 20_000).then(() => ({}))
+  slow.member(2).answer = compacted
+  const began = slow.clock.now()
+  await slow.clock.settle(slow.client.compact(5, physical))
+  t.ok(slow.clock.now() - began >= 20_000)
+
+  const lost = world(2)
+  lost.member(1).answer = unavailable('connection lost')
+  lost.member(2).answer = compacted
+  await t.rejects(lost.clock.settle(lost.client.compact(5, physical)), { code: 'unknownOutcome' })
 })
 
 test('the client sends put options, and decodes the member list and status', async (t) => {
