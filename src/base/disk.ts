@@ -1,4 +1,4 @@
-import { concatBytes } from './bytes.ts'
+import { bytesToLatin1, concatBytes } from './bytes.ts'
 import { KeelsonError } from './error.ts'
 
 /** One change in a batch. */
@@ -47,10 +47,23 @@ export type ValuePartReader = (start: number, length: number, into: Uint8Array) 
 
 /** What reads see, pinned at one moment. Must be closed. */
 export interface DiskStoreReadView {
-  get(key: Uint8Array): Uint8Array | undefined
   /** Slices of consecutive records, each of at most a few hundred or about 256 KiB. */
-  scan(range: DiskScanOptions): AsyncIterable<readonly (readonly [Uint8Array, Uint8Array])[]>
+  scan(
+    range: Omit<DiskScanOptions, 'reverse'>,
+  ): AsyncIterable<readonly (readonly [Uint8Array, Uint8Array])[]>
   close(): Promise<void>
+}
+
+/** Reads a small range into memory, and returns a function that looks its keys up. */
+export async function loadRange(
+  view: Pick<DiskStoreReadView, 'scan'>,
+  range: DiskKeyRange,
+): Promise<(key: Uint8Array) => Uint8Array | undefined> {
+  const values = new Map<string, Uint8Array>()
+  for await (const slice of view.scan(range)) {
+    for (const [key, value] of slice) values.set(bytesToLatin1(key), value)
+  }
+  return (key) => values.get(bytesToLatin1(key))
 }
 
 /**

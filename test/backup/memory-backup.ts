@@ -1,12 +1,7 @@
 import { createStateMachine, type StateMachine } from '../../src/state/apply/index.ts'
 import { EtcdDatabaseReader, writeBackup } from '../../src/backup/index.ts'
 import { restoreState, type StateRestoreCounts } from '../../src/backup/restore-state.ts'
-import {
-  equalBytes,
-  latin1ToBytes,
-  type Clock,
-  type DiskStoreReadView,
-} from '../../src/base/index.ts'
+import { latin1ToBytes, type Clock, type DiskStoreReadView } from '../../src/base/index.ts'
 import { realClock } from '../../src/os/index.ts'
 import { copyOf, restoredMachine } from '../state/apply/machine-world.ts'
 import { sourceOf } from './bolt/random-database.ts'
@@ -21,7 +16,6 @@ function pinned(backend: MemoryBackend): DiskStoreReadView {
   const sorted = [...records].map(([key, value]) => [latin1ToBytes(key), value] as const)
   sorted.sort(([a], [b]) => Buffer.compare(a, b))
   return {
-    get: (key) => sorted.find(([other]) => equalBytes(other, key))?.[1],
     async *scan({ gte, lt }) {
       for (const record of sorted) {
         const from = gte === undefined || Buffer.compare(record[0], gte) >= 0

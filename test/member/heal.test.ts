@@ -580,21 +580,22 @@ function harming(
     ...hanging(disk, () => false),
     open: async (path, visit) => {
       const store = await hanging(disk, () => false).open(path)
-      const read = <Reads extends Pick<OrderedKeyValueDb, 'get' | 'scan'>>(
-        reads: Reads,
-      ): Reads => ({
+      const read = <Reads extends Pick<OrderedKeyValueDb, 'scan'>>(reads: Reads): Reads => ({
         ...reads,
-        get: (key) => {
-          const value = reads.get(key)
-          return value && harmed(path, value)
-        },
         scan: async function* (range) {
           for await (const slice of reads.scan(range)) {
             yield slice.map(([key, value]) => [key, harmed(path, value)] as const)
           }
         },
       })
-      const changed: OrderedKeyValueDb = { ...read(store), snapshot: () => read(store.snapshot()) }
+      const changed: OrderedKeyValueDb = {
+        ...read(store),
+        get: (key) => {
+          const value = store.get(key)
+          return value && harmed(path, value)
+        },
+        snapshot: () => read(store.snapshot()),
+      }
       return showRecords(changed, visit)
     },
   }

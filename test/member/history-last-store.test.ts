@@ -5,10 +5,12 @@ import {
   bytesToLatin1,
   concatBytes,
   latin1ToBytes,
+  loadRange,
   seededRandom,
   type DiskScanOptions,
   type DiskStoreReadView,
   type DiskWrite,
+  type OrderedKeyValueDb,
   type Random,
 } from '../../src/base/index.ts'
 import { openHistoryLast } from '../../src/member/disk/history-last-store.ts'
@@ -140,13 +142,13 @@ function put(key: Uint8Array, random: Random): DiskWrite {
 
 /** Where reads and the map differ, in words. */
 async function difference(
-  reads: Pick<DiskStoreReadView, 'get' | 'scan'>,
+  reads: DiskStoreReadView | OrderedKeyValueDb,
   map: ReadonlyMap<string, string> | undefined,
   random: Random,
 ): Promise<string | undefined> {
   const all = [...(map ?? [])].toSorted(([a], [b]) => (a < b ? -1 : 1))
   for (const key of [...MARKS, ...OTHERS, pageKey({ main: 3, sub: 0 })]) {
-    const value = reads.get(key)
+    const value = 'get' in reads ? reads.get(key) : (await loadRange(reads, { gte: key }))(key)
     if ((value && bytesToLatin1(value)) !== map?.get(bytesToLatin1(key))) return `get ${key.join()}`
   }
   const bound = (): Uint8Array =>
@@ -154,7 +156,7 @@ async function difference(
   const gte = bound()
   const lt = bound()
   const limit = random.below(9)
-  const reverse = random.below(2) === 0
+  const reverse = random.below(2) === 0 && 'get' in reads
   const ranges: DiskScanOptions[] = [
     {},
     { gte, limit },

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { concatBytes, latin1ToBytes, seededRandom } from '../../src/base/index.ts'
+import { concatBytes, aroundStore, latin1ToBytes, seededRandom } from '../../src/base/index.ts'
 import { readMirrored, writeMirrored } from '../../src/member/disk/checksummed-file.ts'
 import { reconcileWithVoteFile } from '../../src/member/disk/open-member.ts'
 import { appendToLog } from '../../src/member/disk/append-to-log.ts'
@@ -219,4 +219,22 @@ test('a state store written in several batches is valid only after the last', as
     else await t.rejects(again, { code: 'damaged' }, 'the half is not taken for all')
     t.equal(records, 2)
   }
+})
+
+test('an open state store reports an earlier version of a record as damage', async (t) => {
+  const key = latin1ToBytes('k1')
+  const inner = await newDisk().open('state-1')
+  let first: Uint8Array | undefined
+  const stale = aroundStore(inner, { get: () => (first ??= inner.get(key)) })
+  const store = await openStateStore(
+    Object.assign(newDisk(), { open: async () => stale }),
+    'state-1',
+  )
+  await store.batch([{ type: 'put', key, value: Uint8Array.of(1) }], SYNC)
+  t.strictSame(store.get(key), Uint8Array.of(1))
+  const outdated = { code: 'damaged', message: /the record 6b31 is outdated/ }
+  await store.batch([{ type: 'put', key, value: Uint8Array.of(2) }], SYNC)
+  t.throws(() => store.get(key), outdated)
+  await store.batch([{ type: 'del', key }], SYNC)
+  t.throws(() => store.get(key), outdated, 'also after its deletion')
 })

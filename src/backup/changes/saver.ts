@@ -1,9 +1,9 @@
 import { backoffMs, errorText, nap, showId, unlessAborted } from '../../base/index.ts'
 import { TimeSliceScheduler, type Clock, type DiskStoreReadView } from '../../base/index.ts'
-import { assert, type Log } from '../../base/index.ts'
+import { assert, loadRange, type Log } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import type { ChainPosition } from '../../proto/index.ts'
-import { readStateMeta, readStateMoment } from '../../state/apply/index.ts'
+import { readStateMeta, readStateMoment, STATE_META_KEYS } from '../../state/apply/index.ts'
 import type { ChangeArchiveCalls } from './archive.ts'
 import type { ChainTail } from './chain-file.ts'
 import { HistoryHold } from './history-hold.ts'
@@ -128,7 +128,7 @@ export class ChangeSaver {
     signal: AbortSignal,
   ): Promise<Result> {
     const { archive, clock, intervalMs, member } = this.#parts
-    const get = (key: Uint8Array): Uint8Array | undefined => pinned.get(key)
+    const get = await loadRange(pinned, STATE_META_KEYS)
     const moment = readStateMoment(get)
     assert(moment !== undefined, 'a leader has applied the first entry of its term')
     const { revision, changedIndex: index } = moment

@@ -52,8 +52,8 @@ class RecordChecksums {
   readonly #sums = new Map<string, number>()
   total = 0
 
-  has(key: Uint8Array): boolean {
-    return this.#sums.has(bytesToLatin1(key))
+  of(key: Uint8Array): number | undefined {
+    return this.#sums.get(bytesToLatin1(key))
   }
 
   /** Sets a record's sum; undefined means that the record was deleted. */
@@ -100,10 +100,16 @@ export class ChecksummedStore implements OrderedKeyValueDb {
 
   /** Must not be called for a key that is being written. */
   get(key: Uint8Array): Uint8Array | undefined {
-    const value = getFrom(this.#store, this.#path, key)
-    const isLost = value === undefined && this.#sums.has(key)
-    if (isLost) throw damaged(this.#path, `the record ${nameOf(key)} is gone`)
-    return value
+    const stored = this.#store.get(key)
+    const sum = this.#sums.of(key)
+    if (stored === undefined) {
+      if (sum === undefined) return undefined
+      throw damaged(this.#path, `the record ${nameOf(key)} is gone`)
+    }
+    const value = checked(this.#path, key, stored)
+    // An earlier version of a record has a valid checksum of its own.
+    if (readSum(stored, value.length) === sum) return value
+    throw damaged(this.#path, `the record ${nameOf(key)} is outdated`)
   }
 
   /** A part has no checksum here, so the caller must have its own. */
@@ -118,7 +124,6 @@ export class ChecksummedStore implements OrderedKeyValueDb {
   snapshot(): DiskStoreReadView {
     const pinned = this.#store.snapshot()
     return {
-      get: (key) => getFrom(pinned, this.#path, key),
       // A full scan feeds another member, so it must also detect missing records.
       scan: (range) =>
         isAll(range) ? scanAll(pinned, this.#path) : scanFrom(pinned, this.#path, range),
@@ -147,12 +152,7 @@ export class ChecksummedStore implements OrderedKeyValueDb {
   }
 }
 
-type ChecksummedReader = Pick<DiskStoreReadView, 'get' | 'scan'>
-
-function getFrom(reads: ChecksummedReader, path: string, key: Uint8Array): Uint8Array | undefined {
-  const stored = reads.get(key)
-  return stored === undefined ? undefined : checked(path, key, stored)
-}
+type ChecksummedReader = Pick<OrderedKeyValueDb, 'scan'>
 
 async function* scanFrom(
   reads: ChecksummedReader,
@@ -167,16 +167,15 @@ async function* scanFrom(
 
 /** All records. Throws at the end when some are missing. */
 async function* scanAll(reads: ChecksummedReader, path: string): ChecksummedScan {
-  const stored = reads.get(TOTAL_KEY)
+  let expected = 0
   let total = 0
   for await (const slice of reads.scan({})) {
-    const records = slice.filter(isRecord)
-    yield records.map(([key, value]) => [key, checked(path, key, value)] as const)
-    for (const [, value] of records) {
-      total = (total + readSum(value, value.length - SUM_BYTES)) >>> 0
+    yield slice.filter(isRecord).map(([key, value]) => [key, checked(path, key, value)] as const)
+    for (const [key, value] of slice) {
+      if (equalBytes(key, TOTAL_KEY)) expected = readSum(value, 0)
+      else total = (total + readSum(value, value.length - SUM_BYTES)) >>> 0
     }
   }
-  const expected = stored === undefined ? 0 : readSum(stored, 0)
   if (expected !== total) throw damaged(path, 'records are missing')
 }
 

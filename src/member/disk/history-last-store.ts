@@ -115,7 +115,7 @@ class HistoryLastStore implements Pick<OrderedKeyValueDb, 'batch' | 'get' | 'sca
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return getFrom(this.#store, this.#riding, key)
+    return riddenIn(this.#riding, key) ?? this.#store.get(storedKey(key))
   }
 
   scan(range: DiskScanOptions): MvccLastLayoutScan {
@@ -127,7 +127,6 @@ class HistoryLastStore implements Pick<OrderedKeyValueDb, 'batch' | 'get' | 'sca
     const pinned = this.#store.snapshot()
     const riding = this.#riding
     return {
-      get: (key) => getFrom(pinned, riding, key),
       scan: (range) => scanFrom(pinned, riding, range),
       close: () => pinned.close(),
     }
@@ -146,23 +145,13 @@ class HistoryLastStore implements Pick<OrderedKeyValueDb, 'batch' | 'get' | 'sca
   }
 }
 
-type MvccLastLayoutReader = Pick<DiskStoreReadView, 'get' | 'scan'>
-
-function getFrom(
-  reads: MvccLastLayoutReader,
-  riding: Marks,
-  key: Uint8Array,
-): Uint8Array | undefined {
-  return riddenIn(riding, key) ?? reads.get(storedKey(key))
-}
-
 /** The value of a mark in the newest rider, which is newer than the mark's own record. */
 function riddenIn(riding: Marks, key: Uint8Array): Uint8Array | undefined {
   return riding.size > 0 && isMark(key) ? riding.get(bytesToLatin1(key)) : undefined
 }
 
 async function* scanFrom(
-  reads: MvccLastLayoutReader,
+  reads: Pick<OrderedKeyValueDb, 'scan'>,
   riding: Marks,
   range: DiskScanOptions,
 ): MvccLastLayoutScan {

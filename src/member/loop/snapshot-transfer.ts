@@ -1,5 +1,6 @@
-import { readStateMeta } from '../../state/apply/index.ts'
-import { assert, DiskError, DurationHistogram, errorText, sleep } from '../../base/index.ts'
+import { readStateMeta, STATE_META_KEYS } from '../../state/apply/index.ts'
+import { assert, DiskError, DurationHistogram, errorText } from '../../base/index.ts'
+import { loadRange, sleep } from '../../base/index.ts'
 import type { Message, RaftStorageWrite } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 import { SNAPSHOT_BUCKETS } from '../metrics/buckets.ts'
@@ -211,7 +212,7 @@ export class RaftSnapshotTransfer {
   async #stream(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
     const pinned = await this.#storage.state.backend.snapshot()
     try {
-      const snapshot = readStateMeta((key) => pinned.get(key))
+      const snapshot = readStateMeta(await loadRange(pinned, STATE_META_KEYS))
       this.#deps.log.info('sending database snapshot', {
         to: message.to.toString(16),
         'snapshot-index': snapshot.index,

@@ -24,5 +24,5 @@ export type {
 export type { ApplyOutcome, ApplyReply } from './reply.ts'
 export { contentOf } from './run-request.ts'
 export type { RecordChange, RecordJournal } from './record-journal.ts'
-export { readStateMeta, readStateMoment } from './state-meta.ts'
+export { readStateMeta, readStateMoment, STATE_META_KEYS } from './state-meta.ts'
 export { createStateMachine, type RecordChecksumMark, type StateMachine } from './state-machine.ts'

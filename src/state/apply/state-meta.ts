@@ -1,6 +1,12 @@
 import type { ConfState } from '../../proto/generated/messages.ts'
-import { CONF_KEY, decodeConf, decodeMoment, decodePosition } from './position.ts'
+import { APPLY_PREFIX, CONF_KEY, decodeConf, decodeMoment, decodePosition } from './position.ts'
 import { EMPTY_CONF, POSITION_KEY, type AppliedMoment } from './position.ts'
+
+/** The range of all records that the functions here read. */
+export const STATE_META_KEYS = {
+  gte: Uint8Array.of(APPLY_PREFIX),
+  lt: Uint8Array.of(APPLY_PREFIX + 1),
+}
 
 /** The log position and Raft configuration of a stored state. */
 export interface StoredStatePosition {

@@ -68,7 +68,6 @@ export class SimProcessDisk implements MemberDataDisk {
 
   #snapshot(snapshot: DiskStoreReadView): DiskStoreReadView {
     return {
-      get: (key) => snapshot.get(key),
       scan: (range) => this.#scan(snapshot.scan(range)),
       close: () => this.#ask(() => snapshot.close()),
     }

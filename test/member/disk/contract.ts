@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes } from '../../../src/base/index.ts'
+import { compareBytes, equalBytes, loadRange } from '../../../src/base/index.ts'
 import type { MemberDataDisk, DiskScanOptions, DiskWrite } from '../../../src/base/index.ts'
 import {
   bytes,
@@ -104,7 +104,8 @@ export const diskChecks: readonly DiskCheck[] = [
     const done = written.then(() => (state.resolved = true))
     while (!state.resolved) {
       const snapshot = store.snapshot()
-      const seen = keys.filter((key) => snapshot.get(bytes(key)) !== undefined).length
+      const get = await loadRange(snapshot, {})
+      const seen = keys.filter((key) => get(bytes(key)) !== undefined).length
       must(seen === 0 || seen === keys.length, `${seen} of ${keys.length} changes are seen`)
       await snapshot.close()
       // Any disk call lets the write make progress.
@@ -164,17 +165,37 @@ export const diskChecks: readonly DiskCheck[] = [
     await store.batch([del('key0000'), put('key0001', 'new'), put('key9', 'new')], NO_SYNC)
     const second = store.snapshot()
     await store.batch([put('key9', 'newer')], SYNC)
-    mustRead(first, 'key0000', 'value0')
-    mustRead(first, 'key0001', 'value1')
-    mustRead(first, 'key9', undefined)
-    mustEqual(await collect(first.scan({})), before, 'its scan sees the same moment')
+    mustEqual(await collect(first.scan({})), before, 'its scan sees that moment')
     await first.close()
-    mustRead(second, 'key9', 'new')
-    mustRead(second, 'key0000', undefined)
+    const get = await loadRange(second, {})
+    mustRead({ get }, 'key9', 'new')
+    mustRead({ get }, 'key0000', undefined)
     await second.close()
     mustRead(store, 'key9', 'newer')
     await store.close()
   }),
+
+  check(
+    'the scans of a snapshot keep their ranges, and do not disturb each other',
+    async (factory) => {
+      const store = await filledStore(await factory.make(), 1000)
+      const [gte, lt] = [bytes('key0100'), bytes('key0900')]
+      const ranges = [{}, { gte }, { lt }, { gte, lt }, { gte, limit: 300 }, { gte: lt, lt: gte }]
+      const edges = [{ limit: 0 }, { limit: 256 }, { gte: bytes('z') }, { lt: bytes('key0256') }]
+      const all = [...ranges, ...edges]
+      const wanted = await Promise.all(all.map((range) => collect(store.scan(range))))
+      const snapshot = store.snapshot()
+      await store.batch([del('key0500'), put('key0501', 'new')], SYNC)
+      await store.compact()
+      const together = await Promise.all(all.map((range) => collect(snapshot.scan(range))))
+      for (const [at, range] of all.entries()) {
+        mustEqual(together[at] ?? [], wanted[at] ?? [], `range ${at} beside the others`)
+        mustEqual(await collect(snapshot.scan(range)), wanted[at] ?? [], `range ${at} alone`)
+      }
+      await snapshot.close()
+      await store.close()
+    },
+  ),
 
   check('a closed store keeps its unsynced writes for the next process', async (factory) => {
     const disk = await factory.make()

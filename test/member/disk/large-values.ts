@@ -1,8 +1,8 @@
 import { compareBytes, equalBytes, seededRandom } from '../../../src/base/index.ts'
 import type {
   MemberDataDisk,
-  DiskStoreReadView,
   DiskWrite,
+  OrderedKeyValueDb,
   Random,
 } from '../../../src/base/index.ts'
 import { bytes, collect, must, mustEqual, noise, text, type Pairs } from './fixture.ts'
@@ -37,7 +37,7 @@ export async function largeValuesFollowModel(
     const before = new Map(model)
     await Promise.all([write(20), store.compact()])
     await store.compact()
-    await mustMatch(pinned, before)
+    mustEqual(await collect(pinned.scan({})), pairsOf(before), 'a snapshot keeps its values')
     await pinned.close()
     await write(3)
     await mustMatch(store, model)
@@ -61,10 +61,7 @@ function draw(random: Random, model: Model): readonly DiskWrite[] {
   })
 }
 
-async function mustMatch(
-  reads: Pick<DiskStoreReadView, 'get' | 'scan'>,
-  model: Model,
-): Promise<void> {
+async function mustMatch(reads: OrderedKeyValueDb, model: Model): Promise<void> {
   for (let at = 0; at < KEYS; at++) {
     const found = reads.get(bytes(nameOf(at)))
     const value = model.get(nameOf(at))

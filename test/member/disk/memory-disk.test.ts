@@ -84,11 +84,7 @@ test('the disk contract test suite catches deliberately broken disks', async (t)
         scan: ({ limit: _, ...range }: DiskScanOptions) => store.scan(range),
       }),
       'a snapshot sees the moment': (store) => ({
-        snapshot: () => ({
-          get: (key) => store.get(key),
-          scan: (range) => store.scan(range),
-          close,
-        }),
+        snapshot: () => ({ scan: (range) => store.scan(range), close }),
       }),
       'in the order they were written': (store) => ({
         batch: async (writes, options) => {

@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
 import {
   equalBytes,
+  loadRange,
   seededRandom,
   SILENT_LOG,
   type OrderedKeyValueDb,
@@ -171,7 +172,8 @@ test('value files are deleted only after snapshots release them, and keep no des
   const pinned = store.snapshot()
   await store.batch(names.map(del), SYNC)
   await store.compact()
-  t.ok(names.every((name) => equalBytes(pinned.get(bytes(name)) ?? VALUE, PAGE)))
+  const get = await loadRange(pinned, {})
+  t.ok(names.every((name) => equalBytes(get(bytes(name)) ?? VALUE, PAGE)))
   await pinned.close()
   await store.compact()
   t.strictSame(valueFiles(join(folder, 'state-1')), ['000041.val'])

@@ -12,17 +12,12 @@ import type {
 import { compactParts, type CompactableLevelDb } from './compaction.ts'
 import { asDiskError, levelError } from './errors.ts'
 import { namesIn, walFiles } from './files.ts'
+import { LevelReadView, plain, scanLevel, type LevelDb, type LevelDbSlice } from './level-scans.ts'
 import { syncFile, syncFolder } from '../../../os/index.ts'
 import { scrubLevelFiles } from './scrub.ts'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/**
- * The limits of one scan slice. Another thread reads it, and waking that thread costs as much as
- * processing 64 KiB.
- */
-const SLICE_RECORDS = 256
-const SLICE_BYTES = 256 * 1024
 /** A batch is copied in pieces of this size, about a millisecond each. */
 const PIECE_BYTES = 512 * 1024
 /** A smaller store is not worth reopening to release its memory. */
@@ -30,10 +25,6 @@ const RELEASE_BYTES = 16 * 1024 * 1024
 /** All keys of a store lie between these two. */
 const FIRST_KEY = Uint8Array.of(0)
 const LAST_KEY = Uint8Array.of(0xff)
-
-type LevelDb = Level<Uint8Array, Uint8Array>
-type LevelDbSnapshot = ReturnType<LevelDb['snapshot']>
-type LevelDbScanChunk = readonly (readonly [Uint8Array, Uint8Array])[]
 
 export interface LevelStoreOptions {
   /** Called after the store has closed. */
@@ -107,24 +98,22 @@ class LevelStore implements OrderedKeyValueDb {
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen()
-    return getFrom(this.#db, this.#folder, key, undefined)
+    try {
+      const value = this.#db.getSync(key)
+      return value && plain(value)
+    } catch (error) {
+      throw levelError(error, this.#folder)
+    }
   }
 
-  scan(range: DiskScanOptions): AsyncIterable<LevelDbScanChunk> {
+  scan(range: DiskScanOptions): AsyncIterable<LevelDbSlice> {
     this.#assertOpen()
-    return scanFrom(this.#db, this.#folder, range, undefined)
+    return scanLevel(this.#db, this.#folder, range)
   }
 
   snapshot(): DiskStoreReadView {
     this.#assertOpen()
-    const db = this.#db
-    const folder = this.#folder
-    const pinned = db.snapshot()
-    return {
-      get: (key) => getFrom(db, folder, key, pinned),
-      scan: (range) => scanFrom(db, folder, range, pinned),
-      close: () => pinned.close(),
-    }
+    return new LevelReadView(this.#db, this.#folder)
   }
 
   async size(): Promise<number> {
@@ -199,54 +188,6 @@ class LevelStore implements OrderedKeyValueDb {
   #assertOpen(): void {
     assert(this.#closing === undefined, 'a closed store is not used')
   }
-}
-
-function getFrom(
-  db: LevelDb,
-  folder: string,
-  key: Uint8Array,
-  snapshot: LevelDbSnapshot | undefined,
-): Uint8Array | undefined {
-  try {
-    return plain(snapshot === undefined ? db.getSync(key) : db.getSync(key, { snapshot }))
-  } catch (error) {
-    throw levelError(error, folder)
-  }
-}
-
-async function* scanFrom(
-  db: LevelDb,
-  folder: string,
-  range: DiskScanOptions,
-  snapshot: LevelDbSnapshot | undefined,
-): AsyncGenerator<LevelDbScanChunk> {
-  const bounds = { ...range, highWaterMarkBytes: SLICE_BYTES }
-  const iterator = db.iterator(snapshot === undefined ? bounds : { ...bounds, snapshot })
-  const read = () => {
-    const slice = asDiskError(folder, () => iterator.nextv(SLICE_RECORDS))
-    // The error surfaces when the slice is awaited.
-    slice.catch(() => {})
-    return slice
-  }
-  // The next slice is read while this one is worked on.
-  let next = read()
-  try {
-    for (;;) {
-      const slice = await next
-      if (slice.length === 0) return
-      next = read()
-      yield slice.map(([key, value]) => [plain(key), plain(value)] as const)
-    }
-  } finally {
-    await iterator.close()
-  }
-}
-
-/** LevelDB returns Buffers, whose `slice` and JSON form differ from a Uint8Array's. */
-function plain<B extends Uint8Array | undefined>(bytes: B): B | Uint8Array {
-  return bytes === undefined
-    ? bytes
-    : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /** Bytes of a file; none when LevelDB has just deleted it. */

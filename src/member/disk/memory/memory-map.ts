@@ -17,7 +17,6 @@ interface MemoryMapVersion {
 
 /** A snapshot of the map, valid until it is released. */
 export interface MemoryMapSnapshot {
-  get(key: Uint8Array): Uint8Array | undefined
   /** The records of `range`, in slices as a real disk returns them. */
   slices(range: DiskScanOptions): Generator<MemoryMapScanChunk>
   release(): void
@@ -59,7 +58,6 @@ export class SortedMemoryMap {
     version.pins += 1
     let released = false
     return {
-      get: (key) => version.values.get(bytesToLatin1(key)),
       slices: (range) => slicesOf(version, range),
       release: () => {
         if (!released) version.pins -= 1

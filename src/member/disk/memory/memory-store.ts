@@ -143,10 +143,6 @@ class MemoryDiskStoreHandle implements OrderedKeyValueDb {
     this.#assertOpen()
     const pinned = this.#store.map.pin()
     return {
-      get: (key) => {
-        this.#assertRead()
-        return pinned.get(key)
-      },
       scan: (range) => this.#slowly(pinned.slices(range)),
       close: () => Promise.resolve(pinned.release()),
     }

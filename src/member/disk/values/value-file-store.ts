@@ -23,7 +23,7 @@ type ValueFileScan = ReturnType<OrderedKeyValueDb['scan']>
 export class ValueFileStore implements OrderedKeyValueDb {
   readonly #parts: ValueFileStoreParts
   readonly #writer: ValueFileBatchWriter
-  readonly #view: ValueFileReadView
+  readonly #view: ValueFileReadView<OrderedKeyValueDb>
   readonly #reclaimer: ValueFileReclaimer
   /** Settles with the newest turn of the writer. */
   #last: Promise<void> = Promise.resolve()
@@ -81,7 +81,6 @@ export class ValueFileStore implements OrderedKeyValueDb {
     const view = { inner, folder: this.#parts.folder, pending: new Map(this.#writer.pending) }
     const unpin = this.#reclaimer.pin('long')
     return {
-      get: (key) => getValue(view, key),
       scan: (range) => scanValues(view, range),
       close: () => {
         unpin()

@@ -1,10 +1,5 @@
 import { bytesToLatin1, compareBytes, equalBytes, storedValue } from '../../../base/index.ts'
-import type {
-  DiskScanOptions,
-  DiskStoreReadView,
-  OrderedKeyValueDb,
-  DiskWrite,
-} from '../../../base/index.ts'
+import type { DiskScanOptions, OrderedKeyValueDb, DiskWrite } from '../../../base/index.ts'
 import { CURSOR_KEY } from './journal.ts'
 import { decodePointer } from './pointer.ts'
 import { createReadAhead } from './read-ahead.ts'
@@ -17,14 +12,17 @@ type ValueReadScan = ReturnType<OrderedKeyValueDb['scan']>
 type StoredRecord = readonly [key: Uint8Array, value: Uint8Array]
 
 /** What a read sees: the key-value store or a snapshot of it, and the writes that it lacks. */
-export interface ValueFileReadView {
-  readonly inner: Pick<DiskStoreReadView, 'get' | 'scan'>
+export interface ValueFileReadView<Inner = Pick<OrderedKeyValueDb, 'scan'>> {
+  readonly inner: Inner
   readonly pending: ReadonlyMap<string, DiskWrite>
   readonly folder: ValueFolder
 }
 
 /** The value of a key, wherever it lies. */
-export function getValue(view: ValueFileReadView, key: Uint8Array): Uint8Array | undefined {
+export function getValue(
+  view: ValueFileReadView<OrderedKeyValueDb>,
+  key: Uint8Array,
+): Uint8Array | undefined {
   const write = view.pending.size > 0 ? view.pending.get(bytesToLatin1(key)) : undefined
   if (write?.type === 'del') return undefined
   const stored = write === undefined ? view.inner.get(key) : storedValue(write)
