@@ -30,6 +30,8 @@ export interface ClientCallRetrySpec extends RequestOptions {
   readonly name: string
   readonly kind: CallRetryKind
   readonly attemptTimeoutMs?: number | undefined
+  /** Whether an attempt gets all the remaining time, as a write's does. */
+  readonly isLong?: boolean | undefined
   /** A larger reply is not read: the call is `refused` with the status `ResourceExhausted`. */
   readonly replyBytesMax?: number | undefined
 }
@@ -84,7 +86,7 @@ export class RetryingCaller {
       if (waitMs >= left) throw call.ended('no endpoint answers')
       if (waitMs > 0) await this.pause(waitMs, plan.signal).catch(() => undefined)
       this.#check(call)
-      if (plan.kind === 'write' && !(await this.#answers(call, endpoint, end))) continue
+      if (getsAllTime(plan) && !(await this.#answers(call, endpoint, end))) continue
       const options = this.#options(plan, end)
       try {
         const signed =
@@ -161,10 +163,9 @@ export class RetryingCaller {
     return true
   }
 
-  #options(plan: ClientCallRetrySpec, end: number, kind = plan.kind): RpcCallOptions {
+  #options(plan: ClientCallRetrySpec, end: number, isWhole = getsAllTime(plan)): RpcCallOptions {
     const left = Math.max(end - this.clock.now(), 1)
-    // A write gets all the remaining time: giving up early would only make its outcome unknown.
-    if (kind === 'write') return callOptions(plan, left)
+    if (isWhole) return callOptions(plan, left)
     const longest = plan.attemptTimeoutMs ?? this.defaults.attemptTimeoutMs
     return callOptions(plan, Math.min(left, longest))
   }
@@ -180,7 +181,7 @@ export class RetryingCaller {
   ): Promise<boolean> {
     if (endpoint.proven) return true
     try {
-      await endpoint.channel.unary(checkMethod, {}, this.#options(call.plan, end, 'read'))
+      await endpoint.channel.unary(checkMethod, {}, this.#options(call.plan, end, false))
     } catch (error) {
       if (!(error instanceof RpcError)) throw error
       // Any reply proves that the member is alive, even Unimplemented.
@@ -213,6 +214,11 @@ export class RetryingCaller {
     if (this.closing.aborted) throw call.ended('the client is closed', 'closed')
     if (call.plan.signal?.aborted === true) throw call.ended('it was canceled', 'canceled')
   }
+}
+
+/** Giving up on a write early would only make its outcome unknown. */
+function getsAllTime({ isLong, kind }: ClientCallRetrySpec): boolean {
+  return kind === 'write' || isLong === true
 }
 
 function callOptions(

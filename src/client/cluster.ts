@@ -94,8 +94,7 @@ export function callCompact(
 ): Promise<void> {
   const { physical, ...rest } = options
   // A large store takes minutes, and only the first attempt can wait for the end.
-  const attemptTimeoutMs = physical === true ? Infinity : undefined
-  const plan = { ...rest, attemptTimeoutMs, name: 'the compaction', kind: 'repeatable' } as const
+  const plan = { ...rest, isLong: physical, name: 'the compaction', kind: 'repeatable' } as const
   return caller.run(plan, async (channel, call, again) => {
     try {
       await channel.unary(compactMethod, { revision, physical }, call)

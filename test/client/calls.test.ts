@@ -355,6 +355,10 @@ test('a physical compaction succeeds only when a member has reported its end', a
   await slow.clock.settle(slow.client.compact(5, physical))
   t.ok(slow.clock.now() - began >= 20_000)
 
+  const hung = world(2)
+  hung.member(1).state = 'silent'
+  await t.resolves(hung.clock.settle(hung.client.compact(5, physical)), 'a hung member is skipped')
+
   const lost = world(2)
   lost.member(1).answer = unavailable('connection lost')
   lost.member(2).answer = compacted
