@@ -128,15 +128,17 @@ export class ChangeSaver {
     signal: AbortSignal,
   ): Promise<Result> {
     const { archive, clock, intervalMs, member } = this.#parts
-    const get = await loadRange(pinned, STATE_META_KEYS)
-    const moment = readStateMoment(get)
-    assert(moment !== undefined, 'a leader has applied the first entry of its term')
-    const { revision, changedIndex: index } = moment
-    const revisionTime = revisionTimeOf(member.store, revision)
-    const start = { revision, revisionTime, index, time: moment.time || member.time() }
     const hold = new HistoryHold(clock)
-    hold.moveTo(member.store, revision)
+    // No compaction may pass the state's revision while that is read.
+    hold.moveTo(member.store, member.store.keptRevision)
     try {
+      const get = await loadRange(pinned, STATE_META_KEYS)
+      const moment = readStateMoment(get)
+      assert(moment !== undefined, 'a leader has applied the first entry of its term')
+      const { revision, changedIndex: index } = moment
+      const revisionTime = revisionTimeOf(member.store, revision)
+      const start = { revision, revisionTime, index, time: moment.time || member.time() }
+      hold.moveTo(member.store, revision)
       const origin = { snapshot, start, appliedIndex: readStateMeta(get).index }
       const tail = await unlessAborted(archive.begin(origin), signal)
       const result = await write()
