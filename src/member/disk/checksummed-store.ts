@@ -106,10 +106,12 @@ export class ChecksummedStore implements OrderedKeyValueDb {
       if (sum === undefined) return undefined
       throw damaged(this.#path, `the record ${nameOf(key)} is gone`)
     }
+    const end = stored.length - SUM_BYTES
+    const isNewest = end >= 0 && readSum(stored, end) === sum
+    if (!isNewest) this.#mergeVersions(key)
     const value = checked(this.#path, key, stored)
-    // An earlier version of a record has a valid checksum of its own.
-    if (readSum(stored, value.length) === sum) return value
-    throw damaged(this.#path, `the record ${nameOf(key)} is outdated`)
+    if (!isNewest) throw damaged(this.#path, `the record ${nameOf(key)} is outdated`)
+    return value
   }
 
   /** A part has no checksum here, so the caller must have its own. */
@@ -149,6 +151,16 @@ export class ChecksummedStore implements OrderedKeyValueDb {
 
   close(): Promise<void> {
     return this.#store.close()
+  }
+
+  /**
+   * Releases up to 0.5.0 could leave an earlier version of a record above its newest one; see
+   * `level-scans.ts`. A compaction of that key mends this, and a close waits for it.
+   */
+  #mergeVersions(key: Uint8Array): void {
+    this.#store.compact({ gte: key, lt: key }).catch(() => {
+      // The read that found the record has reported the damage.
+    })
   }
 }
 

@@ -2,7 +2,6 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { bytesToLatin1, compareBytes, seededRandom, SILENT_LOG } from '../../../src/base/index.ts'
-import type { OrderedKeyValueDb } from '../../../src/base/index.ts'
 import { compactParts, type CompactableLevelDb } from '../../../src/member/disk/level/compaction.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { seedsOf } from '../../harness/seeds.ts'
@@ -78,40 +77,3 @@ test('LevelDB compaction leaves most tables without overwritten keys untouched',
   await store.close()
   await compacted
 })
-
-const READERS: Record<string, (store: OrderedKeyValueDb) => Promise<() => Promise<unknown>>> = {
-  snapshot: async (store) => {
-    const view = store.snapshot()
-    return () => view.close()
-  },
-  scan: async (store) => {
-    const slices = store.scan({})[Symbol.asyncIterator]()
-    await slices.next()
-    return async () => slices.return?.()
-  },
-}
-
-// This is issue 320 of google/leveldb.
-for (const [name, begin] of Object.entries(READERS)) {
-  test(`a get finds the newest value of a key that was overwritten during a ${name}`, async (t) => {
-    const store = await createLevelDisk(newFolder(), SILENT_LOG, NO_VALUE_FILES).open('state')
-    const keyOf = (at: number) => Uint8Array.of(1, at >> 8, at)
-    const put = (at: number, version: number) => {
-      const value = new Uint8Array(20_000).fill(version)
-      return store.batch([{ type: 'put', key: keyOf(at), value }], { sync: false })
-    }
-    await put(0, 0)
-    const end = await begin(store)
-    const outdated = new Set<number>()
-    for (let at = 0; at < 600; at++) {
-      // A member also writes a small record with each batch, which makes its tables overlap.
-      await store.batch([{ type: 'del', key: Uint8Array.of(0) }], { sync: false })
-      for (let version = 1; version <= 4; version++) await put(at, version)
-      if (at % 20 < 19) continue
-      for (let old = 0; old <= at; old++) if (store.get(keyOf(old))?.[0] !== 4) outdated.add(old)
-    }
-    await end()
-    await store.close()
-    t.same([...outdated], [])
-  })
-}

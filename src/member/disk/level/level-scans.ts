@@ -15,6 +15,8 @@ import { asDiskError } from './errors.ts'
  */
 const SLICE_RECORDS = 256
 const SLICE_BYTES = 256 * 1024
+/** No key of a store begins with this byte. */
+const BEHIND_ALL = Uint8Array.of(0xff)
 
 export type LevelDb = Level<Uint8Array, Uint8Array>
 export type LevelDbSlice = readonly (readonly [Uint8Array, Uint8Array])[]
@@ -58,18 +60,24 @@ export class LevelReadView implements DiskStoreReadView {
     let from = gte ?? EMPTY_BYTES
     let left = limit ?? Infinity
     return slicesOf(async () => {
-      if (left === 0) return []
+      if (left === 0) return this.#checkErrors()
       const { next, records } = await this.#readFrom(from)
       const within = records.filter(([key]) => lt === undefined || compareBytes(key, lt) < 0)
       const slice = within.slice(0, left)
       left = slice.length < records.length ? 0 : left - slice.length
       from = next
-      return slice
+      return slice.length === 0 ? this.#checkErrors() : slice
     })
   }
 
   close(): Promise<void> {
     return this.#iterator.close()
+  }
+
+  /** An iterator skips a table that it cannot read, and reports that only at the store's end. */
+  async #checkErrors(): Promise<LevelDbSlice> {
+    await this.#readFrom(BEHIND_ALL)
+    return []
   }
 
   #readFrom(key: Uint8Array): Promise<{ records: LevelDbSlice; next: Uint8Array }> {
@@ -79,7 +87,8 @@ export class LevelReadView implements DiskStoreReadView {
       const records = await readSlice(this.#iterator, this.#folder)
       const [last] = records.at(-1) ?? []
       const next = last === undefined ? key : concatBytes([last, Uint8Array.of(0)])
-      this.#position = next
+      // At the store's end, only a seek makes the iterator look at its errors again.
+      if (last !== undefined) this.#position = next
       return { records, next }
     })
     this.#last = turn.catch(() => {
