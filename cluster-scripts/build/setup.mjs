@@ -151,9 +151,8 @@ async function warm() {
   writeFileSync(root + WARMED, cache)
 }
 
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && minor < 19)) {
-  fail(`keelson needs Node 20.19 or newer; this is ${process.versions.node}`)
+if (Number.parseInt(process.versions.node) < 26) {
+  fail(`keelson needs Node 26 or newer; this is ${process.versions.node}`)
 }
 const args = process.argv.slice(2)
 const [goal = 'all'] = args.filter((arg) => arg !== '--warm')

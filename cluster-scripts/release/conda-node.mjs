@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, statSync }
 import { join, relative } from 'node:path'
 import { run } from './programs.mjs'
 
-const SPEC = 'nodejs=24'
+const SPEC = 'nodejs=26'
 /** OpenSSL reads its settings and modules below the prefix, so only root may be able to make it. */
 const INSTALLED_PREFIX = '/usr/lib/keelson/node'
 

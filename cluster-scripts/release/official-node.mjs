@@ -4,18 +4,18 @@ import { cpSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { run } from './programs.mjs'
 
-const PROGRAM = /^(node-v((\d+)\.(\d+)\.\d+)-linux-(x64|arm64))\/bin\/node$/m
+const PROGRAM = /^(node-v((\d+)\.\d+\.\d+)-linux-(x64|arm64))\/bin\/node$/m
 
 /** Reads what an archive holds, or throws if a release cannot use it. */
 export function readOfficialNode(given) {
   const archive = resolve(given)
   const files = filesIn(archive)
-  const [, folder, version, major, minor, arch] = PROGRAM.exec(files.join('\n')) ?? []
+  const [, folder, version, major, arch] = PROGRAM.exec(files.join('\n')) ?? []
   if (folder === undefined || !files.includes(`${folder}/LICENSE`)) {
-    throw new Error(`${given} is not an archive such as node-v24.16.0-linux-x64.tar.xz`)
+    throw new Error(`${given} is not an archive such as node-v26.15.1-linux-x64.tar.xz`)
   }
-  if (Number(major) < 20 || (Number(major) === 20 && Number(minor) < 19)) {
-    throw new Error(`${given} has Node ${version}, but Keelson needs 20.19 or newer`)
+  if (Number(major) < 26) {
+    throw new Error(`${given} has Node ${version}, but Keelson needs 26 or newer`)
   }
   return { archive, folder, version, arch }
 }

@@ -1,6 +1,7 @@
 // Reads the SQLite file of kine, in which k3s keeps its store by default.
 import { constants, copyFile, mkdtemp, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { DatabaseSync } from 'node:sqlite'
 import { errorText, textToBytes } from '../base/index.ts'
 import { ifExists } from '../os/index.ts'
 import { BackupError } from './errors.ts'
@@ -25,23 +26,13 @@ interface KineRow {
   readonly value: Uint8Array | null
 }
 
-/** What is used of `node:sqlite`, which the types of Node 20 lack. */
-interface NodeSqliteModule {
-  readonly DatabaseSync: new (path: string) => {
-    prepare(sql: string): { all(): readonly unknown[]; get(): unknown }
-    close(): void
-  }
-}
-
 /**
  * Reads a copy that it makes below `scratch`, because SQLite writes even to a database that it only
  * reads. kine may be running. Throws `damaged`, or `busy` if the file changes during each copy.
  */
 export async function readKine(path: string, scratch: string): Promise<StoreKeyValuesAtRevision> {
-  const sqlite = process.getBuiltinModule('node:sqlite') as NodeSqliteModule | undefined
-  if (sqlite === undefined) {
-    throw new Error(`reading ${path} needs Node 22.13 or later, and this is ${process.version}`)
-  }
+  // Only a takeover needs it, so no other command loads it.
+  const sqlite = process.getBuiltinModule('node:sqlite')
   const dir = await mkdtemp(join(scratch, 'kine-'))
   try {
     const copy = join(dir, 'state.db')
@@ -57,9 +48,7 @@ export async function readKine(path: string, scratch: string): Promise<StoreKeyV
   }
 }
 
-function keysIn(
-  database: InstanceType<NodeSqliteModule['DatabaseSync']>,
-): StoreKeyValuesAtRevision {
+function keysIn(database: DatabaseSync): StoreKeyValuesAtRevision {
   try {
     const { quick_check: verdict } = database.prepare('PRAGMA quick_check(1)').get() as {
       readonly quick_check: string
@@ -68,7 +57,7 @@ function keysIn(
     const { revision } = database.prepare('SELECT max(id) AS revision FROM kine').get() as {
       readonly revision: number | null
     }
-    const rows = database.prepare(CURRENT_ROWS).all() as readonly KineRow[]
+    const rows = database.prepare(CURRENT_ROWS).all() as unknown as readonly KineRow[]
     const keys = rows
       .filter(({ name }) => !NO_KEY.test(name))
       .map((row) => ({

@@ -1,5 +1,3 @@
-import { deferred } from './deferred.ts'
-
 /** The work under one key. `last` resolves when the newest has ended, and never rejects. */
 interface KeyedLockQueue {
   readonly length: number
@@ -18,7 +16,7 @@ export class KeyedLock {
   /** Runs `work` after all earlier work on any of the keys. Taking all at once cannot deadlock. */
   async hold<Result>(keys: readonly string[], work: () => Promise<Result>): Promise<Result> {
     const earlier = keys.flatMap((key) => this.#queues.get(key)?.last ?? [])
-    const { promise: last, resolve } = deferred<void>()
+    const { promise: last, resolve } = Promise.withResolvers<void>()
     for (const key of keys) this.#queues.set(key, { length: this.pending(key) + 1, last })
     try {
       await Promise.all(earlier)

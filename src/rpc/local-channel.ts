@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { deferred, TIMER_MS_MAX } from '../base/index.ts'
+import { TIMER_MS_MAX } from '../base/index.ts'
 import type { Codec, Encodable, Method } from '../proto/index.ts'
 import {
   canceled,
@@ -81,7 +81,7 @@ class LocalChannelCall implements RpcCallContext {
   ) {
     this.isTrusted = isTrusted
     this.metadata = metadata ?? NO_METADATA
-    const { promise, reject } = deferred<never>()
+    const { promise, reject } = Promise.withResolvers<never>()
     this.ended = promise
     promise.catch(() => undefined)
     this.signal.addEventListener('abort', () => reject(this.signal.reason), { once: true })

@@ -1,4 +1,4 @@
-import { groupBy, latin1ToBytes } from '../base/index.ts'
+import { latin1ToBytes } from '../base/index.ts'
 import {
   addTotals,
   costOf,
@@ -99,7 +99,7 @@ function clientsOf(input: SummaryInput): Pick<LoadResponse, 'clients' | 'otherCl
   const rows = steps.flatMap(({ age, clients }) => clients.map((row) => ({ ...row, age })))
   const visible = rows.filter(({ user }) => viewer.maySeeUser(user))
   const shown = largestGroups(visible, clientKey, total, CLIENTS_MAX)
-  const connections = groupBy(
+  const connections = Map.groupBy(
     steps.flatMap(({ member, connections }) => connections.map((row) => ({ ...row, member }))),
     clientKey,
   )
@@ -145,7 +145,7 @@ function largestGroups<Row extends { readonly totals: LoadTotals }>(
   all: LoadTotals,
   count: number,
 ): { readonly first: Row; readonly rows: readonly Row[]; readonly totals: LoadTotals }[] {
-  return [...groupBy(rows, keyOf).values()]
+  return [...Map.groupBy(rows, keyOf).values()]
     .map((group) => {
       const totals = sum(group.map((row) => row.totals))
       const first = group.reduce((a, b) => (costOf(b.totals) > costOf(a.totals) ? b : a))
@@ -161,7 +161,7 @@ function prefixesOf({ steps, stepCount, listed, viewer }: SummaryInput): PrefixL
     prefixes.map(([prefix, totals]) => ({ age, totals, prefix: listedPrefix(listed, prefix) })),
   )
   const oldestFirst = steps.toSorted((a, b) => b.age - a.age)
-  return [...groupBy(rows, ({ prefix }) => prefix)]
+  return [...Map.groupBy(rows, ({ prefix }) => prefix)]
     .filter(([prefix]) => viewer.mayRead(prefix))
     .map(([prefix, group]) => ({
       prefix: latin1ToBytes(prefix),

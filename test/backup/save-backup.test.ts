@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { saveBackup } from '../../src/backup/index.ts'
-import { deferred } from '../../src/base/index.ts'
 import { temporaryDir } from '../harness/processes.ts'
 
 /** A snapshot of two pieces of `letter`, of which the second waits for `go`. */
@@ -20,8 +19,8 @@ async function* snapshotOf(letter: string, go: Promise<void>) {
 test("an earlier, slower snapshot save does not overwrite a later one's file", async (t) => {
   const dir = temporaryDir(t)
   const path = join(dir, 'backup.db')
-  const begun = deferred<void>()
-  const go = deferred<void>()
+  const begun = Promise.withResolvers<void>()
+  const go = Promise.withResolvers<void>()
   const slow = saveBackup(snapshotOf('a', go.promise), path, () => begun.resolve())
   await begun.promise
   await saveBackup(snapshotOf('b', Promise.resolve()), path, () => {})

@@ -7,21 +7,20 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { test } from 'tap'
-import { deferred } from '../../src/base/index.ts'
 import { ApiCertificateAuthority } from '../../src/kube/pki/authority.ts'
 import { ConnectionAcceptor, factsOf } from '../../src/rpc/index.ts'
 import { temporaryDir } from '../harness/processes.ts'
 import { until } from '../harness/until.ts'
 
 test('a peer that disconnects during the DNS check of its certificate is not served', async (t) => {
-  const asked = deferred<void>()
-  const answer = deferred<object[]>()
+  const asked = Promise.withResolvers<void>()
+  const answer = Promise.withResolvers<object[]>()
   const lookup = (): Promise<object[]> => {
     asked.resolve()
     return answer.promise
   }
   // The reverse lookup never ends, which must not matter.
-  Object.assign(dns, { reverse: () => deferred().promise })
+  Object.assign(dns, { reverse: () => Promise.withResolvers().promise })
 
   const dir = temporaryDir(t)
   const authority = await ApiCertificateAuthority.open(dir)

@@ -1,12 +1,5 @@
 import { test } from 'tap'
-import {
-  backoffMs,
-  deferred,
-  KeyedLock,
-  seededRandom,
-  SILENT_LOG,
-  sleep,
-} from '../../src/base/index.ts'
+import { backoffMs, KeyedLock, seededRandom, SILENT_LOG, sleep } from '../../src/base/index.ts'
 import { keepRunning, Supervisor } from '../../src/run/supervisor/index.ts'
 import { FROZEN_MS, untilFrozen } from '../../src/run/supervisor/liveness.ts'
 import { ManualClock } from '../harness/manual-clock.ts'
@@ -28,7 +21,7 @@ test('the supervisor starts components in order and stops all in reverse order',
 
 test("the supervisor's stop does not wait for a slow start, and stops it later", async (t) => {
   const supervisor = new Supervisor(SILENT_LOG)
-  const slow = deferred<string>()
+  const slow = Promise.withResolvers<string>()
   const stopped: string[] = []
   const starting = supervisor.start({
     name: 'slow',
@@ -80,7 +73,7 @@ test('a back-off doubles up to its limit, and jitter only shortens it', async (t
 test('KeyedLock serializes work per key, even after a failure; other keys proceed', async (t) => {
   const lock = new KeyedLock()
   const order: string[] = []
-  const gate = deferred<void>()
+  const gate = Promise.withResolvers<void>()
   const first = lock.hold(['a'], () => gate.promise)
   const both = lock.hold(['a', 'b'], async () => order.push('both'))
   const last = lock.hold(['b'], async () => order.push('b'))

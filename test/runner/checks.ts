@@ -1,9 +1,6 @@
 // What the gate runs besides test files.
 import type { Job } from './job.ts'
 
-/** The versions of Node that Keelson supports, besides the 24 on which the gate runs. */
-const OTHER_NODES = [20, 22, 26]
-
 export function lintJobs(): Job[] {
   return [
     check('lint', 'shared', 'npx --no-install oxlint --type-aware --quiet src test'),
@@ -28,14 +25,6 @@ export function checkJobs(seed: number): Job[] {
     simulation('volumes', '--volumes --from 1 --seeds 20'),
     simulation('cluster', '--cluster --from 3000 --seeds 16 --threads 1'),
     check('check/soak-sample', 'alone', `npm run --silent soak -- --sample ${seed} --minutes 3`),
-    // Each bundles the program for its Node, and then for the gate's again.
-    ...OTHER_NODES.map((version) =>
-      check(
-        `check/node/${version}`,
-        'alone',
-        `bash .ci/on-node ${version} npm test -- --smoke && npm run build`,
-      ),
-    ),
   ]
 }
 

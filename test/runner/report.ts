@@ -1,6 +1,5 @@
 // The texts that the runner prints.
 import { basename, dirname } from 'node:path'
-import { groupBy } from '../../src/base/index.ts'
 import type { Cost, Counts, Result } from './job.ts'
 import { latest } from './results.ts'
 import type { Scheduled } from './schedule.ts'
@@ -33,7 +32,7 @@ export function summaryText(all: readonly Result[], source: string): string {
     const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST)
     lines.push('', 'The slowest:', ...slowest.map((each) => `${costText(each)}  ${each.name}`))
   }
-  for (const [earlier, some] of groupBy(results, (result) => result.source)) {
+  for (const [earlier, some] of Map.groupBy(results, (result) => result.source)) {
     if (earlier !== source) lines.push(`${some.length} results are from ${earlier}, not ${source}.`)
   }
   for (const result of results) {
@@ -56,7 +55,7 @@ function costText({ seconds, cpuSeconds }: Cost): string {
 /** A title, and one line for each folder. */
 function listing(title: string, jobs: readonly Scheduled[]): readonly string[] {
   if (jobs.length === 0) return []
-  const folders = groupBy(jobs.map(({ name }) => name).toSorted(), dirname)
+  const folders = Map.groupBy(jobs.map(({ name }) => name).toSorted(), dirname)
   const minutes = (secondsOf(jobs) / 60).toFixed(1)
   return [
     `${title} (${jobs.length} in all, about ${minutes} min on two cores):`,

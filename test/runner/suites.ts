@@ -32,7 +32,7 @@ export function suiteOf(name: string): Suite {
   return SUITE_BY_FOLDER.find(([folder]) => name.startsWith(folder))?.[1] ?? 'quick'
 }
 
-/** `npm test -- --smoke`, which CI runs on the other versions of Node. */
+/** `npm test -- --smoke`, for a first try of a newer Node. */
 export const SMOKE = [
   'kube/client/client',
   'kube/apiserver/transport/transports',
@@ -55,7 +55,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'docs/tasks/restore-cluster.md': ['e2e/manual/disasters'],
   'examples/': ['e2e/pods/examples', 'e2e/testing/'],
   'examples/store.yaml': ['e2e/package/release'],
-  'package.json': ['e2e/package/', 'check/node/'],
+  'package.json': ['e2e/package/'],
   'src/admin/access/': ['e2e/machines/'],
   'src/admin/backups/': ['e2e/backups/', 'e2e/past/from-backup', 'e2e/machines/proven-backups'],
   'src/admin/foreign/': ['e2e/takeover/'],

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'tap'
-import { deferred, latin1ToBytes, seededRandom, type Clock } from '../../src/base/index.ts'
+import { latin1ToBytes, seededRandom, type Clock } from '../../src/base/index.ts'
 import { Lessor } from '../../src/state/lease/index.ts'
 import type { Member } from '../../src/member/index.ts'
 import {
@@ -76,10 +76,14 @@ test('LeaseTimeToLive on a lagging member checks current auth before listing key
 })
 
 test('lease keep-alives run concurrently, and are answered in order until an error', async (t) => {
-  const [a, b, c] = [deferred<string>(), deferred<string>(), deferred<string>()]
+  const [a, b, c] = [
+    Promise.withResolvers<string>(),
+    Promise.withResolvers<string>(),
+    Promise.withResolvers<string>(),
+  ]
   async function* requests() {
     yield* [a, b, c]
-    await deferred().promise
+    await Promise.withResolvers().promise
   }
   let begun = 0
   const sent: string[] = []

@@ -44,5 +44,5 @@ function slipsBetween(a: string, b: string, max: number): boolean {
 
 function commonNameOf(base64 = ''): string | undefined {
   const certificate = unlessThrown(() => new X509Certificate(Buffer.from(base64, 'base64')))
-  return certificate?.toLegacyObject().subject.CN
+  return [certificate?.toLegacyObject().subject.CN].flat()[0]
 }

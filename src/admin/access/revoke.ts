@@ -145,7 +145,7 @@ function describe(file: string, { ca }: ApiServerConnectionConfig) {
     )
   }
   return {
-    name: certificate.toLegacyObject().subject.CN ?? '',
+    name: [certificate.toLegacyObject().subject.CN].flat()[0] ?? '',
     serial: certificate.serialNumber.toLowerCase(),
     expires: timeText(Date.parse(certificate.validTo)),
   }

@@ -1,5 +1,4 @@
 // What `keelson status` makes of the facts that it has gathered. Pure.
-import { groupBy } from '../../base/index.ts'
 import type { MachineLossSurvival } from '../../insight/plan/survival/index.ts'
 import { durationText } from '../../kube/apiserver/tables/cells.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
@@ -92,7 +91,7 @@ export function judgeNodeCount(all: number, down: number): HealthFinding {
 
 /** Keeps the first few findings of each check, since one broken node shows on all of its peers. */
 export function abridged(findings: readonly HealthFinding[]): HealthFinding[] {
-  return [...groupBy(findings, ({ check }) => check)].flatMap(([check, all]) => {
+  return [...Map.groupBy(findings, ({ check }) => check)].flatMap(([check, all]) => {
     const sorted = all.toSorted(
       (a, b) => Number(b.level === 'failure') - Number(a.level === 'failure'),
     )

@@ -1,5 +1,6 @@
 import { readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { errorText } from '../../base/index.ts'
 import { ifExists, makeFolder, replaceFile } from '../../os/index.ts'
 import { BackupError } from '../errors.ts'
@@ -17,7 +18,7 @@ export async function packKeys(folder: string): Promise<Buffer | undefined> {
   if (files.length === 0) return undefined
   const { create } = await import('tar')
   // A mounted Secret consists of links.
-  return create({ cwd: folder, follow: true, portable: true, strict: true }, files).concat()
+  return buffer(create({ cwd: folder, follow: true, portable: true, strict: true }, files))
 }
 
 /** Writes the files of {@link packKeys} into a folder, for the owner alone. Throws `damaged`. */
@@ -33,26 +34,26 @@ export async function hasKeyFile(archive: Buffer, name: string): Promise<boolean
   return [...(await filesIn(archive)).keys()].some((path) => join(path) === name)
 }
 
-async function filesIn(archive: Buffer): Promise<ReadonlyMap<string, readonly Buffer[]>> {
+async function filesIn(archive: Buffer): Promise<ReadonlyMap<string, readonly Uint8Array[]>> {
   const { Parser } = await import('tar')
-  const files = new Map<string, Buffer[]>()
-  let fault: string | undefined = 'it is truncated'
-  const faults: string[] = []
-  const parser = new Parser({
-    strict: true,
-    onReadEntry: (entry) => {
-      const pieces: Buffer[] = []
-      if (entry.type === 'File') files.set(entry.path, pieces)
-      if (entry.path.split('/').includes('..'))
-        faults.push('it contains a path outside its own folder')
-      entry.on('data', (piece) => pieces.push(piece))
-    },
-  })
-  parser.on('eof', () => (fault = undefined))
-  parser.on('error', (error) => faults.push(errorText(error))).end(archive)
-  fault = faults[0] ?? fault
-  if (fault !== undefined) {
-    throw new BackupError('damaged', `the archive of the keys is damaged: ${fault}`)
+  const files = new Map<string, Uint8Array[]>()
+  const parser = new Parser({ strict: true })
+  parser.push(archive)
+  let pieces: Uint8Array[] = []
+  try {
+    for (let event = parser.next(); event !== undefined; event = parser.next()) {
+      if (event.type === 'end') return files
+      if (event.type === 'body') pieces.push(event.data)
+      if (event.type !== 'entry') continue
+      const { path, type } = event.entry
+      if (path.split('/').includes('..'))
+        throw new Error('it contains a path outside its own folder')
+      pieces = []
+      if (type === 'File') files.set(path, pieces)
+    }
+    throw new Error('it is truncated')
+  } catch (cause) {
+    const text = `the archive of the keys is damaged: ${errorText(cause)}`
+    throw new BackupError('damaged', text, { cause })
   }
-  return files
 }

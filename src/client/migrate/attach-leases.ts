@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/index.ts'
 import { op, pages, prefix, type KeyValue } from '../index.ts'
 import type { MigrationKeyChange } from './batches.ts'
 import { lookAt } from './inspect.ts'
@@ -68,7 +67,7 @@ async function createInOrder(
   const deletes = keys.map(({ key }) => ({ op: op.delete(key), bytes: key.length }))
   await target.write(deletes, position)
   const sorted = keys.toSorted((one, other) => one.createRevision - other.createRevision)
-  for (const group of groupBy(sorted, ({ createRevision }) => createRevision).values()) {
+  for (const group of Map.groupBy(sorted, ({ createRevision }) => createRevision).values()) {
     await target.write(group.map(leasedPut), position)
   }
 }

@@ -1,4 +1,4 @@
-import { deferred, Fifo } from '../../base/index.ts'
+import { Fifo } from '../../base/index.ts'
 import { CallError } from './call.ts'
 
 /** How much input may wait for a handler, such as text that was pasted into a busy terminal. */
@@ -9,7 +9,7 @@ export class ConsoleServerCall {
   readonly #ending = new AbortController()
   readonly #waiting = new Fifo<{ readonly input: unknown; readonly bytes: number }>()
   #waitingBytes = 0
-  #changed = deferred<void>()
+  #changed = Promise.withResolvers<void>()
 
   get signal(): AbortSignal {
     return this.#ending.signal
@@ -35,7 +35,7 @@ export class ConsoleServerCall {
     while (!this.signal.aborted) {
       const next = this.#waiting.shift()
       if (next === undefined) {
-        this.#changed = deferred<void>()
+        this.#changed = Promise.withResolvers<void>()
         await this.#changed.promise
       } else {
         this.#waitingBytes -= next.bytes

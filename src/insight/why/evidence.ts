@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/index.ts'
 import { Event, type Pod } from '../../kube/api/generated/core.ts'
 import { timeOfEvent } from '../../kube/api/objects/events.ts'
 import type { KubeObject, ObjectName, Resource } from '../../kube/api/objects/resource.ts'
@@ -62,7 +61,7 @@ export function oncePerList<Item, Value>(
 }
 
 const BY_SUBJECT = oncePerList((all: readonly Event[]) => {
-  return groupBy(all, ({ involvedObject }) => involvedObject.uid)
+  return Map.groupBy(all, ({ involvedObject }) => involvedObject.uid)
 })
 
 const NEWEST_FIRST = oncePerList((events: readonly Event[]) =>

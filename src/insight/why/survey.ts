@@ -1,5 +1,5 @@
 // All that is wrong in a namespace or a cluster.
-import { errorText, groupBy } from '../../base/index.ts'
+import { errorText } from '../../base/index.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'
 import {
   compareText,
@@ -127,7 +127,7 @@ function eachCauseOnce(
   const wayOf = ({ object, finding: { chain = [] } }: ObjectWithFinding): number =>
     chain.length + (object.kind === 'Service' ? 0.5 : 0)
   const sorted = all.toSorted((a, b) => worstFirst(a.finding, b.finding) || wayOf(a) - wayOf(b))
-  const causes = [...groupBy(sorted, keyOfCause)].flatMap(([, some]) => {
+  const causes = [...Map.groupBy(sorted, keyOfCause)].flatMap(([, some]) => {
     if (some[0] === undefined) return []
     const { finding } = some[0]
     const objects = [...new Set(some.map(({ object }) => object))].map(

@@ -1,4 +1,4 @@
-import { deferred, errorText, retryUntilAborted, sleep, ThrottledLog } from '../../base/index.ts'
+import { errorText, retryUntilAborted, sleep, ThrottledLog } from '../../base/index.ts'
 import { CustomResourceDefinition } from '../api/generated/apiextensions.ts'
 import { Namespace } from '../api/generated/core.ts'
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../api/generated/rbac.ts'
@@ -144,7 +144,7 @@ async function createIfMissing(client: KubeClient, one: AddonDefaultObject): Pro
 }
 
 async function firstUse({ informers }: KubeComponentDeps, { usedBy }: Addon): Promise<void> {
-  const used = deferred<void>()
+  const used = Promise.withResolvers<void>()
   const subscriptions = usedBy.map(({ resource, matches }) =>
     informers.of(resource).subscribe((now) => {
       if (now !== undefined && matches(now)) used.resolve()

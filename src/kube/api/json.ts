@@ -30,10 +30,7 @@ export function textsOf(value: JsonValue | undefined): readonly string[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]).map(textOf) : []
 }
 
-/**
- * A copy with some fields replaced; undefined removes a field. Prefer it to a spread that adds
- * fields, for which Node 20 creates a new hidden class each time.
- */
+/** A copy with some fields replaced; undefined removes a field. */
 export function withFields(
   object: JsonObject,
   changes: Readonly<Record<string, JsonValue | undefined>>,

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/index.ts'
 import { compareVersions, customKinds, type CustomKind } from './crd/custom-kinds.ts'
 import { isServedDefinition } from './crd/definition-status.ts'
 import { isSameJson } from '../api/json.ts'
@@ -104,7 +103,7 @@ export class ServedKindTable {
 
 /** Discovery prefers a group's first version, whichever of the group's CRDs serves it. */
 function preferredFirst(kinds: readonly CustomKind[]): readonly CustomKind[] {
-  return [...groupBy(kinds, ({ group }) => group).values()].flatMap((ofGroup) =>
+  return [...Map.groupBy(kinds, ({ group }) => group).values()].flatMap((ofGroup) =>
     ofGroup.toSorted((a, b) =>
       a.version === b.version ? 0 : compareVersions(a.version, b.version),
     ),

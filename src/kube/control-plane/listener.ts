@@ -1,5 +1,5 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import { deferred, endpointUrl } from '../../base/index.ts'
+import { endpointUrl } from '../../base/index.ts'
 import { bindTcp, parseEndpoint } from '../../rpc/index.ts'
 
 /** How many connections may wait for the API server. A further one closes the oldest. */
@@ -33,7 +33,7 @@ export class ApiListener implements ApiConnectionSource {
     this.url = url
     this.boundUrl = boundUrl
     this.#server = server
-    const connected = deferred<void>()
+    const connected = Promise.withResolvers<void>()
     this.firstConnection = connected.promise
     server.on('connection', (socket) => {
       socket.on('error', () => {})

@@ -1,5 +1,4 @@
 // The checks of nodes. Pure.
-import { groupBy } from '../../base/index.ts'
 import type { Lease } from '../api/generated/coordination.ts'
 import type { Event, Node } from '../api/generated/core.ts'
 import { conditionOf, isTrue } from '../api/objects/conditions.ts'
@@ -38,7 +37,7 @@ export interface NodeLivenessEvidence extends HealthCheckTime {
 export function lastProbes(events: readonly Event[]): ReadonlyMap<string, Event> {
   const words = events.filter(({ reason }) => reason === 'NodeSilent' || reason === 'NodeAnswers')
   const versionOf = (event: Event): number => Number(event.metadata.resourceVersion)
-  const byNode = groupBy(words, ({ involvedObject }) => involvedObject.name ?? '')
+  const byNode = Map.groupBy(words, ({ involvedObject }) => involvedObject.name ?? '')
   const newer = (a: Event, b: Event): Event => (versionOf(b) > versionOf(a) ? b : a)
   return new Map([...byNode].map(([name, all]) => [name, all.reduce(newer)]))
 }

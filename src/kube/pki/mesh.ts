@@ -76,7 +76,7 @@ export async function certifyIdentity(
       ],
     },
     new X509Certificate(authority.certificate),
-    (await readKeys(pkcs8.toString())).privateKey,
+    (await readKeys(pkcs8)).privateKey,
   )
   return { certificate: `${certificate}\n`, key: `${await keyText(keys)}\n` }
 }

@@ -1,4 +1,4 @@
-import { deferred, NetworkError, type MemberNetwork } from '../../base/index.ts'
+import { NetworkError, type MemberNetwork } from '../../base/index.ts'
 
 /** The only call without an envelope: its caller does not know the cluster id or its own yet. */
 export const joinMethod = 'transport/join'
@@ -13,7 +13,7 @@ export async function askCluster(
   body: Uint8Array,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const up = deferred<void>()
+  const up = Promise.withResolvers<void>()
   const text = `no member answers at ${urls.join(', ')}`
   const giveUp = (): void => up.reject(new NetworkError('unreachable', text))
   signal.addEventListener('abort', giveUp, { once: true })

@@ -1,9 +1,7 @@
 import {
   InFlightCalls,
-  deferred,
   NetworkError,
   type Clock,
-  type Deferred,
   type RaftPeerLinkState,
   type RaftPeerLink,
   type Timer,
@@ -38,7 +36,7 @@ interface PeerDialAttempt {
   readonly startedAt: number
   timeout: Timer
   /** True once the peer has sent its greeting, false if the attempt ends without one. */
-  readonly greeted: Deferred<boolean>
+  readonly greeted: PromiseWithResolvers<boolean>
 }
 
 /**
@@ -161,7 +159,7 @@ export class GrpcPeerLink implements RaftPeerLink {
         stream,
         startedAt: this.#clock.now(),
         timeout,
-        greeted: deferred<boolean>(),
+        greeted: Promise.withResolvers<boolean>(),
       }
       this.#attempt = attempt
       void this.#follow(attempt)
@@ -238,7 +236,7 @@ async function awaitGreeting(
   { greeted, url }: PeerDialAttempt,
   signal: AbortSignal,
 ): Promise<void> {
-  const aborted = deferred<false>()
+  const aborted = Promise.withResolvers<false>()
   if (signal.aborted) aborted.resolve(false)
   signal.addEventListener('abort', () => aborted.resolve(false), { once: true })
   const isUp = await Promise.race([greeted.promise, aborted.promise])

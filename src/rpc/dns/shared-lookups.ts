@@ -1,4 +1,4 @@
-import { deferred, type Clock } from '../../base/index.ts'
+import type { Clock } from '../../base/index.ts'
 
 /** A lookup that takes longer than this is slow. */
 export const SLOW_LOOKUP_MS = 300
@@ -65,7 +65,7 @@ export class SharedDnsLookups<Answer> {
     resolve: () => Promise<Answer>,
   ): RunningDnsLookup<Answer> {
     const reply = name.isUnanswered ? this.#inTurn(resolve) : resolve()
-    const slow = deferred<void>()
+    const slow = Promise.withResolvers<void>()
     const timer = this.#clock.after(SLOW_LOOKUP_MS, () => slow.resolve())
     const answer = this.#record(name, reply).finally(() => {
       timer.cancel()

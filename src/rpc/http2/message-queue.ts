@@ -1,5 +1,3 @@
-import { deferred, type Deferred } from '../../base/index.ts'
-
 /** Consumed slots kept before the array is compacted, to avoid a shift per message. */
 const SPENT_MAX = 256
 
@@ -16,7 +14,7 @@ export class RpcMessageQueue implements AsyncIterableIterator<unknown, void, voi
   #first = 0
   #ended = false
   #failure: Error | undefined
-  #waiter: Deferred<IteratorResult<unknown, void>> | undefined
+  #waiter: PromiseWithResolvers<IteratorResult<unknown, void>> | undefined
 
   /** `taken` receives the size of each message that is consumed or dropped. */
   constructor(taken: (bytes: number) => void) {
@@ -75,7 +73,7 @@ export class RpcMessageQueue implements AsyncIterableIterator<unknown, void, voi
     }
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     if (this.#ended) return Promise.resolve({ done: true, value: undefined })
-    this.#waiter ??= deferred()
+    this.#waiter ??= Promise.withResolvers()
     return this.#waiter.promise
   }
 

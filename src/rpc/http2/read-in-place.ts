@@ -18,7 +18,7 @@ const CALLBACK = symbols.find(({ description }) => description === 'kBufferCb')
  */
 export function readInPlace(socket: Socket, read: (chunk: Buffer) => void): void {
   let isTried = false
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     // Bytes that the stream still holds must come first.
     if (!isTried && socket.readableLength === 0) {
       isTried = true

@@ -1,4 +1,5 @@
 // Tells which user is at the other end of a TCP connection within this machine. Linux only.
+import type { ServerHttp2Stream } from 'node:http2'
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { endianness } from 'node:os'
@@ -69,7 +70,7 @@ export async function refuseWith(socket: Socket, isHttp2: boolean, reason: strin
   }
   const server = (await import('node:http2')).createServer()
   const status = { 'grpc-status': PERMISSION_DENIED, 'grpc-message': reason }
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     const headers = { ':status': 200, 'content-type': 'application/grpc', ...status }
     if (!stream.on('error', () => {}).destroyed) stream.respond(headers, { endStream: true })
   })

@@ -1,4 +1,4 @@
-import { aborted, deferred } from '../../base/index.ts'
+import { aborted } from '../../base/index.ts'
 import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import type { KubeComponentDeps } from '../../kube/client/cache/informers.ts'
@@ -77,7 +77,7 @@ export async function runNode(
 /** Rejects when a component fails, or when the signal has aborted and all have stopped. */
 async function runComponents(deps: NodeNetworkDeps, setup: ResolvedAgentSettings): Promise<void> {
   const supervisor = new Supervisor(deps.log)
-  const failed = deferred<never>()
+  const failed = Promise.withResolvers<never>()
   const onFailure = (error: Error): void => failed.reject(error)
   try {
     const started = startComponents(supervisor, deps, setup, onFailure)
@@ -159,7 +159,7 @@ async function startComponents(
     )
   }
   if (!flags.serviceProxy) return
-  const proxied = deferred<void>()
+  const proxied = Promise.withResolvers<void>()
   await keep('the service proxy', () => {
     serveLoopbackPorts(deps, setup.ip)
     return runServiceProxy(deps, {

@@ -8,7 +8,7 @@ import {
 } from '../../backup/archive/index.ts'
 import type { BackupWriteAndPruneOptions } from '../../backup/archive/index.ts'
 import { takeSnapshot } from '../../backup/changes/index.ts'
-import { aborted, deferred } from '../../base/index.ts'
+import { aborted } from '../../base/index.ts'
 import { makeFolder, serveParent } from '../../os/index.ts'
 import type { BackupJobCalls, StoreBackupRequest } from './jobs.ts'
 
@@ -25,7 +25,7 @@ export function runJobChild(): Promise<never> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {})
   const stopping = new AbortController()
   const { signal } = stopping
-  const failure = deferred<never>()
+  const failure = Promise.withResolvers<never>()
   process.on('uncaughtException', (error) => failure.reject(error))
   let job: Promise<unknown> = Promise.resolve()
   const perform = <Result>(work: Promise<Result>): Promise<Result> => {

@@ -12,20 +12,23 @@ export async function* announcingImages(
   archive: AsyncIterable<Buffer>,
   onImage: (id: string) => Promise<void>,
 ): AsyncGenerator<Buffer> {
-  const files: Buffer[] = []
-  const parser = new Parser({
-    filter: (_path, { size }) => size <= MAX_MANIFEST_BYTES,
-    onReadEntry: (entry) => {
-      const chunks: Buffer[] = []
-      entry.on('end', () => files.push(Buffer.concat(chunks)))
-      entry.on('data', (chunk) => chunks.push(chunk))
-    },
-  })
-  // containerd says what is wrong with a damaged archive.
-  parser.on('error', () => undefined)
+  const parser = new Parser({ filter: (_path, { size }) => size <= MAX_MANIFEST_BYTES })
+  const pieces: Uint8Array[] = []
+  const filesEndingIn = (chunk: Buffer): readonly Buffer[] => {
+    const files: Buffer[] = []
+    parser.push(chunk)
+    try {
+      for (let event = parser.next(); event !== undefined; event = parser.next()) {
+        if (event.type === 'body') pieces.push(event.data)
+        if (event.type === 'entryEnd') files.push(Buffer.concat(pieces.splice(0)))
+      }
+    } catch {
+      // containerd says what is wrong with a damaged archive.
+    }
+    return files
+  }
   for await (const chunk of archive) {
-    parser.write(chunk)
-    for (const config of files.splice(0).filter(isImageConfig)) {
+    for (const config of filesEndingIn(chunk).filter(isImageConfig)) {
       await onImage(`sha256:${createHash('sha256').update(config).digest('hex')}`)
     }
     yield chunk

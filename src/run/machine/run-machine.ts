@@ -1,7 +1,6 @@
 // A machine is this list of components. Its member runs in this process, and all else in children.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { deferred } from '../../base/index.ts'
 import { LOCAL_DRIVER, POOL_SOURCE_FILE } from '../../kube/addons/local-volumes/names.ts'
 import { RpcChildProcess } from '../../os/index.ts'
 import { configureContainerd, keepContainerd } from '../containerd/own-containerd.ts'
@@ -28,7 +27,7 @@ export async function runMachine({ machine: first, url }: PreparedMachine): Prom
   const log = kubeLog()
   const cwd = process.cwd()
   const supervisor = new Supervisor(log)
-  const failure = deferred<ProcessExitCause>()
+  const failure = Promise.withResolvers<ProcessExitCause>()
   const running: RunningMachineContext = {
     machine: new LiveSettingValue(first),
     log,

@@ -1,7 +1,6 @@
 import { ThrottledLog, type Clock, type Log } from '../../base/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { TlsAcceptorEvent, AcceptorOptions } from '../../rpc/index.ts'
-import { portsCanBeShared } from '../settings/client-engine.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { serverTls } from './server-tls.ts'
 
@@ -17,7 +16,7 @@ export async function acceptorOptions(
     ...(tls === undefined ? {} : { tls }),
     onAcceptorEvent: acceptorLog(side, realClock, log),
     isOwnerOnly: flags.ownerOnly,
-    sharesPorts: flags.socketReusePort && portsCanBeShared(process.versions.node),
+    sharesPorts: flags.socketReusePort,
   }
 }
 

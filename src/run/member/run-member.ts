@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AdoptionError } from '../../backup/index.ts'
-import { deferred, errorText, sleep, type BackoffDelays, type Log } from '../../base/index.ts'
+import { errorText, sleep, type BackoffDelays, type Log } from '../../base/index.ts'
 import { createLevelDisk, DataDirError, isInitialised, isMendable } from '../../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
@@ -102,7 +102,7 @@ function openLog(flags: ServerSettings): ServerLog {
 function runOnce(supervisor: Supervisor, plan: MemberComponentInputs): Promise<MemberExitCause> {
   return new Promise((resolve) => {
     let isServing = false
-    const begun = deferred<void>()
+    const begun = Promise.withResolvers<void>()
     const onFatal = (error: Error): void => {
       // A leader may report a lost log while the ports still open; the next start acts on it.
       if (error instanceof LostLogError)

@@ -1,4 +1,4 @@
-import { errorText, groupBy, sleep } from '../../base/index.ts'
+import { errorText, sleep } from '../../base/index.ts'
 import { SERVED } from '../../kube/addons/images/pause-program.ts'
 import { Node, Pod } from '../../kube/api/generated/core.ts'
 import { pathProblemOf } from '../../kube/api/objects/pod-network.ts'
@@ -77,7 +77,7 @@ function obstacleOf(node: Node): HealthFinding | undefined {
 
 /** A sound one, so that a failure is more likely this node's. A lone node gets two pods. */
 export function neighbourOf(node: Node, all: readonly Node[], pods: readonly Pod[]): Node {
-  const podsOn = groupBy(pods.filter(isActive), ({ spec }) => spec.nodeName)
+  const podsOn = Map.groupBy(pods.filter(isActive), ({ spec }) => spec.nodeName)
   // The pod requests nothing, so only their number can leave it no room.
   const hasRoom = ({ metadata, status }: Node): boolean =>
     (podsOn.get(metadata.name)?.length ?? 0) < Number(status.allocatable?.['pods'])

@@ -1,5 +1,4 @@
 import { UsageError } from '../../base/index.ts'
-import { portsCanBeShared } from './client-engine.ts'
 import { ineffectiveGateWarnings } from './feature-gates.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_SETTINGS, type ServerSettings } from './server.ts'
@@ -64,9 +63,6 @@ function setupOf(named: GivenSettingTexts, earlier: readonly string[]): ServerSe
     if (ignored) warnings.push(`--${name} has no effect: ${ignored}`)
   }
   warnings.push(...ineffectiveGateWarnings(flags.featureGates))
-  if (flags.socketReusePort && !portsCanBeShared(process.versions.node)) {
-    warnings.push('--socket-reuse-port has no effect: it needs Node.js 22.12 or newer')
-  }
   return { flags, warnings }
 }
 

@@ -229,10 +229,7 @@ export const STORE_SETTINGS = {
     'false',
     'listeners always have SO_REUSEADDR, whatever this flag says',
   ),
-  'socket-reuse-port': bool(
-    'false',
-    'sets SO_REUSEPORT on listeners; needs Node.js 22.12 or newer',
-  ),
+  'socket-reuse-port': bool('false', 'sets SO_REUSEPORT on listeners'),
   'strict-reconfig-check': bool('true', 'rejects membership changes that would lose the quorum'),
   'tls-max-version': text('', 'highest TLS version: TLS1.2 or TLS1.3'),
   'tls-min-version': text('TLS1.2', 'lowest TLS version: TLS1.2 or TLS1.3'),

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { Socket } from 'node:net'
-import { deferred, errorText } from '../../base/index.ts'
+import { errorText } from '../../base/index.ts'
 import { serveParent, tellParent } from '../../os/index.ts'
 import type { MemberChildReport, MemberChildCalls } from './messages.ts'
 
@@ -22,7 +22,7 @@ export type ChildProcessMain<Setup> = (
 export function runChild<Setup>(start: ChildProcessMain<Setup>): Promise<never> {
   writeFile('/proc/self/oom_score_adj', OOM_SCORE_ADJUSTMENT).catch(() => undefined)
   process.on('uncaughtException', (error) => fail(error.stack ?? errorText(error)))
-  const stopping = deferred<void>()
+  const stopping = Promise.withResolvers<void>()
   const onStop = (): void => stopping.resolve()
   // Ctrl-C and systemd signal the member and this process together.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, onStop)

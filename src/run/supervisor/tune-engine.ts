@@ -10,8 +10,6 @@ export function tuneEngine(): void {
   // V8 counts buffers, of which a put allocates ten times its size. It would start a full
   // collection after a few megabytes, although the next scavenge frees them.
   setFlagsFromString('--heap-growing-percent=200')
-  // Node 20 has no mid-tier compiler, so a lightly loaded member would be slow for minutes.
-  if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=10000')
   keepYoungSmall()
 }
 

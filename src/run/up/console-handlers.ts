@@ -1,4 +1,3 @@
-import { deferred } from '../../base/index.ts'
 import type { ConsoleUpFaultAction, ConsoleUpMemberOrNode } from '../../console/protocol/index.ts'
 import { CallError, type ConsoleUpCallHandlers } from '../../console/server/index.ts'
 import type { LocalCluster, UpClusterFileMember } from '../local-cluster/index.ts'
@@ -27,7 +26,7 @@ export function localHandlers(
   return {
     async *'local.parts'(_, { clock, signal }) {
       for (let last = ''; !signal.aborted;) {
-        const due = deferred<void>()
+        const due = Promise.withResolvers<void>()
         const wake = (): void => due.resolve()
         sleepers.add(wake)
         const timer = clock.after(SAMPLE_MS, wake)

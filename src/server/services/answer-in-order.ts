@@ -1,4 +1,4 @@
-import { deferred, Fifo } from '../../base/index.ts'
+import { Fifo } from '../../base/index.ts'
 
 /**
  * Works on up to `window` requests of a stream at once, and sends their replies in the order of the
@@ -11,7 +11,7 @@ export function answerInOrder<Request, Reply>(
   send: (reply: Reply) => Promise<void> | undefined,
 ): Promise<void> {
   // A failure must end the stream even while no request arrives.
-  const failed = deferred<void>()
+  const failed = Promise.withResolvers<void>()
   const serve = async (): Promise<void> => {
     const unsent = new Fifo<Promise<void>>()
     let sent = Promise.resolve()

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { deferred, type Log } from '../../base/index.ts'
+import type { Log } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import { csi } from '../../kube/addons/csi-controllers/addon.ts'
 import { simulatedVolumes } from '../../kube/addons/local-volumes/addon.ts'
@@ -97,7 +97,7 @@ async function until<Type extends KubeObject>(
   problem: string,
   isDone: (object: Type) => boolean,
 ): Promise<void> {
-  const { promise, resolve, reject } = deferred<void>()
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   const late = `${problem} after ${READY_LIMIT_MS / 1000} s; the option verbose shows the log`
   const timer = clock.after(READY_LIMIT_MS, () => reject(new Error(late)))
   const unsubscribe = informers.of(resource).subscribe((now) => {

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { deferred, type MemberDataDisk, type Log } from '../../base/index.ts'
+import type { MemberDataDisk, Log } from '../../base/index.ts'
 import { MemoryDisk } from '../../member/disk/memory/index.ts'
 import { createLevelDisk, namesIn } from '../../member/index.ts'
 import { makeFolder, realClock, realRandom } from '../../os/index.ts'
@@ -43,7 +43,7 @@ export class TestEtcdCluster {
 
   /** Waits until the connected members agree on a leader. Undefined if they are too few. */
   async leader(): Promise<string | undefined> {
-    const { promise, resolve, reject } = deferred<string | undefined>()
+    const { promise, resolve, reject } = Promise.withResolvers<string | undefined>()
     const late = new Error(`the store has elected no leader in ${ELECTION_LIMIT_MS / 1000} s`)
     const timer = realClock.after(ELECTION_LIMIT_MS, () => reject(late))
     this.#onChange = () => {

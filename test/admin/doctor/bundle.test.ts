@@ -10,7 +10,7 @@ void test('doctor redacts the secrets in a log and keeps the other text', async 
       '--token REDACTED --certificate-key=REDACTED',
     'a\n{"problem":"db -a hunter2","msg":"a lifecycle hook failed"}\nb': 'a\nREDACTED\nb',
     'Bearer eyJhbGc.eyJzdWI.c2ln-_ end': 'Bearer REDACTED end',
-    [`a ${String(key)}b`]: 'a REDACTED\nb',
+    [`a ${key}b`]: 'a REDACTED\nb',
     'https://registry.test/app@sha256:00': 'https://registry.test/app@sha256:00',
   }
   t.strictSame(Object.keys(lines).map(redact), Object.values(lines))

@@ -1,5 +1,4 @@
 // `npm run bench -- --under-kubernetes`: the store's commonest job.
-import { groupBy } from '../../../src/base/index.ts'
 import type { Titled } from '../case.ts'
 import type { Progress } from '../compare.ts'
 import type { Contender } from '../../harness/store/contender.ts'
@@ -44,7 +43,7 @@ export async function measureUnder(
   pods: number = PODS,
 ): Promise<Map<Titled, Figures>> {
   const found = new Map<Titled, Figures>()
-  for (const [members, stages] of groupBy(UNDER_CASES, (on) => on.members)) {
+  for (const [members, stages] of Map.groupBy(UNDER_CASES, (on) => on.members)) {
     const needed = stages.slice(0, 1 + stages.findLastIndex((on) => cases.includes(on)))
     if (needed.length === 0) continue
     progress(`starting Kubernetes on a store of ${members}`)

@@ -1,4 +1,4 @@
-import { concatBytes, deferred, Fifo, type RaftPeerLink } from '../../../src/base/index.ts'
+import { concatBytes, Fifo, type RaftPeerLink } from '../../../src/base/index.ts'
 import type { RpcServiceTable } from '../../../src/rpc/index.ts'
 import { LEADER, putOnly, syncedFile, unused, type Parts } from './parts.ts'
 
@@ -41,7 +41,7 @@ export async function startRelay(parts: Parts): Promise<RpcServiceTable> {
 
   await parts.network.serve([parts.peerUrl], { onFrame: handle, onCall: unused, onUpload: unused })
   for (const { id, urls } of parts.peers) {
-    const up = deferred<void>()
+    const up = Promise.withResolvers<void>()
     links.set(
       Number(id),
       parts.network.connect(urls, (state) => state === 'up' && up.resolve()),

@@ -1,4 +1,3 @@
-import { deferred } from '../../../src/base/index.ts'
 import { method, type WatchResponse } from '../../../src/proto/index.ts'
 import type { RpcChannel, ClientStream } from '../../../src/rpc/index.ts'
 import { connect } from '../../harness/store/connect.ts'
@@ -48,7 +47,7 @@ export async function watchCalls(endpoint: string, took: (ms: number) => void): 
   let next = 0
   return async (since) => {
     const number = next++
-    const { promise, resolve } = deferred<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     waits.set(number, { since, over: resolve, left: WATCHERS })
     await putter.unary(put, { key: KEY, value: valueOf(number) })
     await promise
@@ -60,7 +59,7 @@ async function openWatches(
   onReply: (reply: WatchResponse) => void,
 ): Promise<void> {
   const stream = channel.stream(watch)
-  const created = deferred<void>()
+  const created = Promise.withResolvers<void>()
   // The generator fails on an unhandled rejection, which this may be at any time during the load.
   void read(stream, onReply, created.resolve)
   for (let at = 0; at < WATCHES; at++) stream.send({ createRequest: { key: KEY } })

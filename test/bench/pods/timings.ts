@@ -1,6 +1,5 @@
 import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
-import { deferred } from '../../../src/base/index.ts'
 import { Job } from '../../../src/kube/api/generated/batch.ts'
 import {
   ConfigMap,
@@ -127,7 +126,7 @@ export async function answer(
   wanted: string,
   pauseMs: number,
 ): Promise<void> {
-  const answered = deferred<true>()
+  const answered = Promise.withResolvers<true>()
   const ask = async (): Promise<void> => {
     const socket = await egressDialer(egressSocket)({ host, port }, AbortSignal.timeout(TRY_MS))
     socket.write('GET /value HTTP/1.0\r\n\r\n')

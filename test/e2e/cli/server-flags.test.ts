@@ -8,7 +8,6 @@ import { SILENT_LOG } from '../../../src/base/index.ts'
 import { authOptions } from '../../../src/run/member-options/auth-options.ts'
 import { opensslCiphers, refuseSuites } from '../../../src/run/member-options/cipher-suites.ts'
 import { notifyReady } from '../../../src/run/supervisor/notify-ready.ts'
-import { portsCanBeShared } from '../../../src/run/settings/client-engine.ts'
 import { parseServerFlags } from '../../../src/cli/flags/parse-server-flags.ts'
 import { refuseFlags } from '../../../src/run/member/check-settings.ts'
 import { SERVER_SETTINGS, type ServerSettings } from '../../../src/run/settings/server.ts'
@@ -146,12 +145,6 @@ test('server flags override environment variables, which override defaults', asy
     'unknown variables are ignored: ETCD_NO_SUCH_FLAG',
     '--memory-mlock has no effect: the store is LevelDB',
   ])
-})
-
-test('the server warns if this Node.js version does not support --socket-reuse-port', async (t) => {
-  const { warnings } = await read(['--socket-reuse-port'])
-  const told = warnings.some((text) => text.includes('--socket-reuse-port has no effect'))
-  t.equal(told, !portsCanBeShared(process.versions.node))
 })
 
 test('the server accepts the experimental and obsolete flags of older etcd versions', async (t) => {

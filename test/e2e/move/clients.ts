@@ -40,7 +40,7 @@ export async function startGoClients(
   return {
     end: async (): Promise<{ faults: string[]; writes: number[] }> => {
       child.stdin.end()
-      return JSON.parse((await lines.next()).value)
+      return JSON.parse((await lines.next()).value ?? '')
     },
   }
 }

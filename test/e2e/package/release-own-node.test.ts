@@ -33,13 +33,13 @@ async function archiveOf(folder: string, program = '/bin/true'): Promise<string>
 }
 
 test('the release script refuses an unusable --node archive before it builds', async (t) => {
-  const arm = await archiveOf('node-v24.1.0-linux-arm64')
+  const arm = await archiveOf('node-v26.1.0-linux-arm64')
   await t.rejects(release('--node', join(dir, 'absent.tar.xz')), /tar cannot read/)
   await t.rejects(
-    release('--node', await archiveOf('node-v24.1.0-darwin-arm64')),
+    release('--node', await archiveOf('node-v26.1.0-darwin-arm64')),
     /is not an archive such as/,
   )
-  await t.rejects(release('--node', await archiveOf('node-v20.18.0-linux-x64')), /needs 20.19/)
+  await t.rejects(release('--node', await archiveOf('node-v24.16.0-linux-x64')), /needs 26/)
   await t.rejects(release('--node', arm, '--arch=x64'), /is for arm64, which --arch leaves out/)
   await t.rejects(release('--node', arm, '--node', arm), /two archives for arm64/)
   t.notOk(existsSync(out))

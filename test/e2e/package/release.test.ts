@@ -92,7 +92,7 @@ test(
   async (t) => {
     const facts = 'process.version + " " + tls.getCACertificates().length'
     const node = ['env', '-i', join(tree, 'node/bin/node')]
-    t.match(await runProgram([...node, '-p', facts]), /^v24\.\S+ \d{3}$/m)
+    t.match(await runProgram([...node, '-p', facts]), /^v26\.\S+ \d{3}$/m)
     const library = readFileSync(join(tree, 'node/lib/libcrypto.so.3'), 'latin1')
     t.equal(/OPENSSLDIR: "(.*?)"/.exec(library)?.[1], '/usr/lib/keelson/node/ssl')
   },

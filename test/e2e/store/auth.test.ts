@@ -314,8 +314,8 @@ test('a member authenticates by JWT, or by client certificate if there is no tok
   // The client's certificate is for root.
   const { ca, caFile, server, client } = await makeCertificates()
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const priv = fileOf('jwt.key', privateKey.export({ type: 'sec1', format: 'pem' }).toString())
-  const pub = fileOf('jwt.pub', publicKey.export({ type: 'spki', format: 'pem' }).toString())
+  const priv = fileOf('jwt.key', privateKey.export({ type: 'sec1', format: 'pem' }))
+  const pub = fileOf('jwt.pub', publicKey.export({ type: 'spki', format: 'pem' }))
   const plain = await freeAddress()
   const url = plain.url.replace('http:', 'https:')
   const member = launchLoneMember(t, 'keelson', join(folder, 'data'), { ...plain, url }, [

@@ -2,7 +2,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test, type Test } from 'tap'
-import { portsCanBeShared } from '../../../src/run/settings/client-engine.ts'
 import { method, type PutResponse, type RangeResponse } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
@@ -121,12 +120,6 @@ test('the server exits with status 2 and one line on an unknown flag or invalid 
   const unlogged = startKeelson(t, ['server', `--log-outputs=${log}`], { env: PATH_ONLY, cwd: dir })
   t.match(await refused(t, unlogged, 1), `keelson server: --log-outputs: ENOENT`)
   t.equal(existsSync(join(dir, 'default.etcd')), false, 'nothing was made')
-})
-
-test('port sharing is detected only on Node.js 22.12+ and 23.1+', (t) => {
-  const able = ['20.20.2', '22.11.0', '22.12.0', '23.0.0', '23.1.0', '24.0.0'].map(portsCanBeShared)
-  t.strictSame(able, [false, false, true, false, true, true])
-  t.end()
 })
 
 test("server --version prints an etcd Version line that etcd's test harnesses can parse", async (t) => {

@@ -108,6 +108,6 @@ void test('takeover check rejects an empty folder or an unreadable k3s database'
   await t.rejects(check(t, '--folder', join(dir, 'empty')), /has neither k3s's server\/db nor/)
   await t.rejects(
     check(t, '--folder', join(dir, 'k3s')),
-    /state\.db is not a readable database of kine|needs Node 22\.13/,
+    /state\.db is not a readable database of kine/,
   )
 })

@@ -144,7 +144,7 @@ export async function startUnloaded(
     clock,
     random,
     log,
-    tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }),
     ranges: readRanges(...ranges),
     frontProxy: () => frontProxy,
     prepare,

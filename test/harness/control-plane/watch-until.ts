@@ -1,4 +1,3 @@
-import { deferred } from '../../../src/base/index.ts'
 import type { KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
 import type { KubeComponentDeps } from '../../../src/kube/client/cache/informers.ts'
 
@@ -10,7 +9,7 @@ export async function watchUntil<Type extends KubeObject>(
   resource: Resource<Type>,
   holds: (now: Type | undefined) => boolean,
 ): Promise<void> {
-  const { promise, resolve, reject } = deferred<void>()
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   const late = new Error(`the ${resource.plural} did not reach their state in time`)
   const timer = clock.after(TIMEOUT_MS, () => reject(late))
   const unsubscribe = informers.of(resource).subscribe((now) => holds(now) && resolve())

@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import { test, type Test } from 'tap'
-import { deferred } from '../../../src/base/index.ts'
 import { digestOf } from '../../../src/kube/addons/images/digest.ts'
 import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
 import type { RegistryOptions } from '../../../src/kube/addons/registry/handler.ts'
@@ -144,7 +143,7 @@ void test('the image cache does not pull loaded tags, private images or anything
 
 void test('concurrent pulls of a blob share one download, and stream before it ends', async (t) => {
   const { hub, store, pull } = await setUp(t)
-  const rest = deferred<void>()
+  const rest = Promise.withResolvers<void>()
   hub.sendLayer = async (response) => {
     response.writeHead(200, { 'content-length': 10 }).write('01234')
     await rest.promise

@@ -1,5 +1,4 @@
 import { test, type Test } from 'tap'
-import { deferred } from '../../../src/base/index.ts'
 import { CSI_ADDON_CONTROLLERS } from '../../../src/kube/addons/csi-controllers/controllers.ts'
 import { nodeForVolume } from '../../../src/kube/addons/csi-controllers/drivers.ts'
 import { reclaimer } from '../../../src/kube/addons/csi-controllers/reclaimer.ts'
@@ -49,7 +48,7 @@ class FakeDisks {
   readonly volumes = new Map<string, CreateVolumeRequest>()
   readonly attached = new Set<string>()
   /** The first answer to a request with the parameter `slow` is lost, when this resolves. */
-  readonly slow = deferred<void>()
+  readonly slow = Promise.withResolvers<void>()
 
   on(nodeName: string) {
     return inProcess({

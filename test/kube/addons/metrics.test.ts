@@ -1,5 +1,4 @@
 import t, { test } from 'tap'
-import { deferred } from '../../../src/base/index.ts'
 import { NodeMetrics, PodMetrics } from '../../../src/kube/api/autoscaling/resource-metrics.ts'
 import { APIService } from '../../../src/kube/api/generated/apiregistration.ts'
 import { ReplicaSet } from '../../../src/kube/api/generated/apps.ts'
@@ -195,7 +194,7 @@ await test('metrics.k8s.io returns 404 without the metrics add-on', async (t) =>
 await test('node scrapes are limited to 64 at once, and a timed-out node is not waited for again', async (t) => {
   const clock = new ManualClock()
   const nodeMetrics = { pods: new Map() } as unknown as MeasuredNodeUsage
-  let answer = deferred<MeasuredNodeUsage>()
+  let answer = Promise.withResolvers<MeasuredNodeUsage>()
   let started = 0
   const scrapes = new NodeScraper(clock, () => {
     started++
@@ -207,7 +206,7 @@ await test('node scrapes are limited to 64 at once, and a timed-out node is not 
   await clock.advanceAtRest(10_000)
   t.same(new Set(await Promise.all(all)), new Set([SILENT]))
   t.equal(clock.pending, 0)
-  answer = deferred()
+  answer = Promise.withResolvers()
   scrapes.prune()
   t.equal(await scrapes.of('n0'), SILENT)
   answer.resolve(nodeMetrics)

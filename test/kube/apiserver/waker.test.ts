@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
 import { test } from 'tap'
-import { deferred } from '../../../src/base/index.ts'
 import { WatcherWakeupRunner } from '../../../src/kube/apiserver/verbs/watch/waker.ts'
 
 /** Work that counts how often it was begun. */
@@ -32,8 +31,8 @@ test('a Waker that has ended before run() never calls its callback', async (t) =
 })
 
 test('Waker lets a pending callback finish before it runs again or ends', async (t) => {
-  const first = deferred<void>()
-  const second = deferred<void>()
+  const first = Promise.withResolvers<void>()
+  const second = Promise.withResolvers<void>()
   const { waker, seen, over } = running((call) => (call === 1 ? first : second).promise)
   waker.wake()
   t.equal(seen.calls, 1)

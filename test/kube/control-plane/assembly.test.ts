@@ -53,7 +53,7 @@ import { checkHelmGuards } from './helm-rights.ts'
 
 const OWN = 'keelson-controllers'
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' })
 
 type Choice = Omit<ControlPlaneComponentOptions, 'addresses' | 'authorities'>
 

@@ -1,6 +1,5 @@
 // What test/e2e/workloads/devices.ts cannot show beside kube-scheduler 1.34, and the races.
 import { test, type Test } from 'tap'
-import { deferred } from '../../../src/base/index.ts'
 import { Namespace } from '../../../src/kube/api/generated/core.ts'
 import {
   DeviceClass,
@@ -52,7 +51,7 @@ const ONE = { nodeName: 'n1', devices: [{ name: 'only' }] }
 
 void test("a former scheduler leader's delayed device allocation cannot take a reassigned device", async (t) => {
   const { schedule, slice, ask, remove, devicesOf } = await startDevices(t)
-  const late = deferred<Send>()
+  const late = Promise.withResolvers<Send>()
   await slice('n1', ONE)
   const stop = schedule('one', (request, send) => {
     if (!request.endsWith('/resourceclaims/a/status')) return send()
@@ -71,7 +70,7 @@ void test("a former scheduler leader's delayed device allocation cannot take a r
 
 void test('the scheduler invalidates a timed-out device allocation before it reassigns the device', async (t) => {
   const { schedule, slice, ask, remove, devicesOf } = await startDevices(t)
-  const late = deferred<Send>()
+  const late = Promise.withResolvers<Send>()
   await slice('n1', ONE)
   schedule('one', async (request, send) => {
     if (!request.endsWith('/resourceclaims/a/status')) return send()

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { deferred, SILENT_LOG, type Log } from '../../../src/base/index.ts'
+import { SILENT_LOG, type Log } from '../../../src/base/index.ts'
 import { Node, PersistentVolumeClaim, Pod } from '../../../src/kube/api/generated/core.ts'
 import { PriorityClass } from '../../../src/kube/api/generated/scheduling.ts'
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
@@ -44,7 +44,7 @@ test('the scheduler skips pods with scheduling gates or another schedulerName', 
 
 test("the scheduler keeps a pod's resources reserved while its binding's outcome is unknown", async (t) => {
   const { schedule, add, nodeOf, verdictOn } = await startSchedulingApi(t)
-  const lost = deferred<Send>()
+  const lost = Promise.withResolvers<Send>()
   await add(node('n1'))
   schedule('one', (request, send) => {
     if (!request.endsWith('/pods/a/binding')) return send()
@@ -74,7 +74,7 @@ test('the scheduler reports a rejected binding and frees the reserved resources'
 
 test("a former scheduler leader's delayed binding cannot overcommit a node", async (t) => {
   const { client, schedule, add, nodeOf, verdictOn } = await startSchedulingApi(t)
-  const late = deferred<Send>()
+  const late = Promise.withResolvers<Send>()
   await client.create(PriorityClass, { metadata: { name: 'high' }, value: 10 })
   await add(node('n1'))
   const stop = schedule('one', (request, send) => {

@@ -351,7 +351,7 @@ void test('the frame writer does not reuse a buffer that the socket still holds'
   let count = 0
   for (const one of accepted) {
     if (one.remotePort !== socket.localPort) one.resume()
-    else one.on('data', (chunk) => (got.push(chunk), (count += chunk.length))).resume()
+    else one.on('data', (chunk: Buffer) => (got.push(chunk), (count += chunk.length))).resume()
   }
   const all = Buffer.concat(expected)
   t.ok(await becomesTrue(() => count === all.length))

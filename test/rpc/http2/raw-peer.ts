@@ -116,7 +116,7 @@ export class RawPeer {
     let left = skip
     socket.on('error', () => {})
     socket.on('close', () => (this.closed = true))
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       const from = Math.min(left, chunk.length)
       left -= from
       const { frames, rest } = parseFrames(Buffer.concat([this.#rest, chunk.subarray(from)]))

@@ -1,5 +1,4 @@
 // Which volumes a cluster takes whose store has just been restored on a new machine. Pure.
-import { groupBy } from '../../../base/index.ts'
 import { megabytes } from '../../../kube/addons/local-volumes/room.ts'
 
 /** A local volume that the restored store names. */
@@ -31,7 +30,7 @@ export function reasonsToLeave(
 ): ReadonlyMap<string, string> {
   const reasons = new Map<string, string>()
   let room = freeBytes
-  for (const [node, all] of groupBy(volumes, (one) => one.node)) {
+  for (const [node, all] of Map.groupBy(volumes, (one) => one.node)) {
     const alive = [node, ...all.flatMap(({ replicas }) => replicas)].find((one) => running.has(one))
     const needed = own.includes(node) ? 0 : all.reduce((sum, { bytes = 0 }) => sum + bytes, 0)
     let reason: string | undefined

@@ -1,5 +1,5 @@
 import { createColors } from 'picocolors'
-import { bytesText, errorText, groupBy, metricValue, printable } from '../../../base/index.ts'
+import { bytesText, errorText, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
 import { remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
 import { checkLoad } from '../../../kube/health/store.ts'
@@ -109,7 +109,7 @@ async function loadFindings(
   storeFlags: readonly string[],
 ): Promise<readonly HealthFinding[] | undefined> {
   const answering = reports.filter(({ status }) => status !== undefined)
-  const clusters = [...groupBy(answering, ({ status }) => status?.clusterId).values()]
+  const clusters = [...Map.groupBy(answering, ({ status }) => status?.clusterId).values()]
   const results = await Promise.all(
     clusters.map(async ([first]) => {
       const { client, urlOf } = await ctl.connection()

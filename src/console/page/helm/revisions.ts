@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/collections/group-by.ts'
 import { entryOf } from '../../../kube/api/json.ts'
 import { keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import type { DisplayStatus } from '../cluster/model/status.ts'
@@ -31,6 +30,6 @@ export function releasesOf(
     const status = { text, tone: entryOf(TONES, text) ?? 'warn' }
     return [{ namespace: secret.namespace ?? '', name, number: Number(version), status, secret }]
   })
-  const releases = [...groupBy(revisions, keyOf)]
+  const releases = [...Map.groupBy(revisions, keyOf)]
   return new Map(releases.map(([key, own]) => [key, own.toSorted((a, b) => b.number - a.number)]))
 }

@@ -1,4 +1,4 @@
-import { bytesToLatin1, deferred, sleep, type Clock } from '../../../base/index.ts'
+import { bytesToLatin1, sleep, type Clock } from '../../../base/index.ts'
 import type { Keys, Watch, WatchEvent } from '../../../client/index.ts'
 import type { ByteString } from '../../protocol/index.ts'
 import { CallError, type ConsoleCallContext, type ConsoleStoreAccess } from '../call.ts'
@@ -39,7 +39,7 @@ export async function* changedKeys(
 
 /** Without a leader, the client would try forever. */
 async function started(watch: Watch, clock: Clock): Promise<void> {
-  const late = deferred<never>()
+  const late = Promise.withResolvers<never>()
   const timer = clock.after(START_MS, () => {
     late.reject(new CallError('unavailable', 'no reachable member of the store has a leader'))
   })
@@ -49,7 +49,7 @@ async function started(watch: Watch, clock: Clock): Promise<void> {
 /** Reads a watch as fast as it delivers, and keeps only the names of the changed keys. */
 class PendingChangedKeys {
   readonly #keys = new Set<ByteString>()
-  #changed = deferred<void>()
+  #changed = Promise.withResolvers<void>()
   #hasEnded = false
 
   constructor(watch: Watch, matters: (event: WatchEvent) => boolean, clock: Clock) {
@@ -65,7 +65,7 @@ class PendingChangedKeys {
   async take(): Promise<ByteString[] | undefined> {
     await this.#changed.promise
     if (this.#hasEnded) return undefined
-    this.#changed = deferred<void>()
+    this.#changed = Promise.withResolvers<void>()
     const keys = [...this.#keys]
     this.#keys.clear()
     return keys

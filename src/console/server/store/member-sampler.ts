@@ -1,4 +1,4 @@
-import { deferred, showId, sleep, type Clock } from '../../../base/index.ts'
+import { showId, sleep, type Clock } from '../../../base/index.ts'
 import type { Client, MemberInfo } from '../../../client/index.ts'
 import type { ConsoleMemberSample, AllMembersSample } from '../../protocol/index.ts'
 import { CallError, type ConsoleCallContext, type ConsoleStoreAccess } from '../call.ts'
@@ -110,7 +110,7 @@ class ConsoleStoreMemberSampler {
   }
 
   async #askAll(): Promise<void> {
-    const late = deferred<void>()
+    const late = Promise.withResolvers<void>()
     const timer = this.#clock.after(PATIENCE_MS, late.resolve)
     const answers = Promise.all(this.#currentProbes().map((probe) => probe.askStatus()))
     await Promise.race([answers, late.promise])

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/index.ts'
 import { HorizontalPodAutoscaler } from '../../../kube/api/generated/autoscaling.ts'
 import { Pod, Service } from '../../../kube/api/generated/core.ts'
 import { conditionOf } from '../../../kube/api/objects/conditions.ts'
@@ -83,7 +82,7 @@ export function waitingPods(
 ): readonly PredictedWaitingPods[] {
   const waiting = allOf(after, Pod).filter((pod) => isActive(pod) && reasonOf(pod) !== undefined)
   const isNew = ({ metadata }: Pod): boolean => !before.objects.has(metadata.uid)
-  const groups = groupBy(
+  const groups = Map.groupBy(
     waiting,
     (pod) => `${refText(workloadOf(pod, everything))} ${reasonOf(pod)}`,
   )
@@ -124,8 +123,8 @@ function storiesBy(
   { before, podChanges }: PlanSandboxChangeHistory,
   keyOf: (pod: Pod) => string,
 ): Map<string, PodChangeHistory> {
-  const pods = groupBy(allOf(before, Pod), keyOf)
-  const changes = groupBy(podChanges, ({ now, before }) => keyOf((now ?? before) as Pod))
+  const pods = Map.groupBy(allOf(before, Pod), keyOf)
+  const changes = Map.groupBy(podChanges, ({ now, before }) => keyOf((now ?? before) as Pod))
   const keys = new Set([...pods.keys(), ...changes.keys()])
   const storyOf = (key: string): PodChangeHistory => ({
     pods: pods.get(key) ?? [],

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/index.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { addAmounts, allocatableOf, podRequests } from '../../../kube/api/objects/requests.ts'
@@ -15,7 +14,7 @@ export function roomOnNodes(course: PlanSandboxChangeHistory): readonly NodeFree
 
 function roomAt(moment: SettledPlanSandboxState): ReadonlyMap<string, FreeCapacity> {
   const running = allOf(moment, Pod).filter((pod) => !isTerminal(pod))
-  const pods = groupBy(running, ({ spec }) => spec.nodeName)
+  const pods = Map.groupBy(running, ({ spec }) => spec.nodeName)
   const roomOn = (node: Node): FreeCapacity => {
     const free = new Map(allocatableOf(node))
     for (const { spec } of pods.get(node.metadata.name) ?? [])

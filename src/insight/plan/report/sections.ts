@@ -1,4 +1,4 @@
-import { counted, groupBy, listText, printable } from '../../../base/index.ts'
+import { counted, listText, printable } from '../../../base/index.ts'
 import {
   refText,
   type PredictedRefusedWrite,
@@ -93,7 +93,7 @@ export function planSections(plan: ChangeImpactPlan): readonly PlanReportSection
     section(
       'Deleted',
       'plain',
-      [...groupBy(plan.deleted, ({ kind }) => kind).values()].map((all) =>
+      [...Map.groupBy(plan.deleted, ({ kind }) => kind).values()].map((all) =>
         listText(all.map(refText)),
       ),
     ),
@@ -125,7 +125,7 @@ function isAmongFindings(waiting: PredictedWaitingPods, { findings }: ChangeImpa
 }
 
 function undecidedLines({ undecided }: ChangeImpactPlan): readonly string[] {
-  return [...groupBy(undecided, ({ needs }) => needs.join(', '))].map(
+  return [...Map.groupBy(undecided, ({ needs }) => needs.join(', '))].map(
     ([needs, all]) => `${all.map(({ hazard }) => hazard).join(', ')}: you may not list ${needs}`,
   )
 }

@@ -1,5 +1,5 @@
 // Where pods compete for room, the order in which the scheduler sees them decides which ones fit.
-import { groupBy, seededRandom } from '../../../base/index.ts'
+import { seededRandom } from '../../../base/index.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { fitsNodeAffinity } from '../../../kube/api/objects/selectors.ts'
@@ -28,7 +28,7 @@ export function otherOrders(
   )
   const rooms = new Map(plan.nodes.map((node) => [node.name, node.after]))
   const nodes = allOf(after, Node)
-  const groups = groupBy(fresh, (pod) => refText(workloadOf(pod, everything)))
+  const groups = Map.groupBy(fresh, (pod) => refText(workloadOf(pod, everything)))
   const workloads = [...groups].flatMap(([name, pods]) => {
     const [pod] = pods
     if (pod === undefined) return []
@@ -127,7 +127,7 @@ function placesIn(room: FreeCapacity, size: FreeCapacity): number {
 }
 
 function distinct<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly Item[] {
-  return [...groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, 1))
+  return [...Map.groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, 1))
 }
 
 function sum(numbers: readonly number[]): number {

@@ -59,7 +59,7 @@ export async function startSandbox(
     clock,
     random,
     log: SILENT_LOG,
-    tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }),
     ranges: readRanges(...RANGES),
     allowsEverything: true,
     keepsValues: true,

@@ -1,5 +1,5 @@
 // The report of `plan --lose` for each machine, at the moment of its loss. Pure.
-import { groupBy, listText } from '../../../base/index.ts'
+import { listText } from '../../../base/index.ts'
 import { Node, PersistentVolume, Pod, Service } from '../../../kube/api/generated/core.ts'
 import { VOLUME_MARKS } from '../../../kube/api/objects/local-volumes.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
@@ -56,7 +56,7 @@ export function survivalOf(
   const gone = new Set([...silent, ...votes.filter(({ isUp }) => !isUp).map(({ name }) => name)])
   const isUp = (node: Node): boolean => isReady(node) && !gone.has(nameOf(node))
   const nodes = allOf(all, Node).filter(isUp)
-  const podsOn = groupBy(
+  const podsOn = Map.groupBy(
     allOf(all, Pod).filter((pod) => !isTerminal(pod)),
     nodeOf,
   )
@@ -99,7 +99,7 @@ function onlyCopies(all: SettledPlanSandboxState, nodes: readonly Node[]): Machi
   const single = allOf(all, PersistentVolume).filter(({ metadata: { annotations } }) =>
     nodes.every((node) => nameOf(node) !== annotations?.[VOLUME_MARKS.copy]),
   )
-  const volumesOn = groupBy(single, ({ spec }) => {
+  const volumesOn = Map.groupBy(single, ({ spec }) => {
     const required = spec.nodeAffinity?.required
     return required && nodes.find((node) => nodeSelectorMatches(required, node))?.metadata.name
   })
@@ -118,13 +118,13 @@ function onlyPods(
   serving: readonly Pod[],
   running: RunningNodesAndPods,
 ): MachineLossImpactCheck {
-  const twins = groupBy(serving, (pod) =>
+  const twins = Map.groupBy(serving, (pod) =>
     JSON.stringify([controllerOf(pod)?.uid ?? pod.metadata.uid, pod.metadata.labels]),
   )
   const together = [...twins.values()].filter((pods) => new Set(pods.map(nodeOf)).size === 1)
-  const loneOn = groupBy(together.flat(), nodeOf)
+  const loneOn = Map.groupBy(together.flat(), nodeOf)
   const others = [...all.objects.values()].filter(({ kind }) => kind !== Pod.kind)
-  const inNamespace = groupBy([...others, ...serving], ({ metadata }) => metadata.namespace)
+  const inNamespace = Map.groupBy([...others, ...serving], ({ metadata }) => metadata.namespace)
   return (name) => {
     const lone = loneOn.get(name) ?? []
     const matters = (one: KubeObject): boolean =>

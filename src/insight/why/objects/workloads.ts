@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/index.ts'
 import {
   ReplicaSet,
   type DaemonSet,
@@ -42,7 +41,7 @@ interface DiagnosedWorkloadPodCounts {
 }
 
 const BY_CONTROLLER = oncePerList((all: readonly KubeObject[]) => {
-  return groupBy(all, (object) => controllerOf(object)?.uid)
+  return Map.groupBy(all, (object) => controllerOf(object)?.uid)
 })
 
 /** The objects that `owner` controls, the newest first. */

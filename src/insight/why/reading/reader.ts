@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/index.ts'
 import { isSecret } from '../../../kube/api/history/hide-values.ts'
 import {
   keyOf,
@@ -38,7 +37,7 @@ const BY_NAME = oncePerList((all: readonly KubeObject[]) => {
   return new Map(all.map((one) => [one.metadata.name, one]))
 })
 const BY_NAMESPACE = oncePerList((all: readonly KubeObject[]) => {
-  return groupBy(all, ({ metadata }) => metadata.namespace)
+  return Map.groupBy(all, ({ metadata }) => metadata.namespace)
 })
 
 /**

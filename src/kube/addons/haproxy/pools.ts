@@ -1,5 +1,4 @@
 import { isIP } from 'node:net'
-import { groupBy } from '../../../base/index.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice, type Endpoint } from '../../api/generated/discovery.ts'
 import { compareText, keyOf, type ObjectName } from '../../api/objects/resource.ts'
@@ -81,7 +80,7 @@ interface ProxyServerOnNode {
 
 /** A retry goes to the next server, which should not be on the same dead node. */
 function interleaved(all: readonly ProxyServerOnNode[]): readonly ProxyBackendServer[] {
-  return [...groupBy(all, ({ node }) => node).values()]
+  return [...Map.groupBy(all, ({ node }) => node).values()]
     .flatMap((some) => some.map(({ server }, at) => ({ server, place: (at + 0.5) / some.length })))
     .toSorted((a, b) => a.place - b.place)
     .map(({ server }) => server)

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { posix } from 'node:path'
-import { Parser, type ReadEntry } from 'tar'
-import { printable } from '../../../base/index.ts'
+import { Parser, type EntryData, type ParseEvent } from 'tar'
+import { errorText, printable } from '../../../base/index.ts'
 import { decompressed } from './compression.ts'
 import type { ImageBlobTempFile } from './draft.ts'
 import { ImageError } from './image-error.ts'
@@ -45,7 +45,7 @@ export class ImageArchiveFiles {
     for (const draft of this.#drafts) await draft.discard()
   }
 
-  async #begin(store: ImageStore, entry: ReadEntry): Promise<ImageBlobTempFile | undefined> {
+  async #begin(store: ImageStore, entry: EntryData): Promise<ImageBlobTempFile | undefined> {
     const { type, linkpath = '' } = entry
     const path = normalize(entry.path)
     if (Math.max(this.#byPath.size, this.#drafts.length) >= MAX_ENTRIES) {
@@ -72,29 +72,36 @@ function normalize(path: string): string {
 }
 
 /** Yields each entry, followed by its content. Only one chunk of the input is held at a time. */
-async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry | Buffer> {
-  const items: (ReadEntry | Buffer)[] = []
-  const state: { last?: string; fault?: string; isComplete?: boolean } = {}
-  const parser = new Parser({
-    zstd: false,
-    onwarn: (_code, message) => (state.fault ??= message),
-    onReadEntry: (entry) => {
-      if (state.fault === undefined) state.last = printable(entry.path)
-      items.push(entry)
-      entry.on('data', (chunk) => items.push(chunk))
-    },
-  })
-  parser.on('eof', () => (state.isComplete = true))
-  parser.on('error', ({ message }: Error) => (state.fault ??= message))
-  for await (const chunk of input) {
-    // The padding after the end is still read, because gzip's checksum follows it.
-    if (state.isComplete !== true) parser.write(chunk)
-    if (state.fault !== undefined) break
-    yield* items.splice(0)
+async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<EntryData | Buffer> {
+  const parser = new Parser({ strict: true })
+  let last: string | undefined
+  let isComplete = false
+  const refusal = (what: string): ImageError =>
+    new ImageError(
+      'archive',
+      last === undefined ? 'not an image archive: not a tar file' : `the archive is ${what}`,
+    )
+  const next = (): ParseEvent | undefined => {
+    try {
+      return parser.next()
+    } catch (error) {
+      throw refusal(`damaged after ${last}: ${errorText(error)}`)
+    }
   }
-  const { last, fault, isComplete } = state
-  if (isComplete === true && fault === undefined) return
-  if (last === undefined) throw new ImageError('archive', 'not an image archive: not a tar file')
-  const what = fault === undefined ? `truncated at ${last}` : `damaged after ${last}: ${fault}`
-  throw new ImageError('archive', `the archive is ${what}`)
+  // The padding after the end is still read, because gzip's checksum follows it.
+  for await (const chunk of input) {
+    parser.push(chunk)
+    for (let event = next(); event !== undefined; event = next()) {
+      if (event.type === 'end') isComplete = true
+      if (event.type === 'body') yield bufferOf(event.data)
+      if (event.type !== 'entry') continue
+      last = printable(event.entry.path)
+      yield event.entry
+    }
+  }
+  if (!isComplete) throw refusal(`truncated at ${last}`)
+}
+
+function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length)
 }

@@ -20,7 +20,7 @@ export async function* encodeTar(
     const data = { mode: 0o644, ...fields, size, uid: 0, gid: 0, mtime: new Date(0) }
     const block = Buffer.alloc(BLOCK)
     const needsPax = new Header({ type: 'File', ...data }).encode(block)
-    if (needsPax) yield new Pax(data).encode()
+    if (needsPax) yield Buffer.from(new Pax(data).encode())
     yield block
     yield* content
     yield Buffer.alloc((BLOCK - (size % BLOCK)) % BLOCK)

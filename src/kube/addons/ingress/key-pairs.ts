@@ -45,7 +45,7 @@ function parse(chainText: string, keyText: string): TlsKeyPairWithDnsNames {
   const privateKey = parseKey(keyText)
   if (!leaf.checkPrivateKey(privateKey)) throw new Error('tls.key is not the key of tls.crt')
   const certificate = chain.join('')
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' })
   // The level of current OpenSSL builds, which refuse short keys and SHA-1.
   createSecureContext({ cert: certificate, key, ciphers: 'DEFAULT:@SECLEVEL=2' })
   const names = (leaf.subjectAltName ?? '')

@@ -1,6 +1,5 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
-import { deferred, type Deferred } from '../../../base/index.ts'
 import type { ImageBlobTempFile } from '../images/draft.ts'
 import type { ImageStore } from '../images/store.ts'
 import type { OpenImageBlob } from './send-blob.ts'
@@ -19,7 +18,7 @@ export class BlobDownload {
   #file: FileHandle | undefined
   #written = 0
   #isStored = false
-  #progress: Deferred<void> = deferred()
+  #progress: PromiseWithResolvers<void> = Promise.withResolvers()
   /** The readers and the download itself. The last of them closes the file. */
   #users = 1
 
@@ -58,7 +57,7 @@ export class BlobDownload {
         await draft.append(chunk)
         this.#written = draft.size
         this.#progress.resolve()
-        this.#progress = deferred()
+        this.#progress = Promise.withResolvers()
       }
       if (draft.digest !== digest) {
         throw new UpstreamError('unreachable', 'the download does not match its digest')

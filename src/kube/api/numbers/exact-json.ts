@@ -1,6 +1,6 @@
 // `JSON.parse` and `JSON.stringify` for objects, without rounding their integers. Both run natively
-// first, and take a slower way only for the rare text with a wide integer. Node 20 has neither a
-// reviver's source text nor `JSON.rawJSON`. The console's page loads this file too.
+// first, and take a slower way only for the rare text with a wide integer. The console's page
+// loads this file too.
 import type { JsonValue } from '../../../proto/index.ts'
 import { floatOf, integerOf, isWide, roundingCount } from './wide-integer.ts'
 

@@ -32,8 +32,7 @@ export function withCondition<Condition extends AnyCondition>(
   const all = conditions ?? []
   const old = conditionOf(all, next.type)
   const lastTransitionTime = old?.status === next.status ? old.lastTransitionTime : timeText(now)
-  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-  const timed = Object.assign({}, next, { lastTransitionTime })
+  const timed = { ...next, lastTransitionTime }
   return old === undefined ? [...all, timed] : all.map((one) => (one === old ? timed : one))
 }
 

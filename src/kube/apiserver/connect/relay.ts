@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { deferred } from '../../../base/index.ts'
 import type { HeaderMap } from '../../client/transport.ts'
 import { openRequest, type DialableBackend } from './dialer.ts'
 import type { RequestDeadline } from '../flow/deadline.ts'
@@ -72,7 +71,7 @@ export function exchange(
   deadline: RequestDeadline,
   body: RequestBody = new Uint8Array(0),
 ): Promise<BackendResponseStart> {
-  const { promise, resolve, reject } = deferred<BackendResponseStart>()
+  const { promise, resolve, reject } = Promise.withResolvers<BackendResponseStart>()
   const sent = openRequest(to, options).on('error', reject)
   if (options.timeout !== undefined) {
     const late = setTimeout(() => sent.destroy(new Error('the request timed out')), options.timeout)

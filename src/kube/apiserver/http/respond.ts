@@ -1,4 +1,4 @@
-import { deferred, unlessThrown } from '../../../base/index.ts'
+import { unlessThrown } from '../../../base/index.ts'
 import type { ApiError } from '../api-error.ts'
 import type { RequestDeadline } from '../flow/deadline.ts'
 import type {
@@ -56,9 +56,7 @@ export function withHeaders(
   more: Readonly<Record<string, string>> | undefined,
 ): ApiResponse {
   if (more === undefined) return response
-  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-  const headers = Object.assign({}, response.headers, more)
-  return { status: response.status, headers, body: response.body }
+  return { ...response, headers: { ...response.headers, ...more } }
 }
 
 /** Calls `done` once the body of a response has been produced, which may be at once. */
@@ -84,13 +82,13 @@ export function streamOf(
   read?: ParsedJsonGetter,
 ): StreamedResponseBody {
   const run: StreamedResponseBody['run'] = async (sink) => {
-    let drained = deferred<void>()
+    let drained = Promise.withResolvers<void>()
     sink.onDrain(() => drained.resolve())
     for await (const chunk of chunks) {
       deadline.check()
       sink.write(chunk)
       if (!sink.isFull()) continue
-      drained = deferred()
+      drained = Promise.withResolvers()
       await deadline.race(drained.promise)
     }
     if (read !== undefined) sink.offerValue?.(read)

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { groupBy } from '../../../base/index.ts'
 import type { ApiKind } from '../../api/kinds.ts'
 import { allDescriptions } from '../../api/descriptions.ts'
 import { typesTable } from '../../api/generated/types-table.ts'
@@ -32,5 +31,5 @@ export function hashOf(content: string | Uint8Array): string {
 
 /** Groups kinds by API version. */
 export function byVersion(kinds: readonly ApiKind[]): ReadonlyMap<string, readonly ApiKind[]> {
-  return groupBy(kinds, ({ apiVersion }) => apiVersion)
+  return Map.groupBy(kinds, ({ apiVersion }) => apiVersion)
 }

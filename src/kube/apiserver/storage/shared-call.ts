@@ -1,4 +1,4 @@
-import { deferred, type Clock } from '../../../base/index.ts'
+import type { Clock } from '../../../base/index.ts'
 
 /** How long a call may delay the next one. It may hang, as on a member that was cut off. */
 const DELAY_MS_MAX = 50
@@ -30,7 +30,7 @@ export class CoalescedCall<Result> {
     this.#next = undefined
     const call = (this.#inFlight = this.#call())
     // A later call began after these callers asked, so its result serves them if their own hangs.
-    const { promise, resolve, reject } = deferred<Result>()
+    const { promise, resolve, reject } = Promise.withResolvers<Result>()
     this.#waiting.add(resolve)
     try {
       call.then((result) => this.#answerUpTo(resolve, result), reject)

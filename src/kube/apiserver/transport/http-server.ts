@@ -3,7 +3,7 @@ import { Server as SecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { OpenTlsConnections, VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
-import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
+import { endpointUrl, errorText, type Log } from '../../../base/index.ts'
 import type { ApiRequestHandler } from '../http/message.ts'
 import { serveHttp1 } from './http1.ts'
 import { http2Server } from './http2.ts'
@@ -75,7 +75,7 @@ export async function serveObjects(
     accept: (socket) => void server.emit('connection', socket),
     replaceTls: (next) => secure?.replaceTls(next),
     close: () => {
-      const closed = deferred<void>()
+      const closed = Promise.withResolvers<void>()
       secure?.stop?.()
       server.close(() => closed.resolve())
       server.closeAllConnections()
@@ -146,7 +146,7 @@ function handleHttp1(
 }
 
 async function listen(server: Server, at: ApiHttpServerOptions['at']): Promise<AddressInfo | null> {
-  const listening = deferred<void>()
+  const listening = Promise.withResolvers<void>()
   server.once('error', listening.reject).once('listening', listening.resolve)
   // Node tracks connections and enforces its timeouts only after this event.
   if (at === undefined) server.emit('listening')

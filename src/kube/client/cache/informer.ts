@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, deferred, errorText, sleep, type BackoffDelays } from '../../../base/index.ts'
+import { backoffMs, errorText, sleep, type BackoffDelays } from '../../../base/index.ts'
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { hasStatus, type KubeListSelection } from '../kube-client.ts'
 import type { KubeClientDeps } from '../deps.ts'
@@ -102,7 +102,7 @@ export class Informer<Type extends KubeObject> {
   /** Any wait also ends with a later list or catch-up, and when the informer stops. */
   #until(isDue: () => boolean): Promise<void> {
     if (isDue() || this.#deps.signal.aborted) return Promise.resolve()
-    const { promise, resolve } = deferred<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiters.add({ isDue, resolve })
     return promise
   }

@@ -1,5 +1,5 @@
 import type { TLSSocket } from 'node:tls'
-import { deferred, errorText } from '../../../base/index.ts'
+import { errorText } from '../../../base/index.ts'
 import { PlainClient, type PlainCall } from '../../../rpc/http2/index.ts'
 import { TransportError, type TransportRequest, type TransportResponse } from '../transport.ts'
 
@@ -16,7 +16,7 @@ export class Http2Connection {
 
   /** Pings every `pingMs`, and ends the connection if the previous ping is still unanswered. */
   constructor(url: URL, socket: TLSSocket, pingMs: number) {
-    const { promise, resolve, reject } = deferred<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     const pinging = setInterval(() => this.#ping(), pingMs).unref()
     this.ready = promise
     this.#authority = url.host

@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { connect, type ConnectionOptions } from 'node:tls'
-import { deferred } from '../../../base/index.ts'
 import { endpointOf, openTunnel } from '../../../rpc/index.ts'
 import { TransportError, type TransportRequest, type TransportResponse } from '../transport.ts'
 import { Http2Connection } from './http2-connection.ts'
@@ -80,7 +79,7 @@ export class Http2Pool {
  * request that keeps the process alive, and a command can end although a server is frozen.
  */
 async function awaitUnlessAborted(attempt: Promise<void>, signal: AbortSignal): Promise<void> {
-  const ended = deferred<void>()
+  const ended = Promise.withResolvers<void>()
   const onAbort = (): void => ended.resolve()
   const keepAlive = setInterval(() => {}, CONNECT_LEAST_MS)
   signal.addEventListener('abort', onAbort)

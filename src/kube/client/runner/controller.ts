@@ -161,7 +161,6 @@ export function defineController<Type extends KubeObject, Memory = never, Observ
       if (object === undefined) return planAbsent?.(at, context) ?? {}
       const term = controllerTerm(at.namespace, object.metadata.uid)
       const owned: ObjectContext['owned'] = (one) => context.find(byController(one), term)
-      // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
       return plan(
         object,
         Object.assign(context as typeof context & { observed: Observed }, { owned }),

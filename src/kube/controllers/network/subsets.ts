@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/index.ts'
 import type {
   EndpointAddress,
   EndpointPort,
@@ -30,7 +29,7 @@ export function subsetsOf(
     ...pods.flatMap((pod) => memberOf(pod, service) ?? []),
     ...components.map((one) => ({ ...one, isReady: true })),
   ].toSorted(readyFirst)
-  const groups = groupBy(members, ({ ports }) => portsKey(ports))
+  const groups = Map.groupBy(members, ({ ports }) => portsKey(ports))
   // Each subset keeps its share, so that no port loses all its addresses.
   const share = Math.min(1, ADDRESSES_MAX / members.length)
   let room = ADDRESSES_MAX

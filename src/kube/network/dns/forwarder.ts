@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
-import { deferred, ThrottledLog } from '../../../base/index.ts'
+import { ThrottledLog } from '../../../base/index.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
 import { DnsResponseCache } from './cache.ts'
 import { RCODE } from './resolve.ts'
@@ -90,7 +90,7 @@ export class DnsForwarder {
     const { clock, random } = this.#deps
     const query = Buffer.from(original)
     query.writeUInt16BE(random.below(0x10000), 0)
-    const { promise, resolve } = deferred<Buffer | undefined>()
+    const { promise, resolve } = Promise.withResolvers<Buffer | undefined>()
     const close = send(server, query, (message) => {
       if (message === undefined || isResponseTo(query, message)) resolve(message)
     })

@@ -1,5 +1,5 @@
 // Makes the addresses of the built-in load balancers reachable on the nodes' LAN.
-import { errorText, groupBy } from '../../../base/index.ts'
+import { errorText } from '../../../base/index.ts'
 import { hostAddresses } from '../../../os/index.ts'
 import { Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
@@ -73,7 +73,7 @@ export class LanLoadBalancers {
     const services = this.#deps.informers.of(Service).cache.find(balancerIndex, BALANCERS)
     const uses = services.flatMap((service) => addressesOf(service).map((ip) => ({ ip, service })))
     this.#services = new Map(
-      [...groupBy(uses, ({ ip }) => ip)].map(([ip, all]) => [
+      [...Map.groupBy(uses, ({ ip }) => ip)].map(([ip, all]) => [
         ip,
         all.map(({ service }) => service),
       ]),

@@ -1,4 +1,4 @@
-import { deferred, errorText } from '../../../base/index.ts'
+import { errorText } from '../../../base/index.ts'
 import type { IpAddressFamily } from '../../api/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
@@ -83,7 +83,7 @@ export class NetworkPolicyEnforcer {
 
   /** Resolves when the known policies are in force for a sandbox. Rejects if they cannot be. */
   async admit(sandboxId: string): Promise<void> {
-    const { promise, resolve, reject } = deferred<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     const waiter = { sandboxId, resolve, reject }
     const timer = this.#deps.clock.after(ADMISSION_TIMEOUT_MS, () => {
       reject(new Error('timed out reading the network policies, pods and namespaces'))
@@ -186,7 +186,7 @@ export class NetworkPolicyEnforcer {
     const known = this.#waiters.size > 0 ? undefined : this.#attachments
     const listed = this.#options.listAttachments()
     if (known === undefined) return (this.#attachments = await listed)
-    const late = deferred<readonly PodNetworkAttachment[]>()
+    const late = Promise.withResolvers<readonly PodNetworkAttachment[]>()
     const timer = this.#deps.clock.after(RUNTIME_PATIENCE_MS, () => late.resolve(known))
     this.#attachments = await Promise.race([listed.catch(() => known), late.promise])
     timer.cancel()

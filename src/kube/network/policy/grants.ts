@@ -1,5 +1,4 @@
 // From one rule of a policy to the connections that it allows. Pure.
-import { groupBy } from '../../../base/index.ts'
 import type { IpAddressFamily } from '../../api/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort } from '../../api/generated/networking.ts'
@@ -123,7 +122,7 @@ function portGrants(
   const owners = candidates().flatMap(({ pod, address }) =>
     numbersOf(pod, entry).map((port) => ({ port, range: only(address) })),
   )
-  return [...groupBy(owners, ({ port }) => port)].flatMap(([port, group]) => {
+  return [...Map.groupBy(owners, ({ port }) => port)].flatMap(([port, group]) => {
     const destinations = merged(group.map(({ range }) => range))
     return numbered({ protocol: entry.protocol, port }).map((ports) => ({ destinations, ports }))
   })

@@ -1,6 +1,5 @@
 // From the cluster's objects to what each pod of one node may do. Pure.
 import { numberOf } from '../../api/addresses.ts'
-import { groupBy } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicy } from '../../api/generated/networking.ts'
 import { isTerminal, podIpsOf } from '../../api/objects/pods.ts'
@@ -29,7 +28,7 @@ export function podRulesOf(inputs: NetworkPolicyInputs): PodNetworkPolicyRules[]
   const { family } = inputs.subnet
   const cluster = {
     family,
-    endpoints: groupBy(all, ({ pod }) => pod.metadata.namespace),
+    endpoints: Map.groupBy(all, ({ pod }) => pod.metadata.namespace),
     namespaceLabels: new Map(
       inputs.namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]),
     ),
@@ -90,6 +89,6 @@ function remoteEndpoints(
 
 /** If two pods report one address, one report is stale. Neither pod lends it its rights. */
 function undisputed<Type extends NetworkPolicyEndpoint>(endpoints: readonly Type[]): Type[] {
-  const claims = groupBy(endpoints, ({ address }) => address)
+  const claims = Map.groupBy(endpoints, ({ address }) => address)
   return [...claims.values()].flatMap((group) => (group.length === 1 ? group : []))
 }

@@ -39,14 +39,17 @@ export function podStatus(
   const regulars = inits + pod.spec.containers.length
   const addresses = addressFields(addressesOf(seen), hostIps)
   const failure = ending?.isOver === true ? ending.failure : undefined
-  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-  return Object.assign({}, pod.status, started, failure, addresses, {
+  return {
+    ...pod.status,
+    ...started,
+    ...failure,
+    ...addresses,
     phase,
     conditions: conditionsOf(views, phase, seen),
     initContainerStatuses: statuses.slice(0, inits),
     containerStatuses: statuses.slice(inits, regulars),
     ephemeralContainerStatuses: statuses.length > regulars ? statuses.slice(regulars) : undefined,
-  })
+  }
 }
 
 /** A final phase is reported only when nothing runs, since it frees the pod's resources. */

@@ -1,4 +1,4 @@
-import { deferred, type Clock, type Timer } from '../../../base/index.ts'
+import type { Clock, Timer } from '../../../base/index.ts'
 import type { ContainerRun, ContainerRunConfig } from './runtime.ts'
 import { scriptOf, type SimulatedContainerScript } from './script.ts'
 import type { Container, Pod } from '../../api/generated/core.ts'
@@ -15,8 +15,8 @@ export class SimulatedContainer {
   readonly #clock: Clock
   readonly #onChange: () => void
   readonly #timers: Timer[] = []
-  readonly #started = deferred<void>()
-  readonly #exited = deferred<void>()
+  readonly #started = Promise.withResolvers<void>()
+  readonly #exited = Promise.withResolvers<void>()
   #isStarting = false
 
   constructor(

@@ -1,6 +1,6 @@
 import { watch } from 'node:fs'
 import { dirname } from 'node:path'
-import { deferred, sleep, type Clock } from '../../../base/index.ts'
+import { sleep, type Clock } from '../../../base/index.ts'
 import type { CriLogEntry } from './log-file.ts'
 import type { RotatingLogReader } from './log-rotations.ts'
 
@@ -21,7 +21,7 @@ export async function* followLog(
   log: RotatingLogReader,
   { path, ended, clock, signal }: FollowedContainerLog,
 ): AsyncGenerator<readonly CriLogEntry[], void, void> {
-  let changed = deferred<void>()
+  let changed = Promise.withResolvers<void>()
   let isOver = false
   const finish = (): void => {
     isOver = true
@@ -33,7 +33,7 @@ export async function* followLog(
   void ended.then(finish, finish)
   try {
     for (;;) {
-      changed = deferred()
+      changed = Promise.withResolvers()
       yield* log.read()
       if (isOver) break
       await changed.promise

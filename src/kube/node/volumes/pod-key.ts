@@ -1,5 +1,5 @@
 // A pod's private key, and the empty PKCS #10 request that proves its possession.
-import { generateKeyPair, sign, type KeyPairKeyObjectResult } from 'node:crypto'
+import { generateKeyPair, sign, type KeyObject } from 'node:crypto'
 import { promisify } from 'node:util'
 
 /** A new key. */
@@ -11,7 +11,7 @@ export interface PodCertificateKey {
 }
 
 interface PodKeyAlgorithm {
-  readonly generate: () => Promise<KeyPairKeyObjectResult>
+  readonly generate: () => Promise<{ publicKey: KeyObject; privateKey: KeyObject }>
   readonly digest: string | null
   /** The content of the signature's AlgorithmIdentifier, as DER in hex. */
   readonly algorithm: string
@@ -43,7 +43,7 @@ export async function newPodKey(keyType: string): Promise<PodCertificateKey> {
   const algorithm = der(SEQUENCE, Buffer.from(type.algorithm, 'hex'))
   const signature = der(BIT_STRING, Buffer.of(0), sign(type.digest, signed, privateKey))
   return {
-    privateKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    privateKey: privateKey.export({ type: 'pkcs8', format: 'pem' }),
     stubRequest: der(SEQUENCE, signed, algorithm, signature).toString('base64'),
   }
 }

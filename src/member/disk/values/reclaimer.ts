@@ -1,4 +1,4 @@
-import { deferred, latin1ToBytes, type DiskWrite } from '../../../base/index.ts'
+import { latin1ToBytes, type DiskWrite } from '../../../base/index.ts'
 import type { ValueFileLiveBytes } from './file-usage.ts'
 import { encodePointer } from './pointer.ts'
 import { inParts, readValues } from './value-reads.ts'
@@ -47,7 +47,7 @@ export class ValueFileReclaimer {
 
   /** Keeps all present files until the returned function is called. */
   pin(kind: 'brief' | 'long'): () => void {
-    const { promise: ended, resolve: end } = deferred<void>()
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>()
     const reader = { isBrief: kind === 'brief', ended }
     this.#readers.add(reader)
     return () => {

@@ -1,4 +1,4 @@
-import { deferred, Fifo } from '../../../base/index.ts'
+import { Fifo } from '../../../base/index.ts'
 import type { Http2FrameConnection } from '../connection.ts'
 import { StreamError } from '../errors.ts'
 import { HpackFieldKind, type HpackHeaderField } from '../hpack/field.ts'
@@ -15,7 +15,7 @@ export class PlainCall extends Http2Stream {
   /** Called once, when the response is complete or has failed. */
   onEnd: (() => void) | undefined = undefined
   readonly #connection: Http2FrameConnection<PlainCall>
-  readonly #head = deferred<PlainResponseHead | undefined>()
+  readonly #head = Promise.withResolvers<PlainResponseHead | undefined>()
   readonly #chunks = new Fifo<Buffer>()
   #hasHead = false
   #outcome: 'open' | 'complete' | Error = 'open'

@@ -14,7 +14,7 @@ import {
   EtcdDatabaseReader,
 } from '../../../backup/index.ts'
 import { restoreBackup } from '../../../backup/index.ts'
-import { deferred, SILENT_LOG, unlessThrown, type MemberNetwork } from '../../../base/index.ts'
+import { SILENT_LOG, unlessThrown, type MemberNetwork } from '../../../base/index.ts'
 import { createLevelDisk, MEMBER_DEFAULTS, startMember } from '../../../member/index.ts'
 import { realClock, realRandom, sha1 } from '../../../os/index.ts'
 import { CLUSTER_VERSION } from '../../../server/index.ts'
@@ -101,7 +101,7 @@ async function countKeys(file: string, dir: string): Promise<number> {
   const options = { ...CLUSTER, file, dataDir, walDir: '', skipHashCheck: false, bumpRevision: 0 }
   const { revision } = await restoreBackup(options, () => {})
   const keys = await keysIn(file)
-  const failure = deferred<never>()
+  const failure = Promise.withResolvers<never>()
   const disk = createLevelDisk(join(dataDir, 'member'), SILENT_LOG)
   const deps = { clock: realClock, disk, network: NO_NETWORK, random: realRandom(), sha1 }
   const member = await startMember(

@@ -39,7 +39,7 @@ export async function listCertificates(
     return anchorsIn(certificateIn(join(dir, file))).map((one) => {
       const { subject, issuer } = one.toLegacyObject()
       const expires = timeText(Date.parse(one.validTo))
-      const names = { subject: subject.CN ?? '', issuer: issuer.CN ?? '' }
+      const names = { subject: String(subject.CN ?? ''), issuer: String(issuer.CN ?? '') }
       return { file, ...names, isAuthority: one.ca, expires }
     })
   })

@@ -36,7 +36,7 @@ export function unseal(sealed: string, key: Uint8Array): unknown {
 /** A new private key for {@link unsealWith}, as PEM. */
 export function newSealingKey(): string {
   const { privateKey } = generateKeyPairSync('x25519')
-  return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  return privateKey.export({ type: 'pkcs8', format: 'pem' })
 }
 
 /** The public half of a sealing key, in base64url. */

@@ -1,5 +1,5 @@
 import { readlinkSync } from 'node:fs'
-import { deferred, errorText } from '../../../base/index.ts'
+import { errorText } from '../../../base/index.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import { Informer } from '../../../kube/client/cache/informer.ts'
 import type { KubeClientDeps } from '../../../kube/client/deps.ts'
@@ -17,7 +17,7 @@ export async function keepClaim(
 ): Promise<void> {
   const { client, log, signal } = deps
   const boot = bootName()
-  const refusal = deferred<string | undefined>()
+  const refusal = Promise.withResolvers<string | undefined>()
   let rank: number | undefined
   let node: Node | undefined
   const sync = syncOnDemand(deps, "the machine's claim to its Node", async () => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'
 import { join } from 'node:path'
-import { deferred, errorText, sleep } from '../../../base/index.ts'
+import { errorText, sleep } from '../../../base/index.ts'
 import { connect } from '../../../client/index.ts'
 import type { LanMachine } from '../lan/machine.ts'
 import { realClock } from '../../../os/index.ts'
@@ -33,7 +33,7 @@ export class UpLazyNodeStarter {
   readonly #gateway: TcpGateway
   readonly #signal: AbortSignal
   readonly #hadRealNodes: boolean
-  readonly #listed = deferred<void>()
+  readonly #listed = Promise.withResolvers<void>()
   #started: Promise<void> | undefined
   #startingReal: Promise<UpContainerNodes> | undefined
   #real: UpContainerNodes | undefined

@@ -1,10 +1,4 @@
-import {
-  deferred,
-  type ClientPath,
-  type Clock,
-  type Random,
-  type Timer,
-} from '../../../base/index.ts'
+import type { ClientPath, Clock, Random, Timer } from '../../../base/index.ts'
 import { Measure, TOO_MANY_REQUESTS, type Member, type OpenWatch } from '../../../member/index.ts'
 import {
   keySpan,
@@ -81,7 +75,7 @@ export class ServerWatchStream {
   readonly #watches = new Map<number, StreamWatcherSink>()
   #nextId = 0
   #deliveries = 0
-  readonly #failed = deferred<never>()
+  readonly #failed = Promise.withResolvers<never>()
   #drained: Promise<void> | undefined
   #closed = false
   #progressTimer: Timer | undefined

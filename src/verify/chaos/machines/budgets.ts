@@ -1,5 +1,4 @@
 // For how long each fault may fail requests. Pure.
-import { groupBy } from '../../../base/index.ts'
 import type { InjectedMachineFault } from './faults.ts'
 import type { TimedViolation } from './judges.ts'
 import type { MachineFault } from './schedule.ts'
@@ -79,8 +78,8 @@ export function judgeAvailability(
     .toSorted((a, b) => a.atMs - b.atMs)
   const hitOf = ({ atMs }: AvailabilityProbe) =>
     hits.findLast(({ fromMs }) => fromMs - CALL_MS <= atMs)
-  return [...groupBy(failed, hitOf)].flatMap(([hit, some]) =>
-    [...groupBy(some, ({ entrance }) => entrance)].map(([entrance, all]) => {
+  return [...Map.groupBy(failed, hitOf)].flatMap(([hit, some]) =>
+    [...Map.groupBy(some, ({ entrance }) => entrance)].map(([entrance, all]) => {
       const since = (ms = 0): string => ((ms - (hit?.fromMs ?? 0)) / 1000).toFixed(1)
       const cause = hit ? `"${hit.text}", which took ${since(hit.toMs)} s` : 'the start'
       const when = `from ${since(all[0]?.atMs)} to ${since(all.at(-1)?.atMs)} s after ${cause}`

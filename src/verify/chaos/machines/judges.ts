@@ -1,6 +1,5 @@
 // The judges of what happened on the machines themselves. Pure. `judge/cluster` has those of the
 // objects.
-import { groupBy } from '../../../base/index.ts'
 import type { InjectedMachineFault } from './faults.ts'
 import type { AcknowledgedVolumeRecord } from './traffic.ts'
 
@@ -60,7 +59,7 @@ export function judgePolicy(
   hits: readonly InjectedMachineFault[],
 ): readonly TimedViolation[] {
   const passed = journal.filter((entry) => entry.event === 'denied' && !isAfterFlush(entry, hits))
-  return [...groupBy(passed, ({ pod, node }) => `${pod} on ${node}`)].map(([where, all]) => ({
+  return [...Map.groupBy(passed, ({ pod, node }) => `${pod} on ${node}`)].map(([where, all]) => ({
     atMs: all[0]?.atMs ?? 0,
     text: `policy: ${all.length} denied requests reached ${where}`,
   }))
@@ -72,7 +71,7 @@ export function judgeRecords(
   found: ReadonlyMap<string, ReadonlySet<string>>,
 ): readonly TimedViolation[] {
   const lost = acknowledged.filter(({ pod, record }) => found.get(pod)?.has(record) === false)
-  return [...groupBy(lost, ({ pod }) => pod)].map(([pod, all]) => ({
+  return [...Map.groupBy(lost, ({ pod }) => pod)].map(([pod, all]) => ({
     atMs: all.at(-1)?.atMs ?? 0,
     text: `records: ${pod} lost ${all.length}${listed(all.map(({ record }) => record))}`,
   }))

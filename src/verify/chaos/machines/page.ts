@@ -1,5 +1,4 @@
 // The timeline of a run on machines. Pure.
-import { groupBy } from '../../../base/index.ts'
 import { bars, cuts, keyItem, lane, pageOf, phases, rates } from '../report/timeline-parts.ts'
 import type { ChaosTimelineLane, TimelineLanePhase, ChaosTimeline } from '../report/timeline.ts'
 import {
@@ -41,7 +40,7 @@ export function machinePage(result: MachineChaosResult, evidence: MachineRunEvid
         requests.filter(({ load }) => load === 'records'),
         endMs,
       ),
-      ...[...groupBy(evidence.calls, ({ entrance }) => ENTRANCES[entrance])].map(
+      ...[...Map.groupBy(evidence.calls, ({ entrance }) => ENTRANCES[entrance])].map(
         ([name, calls]) => {
           const outcomes = calls.map(({ atMs, failure }) => ({ atMs, isAnswered: !failure }))
           return requestLane(name, outcomes, endMs)
@@ -81,7 +80,7 @@ function lanesOf(
   endMs: number,
   lookOf: (state: string) => TimelineLanePhase['look'],
 ): readonly ChaosTimelineLane[] {
-  return [...groupBy(stateChanges, ({ subject }) => subject)].map(([name, all]) => ({
+  return [...Map.groupBy(stateChanges, ({ subject }) => subject)].map(([name, all]) => ({
     name,
     phases: all.map(({ atMs, state }, at) => {
       return { fromMs: atMs, toMs: all[at + 1]?.atMs ?? endMs, look: lookOf(state), text: state }

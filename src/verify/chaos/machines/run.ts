@@ -1,6 +1,6 @@
 import { copyFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { errorText, groupBy } from '../../../base/index.ts'
+import { errorText } from '../../../base/index.ts'
 import { ChaosArtifacts } from '../report/artifacts.ts'
 import { TIMELINE_FILE } from '../report/timeline-evidence.ts'
 import { verdictOf } from '../result.ts'
@@ -54,7 +54,7 @@ async function judge(
     problems: evidence.problems.map(({ text }) => text),
     inconclusive: missingEvidence(counts, kinds.length > 0 && evidence.hits.length === 0),
   }
-  const byKind = [...groupBy(evidence.hits, ({ kind }) => kind)]
+  const byKind = [...Map.groupBy(evidence.hits, ({ kind }) => kind)]
   const result: MachineChaosResult = {
     seed,
     seconds: trial.seconds,

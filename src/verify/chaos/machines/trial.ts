@@ -1,6 +1,6 @@
 import { uptime } from 'node:os'
 import { join } from 'node:path'
-import { errorText, groupBy, seededRandom, sleep } from '../../../base/index.ts'
+import { errorText, seededRandom, sleep } from '../../../base/index.ts'
 import { Namespace, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { isDiscarded } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
@@ -96,7 +96,7 @@ export class MachineChaosTrial {
 
   /** How many epochs of volumes have begun for each cause. */
   get epochs(): Readonly<Record<string, number>> {
-    const byCause = groupBy([...this.#watcher.epochs.values()], (cause) => cause)
+    const byCause = Map.groupBy([...this.#watcher.epochs.values()], (cause) => cause)
     return Object.fromEntries([...byCause].map(([cause, all]) => [cause, all.length]))
   }
 

@@ -1,5 +1,5 @@
 // A compare-and-swap store of objects, and the network over which agents reach it and each other.
-import { chance, deferred, InvariantError, sleep } from '../../../base/index.ts'
+import { chance, InvariantError, sleep } from '../../../base/index.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
 import { timeText } from '../../../kube/api/times.ts'
@@ -106,7 +106,7 @@ export class VolumeSimKubeApi {
   readonly #onChange: (before: InformerCacheReader) => void
   #objects: readonly KubeObject[] = []
   #version = 0
-  #changed = deferred<void>()
+  #changed = Promise.withResolvers<void>()
 
   constructor(links: VolumeSimNetwork, onChange: (before: InformerCacheReader) => void) {
     this.#links = links
@@ -192,7 +192,7 @@ export class VolumeSimKubeApi {
     this.#objects = objects
     this.view = viewWith(objects)
     this.#changed.resolve()
-    this.#changed = deferred()
+    this.#changed = Promise.withResolvers()
     this.#onChange(before)
   }
 }

@@ -28,9 +28,10 @@ const ADDRESSES = {
   port: 6443,
 }
 /** No run issues a token, so the key does not affect it. */
-const TOKEN_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  .privateKey.export({ type: 'pkcs8', format: 'pem' })
-  .toString()
+const TOKEN_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+  type: 'pkcs8',
+  format: 'pem',
+})
 
 /** Starts an API server with all controllers and the scheduler, whose requests `wrap` can fault. */
 export function startControlPlane(

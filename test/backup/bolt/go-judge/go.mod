@@ -1,6 +1,6 @@
 module keelson.test/go-judge
 
-go 1.23.0
+go 1.27.0
 
 require go.etcd.io/bbolt v1.4.3
 

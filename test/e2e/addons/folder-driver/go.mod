@@ -1,6 +1,6 @@
 module keelson.test/folder-driver
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/kubernetes-csi/node-driver-registrar/cmd/csi-node-driver-registrar
 

@@ -87,7 +87,7 @@ void test(
     const badPairs = {
       mismatch: { ...pair, key: otherKey },
       text: { cert: 'x', key: 'y' },
-      edwards: { ...pair, key: edKey.toString() },
+      edwards: { ...pair, key: edKey },
     }
     const result = plan([
       ...(await echoServices(t, 'a', 'b', 'fallback', 'late/c')),

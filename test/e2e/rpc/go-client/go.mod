@@ -1,6 +1,6 @@
 module keelson.test/go-client
 
-go 1.23.0
+go 1.27.0
 
 require (
 	google.golang.org/grpc v1.72.2

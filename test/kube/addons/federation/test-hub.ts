@@ -22,7 +22,7 @@ import { startMemoryMember } from '../../../harness/api/api.ts'
 import { runEach } from '../../../harness/api/world.ts'
 
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' })
 
 /** An API server without controllers. The test writes what they would. */
 interface Cluster {

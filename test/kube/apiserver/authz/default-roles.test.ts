@@ -21,7 +21,7 @@ import { startUnloaded } from '../../../harness/api/api.ts'
 import { DEFAULTS, policyObjects } from './default-objects.ts'
 
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' })
 const RECORDED = readRecording<object>(DEFAULTS)
 
 /** A control plane whose only controller aggregates roles. */

@@ -1,6 +1,5 @@
 import { text } from 'node:stream/consumers'
 import { test } from 'tap'
-import { deferred } from '../../../../src/base/index.ts'
 import { Pod, Secret } from '../../../../src/kube/api/generated/core.ts'
 import { COMPONENT_REFUSALS } from '../../../../src/kube/apiserver/authz/component-refusals.ts'
 import { resourceAction } from '../../../../src/kube/apiserver/authz/action.ts'
@@ -72,7 +71,7 @@ void test("a node can read a new pod's Secret even while the API server's cache 
   const api = await startApi(t, undefined, { beforeEvent: () => held })
   const admin = new KubeClient(api.client())
   await admin.create(Secret, { metadata: at('key') })
-  const { promise, resolve: release } = deferred<void>()
+  const { promise, resolve: release } = Promise.withResolvers<void>()
   held = promise
   await admin.create(Pod, { metadata: at('new'), spec: specOn('mine', 'key') })
   const reading = agentOf(api, 'mine').get(Secret, at('key'))

@@ -40,7 +40,7 @@ function startTokens() {
   const reads: string[] = []
   const read = async (path: string) => (reads.push(path), stored.get(path))
   const storage = { registry: { index }, store: { read } } as unknown as ApiStorageBackend
-  const pem = KEY.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const pem = KEY.export({ type: 'pkcs8', format: 'pem' })
   const tokens = new ServiceAccountTokenIssuer(pem, clock, storage)
   const put = (path: string, metadata: JsonObject = {}, { isCached = true, data = {} } = {}) => {
     const object = { metadata: { uid: 'u', ...metadata }, data }

@@ -1,5 +1,4 @@
 import { test, type Test } from 'tap'
-import { deferred } from '../../../../src/base/index.ts'
 import { objectsOf, valueAt } from '../../../../src/kube/api/json.ts'
 import { nameOf } from '../../../../src/kube/api/metadata.ts'
 import type { AdmissionPlugin } from '../../../../src/kube/apiserver/admission/plugin.ts'
@@ -128,7 +127,7 @@ void test('the quota controller keeps the charge for a pod that its cache has no
   await api.call('POST', `${HOME}/serviceaccounts`, { metadata: { name: 'default' } })
   const direct = api.client('controller')
   const calls: string[] = []
-  const stall = deferred<void>()
+  const stall = Promise.withResolvers<void>()
   const lagging: KubeClientRequests = {
     async call(method, path, ...rest) {
       const reply = await direct.call(method, path, ...rest)

@@ -1,12 +1,17 @@
 import { once } from 'node:events'
-import { connect as connectHttp2, constants, createSecureServer } from 'node:http2'
+import {
+  connect as connectHttp2,
+  constants,
+  createSecureServer,
+  type ServerHttp2Stream,
+} from 'node:http2'
 import { createServer as createHttp1Server } from 'node:https'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { gunzipSync } from 'node:zlib'
 import t, { test, type Test } from 'tap'
-import { deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
+import { SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import { valueAt } from '../../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../../src/kube/apiserver/authn/user.ts'
 import type {
@@ -221,7 +226,7 @@ void test('the HTTP/2 client opens a second connection only beyond the stream li
 
 void test("the HTTP/2 client handles refused streams and GOAWAY from Node's HTTP/2 server", async (t) => {
   let refusals = 1
-  const server = createSecureServer(serving).on('stream', (stream, headers) => {
+  const server = createSecureServer(serving).on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {})
     if (refusals-- > 0) return stream.close(constants.NGHTTP2_REFUSED_STREAM)
     stream.additionalHeaders({ ':status': 103 })
@@ -327,7 +332,7 @@ void test('an unfinished HTTP/2 request body gets a 504 while other streams cont
 })
 
 void test('an HTTP/2 request body is flow-controlled, and reading a cancelled one fails', async (t) => {
-  const arrived = deferred<ApiRequest>()
+  const arrived = Promise.withResolvers<ApiRequest>()
   const handle: ApiRequestHandler['handle'] = (request) => {
     arrived.resolve(request)
     return new Promise(() => {})

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'tap'
-import { deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
+import { SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { valueAt } from '../../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../../src/kube/apiserver/authn/user.ts'
@@ -21,7 +21,7 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
 const FLOW = '/apis/flowcontrol.apiserver.k8s.io/v1'
 const NEVER = new AbortController().signal
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' })
 
 /** An API server whose store holds calls about keys that contain `slow`, until `release`. */
 async function start(seed: number, limits?: FlowLimits) {
@@ -29,7 +29,7 @@ async function start(seed: number, limits?: FlowLimits) {
   const { clock, random } = world
   const around = { clock, random, log: SILENT_LOG }
   const { services } = await world.settle(startMemoryMember(clock, random))
-  const gate = deferred<void>()
+  const gate = Promise.withResolvers<void>()
   const openChannel = (): RpcChannel => {
     const channel = localChannel(services, true)
     return {

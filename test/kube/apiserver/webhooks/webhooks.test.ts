@@ -1,5 +1,4 @@
 import { test, type Test } from 'tap'
-import { deferred } from '../../../../src/base/index.ts'
 import { cleanTarget } from '../../../../src/kube/api/go-url.ts'
 import { partOf, textIn } from '../../../../src/kube/api/json.ts'
 import { readAuditPolicy } from '../../../../src/kube/apiserver/audit/policy.ts'
@@ -124,7 +123,7 @@ void test('a webhook URL is normalized as in client-go, and redirects are follow
 
 void test('validating webhooks run in parallel', async (t) => {
   const scene = await startScene(t)
-  const [a, b] = [deferred<void>(), deferred<void>()]
+  const [a, b] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const meeting = (own: typeof a, other: typeof a) => async (): Promise<JsonObject> => {
     own.resolve()
     await other.promise
@@ -143,7 +142,7 @@ void test('a request waiting on a webhook frees its flow-control seat, up to a l
   const limits = { seats: 1, seatsPerFlow: 1, queueLength: 100 }
   const scene = await startScene(t, undefined, { limits })
   const { admin } = scene.stage
-  const refused = deferred<void>()
+  const refused = Promise.withResolvers<void>()
   const callBack = async (): Promise<JsonObject> => {
     await refused.promise
     return { allowed: (await admin.call('GET', '/api/v1/namespaces/default')).code === 200 }
@@ -161,7 +160,7 @@ void test('a request waiting on a webhook frees its flow-control seat, up to a l
 
 void test('a webhook call is aborted when its request times out or its response is too large', async (t) => {
   const scene = await startScene(t)
-  const closed = deferred<void>()
+  const closed = Promise.withResolvers<void>()
   const hook = scene.hook('a', (_, http) => void http.once('close', () => closed.resolve()))
   await scene.configure('validating', 'a', { ...hook, failurePolicy: 'Ignore' })
   const map = { metadata: { name: 'a' } }

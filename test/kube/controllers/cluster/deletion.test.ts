@@ -1,5 +1,5 @@
 import { test, type Test } from 'tap'
-import { deferred, sleep } from '../../../../src/base/index.ts'
+import { sleep } from '../../../../src/base/index.ts'
 import { Pod } from '../../../../src/kube/api/generated/core.ts'
 import { objectsOf, valueAt } from '../../../../src/kube/api/json.ts'
 import { nameOf, uidOf } from '../../../../src/kube/api/metadata.ts'
@@ -63,7 +63,7 @@ class DeletionWorld {
 
   /** Holds back the watch events of a resource until the returned function is called. */
   stall(plural: string): () => void {
-    const { promise, resolve } = deferred<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     this.#stalled.set(plural, promise)
     return resolve
   }

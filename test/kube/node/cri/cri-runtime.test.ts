@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { aborted, deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
+import { aborted, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import type { Container, Node, Pod, Probe } from '../../../../src/kube/api/generated/core.ts'
 import { callsOf } from '../../../../src/kube/node/cri/calls.ts'
 import { CriRuntime } from '../../../../src/kube/node/cri/cri-runtime.ts'
@@ -110,7 +110,7 @@ void test("a container's exit is reported only once its CRI status confirms the 
 
 void test('a container that exits while the runtime is down is noticed when the runtime returns', async (t) => {
   const { cri, runtime, changes, id } = await startPod(t)
-  const lost = deferred<void>()
+  const lost = Promise.withResolvers<void>()
   runtime.onConnection(lost.resolve)
   cri.kill()
   await lost.promise
@@ -290,7 +290,7 @@ void test('after a power loss, only images whose pull was not synced to disk are
     await new ImagePullJournal(dir, world).recover(call, async () => undefined)
     return removed.splice(0)
   }
-  const flushing = deferred<void>()
+  const flushing = Promise.withResolvers<void>()
   const images = new ImagePuller(call, async () => undefined, {
     journal: new ImagePullJournal(dir, world),
     flush: () => (flushing.resolve(), new Promise(() => {})),

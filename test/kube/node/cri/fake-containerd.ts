@@ -1,4 +1,3 @@
-import { deferred } from '../../../../src/base/index.ts'
 import { CriClient, type CriMethod } from '../../../../src/kube/node/cri/client.ts'
 import type * as cri from '../../../../src/kube/node/cri/generated/messages.ts'
 import { RpcError } from '../../../../src/rpc/index.ts'
@@ -71,7 +70,7 @@ export class FakeContainerd extends CriClient {
     _filters: readonly string[],
     onEvent: (event: cri.Envelope) => void,
   ): Promise<Error> {
-    const { promise, resolve } = deferred<Error>()
+    const { promise, resolve } = Promise.withResolvers<Error>()
     this.#subscriber = { onEvent, end: resolve }
     return promise
   }

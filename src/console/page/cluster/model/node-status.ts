@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import type { Node, Pod } from '../../../../kube/api/generated/core.ts'
 import { conditionOf } from '../../../../kube/api/objects/conditions.ts'
 import { isTerminal } from '../../../../kube/api/objects/pods.ts'
@@ -36,7 +35,7 @@ export function isProblemCondition(type: string): boolean {
 
 /** The pods by the name of their node. Those without one have the empty name. */
 export const podsByNode: (pods: readonly Pod[]) => ReadonlyMap<string, readonly Pod[]> = memoized(
-  (pods) => groupBy(pods, ({ spec }) => spec.nodeName ?? ''),
+  (pods) => Map.groupBy(pods, ({ spec }) => spec.nodeName ?? ''),
 )
 
 const requestsOfPod = memoized(({ spec }: Pod) => podRequests(spec))

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import { oldestFirst, type KubeObject } from '../../../../kube/api/objects/resource.ts'
 
 /** An object, or an owner that is known only by the reference to it. */
@@ -35,7 +34,7 @@ export function ownerGraph(
   const ownerships = known.flatMap((owned) =>
     (owned.metadata.ownerReferences ?? []).map(({ uid }) => ({ uid, owned })),
   )
-  const byOwner = groupBy(ownerships, ({ uid }) => uid)
+  const byOwner = Map.groupBy(ownerships, ({ uid }) => uid)
   const ownersOf = (vertex: OwnerGraphVertex): OwnerGraphVertex[] =>
     (vertex.object?.metadata.ownerReferences ?? []).map(({ apiVersion, kind, name, uid }) => {
       return { apiVersion, kind, name, uid, object: byUid.get(uid) }

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import { DaemonSet, Deployment, StatefulSet } from '../../../../kube/api/generated/apps.ts'
 import type { ReplicaSet } from '../../../../kube/api/generated/apps.ts'
 import { CronJob, type Job } from '../../../../kube/api/generated/batch.ts'
@@ -33,7 +32,7 @@ const REVISION = 'deployment.kubernetes.io/revision'
 const DAEMON_GENERATION = 'deprecated.daemonset.template.generation'
 
 const byController = memoized((objects: readonly KubeObject[]) =>
-  groupBy(objects, (object) => controllerOf(object)?.uid),
+  Map.groupBy(objects, (object) => controllerOf(object)?.uid),
 )
 
 /** The revisions that have pods or should have some, and the current one. The newest is first. */
@@ -69,7 +68,8 @@ function controlledBy<Type extends KubeObject>(
   { metadata }: KubeObject,
   objects: readonly Type[],
 ): readonly Type[] {
-  return (byController(objects).get(metadata.uid) ?? []) as readonly Type[]
+  const owned: readonly KubeObject[] = byController(objects).get(metadata.uid) ?? []
+  return owned as readonly Type[]
 }
 
 function numberOf({ metadata }: ReplicaSet): number {
@@ -102,7 +102,7 @@ function byLabel(
   label: string,
   current: string | undefined,
 ): WorkloadRevision[] {
-  return [...groupBy(own, ({ metadata }) => metadata.labels?.[label])]
+  return [...Map.groupBy(own, ({ metadata }) => metadata.labels?.[label])]
     .map(([value, pods]) => ({
       title: value === current ? 'Current' : 'Outdated',
       images: pods[0] === undefined ? '' : imagesOf(pods[0].spec),

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import type { Pod, Service } from '../../../../kube/api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../../../kube/api/generated/discovery.ts'
 import { compareText, keyOf } from '../../../../kube/api/objects/resource.ts'
@@ -27,7 +26,7 @@ export interface ConsoleServiceEndpoints extends DisplayStatus {
 const NO_ENDPOINTS: DisplayStatus = { text: 'No endpoints', tone: 'warn' }
 
 const byService = memoized((slices: readonly EndpointSlice[]) =>
-  groupBy(slices, ({ metadata: { namespace, labels } }) =>
+  Map.groupBy(slices, ({ metadata: { namespace, labels } }) =>
     keyOf({ namespace, name: labels?.[SERVICE_NAME] ?? '' }),
   ),
 )

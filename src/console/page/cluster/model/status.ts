@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import type { ColorTone } from '../../kit/tone.ts'
 
 /** How an object is doing, in a word or two. */
@@ -21,7 +20,7 @@ export function urgentFirst(a: DisplayStatus, b: DisplayStatus): number {
 
 /** Counts equal statuses, the most urgent first. */
 export function tally(statuses: readonly DisplayStatus[]): readonly DisplayStatusCount[] {
-  return [...groupBy(statuses, ({ text }) => text)]
+  return [...Map.groupBy(statuses, ({ text }) => text)]
     .map(([text, group]) => ({ text, tone: group[0]?.tone ?? 'muted', count: group.length }))
     .sort(urgentFirst)
 }

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/collections/group-by.ts'
 import { withFields } from '../../../../kube/api/json.ts'
 import { asJson, keyOf, type KubeObject } from '../../../../kube/api/objects/resource.ts'
 import { referencesOf } from '../../../../kube/api/references/index.ts'
@@ -25,7 +24,10 @@ export function anyKindSheet(object: KubeObject, printed: ObjectSummaryFacts): O
 
 /** Each object that an object needs, with the fields that name it. */
 export function referenceTable(object: KubeObject): SummarySheetTable {
-  const groups = groupBy(referencesOf(object), (one) => `${one.group} ${one.kind} ${keyOf(one)}`)
+  const groups = Map.groupBy(
+    referencesOf(object),
+    (one) => `${one.group} ${one.kind} ${keyOf(one)}`,
+  )
   const rows = [...groups.values()].flatMap((references) => {
     const [to] = references
     if (to === undefined) return []

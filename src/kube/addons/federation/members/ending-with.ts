@@ -9,7 +9,7 @@ export function endingWith(signal: AbortSignal, dial: () => KubeTransport): Kube
   return async (request) => {
     signal.throwIfAborted()
     const send = (transport ??= dial())
-    // Not AbortSignal.any, which on Node 20 keeps each request for as long as `signal` lives.
+    // Not AbortSignal.any: a response that has begun must outlive `signal`.
     const own = new AbortController()
     request.signal.addEventListener('abort', () => own.abort(request.signal.reason), { once: true })
     return new Promise((resolve, reject) => {

@@ -123,7 +123,6 @@ export function recordUpdate(
   return withManagers(object, [...others, entryFor(writer, 'Update', fields, time)])
 }
 
-/** Not a spread, for which Node 20 would create a hidden class each time. */
 function entryFor(
   { name, apiVersion, subresource }: FieldManager,
   operation: ParsedManagedFields['operation'],

@@ -1,5 +1,3 @@
-import { deferred } from '../../../../base/index.ts'
-
 /** Does all pending work. If it must wait, it returns a promise and is called again after that. */
 type WatcherWakeupTask = () => Promise<void> | undefined
 
@@ -8,7 +6,7 @@ type WatcherWakeupTask = () => Promise<void> | undefined
  * each of thousands of watchers, which burdens the garbage collector.
  */
 export class WatcherWakeupRunner {
-  readonly #over = deferred<void>()
+  readonly #over = Promise.withResolvers<void>()
   /** The work while it is idle; undefined before `run`, while it runs, and after a failure. */
   #idle: WatcherWakeupTask | undefined
   #isEnded = false

@@ -89,7 +89,6 @@ export class ApiWatchEventFeed {
       if (!event.path.startsWith(this.#selection.prefix)) continue
       const change = seenChange(this.#selection, event)
       if (change === undefined) continue
-      // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
       const before = change.type === 'MODIFIED' ? event.before?.stored : undefined
       return {
         type: change.type,

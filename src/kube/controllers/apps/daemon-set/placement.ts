@@ -1,4 +1,3 @@
-import { groupBy } from '../../../../base/index.ts'
 import type { DaemonSet } from '../../../api/generated/apps.ts'
 import type { Node, Pod, PodSpec, Toleration } from '../../../api/generated/core.ts'
 import { isTerminal } from '../../../api/objects/pods.ts'
@@ -39,7 +38,7 @@ export function sitesOf(
   pods: readonly Pod[],
 ): { readonly sites: readonly DaemonSetNode[]; readonly stranded: readonly Pod[] } {
   const present = pods.filter((one) => !(isDeleting(one) && isTerminal(one)))
-  const byNode = new Map(groupBy(present, targetNodeOf))
+  const byNode = new Map(Map.groupBy(present, targetNodeOf))
   const tolerations = tolerationsOf(template.spec)
   const sites = nodes.map((node): DaemonSetNode => {
     const { name } = node.metadata

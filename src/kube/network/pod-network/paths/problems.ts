@@ -1,5 +1,4 @@
 // The words for paths that fail. Pure.
-import { groupBy } from '../../../../base/index.ts'
 import { isSteered, PROBE_PORTS, TUNNELS } from '../backends.ts'
 import type { PodNetworkPeer, OwnNodeNetwork } from '../peers.ts'
 import { rankOf, type PodNetworkPath, type PodNetworkPathState } from './choice.ts'
@@ -34,7 +33,7 @@ export function describeBroken(
   broken: readonly PeerNodeProbeResult[],
   hasFallenSilent: (peer: PodNetworkPeer) => boolean,
 ): string | undefined {
-  const byCause = groupBy(broken, (one) => causeOf(self, one, hasFallenSilent(one.peer)))
+  const byCause = Map.groupBy(broken, (one) => causeOf(self, one, hasFallenSilent(one.peer)))
   const sentences = [...byCause].map(([cause, some]) => {
     const names = some.map(({ peer }) => `${peer.name} (${peer.address})`).toSorted()
     const more = names.length > NAMES_MAX ? ' and others' : ''
