@@ -47,6 +47,9 @@ interface Answer {
 const { tls } = connectOptions
 const isLibrary = process.env['ENGINE'] === 'grpc-js'
 
+/** The library would send an IP address as the server's name, which Node refuses. */
+const BY_NAME = { 'grpc.ssl_target_name_override': 'localhost' }
+
 function targetOf(url: string): string {
   return url.replace(/^https?:\/\//, '').replace(/^unixs:/, 'unix:')
 }
@@ -58,7 +61,7 @@ function trust(url: string): grpc.ChannelCredentials {
 }
 
 function raw(url: string): grpc.Client {
-  const options = { 'grpc.use_local_subchannel_pool': 1 }
+  const options = { 'grpc.use_local_subchannel_pool': 1, ...BY_NAME }
   return new grpc.Client(targetOf(url), trust(url), options)
 }
 
@@ -116,7 +119,7 @@ void test('a grpc-js client built from the .proto files works with the gRPC serv
   const root = grpc.loadPackageDefinition(definition)['etcdserverpb'] as grpc.GrpcObject
   const make = (name: string) => {
     const Service = root[name] as grpc.ServiceClientConstructor
-    const client = new Service(targetOf(shared.url), trust(shared.url))
+    const client = new Service(targetOf(shared.url), trust(shared.url), BY_NAME)
     t.teardown(() => client.close())
     return client
   }

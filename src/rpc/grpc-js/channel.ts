@@ -34,8 +34,12 @@ const defaults: RpcConnectOptions = { keepaliveIntervalMs, keepaliveTimeoutMs }
 export function openChannel(url: string, some: Partial<RpcConnectOptions> = {}): RpcChannel {
   const options = { ...defaults, ...some }
   const endpoint = parseEndpoint(url)
-  const trust = endpoint.secure ? tlsCredentials(options.tls) : credentials.createInsecure()
-  return new GrpcJsChannel(new Client(target(endpoint), trust, clientOptions(options)))
+  const host = endpoint.type === 'unix' ? undefined : endpoint.host
+  const serverName = options.tls?.serverName ?? host
+  const tls = { ...options.tls, ...(serverName !== undefined && { serverName }) }
+  const trust = endpoint.secure ? tlsCredentials(tls) : credentials.createInsecure()
+  const settings = { ...clientOptions(options), ...handshakeName(serverName) }
+  return new GrpcJsChannel(new Client(target(endpoint), trust, settings))
 }
 
 class GrpcJsChannel implements RpcChannel {
@@ -114,15 +118,24 @@ function target(endpoint: RpcEndpoint): string {
   return `${scheme}:${hostAndPort(endpoint.host, endpoint.port)}`
 }
 
-function tlsCredentials(tls: RpcClientTls = {}): ChannelCredentials {
+function tlsCredentials(tls: RpcClientTls): ChannelCredentials {
   const options = tlsClientOptions(tls)
   const { checkServerIdentity, rejectUnauthorized } = options
   const context = createSecureContext(options)
   return credentials.createFromSecureContext(context, { checkServerIdentity, rejectUnauthorized })
 }
 
+/**
+ * The library always sends a name in the handshake, and Node refuses an IP address there. The
+ * certificate is checked against `serverName` in any case.
+ */
+function handshakeName(serverName: string | undefined): ClientOptions {
+  if (serverName === undefined) return {}
+  const name = isIP(serverName) === 0 ? serverName : 'address.invalid'
+  return { 'grpc.ssl_target_name_override': name }
+}
+
 function clientOptions(options: RpcConnectOptions): ClientOptions {
-  const serverName = options.tls?.serverName
   return {
     'grpc.keepalive_time_ms': options.keepaliveIntervalMs,
     'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs,
@@ -138,6 +151,5 @@ function clientOptions(options: RpcConnectOptions): ClientOptions {
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
     'grpc.service_config_disable_resolution': 1,
-    ...(serverName === undefined ? {} : { 'grpc.ssl_target_name_override': serverName }),
   }
 }
