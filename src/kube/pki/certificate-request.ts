@@ -50,9 +50,14 @@ function subjectOf(name: Name): ParsedPkcs10Request['subject'] {
     .toJSON()
     .flatMap((part) => Object.entries(part))
     .filter(([type]) => X520.test(type))
-    .flatMap(([type, values]) => values.map((value) => [type, value] as const))
+    .flatMap(([type, values]) => values.map((value) => [type, unescaped(value)] as const))
   const last = all.findLast(([type]) => type === 'CN')
   return all.filter((attribute) => attribute[0] !== 'CN' || attribute === last)
+}
+
+/** The library's JSON has a backslash before each backslash, and before a leading # or quote. */
+function unescaped(value: string): string {
+  return value.replaceAll(/\\([\\#"])/g, '$1')
 }
 
 /** The library verifies only asynchronously, and validation cannot wait, so Node does it. */
