@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path'
 import { writeImageArchive } from '../../kube/addons/images/write-archive.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 
+const LOADER_CACHE = '/etc/ld.so.cache'
 const BASE_FILES = {
   'etc/passwd': 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n',
   'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
@@ -54,6 +55,8 @@ export async function writeLocalImage(file: string, image: HostBuiltTestImage): 
       cpSync(path, place(path), { recursive: true, dereference: true })
       for (const library of await librariesOf(path)) copyFileSync(library, place(library))
     }
+    // The loader finds a library outside its default folders only through this file.
+    if (existsSync(LOADER_CACHE)) copyFileSync(LOADER_CACHE, place(LOADER_CACHE))
     for (const applet of (await runProgram(['busybox', '--list'])).trim().split('\n')) {
       if (applet !== 'busybox') symlinkSync('busybox', place(`bin/${applet}`))
     }
