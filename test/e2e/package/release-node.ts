@@ -24,7 +24,7 @@ export async function runImageOnNode(t: Test, { tree, archive, image }: Release)
   const { kubectl } = host
   const keelson = `PATH=${quote(host.bin)}:$PATH ${quote(join(tree, 'bin/keelson'))}`
   // The mount is the machine's own.
-  await host.shell('mount --bind /dev/null "$(command -v cc)"; ! cc --version')
+  await host.shell('for cc in $(which -a cc); do mount --bind /dev/null "$cc"; done; ! cc -v')
   // Without DNS, init skips its own try of pods, which other tests cover.
   await host.shell(`${keelson} init --install --no-dns ${quote(...DISK_FLAGS)}
     ${keelson} image load ${quote(archive)}`)

@@ -127,7 +127,7 @@ for (const [ending, names] of [
       t.strictSame(missing, [])
       t.notOk(listed.has('typescript'))
       t.equal(new Set(sbom.components.map(({ purl }) => purl)).size, sbom.components.length)
-      t.match(text, '"pkg:conda/nodejs@24.')
+      t.match(text, '"pkg:conda/nodejs@26.')
       t.notMatch(text, /[:"= ]\/|undefined/, 'no URL, path or gap')
     },
   )
