@@ -117,15 +117,17 @@ void test('a running kube-apiserver goes on after its store is restored', { skip
   await create('unwanted')
   const { members } = present(stack.store)
   await until('the backup has both', async () => {
-    return (await restoreAlone(t, place, `--to=${to}`)).err.includes(
-      'the backup has the store as of',
-    )
+    const { code, err } = await restoreAlone(t, place, `--to=${to}`)
+    // A backup that ends before that time is restored too, with this warning.
+    return code === 0 && !err.includes('any later ones were not saved')
   })
   await loseDisks(members)
   await restoreMembers(t, members, [place, `--to=${to}`])
   await until('it takes writes', () => create('later').catch(() => undefined))
-  await until('its cache shows the restored store', async () => {
-    return (await names().catch(() => [])).join() === 'later,wanted'
-  })
+  let shown = ''
+  await until(
+    () => `its cache shows the restored store, and not ${shown}`,
+    async () => (shown = await names().then(String, String)) === 'later,wanted',
+  )
   t.same(await names(), ['later', 'wanted'])
 })
