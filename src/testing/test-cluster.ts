@@ -59,7 +59,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
       apply: async (...manifests) => child.call('apply', sourcesOf(manifests)),
       leader: () => child.call('leader'),
       killLeader: () => child.call('kill'),
-      kill: async (member) => void (await child.call('kill', member ?? '')),
+      kill: async (member) => {
+        await child.call('kill', member ?? '')
+      },
       restart: (member) => child.call('restart', member),
       isolate: (member) => child.call('isolate', member),
       heal: (member) => child.call('heal', member),

@@ -208,7 +208,9 @@ test('a long Range reads one revision despite concurrent writes and compactions'
     for (const request of requests) {
       const revision = request.revision > 0 ? rig.store.revision : 0
       const wanted = rig.wanted({ ...request, revision })
-      rig.clock.meanwhile = () => void (random.below(10) === 0 && disturb(rig, random))
+      rig.clock.meanwhile = () => {
+        if (random.below(10) === 0) disturb(rig, random)
+      }
       const found = await rig.answer({ ...request, revision })
       rig.clock.meanwhile = () => {}
       t.strictSame(found, wanted, `seed ${seed}`)

@@ -19,7 +19,9 @@ const WEB = { namespace: 'default', name: 'web' }
 /** Gives a process a tenth of the time until the test ends, by stopping and continuing it. */
 function throttle(t: Test, pid: number): void {
   const ended = new AbortController()
-  const signal = (name: NodeJS.Signals): void => void (isAlive(pid) && process.kill(pid, name))
+  const signal = (name: NodeJS.Signals): void => {
+    if (isAlive(pid)) process.kill(pid, name)
+  }
   const cycle = async (): Promise<void> => {
     while (!ended.signal.aborted) {
       signal('SIGSTOP')

@@ -180,9 +180,13 @@ async function perform(
   switch (step.type) {
     case 'addKey':
       tell(`adding the new key of the ${step.owner} to the repository of the volumes`)
-      if (step.owner === 'nodes') return void (await repositoryForNodes(after, signal))
+      if (step.owner === 'nodes') {
+        await repositoryForNodes(after, signal)
+        return
+      }
       await restic(before, ['unlock'], { signal })
-      return void (await restic(before, ['key', 'add'], { input: `${after.password}\n`, signal }))
+      await restic(before, ['key', 'add'], { input: `${after.password}\n`, signal })
+      return
     case 'encryptArchive':
       tell(`encrypting ${step.name} with the new password`)
       return (isSnapshot(step.name) ? encryptSnapshotAgain : encryptAgain)(change, step.name)
@@ -194,7 +198,8 @@ async function perform(
       }))
       // A run that was killed may have left its lock.
       await restic(after, ['unlock'], { signal })
-      return void (await restic(after, ['key', 'remove', step.id], { signal }))
+      await restic(after, ['key', 'remove', step.id], { signal })
+      return
     default:
       return never(step)
   }

@@ -92,7 +92,8 @@ export class S3BackupStorage implements BackupStorage {
     try {
       for await (const body of inParts(pieces)) {
         if (uploadId === undefined && body.length < PART_BYTES) {
-          return void (await this.#client.call({ ...put, body }))
+          await this.#client.call({ ...put, body })
+          return
         }
         uploadId ??= await this.#beginUpload(post)
         if (parts.length === PARTS_MAX) {

@@ -169,8 +169,10 @@ export class EventRecorder {
     const { namespace, name, uid, resourceVersion } = about.metadata
     const metadata = { namespace: namespace ?? 'default', name: series.name }
     const lastTimestamp = timeText(series.lastAt)
-    if (series.isStored)
-      return void (await client.patch(Event, metadata, { message, count, lastTimestamp }))
+    if (series.isStored) {
+      await client.patch(Event, metadata, { message, count, lastTimestamp })
+      return
+    }
     const { apiVersion, kind } = about
     await client.create(Event, {
       metadata,

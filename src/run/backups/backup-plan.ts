@@ -88,7 +88,10 @@ export async function checkAccess(
   if (passwordFile) await checking(flagNames.passwordFile, () => readPassword(passwordFile))
   await checking(flagNames.to, async () => {
     openPlace(location, env)
-    if (isS3Url(location.url)) return void (await readCredentials(env))
+    if (isS3Url(location.url)) {
+      await readCredentials(env)
+      return
+    }
     await makeFolder(location.url)
     await access(location.url, constants.R_OK | constants.W_OK | constants.X_OK)
   })

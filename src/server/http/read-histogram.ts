@@ -23,6 +23,8 @@ export interface DurationHistogramOptions {
 /** Adds a histogram of seconds that is read at each scrape. */
 export function addDurations(registry: Registry, options: DurationHistogramOptions): void {
   // The constructor registers it.
+  // The constructor registers it.
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator
   void new ScrapedHistogram(registry, options)
 }
 

@@ -134,7 +134,10 @@ async function cpuOfEach(
   for (let slice = 0; slice < rounds * SLICES; slice++) {
     for (const tally of slice % 2 === 0 ? tallies : tallies.toReversed()) {
       const before = cpuMs(stack.pids)
-      const call = (): Promise<void> => tally.get().then(() => void tally.calls++)
+      const call = (): Promise<void> =>
+        tally.get().then(() => {
+          tally.calls++
+        })
       await closedLoop(call, IN_FLIGHT, { ms: measureMs / SLICES, stop })
       tally.cpuMs += cpuMs(stack.pids) - before
     }

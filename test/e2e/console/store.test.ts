@@ -256,7 +256,8 @@ async function times(t: Test, { client, call }: Session, kind: string): Promise<
   const time = listed.revisions[0]?.time
   if (kind !== 'keelson') {
     t.equal(time, undefined)
-    return void (await t.rejects(call('store.revisionAt', { agoMs: 1 }), /does not record times/))
+    await t.rejects(call('store.revisionAt', { agoMs: 1 }), /does not record times/)
+    return
   }
   t.match(await call('store.revisionAt', { time: Number(time) }), { revision, time })
   t.match(await call('store.revisionAt', { agoMs: 0 }), { revision })

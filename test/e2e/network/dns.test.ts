@@ -122,7 +122,10 @@ async function startUpstream(t: Test): Promise<string> {
     once(udp.bind(port, HOST), 'listening'),
     once(tcp.listen(port, HOST), 'listening'),
   ])
-  t.teardown(() => void [udp.close(), tcp.close()])
+  t.teardown(() => {
+    udp.close()
+    tcp.close()
+  })
   return `${HOST}:${port}`
 }
 

@@ -163,7 +163,9 @@ export async function startUnloaded(
   })
   return {
     caller: new TestApi(server.url, api),
-    load: async () => void (await Promise.all(places.map(({ registry }) => registry.open()))),
+    load: async () => {
+      await Promise.all(places.map(({ registry }) => registry.open()))
+    },
     freeze: () => here.registry.close(),
     openStore,
   }

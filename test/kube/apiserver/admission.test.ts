@@ -319,7 +319,9 @@ void test("the API server's URL puts an IPv6 address in brackets", { skip }, asy
 
 void test("only an authorized resource request triggers the API server's lazy startup", async (t) => {
   let begun = 0
-  const prepare = async (): Promise<void> => void begun++
+  const prepare = async (): Promise<void> => {
+    begun++
+  }
   const { caller: api, load } = await startUnloaded(t, { prepare })
   await load()
   const headers = { 'impersonate-user': 'system:anonymous' }

@@ -209,7 +209,9 @@ void test('prebuilt OpenAPI documents equal generated ones and need far less wor
     turns = 0
     const api = new OpenApiDocumentCache(
       () => kinds,
-      async () => void turns++,
+      async () => {
+        turns++
+      },
     )
     const { paths, definitions } = decode((await api.swagger('protobuf')).bytes) as {
       readonly paths: { readonly path: readonly object[] }

@@ -39,7 +39,9 @@ function start(
     {
       send: (to, path) => void inFlight.push([to, path]),
       hasFallenSilent: ({ name }) => silent.has(name),
-      onChange: () => void seen.changes++,
+      onChange: () => {
+        seen.changes++
+      },
       onProblem: (problem) => void (seen.problem = problem),
     },
   )

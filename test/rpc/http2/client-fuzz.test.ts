@@ -102,7 +102,7 @@ function makeCalls(connection: Http2ClientConnection): void {
 }
 
 async function read(replies: AsyncIterable<unknown>): Promise<void> {
-  for await (const reply of replies) void reply
+  for await (const _ of replies) continue
 }
 
 const endpoint = { type: 'tcp', secure: false, host: '127.0.0.1', port: 1 } as const

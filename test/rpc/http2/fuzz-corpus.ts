@@ -63,7 +63,7 @@ export async function record(serving: RpcEngine): Promise<Recording> {
     const stream = channel.stream(method('etcdserverpb.Watch', 'Watch'))
     stream.send({ createRequest: { startRevision: 7 } })
     stream.end()
-    for await (const reply of stream) void reply
+    for await (const _ of stream) continue
     channel.close()
   }
   const session = http2Connect(url)

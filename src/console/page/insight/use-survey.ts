@@ -45,6 +45,8 @@ const running = signal<AbortController | undefined>(undefined)
 
 // A result holds for one user and one namespace.
 effect(() => {
+  // Reading a signal subscribes to it.
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator
   void [session.value, namespace.value]
   running.peek()?.abort()
   running.value = undefined

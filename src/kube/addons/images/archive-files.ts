@@ -21,7 +21,7 @@ export class ImageArchiveFiles {
   async read(store: ImageStore, input: AsyncIterable<Buffer>): Promise<void> {
     let current: ImageBlobTempFile | undefined
     for await (const item of tarItems(decompressed(input))) {
-      if (Buffer.isBuffer(item)) {
+      if (item instanceof Uint8Array) {
         await current?.append(item)
         continue
       }
@@ -72,7 +72,7 @@ function normalize(path: string): string {
 }
 
 /** Yields each entry, followed by its content. Only one chunk of the input is held at a time. */
-async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<EntryData | Buffer> {
+async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<EntryData | Uint8Array> {
   const parser = new Parser({ strict: true })
   let last: string | undefined
   let isComplete = false
@@ -93,15 +93,11 @@ async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<EntryData
     parser.push(chunk)
     for (let event = next(); event !== undefined; event = next()) {
       if (event.type === 'end') isComplete = true
-      if (event.type === 'body') yield bufferOf(event.data)
+      if (event.type === 'body') yield event.data
       if (event.type !== 'entry') continue
       last = printable(event.entry.path)
       yield event.entry
     }
   }
   if (!isComplete) throw refusal(`truncated at ${last}`)
-}
-
-function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length)
 }

@@ -206,7 +206,9 @@ export class FlowControl {
   #runUnseated(level: 'exempt' | 'long'): () => void {
     if (level === 'exempt') this.#count(level)
     this.#unseated[level]++
-    return () => void this.#unseated[level]--
+    return () => {
+      this.#unseated[level]--
+    }
   }
 
   #wait(

@@ -90,7 +90,9 @@ async function sendLive({ run }: StreamedResponseBody, outgoing: ServerResponse)
   let onDrain = (): void => {}
   outgoing.chunkedEncoding = false
   await run({
-    write: (chunk) => void (chunk.length > 0 && out.write(hasChunks ? framed(chunk) : chunk)),
+    write: (chunk) => {
+      if (chunk.length > 0) out.write(hasChunks ? framed(chunk) : chunk)
+    },
     isFull: () => out.writableNeedDrain,
     onDrain: (listener) => void out.on('drain', (onDrain = listener)),
   })

@@ -29,6 +29,8 @@ export function http2Server(
     const onRequest = (stream: PlainStream): void => {
       serveStream(api, peerOf(socket), stream).catch(onError)
     }
+    // The constructor begins to serve the socket.
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator
     void new PlainConnection(socket, { streamsMax: STREAMS_MAX, idleMs, held, onRequest })
   }
 }

@@ -46,10 +46,14 @@ export async function sendStream(
 /** A Node stream as a sink. */
 export function sinkOf(out: Writable): ResponseSink {
   return {
-    write: (chunk) => void (out.destroyed || out.write(chunk)),
+    write: (chunk) => {
+      if (!out.destroyed) out.write(chunk)
+    },
     isFull: () => out.writableNeedDrain,
     onDrain: (listener) => void out.on('drain', listener),
-    end: (last) => void (out.destroyed || out.end(last)),
+    end: (last) => {
+      if (!out.destroyed) out.end(last)
+    },
   }
 }
 

@@ -70,7 +70,8 @@ export async function writeTarget(
 ): Promise<void> {
   for (let target = read, attempt = 1; ; attempt++) {
     try {
-      return void (await api.call('PUT', target.path, { ...target.object, spec: { replicas } }))
+      await api.call('PUT', target.path, { ...target.object, spec: { replicas } })
+      return
     } catch (error) {
       if (!hasStatus(error, 409) || attempt === ATTEMPTS_MAX) throw error
       // Mostly it is the target's status that has changed.

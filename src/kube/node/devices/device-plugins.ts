@@ -102,7 +102,8 @@ export class DevicePlugins {
     for (const delayMs of CONNECT_DELAYS_MS) {
       await sleep(clock, delayMs, signal).catch(() => undefined)
       try {
-        return void (signal.aborted || (await this.add(resource, path, [VERSION])))
+        if (!signal.aborted) await this.add(resource, path, [VERSION])
+        return
       } catch (error) {
         if (delayMs !== CONNECT_DELAYS_MS.at(-1)) continue
         log.warn('cannot connect to a device plugin', { resource, error: errorText(error) })

@@ -58,7 +58,10 @@ export class MirrorPods {
   /** The watch reports each write, which starts the next turn. */
   async #write(pod: Pod | undefined, mirror: Pod | undefined): Promise<void> {
     const { client } = this.#deps
-    if (mirror === undefined) return void (pod && (await client.create(Pod, this.#mirrorOf(pod))))
+    if (mirror === undefined) {
+      if (pod) await client.create(Pod, this.#mirrorOf(pod))
+      return
+    }
     const { uid, annotations } = mirror.metadata
     if (pod === undefined || isDeleting(mirror) || annotations?.[MIRROR] !== pod.metadata.uid) {
       await client.delete(Pod, mirror.metadata, { gracePeriodSeconds: 0, preconditions: { uid } })

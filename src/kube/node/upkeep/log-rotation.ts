@@ -18,7 +18,10 @@ export async function rotateLog(
     cri.call('ReopenContainerLog', { containerId: bareId(runId) })
   const size = statSync(path, { throwIfNoEntry: false })?.size
   // An agent was killed after the rename, or someone deleted the file.
-  if (size === undefined) return void (await reopen())
+  if (size === undefined) {
+    await reopen()
+    return
+  }
   if (size < FILE_BYTES_MAX) return
   const stamp = new Date(clock.wallTime()).toISOString().replaceAll(/[-:]|\..*/g, '')
   const rotated = `${path}.${stamp.replace('T', '-')}`

@@ -83,7 +83,10 @@ export class UpRestoreStagingDir {
 /** Refuses to start an empty cluster in place of a restore that was killed. */
 export async function refuseKilledRestore(dir: string): Promise<void> {
   // With the record in place, at most an empty stage is left.
-  if (existsSync(join(dir, RECORD))) return void (await settleKilledRestore(dir))
+  if (existsSync(join(dir, RECORD))) {
+    await settleKilledRestore(dir)
+    return
+  }
   const stages = await stagesIn(dir)
   if (stages.length === 0) return
   // A wipe would finish a complete restore, and then delete keys that the user has brought too.

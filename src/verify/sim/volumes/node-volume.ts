@@ -216,7 +216,9 @@ export class SimNodeVolume {
       })
     return {
       call,
-      pipe: async (request, pipes) => void (await call(request, CALL_MS, pipes)),
+      pipe: async (request, pipes) => {
+        await call(request, CALL_MS, pipes)
+      },
       sentBytes: 0,
     }
   }

@@ -99,12 +99,14 @@ async function act(kind: AppWorkloadKind, user: KubeUserContext): Promise<void> 
   if (app === undefined) {
     const template = templateOf(kind, name, random.below(2))
     const spec = { ...kind.spec(random), selector: { matchLabels: { app: name } }, template }
-    return void (await client.create(resource, { metadata: { namespace: NAMESPACE, name }, spec }))
+    await client.create(resource, { metadata: { namespace: NAMESPACE, name }, spec })
+    return
   }
   if (isDeleting(app)) return
   if (chance(random, 0.12)) return deleteAnyhow(user, resource, app)
   if (change !== undefined && chance(random, 0.45)) {
-    return void (await client.patch(resource, app.metadata, { spec: change(random) }))
+    await client.patch(resource, app.metadata, { spec: change(random) })
+    return
   }
   // A rollback restores the template of an earlier revision, as `kubectl rollout undo` does.
   const version = Math.max(0, versionOf(app.spec.template) + (chance(random, 0.3) ? -1 : 1))

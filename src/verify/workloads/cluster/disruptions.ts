@@ -60,7 +60,8 @@ export const SCARCITY: KubeUserBehaviour = {
   async act({ client, random }) {
     const replicas = random.below(10)
     if ((await client.get(Deployment, BALLAST)) !== undefined) {
-      return void (await client.patch(Deployment, BALLAST, { spec: { replicas } }))
+      await client.patch(Deployment, BALLAST, { spec: { replicas } })
+      return
     }
     const template = podTemplate({ app: BALLAST.name, version: 0, share: 0.45, startSeconds: 0 })
     const spec = { replicas, selector: { matchLabels: { app: BALLAST.name } }, template }

@@ -208,7 +208,9 @@ async function setUp(lab: Lab, store: Store): Promise<OldCluster> {
       const status = { loadBalancer: { ingress: hosts.map(({ machine }) => ({ ip: machine.ip })) } }
       await kubectl(`patch ${service} --subresource=status -p '${JSON.stringify({ status })}'`)
     },
-    uninstall: async (host) => void (await host.shell('/usr/local/bin/k3s-uninstall.sh')),
+    uninstall: async (host) => {
+      await host.shell('/usr/local/bin/k3s-uninstall.sh')
+    },
   }
 }
 

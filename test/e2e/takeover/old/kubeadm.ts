@@ -147,8 +147,9 @@ async function setUp(lab: Lab): Promise<OldCluster> {
       const values = `--set=nodePort=${HTTPS_PORT}`
       await asAdmin(admin, `helm install traefik ${chartOf('edge')} -n kube-system ${values}`)
     },
-    uninstall: async (host) =>
-      void (await host.shell(`HOME=/run/admin ${kubeadm()} reset --force`)),
+    uninstall: async (host) => {
+      await host.shell(`HOME=/run/admin ${kubeadm()} reset --force`)
+    },
   }
 }
 

@@ -17,7 +17,9 @@ export async function replay(t: Test, cases: Cases, recording: string): Promise<
   const bindings = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings'
   await admin.must('POST', bindings, { metadata: { name }, roleRef })
   // A list waits until the cache is current.
-  const settle = async (): Promise<void> => void (await admin.must('GET', '/api/v1/nodes'))
+  const settle = async (): Promise<void> => {
+    await admin.must('GET', '/api/v1/nodes')
+  }
   const lines = await linesOf(cases, { admin, callerFor, settle })
   const recorded = new Map(readRecording<Line>(recording))
   t.equal(lines.length, recorded.size, 'the recording has every case')

@@ -333,7 +333,9 @@ void test('an image pull syncs the disk, unless the node already had that image'
   const cri = new FakeContainerd()
   let flushes = 0
   const images = new ImagePuller(callsOf(cri), async () => undefined, {
-    flush: async () => void flushes++,
+    flush: async () => {
+      flushes++
+    },
   })
   cri.handlers.ImageStatus = () => ({ image: { id: 'sha256:1' } })
   for (const [imageRef, expected] of [

@@ -136,7 +136,10 @@ export async function betweenHooks(
   work: () => Promise<unknown>,
 ): Promise<void> {
   host.signal.throwIfAborted()
-  if (pod === undefined) return void (await work())
+  if (pod === undefined) {
+    await work()
+    return
+  }
   const hooks = { pre: hookOf(pod, 'pre'), post: hookOf(pod, 'post') }
   const { uid: podUid, name: podName } = pod.metadata
   const run = async (phase: keyof typeof hooks): Promise<void> => {

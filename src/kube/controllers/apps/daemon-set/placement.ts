@@ -38,7 +38,7 @@ export function sitesOf(
   pods: readonly Pod[],
 ): { readonly sites: readonly DaemonSetNode[]; readonly stranded: readonly Pod[] } {
   const present = pods.filter((one) => !(isDeleting(one) && isTerminal(one)))
-  const byNode = new Map(Map.groupBy(present, targetNodeOf))
+  const byNode = Map.groupBy(present, targetNodeOf)
   const tolerations = tolerationsOf(template.spec)
   const sites = nodes.map((node): DaemonSetNode => {
     const { name } = node.metadata
