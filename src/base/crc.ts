@@ -47,26 +47,40 @@ export function crc32c(bytes: Uint8Array, before = 0): number {
   return ~register >>> 0
 }
 
+/** Like {@link crc32c} for a part of `words`. For many short parts, this saves a view of each. */
+export function crc32cIn(words: DataView, start: number, end: number): number {
+  if (end - start < FOLD_FROM) return ~advanceIn(~0, words, start, end) >>> 0
+  return crc32c(new Uint8Array(words.buffer, words.byteOffset + start, end - start))
+}
+
 /** The CRC's register after `bytes`. */
 function advance(register: number, bytes: Uint8Array): number {
   const { length } = bytes
-  let sum = register
-  let at = 0
   if (length >= WORDS_FROM) {
-    const words = new DataView(bytes.buffer, bytes.byteOffset, length)
-    for (const whole = length - 15; at < whole; at += 16) {
-      sum =
-        sumOfWord(sum ^ words.getInt32(at, true), 12) ^
-        sumOfWord(words.getInt32(at + 4, true), 8) ^
-        sumOfWord(words.getInt32(at + 8, true), 4) ^
-        sumOfWord(words.getInt32(at + 12, true), 0)
-    }
-    for (const whole = length - 3; at < whole; at += 4) {
-      sum = sumOfWord(sum ^ words.getInt32(at, true), 0)
-    }
+    return advanceIn(register, new DataView(bytes.buffer, bytes.byteOffset, length), 0, length)
   }
-  for (; at < length; at++) sum = (sum >>> 8) ^ table(0, (sum ^ (bytes[at] ?? 0)) & 0xff)
+  let sum = register
+  for (let at = 0; at < length; at++) sum = advanceByte(sum, bytes[at] ?? 0)
   return sum
+}
+
+function advanceIn(register: number, words: DataView, start: number, end: number): number {
+  let sum = register
+  let at = start
+  for (; at < end - 15; at += 16) {
+    sum =
+      sumOfWord(sum ^ words.getInt32(at, true), 12) ^
+      sumOfWord(words.getInt32(at + 4, true), 8) ^
+      sumOfWord(words.getInt32(at + 8, true), 4) ^
+      sumOfWord(words.getInt32(at + 12, true), 0)
+  }
+  for (; at < end - 3; at += 4) sum = sumOfWord(sum ^ words.getInt32(at, true), 0)
+  for (; at < end; at++) sum = advanceByte(sum, words.getUint8(at))
+  return sum
+}
+
+function advanceByte(register: number, byte: number): number {
+  return (register >>> 8) ^ table(0, (register ^ byte) & 0xff)
 }
 
 /** The contribution of a little-endian word when `following` more bytes follow it. */

@@ -18,7 +18,7 @@ test('CRC-32C equals its definition at every length and alignment', (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa, 'RFC 3720, B.4')
   const source = noise(200_000, 1)
   const wrong: number[] = []
-  for (const from of [0, 1010, 5000, 32_750, 33_770, 131_060]) {
+  for (const from of [0, 1010, 5000, 12_270, 49_130, 50_160, 61_420, 147_440]) {
     for (let length = from; length < from + 40; length++) {
       const bytes = source.subarray(length % 7).subarray(0, length)
       const before = Math.imul(length, 0x9e3779b1) >>> 0
