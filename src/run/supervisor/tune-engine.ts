@@ -10,6 +10,11 @@ export function tuneEngine(): void {
   // V8 counts buffers, of which a put allocates ten times its size. It would start a full
   // collection after a few megabytes, although the next scavenge frees them.
   setFlagsFromString('--heap-growing-percent=200')
+  // It would also start one whenever the buffers have grown by 64 MB, however large the heap is.
+  // Later versions of V8 have no such rule, and complain about the flag.
+  if (process.versions.v8.startsWith('14.6.')) {
+    setFlagsFromString('--external-memory-accounted-in-global-limit')
+  }
   keepYoungSmall()
 }
 
