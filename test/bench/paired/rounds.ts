@@ -2,7 +2,7 @@
 import type { Contender } from '../../harness/store/contender.ts'
 import { title, type Titled } from '../case.ts'
 import type { BenchResult, Progress } from '../compare.ts'
-import { mean, type Figures, type MetricName } from '../figures.ts'
+import { mean, METRIC_NAMES, type Figures, type MetricName } from '../figures.ts'
 import { targetOf, type Judged } from '../judge.ts'
 import { estimate, type Estimate } from './interval.ts'
 
@@ -35,11 +35,14 @@ export type RunRound = (
 /** The figures of one round, by case and side. */
 type Round = ReadonlyMap<Titled, ReadonlyMap<Contender, Figures | undefined>>
 
+/** Compared in every case that measures them, also without a target. */
 const COMPARED: readonly MetricName[] = [
+  'rate',
   'cpu',
   'cpuSeconds',
   'idleCpu',
   'p50',
+  'p99',
   'quietP99',
   'slowdown',
   'floodRate',
@@ -105,7 +108,7 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
   if (own === undefined) return []
   const pairs: Paired[] = []
   for (const on of new Set(rounds.flatMap((round) => [...round.keys()]))) {
-    for (const metric of COMPARED) {
+    for (const metric of comparedIn(on)) {
       for (const other of others) {
         const both = rounds.flatMap((round) => {
           const ours = round.get(on)?.get(own)?.[metric]
@@ -120,6 +123,10 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
     }
   }
   return pairs
+}
+
+function comparedIn({ marks }: Titled): readonly MetricName[] {
+  return METRIC_NAMES.filter((metric) => COMPARED.includes(metric) || metric in marks)
 }
 
 function marksAgainst({ marks, commitMarks = {} }: Titled, other: Contender): Titled['marks'] {

@@ -108,7 +108,7 @@ test(
     const { pairs } = JSON.parse(readFileSync(json, 'utf8')) as PairedResult
     t.same(
       pairs.map(({ metric, rounds }) => `${metric} ${rounds.length}`),
-      ['cpu 2', 'p50 2', 'rss 2'],
+      ['rate 2', 'cpu 2', 'p50 2', 'p99 2', 'rss 2'],
     )
     t.end()
   },
