@@ -196,19 +196,23 @@ async function streamRange(
   const { store } = member
   const pages = new PagedRangeReader(store, request)
   let keys = FIRST_PAGE_KEYS
-  while (!call.aborted) {
-    checkSame(member, store)
-    checkReader(member, call, request)
-    const { kvs, last, count, more } = pages.next(keys, pageBytes)
-    if (last || kvs.length > 0) {
-      const header = last ? headerOf(member, pages.headerRevision) : undefined
-      const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })
-      const flowing = replies.sendEncoded(bytes)
-      slices.worked(bytes.length)
-      if (last) return
-      if (!flowing) await replies.drained()
-      keys = PAGE_KEYS
+  try {
+    while (!call.aborted) {
+      checkSame(member, store)
+      checkReader(member, call, request)
+      const { kvs, last, count, more } = pages.next(keys, pageBytes)
+      if (last || kvs.length > 0) {
+        const header = last ? headerOf(member, pages.headerRevision) : undefined
+        const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })
+        const flowing = replies.sendEncoded(bytes)
+        slices.worked(bytes.length)
+        if (last) return
+        if (!flowing) await replies.drained()
+        keys = PAGE_KEYS
+      }
+      await slices.next()
     }
-    await slices.next()
+  } finally {
+    pages.close()
   }
 }

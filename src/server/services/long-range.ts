@@ -84,7 +84,7 @@ export async function longRange(
     ? new KeyOrderRangeScan(store, request)
     : new SortedOrFilteredRangeScan(store, request)
   const pin = store.pin(range.revision)
-  const release = releaseInTime(pin, call, time.clock)
+  const release = releaseInTime(range, pin, call, time.clock)
   const slices = new ClientSlices(time, account)
   const nextTurn = async (): Promise<number> => {
     const end = await slices.next()
@@ -115,12 +115,18 @@ export async function longRange(
   }
 }
 
-/** Releases the pin on an abort, on a timeout, or when the returned function is called. */
-function releaseInTime(pin: RevisionPin, call: RpcCallContext, clock: Clock): () => void {
+/** Releases a range on an abort, or when the returned function is called. Its pin also times out. */
+function releaseInTime(
+  range: TwoPassRangeScan,
+  pin: RevisionPin,
+  call: RpcCallContext,
+  clock: Clock,
+): () => void {
   const timer = clock.after(PINNED_MS, () => pin.release())
   const release = (): void => {
     timer.cancel()
     pin.release()
+    range.close?.()
   }
   // After an abort the pieces are never consumed, so their generator would not release it.
   call.signal.addEventListener('abort', release, { once: true })

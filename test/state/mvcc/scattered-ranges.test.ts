@@ -1,7 +1,12 @@
 import { test } from 'tap'
 import { bytesToLatin1, latin1ToBytes, seededRandom } from '../../../src/base/index.ts'
 import { codec } from '../../../src/proto/index.ts'
-import { PagedRangeReader, range, type RangeReplyKeyValue } from '../../../src/state/mvcc/index.ts'
+import {
+  KeyOrderRangeScan,
+  PagedRangeReader,
+  range,
+  type RangeReplyKeyValue,
+} from '../../../src/state/mvcc/index.ts'
 import { shuffled } from '../../../src/verify/sim/draw.ts'
 import { seedsOf } from '../../harness/seeds.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
@@ -29,9 +34,11 @@ class PartedBackend extends MemoryBackend {
   partsOf(key: Uint8Array) {
     const value = super.get(key)
     if (value === undefined) return undefined
-    return (start: number, length: number) => {
+    return (start: number, length: number, into: Uint8Array) => {
       this.partReads += 1
-      return this.spoil(value.slice(start, start + length))
+      const part = this.spoil(value.slice(start, start + length))
+      into.set(part)
+      return into.subarray(0, part.length)
     }
   }
 }
@@ -49,16 +56,21 @@ function filledStore(keys: readonly string[], backend = new PartedBackend(), pag
     const reader = new PagedRangeReader(store, ALL)
     for (let isLast = false; !isLast;) {
       const page = reader.next(100)
-      kvs.push(...page.kvs)
+      kvs.push(...decoded(page.kvs))
       isLast = page.last
     }
+    reader.close()
     return valuesOf(kvs)
   }
   return { backend, store, put, readers: { long, short: () => valuesOf(range(store, ALL).kvs) } }
 }
 
+function decoded(kvs: readonly RangeReplyKeyValue[]) {
+  return replyCodec.decode(replyCodec.encode({ kvs })).kvs
+}
+
 function valuesOf(kvs: readonly RangeReplyKeyValue[]): string[] {
-  return replyCodec.decode(replyCodec.encode({ kvs })).kvs.map(({ value }) => bytesToLatin1(value))
+  return decoded(kvs).map(({ value }) => bytesToLatin1(value))
 }
 
 const OLD = KEYS.map((key) => `old ${key}`)
@@ -148,5 +160,102 @@ test('a step of a compaction reads few pages, however large their records are', 
   }
   t.ok(mostReads > 0 && mostReads <= 6, `${mostReads} pages of 200 kB in one step`)
   t.equal(store.historyStats().records, keys.length)
+  t.end()
+})
+
+/** Its windows hold about 1,500 records, and its history has about 270 pages. */
+function storeWithWindows(seed: number, backend = new PartedBackend()) {
+  const keys = Array.from({ length: 8000 }, (_, at) => `key${String(at).padStart(4, '0')}`)
+  const random = seededRandom(seed)
+  const world = filledStore(shuffled(random, keys), backend, { ...PAGES, cacheBytes: 50_000 })
+  const reads = (read: () => unknown) => {
+    backend.wholeReads = backend.partReads = 0
+    read()
+    return backend.wholeReads + backend.partReads
+  }
+  return { ...world, keys, random, reads, old: keys.map((key) => `old ${key}`) }
+}
+
+test('a long range reads the records that share a page together', (t) => {
+  for (const seed of seedsOf(t, 2)) {
+    const withoutParts = Object.assign(new PartedBackend(), { partsOf: () => undefined })
+    for (const backend of [new PartedBackend(), withoutParts]) {
+      const { keys, old, readers, reads } = storeWithWindows(seed, backend)
+      for (let round = 0; round < 2; round++) {
+        const count = reads(() => t.strictSame(readers.long(), old))
+        t.ok(count < keys.length / 2.5, `${count} reads of the disk`)
+      }
+    }
+  }
+  t.end()
+})
+
+test('a range that reads ahead returns no record that is damaged or short', (t) => {
+  for (const seed of seedsOf(t, 2)) {
+    const { backend, old, random, readers } = storeWithWindows(seed)
+    const flip = (part: Uint8Array) => {
+      const at = random.below(part.length)
+      return part.with(at, (part[at] ?? 0) ^ 1)
+    }
+    for (const spoil of [flip, (part: Uint8Array) => part.subarray(1)]) {
+      backend.spoil = spoil
+      t.strictSame(readers.long(), old)
+    }
+  }
+  t.end()
+})
+
+test('a range that reads ahead keeps its revision and limit beside writes and compactions', (t) => {
+  for (const seed of seedsOf(t, 6)) {
+    const { backend, keys, put, random, store } = storeWithWindows(seed)
+    const remove = (key: string) => {
+      const request = { key: latin1ToBytes(key), rangeEnd: new Uint8Array(0), prevKv: false }
+      store.deleteRange(request, new MemoryLeases([]))
+    }
+    // The index knows only the size of a key's newest value, so these overflow their window.
+    for (const key of shuffled(random, keys).slice(4000)) put(key, key.repeat(random.below(8)))
+    for (const key of shuffled(random, keys).slice(7000)) remove(key)
+    const request = { ...ALL, limit: [0, 7000, 3000 + random.below(4000)][random.below(3)] ?? 0 }
+    const wanted = range(store, request)
+    const stream = new PagedRangeReader(store, request)
+    const scan = new KeyOrderRangeScan(store, request)
+    while (!scan.measure(100));
+    store.compact(store.revision)
+    const isStream = random.below(2) === 0
+    const kvs: RangeReplyKeyValue[] = []
+    let end: { count: number; more: boolean } | undefined
+    let hasReadAhead = false
+    while (end === undefined) {
+      const keysMax = 1 + random.below(100)
+      if (isStream) {
+        const page = stream.next(keysMax, 1 + random.below(3000))
+        kvs.push(...decoded(page.kvs))
+        if (page.last) end = page
+      } else {
+        scan.next(kvs, keysMax, 1 + random.below(3000))
+        if (scan.left === 0) end = scan
+      }
+      hasReadAhead ||= store.pages.readerAhead !== undefined
+      for (let write = 0; write < 5; write++) put(keys[random.below(keys.length)] ?? '', '')
+      remove(keys[random.below(keys.length)] ?? '')
+      if (kvs.length > 1000) store.compactStep(300)
+      backend.flush()
+    }
+    t.ok(hasReadAhead)
+    t.ok(Buffer.from(replyCodec.encode({ kvs })).equals(replyCodec.encode({ kvs: wanted.kvs })))
+    t.match(end, { count: wanted.count, more: wanted.more })
+  }
+  t.end()
+})
+
+test('one range at a time reads ahead, until it is closed', (t) => {
+  for (const seed of seedsOf(t, 1)) {
+    const { keys, old, readers, reads, store } = storeWithWindows(seed)
+    const stalled = new PagedRangeReader(store, ALL)
+    for (let part = 0; part < 20; part++) stalled.next(100)
+    t.ok(reads(() => t.strictSame(readers.long(), old)) > keys.length / 2)
+    stalled.close()
+    t.ok(reads(() => t.strictSame(readers.long(), old)) < keys.length / 2.5)
+  }
   t.end()
 })

@@ -47,7 +47,12 @@ export class InMemoryValueFolder {
       append: (parts) => ask(() => this.#append(concatBytes(parts))),
       sync: async () => {},
       read: (extent) => later().then(() => this.#read(extent)),
-      readNow: (extent) => this.#read(extent),
+      readNow: (extent, scratch) => {
+        const bytes = this.#read(extent)
+        if (scratch === undefined || extent.length > scratch.length) return bytes
+        scratch.set(bytes)
+        return scratch.subarray(0, bytes.length)
+      },
       prefetch: async () => {},
       remove: (file) =>
         ask(() => this.#queue.push(this.#device.writeMs(false), () => this.files.delete(file))),

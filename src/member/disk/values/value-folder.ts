@@ -19,7 +19,7 @@ export interface ValueFolder {
   /** Makes a file durable, whose last append an earlier process may have left unfinished. */
   sync(file: number): Promise<void>
   read(extent: ValueExtent): Promise<Uint8Array>
-  /** May use the memory of `scratch`, if that is large enough. */
+  /** Reads into the start of `scratch`, if that is large enough. */
   readNow(extent: ValueExtent, scratch?: Uint8Array): Uint8Array
   /**
    * Brings a file into the system's cache, if it exists, and never rejects. Returns undefined and

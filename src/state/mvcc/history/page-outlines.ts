@@ -1,4 +1,4 @@
-import { Arena, crc32c } from '../../../base/index.ts'
+import { Arena, crc32cIn, type ValuePartReader } from '../../../base/index.ts'
 import type { HistoryPage } from './page.ts'
 import type { HistoryPageSummary } from './slot.ts'
 
@@ -7,25 +7,22 @@ const ENTRY_WORDS = 4
 const SUB = 1
 const END = 2
 const SUM = 3
-/** Records share buffers of this size, because an allocation costs more than their read. */
-const BUFFER_BYTES = 64 * 1024
 
 /**
- * Reads single records from the disk without the rest of their pages. Keys are seldom written in
- * their order, so a range would otherwise read a page for each key. An _outline_ says where the
- * records of a page lie.
+ * Keys are seldom written in their order, so a range would read a page for each key. An _outline_
+ * says where the records of a page lie, so that they can be read without the rest of it.
  *
  * The disk has a checksum only for a whole page. An outline therefore holds one for each record,
  * taken from a page that was checked or was never on the disk.
  */
 export class PageOutlines {
   readonly #arena = new Arena(4 * ENTRY_WORDS)
-  #buffer = new Uint8Array(0)
 
   /** Outlines the closed page of a slot, unless that was done or would save nothing. */
   add(slot: HistoryPageSummary, page: HistoryPage): void {
     if (slot.outline !== undefined || page.count === 1) return
     const { bytes, count, main } = page
+    const records = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const block = this.#arena.take(count)
     const { words } = this.#arena.pieceOf(block)
     let entry = this.#arena.startOf(block) / 4
@@ -33,7 +30,7 @@ export class PageOutlines {
       words[entry] = page.mainAt(at) - main
       words[entry + SUB] = page.subAt(at)
       words[entry + END] = page.endAt(at)
-      words[entry + SUM] = crc32c(bytes.subarray(page.startAt(at), page.endAt(at)))
+      words[entry + SUM] = crc32cIn(records, page.startAt(at), page.endAt(at))
     }
     slot.outline = block
   }
@@ -45,41 +42,79 @@ export class PageOutlines {
     slot.readPart = undefined
   }
 
-  /** Undefined if the disk has other bytes there, because the page has moved or is damaged. */
-  record(slot: HistoryPageSummary, main: number, sub: number): Uint8Array | undefined {
-    const { count, outline, readPart } = slot
+  /** Undefined unless the slot has an outline, and a way to read parts. */
+  of(slot: HistoryPageSummary): PageOutline | undefined {
+    const { outline, readPart } = slot
     if (outline === undefined || readPart === undefined) return undefined
     const { words } = this.#arena.pieceOf(outline)
-    const first = this.#arena.startOf(outline) / 4
-    const at = findEntry(words, first, count, main - slot.main, sub)
-    if (at < 0) return undefined
-    const entry = first + at * ENTRY_WORDS
-    const start = at === 0 ? 0 : (words[entry - ENTRY_WORDS + END] as number)
-    const length = (words[entry + END] as number) - start
-    if (this.#buffer.length < length) this.#buffer = new Uint8Array(Math.max(length, BUFFER_BYTES))
-    const record = readPart(start, length, this.#buffer)
-    this.#buffer = this.#buffer.subarray(length)
-    return record.length === length && crc32c(record) === words[entry + SUM] ? record : undefined
+    return new PageOutline(slot, readPart, words, this.#arena.startOf(outline) / 4)
   }
 }
 
-/** The number of the entry with this position; -1 if there is none. */
-function findEntry(
-  words: Uint32Array,
-  first: number,
-  count: number,
-  mainLess: number,
-  sub: number,
-): number {
-  let low = 0
-  let high = count
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    const entry = first + middle * ENTRY_WORDS
-    const difference = (words[entry] as number) - mainLess || (words[entry + SUB] as number) - sub
-    if (difference === 0) return middle
-    if (difference < 0) low = middle + 1
-    else high = middle
+/** A view of one page's outline. It is valid until the history changes. */
+export class PageOutline {
+  readonly #slot: HistoryPageSummary
+  readonly #readPart: ValuePartReader
+  readonly #words: Uint32Array
+  readonly #first: number
+
+  constructor(
+    slot: HistoryPageSummary,
+    readPart: ValuePartReader,
+    words: Uint32Array,
+    first: number,
+  ) {
+    this.#slot = slot
+    this.#readPart = readPart
+    this.#words = words
+    this.#first = first
   }
-  return -1
+
+  /** The number of the record at this position; -1 if the page has none. */
+  find(main: number, sub: number): number {
+    const mainLess = main - this.#slot.main
+    let low = 0
+    let high = this.#slot.count
+    // Most revisions are one write, so the first guess is mostly right.
+    let at = mainLess >= 0 && mainLess < high ? mainLess : high >>> 1
+    for (; low < high; at = (low + high) >>> 1) {
+      const difference = this.#word(at, 0) - mainLess || this.#word(at, SUB) - sub
+      if (difference === 0) return at
+      if (difference < 0) low = at + 1
+      else high = at
+    }
+    return -1
+  }
+
+  startAt(at: number): number {
+    return at === 0 ? 0 : this.endAt(at - 1)
+  }
+
+  endAt(at: number): number {
+    return this.#word(at, END)
+  }
+
+  /**
+   * Reads a part of the page into the start of `into`, and returns whether it was all there. Each
+   * record in it still needs {@link isIntact}.
+   */
+  read(start: number, end: number, into: Uint8Array): boolean {
+    return this.#expect(this.#readPart(start, end - start, into).length === end - start)
+  }
+
+  /** Whether `words` holds record `at` from `start` on. */
+  isIntact(at: number, words: DataView, start: number): boolean {
+    const end = start + this.endAt(at) - this.startAt(at)
+    return this.#expect(crc32cIn(words, start, end) === this.#word(at, SUM))
+  }
+
+  /** After a wrong read, the page has moved or is damaged, so its place is looked up again. */
+  #expect(isRight: boolean): boolean {
+    if (!isRight) this.#slot.readPart = undefined
+    return isRight
+  }
+
+  #word(at: number, field: number): number {
+    return this.#words[this.#first + at * ENTRY_WORDS + field] as number
+  }
 }

@@ -18,9 +18,10 @@ import {
   type HistoryWriteVisitor,
 } from './page.ts'
 import { HistoryPageCache } from './page-cache.ts'
-import { PageOutlines } from './page-outlines.ts'
+import { PageOutlines, type PageOutline } from './page-outlines.ts'
 import { putIn, type HistoryPutReader } from './put-reader.ts'
-import { removeEmpty, HistoryPageSummary } from './slot.ts'
+import { HistoryPageSummary } from './slot.ts'
+import { HistorySlotTable } from './slot-table.ts'
 import { visitLiving } from './stored-page.ts'
 
 /** Sizes of history pages and their cache. */
@@ -72,8 +73,10 @@ export type IsRecordLive = (page: HistoryPage, at: number) => boolean
  */
 export class HistoryPages implements HistoryPutReader {
   readonly #backend: StateMachineBackend
-  readonly #options: HistoryPagesOptions
-  #slots: HistoryPageSummary[] = []
+  readonly options: HistoryPagesOptions
+  /** The range that has windows of records. */
+  readerAhead: object | undefined
+  readonly #slots = new HistorySlotTable()
   #open: HistoryPageSummary | undefined
   /** How many records of the open page the backend has. */
   #saved = 0
@@ -83,8 +86,6 @@ export class HistoryPages implements HistoryPutReader {
   readonly #outlines = new PageOutlines()
   /** The bytes of the records in all closed pages. */
   #closedBytes = 0
-  /** The slot that the last lookup found. */
-  #lastFound = 0
   /** The dead marks of pages that are not loaded yet, by page position. */
   readonly #marks = new Map<string, ReadonlySet<string>>()
   /** Records written since this was made, to prove that a refusal wrote none. */
@@ -93,7 +94,7 @@ export class HistoryPages implements HistoryPutReader {
 
   constructor(backend: StateMachineBackend, options: HistoryPagesOptions) {
     this.#backend = backend
-    this.#options = options
+    this.options = options
     this.#cache = new HistoryPageCache(options.cacheBytes)
     backend.beforeFlush(() => this.#flushed())
   }
@@ -106,11 +107,11 @@ export class HistoryPages implements HistoryPutReader {
   stats(): HistoryPagesStats {
     let records = 0
     let dead = 0
-    for (const slot of this.#slots) {
+    for (const slot of this.#slots.all) {
       records += slot.count
       dead += slot.dead
     }
-    return { pages: this.#slots.length, records, dead, cachedBytes: this.#cache.bytes }
+    return { pages: this.count, records, dead, cachedBytes: this.#cache.bytes }
   }
 
   /** Loads a page's stored dead marks, before the page itself. Throws `damaged`. */
@@ -157,12 +158,12 @@ export class HistoryPages implements HistoryPutReader {
 
   /** Whether there is no history at all. */
   get empty(): boolean {
-    return this.#slots.length === 0
+    return this.count === 0
   }
 
   /** The last page that begins at or before a position, or else the first page. */
   pageOf(main: number, sub: number): HistoryPage {
-    const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
+    const slot = this.#slots.all[this.numberOf(main, sub)]
     assert(slot !== undefined, 'history that is read has a page')
     return this.#pageIn(slot)
   }
@@ -173,34 +174,38 @@ export class HistoryPages implements HistoryPutReader {
 
   /** Whether all history could be in the cache at once. */
   get fitsCache(): boolean {
-    return this.bytes <= this.#options.cacheBytes
+    return this.bytes <= this.options.cacheBytes
   }
 
-  /** Makes {@link singleRecord} work for a page, if the backend can read a part of it. */
+  get count(): number {
+    return this.#slots.all.length
+  }
+
+  /** The number of the page that holds a position. It changes when a compaction removes pages. */
+  numberOf(main: number, sub: number): number {
+    return Math.max(this.#slots.numberOf(main, sub), 0)
+  }
+
+  /** Makes {@link outlineAt} work for a page, if the backend can read a part of it. */
   outline(page: HistoryPage): void {
-    const slot = this.#slots[this.#slotOf(page.main, page.sub)]
+    const slot = this.#slots.find(page.main, page.sub)
     if (slot === undefined || slot === this.#open || slot.outline !== undefined) return
     // A compaction may have rewritten or removed the page since it was read.
     const isSame = slot.main === page.main && slot.sub === page.sub && slot.used === page.used
     if (isSame && this.#findPartReader(slot) !== undefined) this.#outlines.add(slot, page)
   }
 
-  /**
-   * Reads a record without its page. Undefined if the page is cached or has no valid outline. The
-   * caller then reads the page, which reports any damage.
-   */
-  singleRecord(main: number, sub: number): Uint8Array | undefined {
-    const slot = this.#slots[this.#slotOf(main, sub)]
+  /** The outline of the page that holds a position. Undefined if it has none, or is cached. */
+  outlineAt(main: number, sub: number): PageOutline | undefined {
+    const slot = this.#slots.find(main, sub)
     if (slot?.outline === undefined || slot.page !== undefined) return undefined
-    if (this.#findPartReader(slot) === undefined) return undefined
-    const record = this.#outlines.record(slot, main, sub)
-    if (record === undefined) slot.readPart = undefined
-    return record
+    this.#findPartReader(slot)
+    return this.#outlines.of(slot)
   }
 
   /** The first page that begins after a position. */
   pageAfter({ main, sub }: HistoryPosition): HistoryPage | undefined {
-    const slot = this.#slots[this.#slotOf(main, sub) + 1]
+    const slot = this.#slots.all[this.#slots.numberOf(main, sub) + 1]
     return slot === undefined ? undefined : this.#pageIn(slot)
   }
 
@@ -209,13 +214,13 @@ export class HistoryPages implements HistoryPutReader {
    * history.
    */
   passedPage({ main, sub }: HistoryPosition): HistoryPage | undefined {
-    const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
+    const slot = this.#slots.all[this.numberOf(main, sub)]
     return slot === undefined ? undefined : (slot.page ?? this.#read(slot))
   }
 
   /** The position at which the next page begins; undefined after the last page. */
   placeAfter(page: HistoryPage): HistoryPosition | undefined {
-    const slot = this.#slots[this.#slotOf(page.main, page.sub) + 1]
+    const slot = this.#slots.all[this.#slots.numberOf(page.main, page.sub) + 1]
     return slot === undefined ? undefined : { main: slot.main, sub: slot.sub }
   }
 
@@ -225,8 +230,8 @@ export class HistoryPages implements HistoryPutReader {
    */
   recordsAfter(main: number, max: number): number {
     let records = 0
-    for (let at = this.#slots.length - 1; at >= 0 && records <= max; at--) {
-      const slot = this.#slots[at] as HistoryPageSummary
+    for (let at = this.count - 1; at >= 0 && records <= max; at--) {
+      const slot = this.#slots.all[at] as HistoryPageSummary
       records += slot.count
       if (slot.main <= main) break
     }
@@ -235,7 +240,7 @@ export class HistoryPages implements HistoryPutReader {
 
   /** Counts the record at this position as dead. `tidy` may then remove it. */
   drop(main: number, sub: number): void {
-    const slot = this.#slots[this.#slotOf(main, sub)]
+    const slot = this.#slots.find(main, sub)
     assert(slot !== undefined && slot.dead < slot.count, 'only a record that is there is dropped')
     slot.dead += 1
     slot.unmarked.push(main, sub)
@@ -253,11 +258,11 @@ export class HistoryPages implements HistoryPutReader {
     lives: IsRecordLive,
   ): HistoryPosition | undefined {
     let work = workMax
-    const first = Math.max(this.#slotOf(from.main, from.sub), 0)
+    const first = this.numberOf(from.main, from.sub)
     let at = first
     let before: HistoryPageSummary | undefined
-    for (; at < this.#slots.length && work > 0; at++) {
-      const slot = this.#slots[at]
+    for (; at < this.count && work > 0; at++) {
+      const slot = this.#slots.all[at]
       if (slot === undefined || slot.main > until) break
       work -= 1
       if (slot.dead > slot.count * DEAD_SHARE && slot !== this.#open) {
@@ -268,8 +273,8 @@ export class HistoryPages implements HistoryPutReader {
       }
       if (slot.count > 0) before = slot
     }
-    const next = this.#slots[at]
-    removeEmpty(this.#slots, first, at)
+    const next = this.#slots.all[at]
+    this.#slots.removeEmpty(first, at)
     return next === undefined || next.main > until ? undefined : { main: next.main, sub: next.sub }
   }
 
@@ -299,7 +304,7 @@ export class HistoryPages implements HistoryPutReader {
     this.#remove(slot)
     const [first] = kept
     if (first === undefined) return work
-    if (before !== undefined && before.used + bytes <= this.#options.pageBytes) {
+    if (before !== undefined && before.used + bytes <= this.options.pageBytes) {
       const joined = before.page ?? this.#read(before)
       const whole = copyRecords(joined, all(joined), joined.used + bytes)
       if (whole.takes(page.mainAt(page.count - 1), bytes)) {
@@ -307,8 +312,7 @@ export class HistoryPages implements HistoryPutReader {
         return work + workOfPage(before)
       }
     }
-    slot.main = page.mainAt(first)
-    slot.sub = page.subAt(first)
+    this.#slots.moveStart(slot, { main: page.mainAt(first), sub: page.subAt(first) })
     this.#replace(slot, copyRecords(page, kept, bytes))
     return work
   }
@@ -355,7 +359,7 @@ export class HistoryPages implements HistoryPutReader {
     const open = this.#open?.page
     if (open !== undefined && open.takes(place.main, bytes)) return open
     this.#close()
-    const page = HistoryPage.open(place, roomFor(bytes, this.#options.pageBytes))
+    const page = HistoryPage.open(place, roomFor(bytes, this.options.pageBytes))
     this.#open = new HistoryPageSummary(page)
     this.#open.page = page
     this.#slots.push(this.#open)
@@ -413,29 +417,6 @@ export class HistoryPages implements HistoryPutReader {
     const stored = this.#backend.get(pageKey(slot))
     assert(stored !== undefined, 'each page that is known is in the backend')
     return HistoryPage.read(slot, stored)
-  }
-
-  /** The last slot that begins at or before the place; -1 when there is none. */
-  #slotOf(main: number, sub: number): number {
-    // A range read often finds neighbouring keys in the same page.
-    if (this.#beginsBy(this.#lastFound, main, sub)) {
-      if (!this.#beginsBy(this.#lastFound + 1, main, sub)) return this.#lastFound
-    }
-    let low = 0
-    let high = this.#slots.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#beginsBy(middle, main, sub)) low = middle + 1
-      else high = middle
-    }
-    this.#lastFound = low - 1
-    return low - 1
-  }
-
-  /** Whether slot `at` exists and begins at or before the position. */
-  #beginsBy(at: number, main: number, sub: number): boolean {
-    const slot = this.#slots[at]
-    return slot !== undefined && (slot.main < main || (slot.main === main && slot.sub <= sub))
   }
 }
 

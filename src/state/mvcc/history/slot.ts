@@ -31,14 +31,3 @@ export class HistoryPageSummary implements HistoryPosition {
     return this.dead > this.unmarked.length / 2
   }
 }
-
-/**
- * Removes the empty slots between `from` and `to`. A compaction calls this in each of thousands of
- * steps, and scanning all slots each time took half a CPU.
- */
-export function removeEmpty(slots: HistoryPageSummary[], from: number, to: number): void {
-  const kept = slots.slice(from, to).filter(({ count }) => count > 0)
-  if (kept.length === to - from) return
-  for (const [at, slot] of kept.entries()) slots[from + at] = slot
-  slots.splice(from + kept.length, to - from - kept.length)
-}

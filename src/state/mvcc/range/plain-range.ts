@@ -1,10 +1,11 @@
-import type { RangeRequest } from '../../../proto/generated/messages.ts'
-import type { KeyIndexHit } from '../key-index/hit.ts'
+import { unzeroedBytes } from '../../../base/index.ts'
+import { EncodedMessage, type RangeRequest } from '../../../proto/generated/messages.ts'
 import { IncrementalKeyCounter } from '../key-index/key-count.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
-import { storedBytes, type TwoPassRangeScan } from './measured-range.ts'
+import type { TwoPassRangeScan } from './measured-range.ts'
 import { RangePutReader } from '../history/page-reader.ts'
-import { answerBytes, limitOf, rangeAnswer, type RangeReplyKeyValue } from './range.ts'
+import { answerBytes, limitOf, type RangeReplyKeyValue } from './range.ts'
+import { RangeCursor } from './range-cursor.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 
@@ -20,8 +21,8 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
   readonly #pages: RangePutReader
   readonly #request: RangeRequest
   readonly #limit: number
-  readonly #whole: MvccKeySpan
-  /** The part of the span not scanned yet; undefined at the end. */
+  readonly #cursor: RangeCursor
+  /** The part of the span not measured yet; undefined at the end. */
   #rest: MvccKeySpan | undefined
   /** Counts the keys past the limit. */
   #behind: IncrementalKeyCounter | undefined
@@ -35,13 +36,14 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
     this.headerRevision = view.revision
     view.counts.ranges += 1
     this.#limit = request.countOnly ? 0 : limitOf(request)
-    this.#whole = keySpan(request.key, request.rangeEnd)
-    this.#rest = this.#whole
+    this.#rest = keySpan(request.key, request.rangeEnd)
+    this.#cursor = new RangeCursor(view, request, this.revision, this.#limit)
   }
 
   measure(keysMax: number): boolean {
     if (this.#rest !== undefined && this.left < this.#limit) {
-      this.#visit(keysMax, (hit, keyBytes) => {
+      const search = { revision: this.revision, named: this.#request.keysOnly, pages: this.#pages }
+      this.#rest = visitHits(this.#view, this.#rest, search, keysMax, (hit, keyBytes) => {
         this.bytes += answerBytes(hit, this.#request, keyBytes)
         this.left += 1
         return this.left < this.#limit
@@ -55,30 +57,32 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
     const behind = this.#behind?.count ?? 0
     this.count = this.left + behind
     this.more = behind > 0 && !this.#request.countOnly
-    this.#rest = this.#whole
     return true
   }
 
   next(kvs: RangeReplyKeyValue[], keysMax: number, bytesMax: number): number {
-    let bytes = 0
-    this.#visit(keysMax, (hit) => {
-      const kv = rangeAnswer(hit, this.#request)
-      kvs.push(kv)
-      bytes += storedBytes(kv)
-      this.left -= 1
-      return this.left > 0 && bytes < bytesMax
-    })
+    const added: RangeReplyKeyValue[] = []
+    const bytes = this.#cursor.next(added, { keysMax, looksMax: keysMax, bytesMax })
+    for (const kv of this.#cursor.reusesMemory ? copied(added, bytes) : added) kvs.push(kv)
+    this.left -= added.length
     return bytes
   }
 
-  /** Continues the scan until `take` returns false. */
-  #visit(keysMax: number, take: (hit: KeyIndexHit, keyBytes: number) => boolean): void {
-    if (this.#rest === undefined) return
-    const search = {
-      revision: this.revision,
-      named: this.#request.keysOnly,
-      pages: this.#pages,
-    }
-    this.#rest = visitHits(this.#view, this.#rest, search, keysMax, take)
+  close(): void {
+    this.#cursor.close()
   }
+}
+
+/** Moves encoded key-values into one buffer of their own. */
+function copied(kvs: readonly RangeReplyKeyValue[], totalBytes: number): RangeReplyKeyValue[] {
+  if (kvs.length === 0) return []
+  const own = unzeroedBytes(totalBytes)
+  let end = 0
+  return kvs.map((kv) => {
+    if (!(kv instanceof EncodedMessage)) return kv
+    const start = end
+    own.set(kv.bytes.subarray(kv.start, kv.end), start)
+    end += kv.end - kv.start
+    return new EncodedMessage(own, start, end)
+  })
 }
