@@ -125,8 +125,9 @@ function pairsOf([own, ...others]: readonly Contender[], rounds: readonly Round[
   return pairs
 }
 
-function comparedIn({ marks }: Titled): readonly MetricName[] {
-  return METRIC_NAMES.filter((metric) => COMPARED.includes(metric) || metric in marks)
+function comparedIn({ marks, commitMarks }: Titled): readonly MetricName[] {
+  const targets = { ...marks, ...commitMarks }
+  return METRIC_NAMES.filter((metric) => COMPARED.includes(metric) || metric in targets)
 }
 
 function marksAgainst({ marks, commitMarks = {} }: Titled, other: Contender): Titled['marks'] {
