@@ -11,6 +11,8 @@ import {
 import type { RpcCallContext, EncodedReplyPieces, ReplySink } from '../../src/rpc/index.ts'
 import { createKvService } from '../../src/server/services/kv.ts'
 import { isLongRange, longRange } from '../../src/server/services/long-range.ts'
+import { shuffled } from '../../src/verify/sim/draw.ts'
+import { until } from '../harness/until.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from '../state/mvcc/memory-world.ts'
 import { allKeys, deleteOf, putOf, rangeOf } from '../state/mvcc/requests.ts'
 import { seedsOf } from '../harness/seeds.ts'
@@ -51,6 +53,12 @@ class RangeFixture {
         return store()
       },
     } as unknown as Member
+  }
+
+  /** Writes all keys again, so that neighbours lie in different pages. */
+  scatter(random: Random): void {
+    const keys = Array.from({ length: KEYS }, (_, at) => keyAt(at))
+    for (const key of shuffled(random, keys)) this.put(key, key.repeat(4))
   }
 
   goAway(): void {
@@ -292,3 +300,58 @@ test('long requests share the event loop, one bounded time slice per turn', asyn
   t.strictSame(ends.splice(0), [105], 'but never long')
   t.equal(clock.rounds.length, 0)
 })
+
+for (const end of ['stalls', 'goes away'] as const) {
+  test(`a long Range gives up its windows when its client ${end}`, async (t) => {
+    for (const seed of seedsOf(t, 1)) {
+      const rig = new RangeFixture()
+      rig.scatter(seededRandom(seed))
+      const parts: Uint8Array[] = []
+      let hadWindows = false
+      for await (const piece of (await rig.begin(allKeys())).pieces) {
+        parts.push(piece)
+        if (hadWindows || !rig.store.pages.isReadAhead || piece.length === 0) continue
+        hadWindows = true
+        if (end === 'goes away') rig.goAway()
+        else [...rig.clock.timers].at(-1)?.fire()
+        t.notOk(rig.store.pages.isReadAhead)
+        if (end === 'goes away') break
+      }
+      t.ok(hadWindows)
+      if (end === 'stalls') t.strictSame(reply.decode(Buffer.concat(parts)), rig.wanted(allKeys()))
+      t.notOk(rig.store.pages.isReadAhead)
+      t.equal(rig.clock.timers.size, 0)
+    }
+  })
+
+  test(`RangeStream gives up its windows when its client ${end}`, async (t) => {
+    for (const seed of seedsOf(t, 1)) {
+      const rig = new RangeFixture()
+      rig.scatter(seededRandom(seed))
+      const { pages } = rig.store
+      const options = { clock: rig.time.clock, maxRequestBytes: 2000, maxTxnOps: 128 }
+      const call = { signal: new AbortController().signal, aborted: false }
+      const drained = Promise.withResolvers<void>()
+      const sent: Uint8Array[] = []
+      let isWaiting = false
+      const replies = {
+        sendEncoded: (bytes: Uint8Array) => sent.push(bytes) > 0 && !pages.isReadAhead,
+        drained: () => ((isWaiting = true), drained.promise),
+      } as unknown as ReplySink<RangeStreamResponse>
+      const service = createKvService(rig.member, options)
+      const served = service.RangeStream(allKeys(), replies, call as RpcCallContext)
+      await until('the stream has windows, and waits for its client', () => isWaiting)
+      if (end === 'goes away') call.aborted = true
+      else for (const timer of rig.clock.timers) timer.fire()
+      t.equal(pages.isReadAhead, end === 'goes away')
+      drained.resolve()
+      await served
+      t.notOk(pages.isReadAhead)
+      t.equal(rig.clock.timers.size, 0)
+      if (end === 'goes away') continue
+      const stream = codec('etcdserverpb.RangeStreamResponse')
+      const kvs = sent.flatMap((bytes) => stream.decode(bytes).rangeResponse?.kvs ?? [])
+      t.strictSame(kvs, rig.wanted(allKeys()).kvs)
+    }
+  })
+}

@@ -17,47 +17,19 @@ import {
   checkPut,
   checkRange,
   checkTxn,
-  isPlainRange,
   isReadOnlyTxn,
   isSerializableTxn,
   range,
-  PagedRangeReader,
   readTxn,
 } from '../../state/mvcc/index.ts'
-import {
-  codec,
-  EncodedMessage,
-  SortOrder,
-  SortTarget,
-  type RangeRequest,
-  type RangeResponse,
-  type RangeStreamResponse,
-  type TxnRequest,
-} from '../../proto/index.ts'
-import {
-  RpcError,
-  type RpcCallContext,
-  type EncodedReplyPieces,
-  type ServiceImplementation,
-  type ReplySink,
-} from '../../rpc/index.ts'
-import { headerOf, withHeader } from '../header.ts'
-import { ClientSlices } from './client-slices.ts'
+import type { RangeRequest, TxnRequest } from '../../proto/index.ts'
+import type { RpcCallContext, ServiceImplementation } from '../../rpc/index.ts'
+import { withHeader } from '../header.ts'
 import { ReadScheduler } from './read-scheduler.ts'
-import { checkSame, isLongRange, longRange } from './long-range.ts'
+import { isLongRange, longRange } from './long-range.ts'
+import { refuseUnstreamable, streamRange } from './range-stream.ts'
 import type { EtcdServiceOptions } from '../options.ts'
 import { checkReader, checkTxnReader } from '../auth/read-permission.ts'
-
-/** The keys in the first page of a streamed range, as in etcd. */
-const FIRST_PAGE_KEYS = 10
-/**
- * The limits of later pages. A page is built in one go, so it is smaller than etcd's. From cached
- * files, either limit takes about two milliseconds to reach.
- */
-const PAGE_KEYS = 400
-const PAGE_BYTES = 512 * 1024
-
-const streamReply = codec('etcdserverpb.RangeStreamResponse')
 
 /** etcd's KV service on one member. */
 export function createKvService(
@@ -111,13 +83,7 @@ export function createKvService(
       checkRange(request)
       refuseUnstreamable(request)
       const account = admit(call, { range: request }, true)
-      if (request.countOnly || !isPlainRange(request)) {
-        return streamWhole(replies, await longRange(member, request, call, time, account))
-      }
-      if (!request.serializable) await member.linearizable()
-      // etcd sizes its pages by the limit of a request.
-      const pageBytes = Math.min(PAGE_BYTES, options.maxRequestBytes)
-      await streamRange(member, request, replies, call, new ClientSlices(time, account), pageBytes)
+      await streamRange(member, request, { replies, call, time, account }, options.maxRequestBytes)
     },
 
     Put: (request, call) => {
@@ -142,77 +108,5 @@ export function createKvService(
       if (request.physical) await member.compacted(request.revision, call.signal)
       return withHeader(member, compaction)
     },
-  }
-}
-
-/** RangeStream supports only key order and no filters. The texts are etcd's. */
-function refuseUnstreamable(request: RangeRequest): void {
-  const { sortOrder, sortTarget } = request
-  const ascends = sortOrder === SortOrder.ASCEND && sortTarget === SortTarget.KEY
-  if (sortOrder !== SortOrder.NONE && !ascends) {
-    throw new RpcError('Unimplemented', 'RangeStream does not support custom sort orders')
-  }
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
-  if (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) {
-    throw new RpcError('Unimplemented', 'RangeStream does not support revision filters')
-  }
-}
-
-/**
- * Streams a result that had to be read as a whole: a count, or keys with a sort target, which sorts
- * even without a sort order, as in Range. (etcd sorts each page separately, and loses keys between
- * pages.)
- */
-async function streamWhole(
-  replies: ReplySink<RangeStreamResponse>,
-  { pieces }: EncodedReplyPieces<RangeResponse>,
-): Promise<void> {
-  const send = async (part: Uint8Array): Promise<void> => {
-    const rangeResponse = new EncodedMessage<RangeResponse>(part)
-    if (!replies.sendEncoded(streamReply.encode({ rangeResponse }))) await replies.drained()
-  }
-  let header: Uint8Array | undefined
-  let last: Uint8Array = new Uint8Array(0)
-  for await (const piece of pieces) {
-    if (header === undefined) header = piece
-    else {
-      if (last.length > 0) await send(last)
-      last = piece
-    }
-  }
-  // Concatenated protobuf messages merge into one.
-  await send(Buffer.concat([last, header ?? last]))
-}
-
-/** Streams a range in pages. As in etcd, only the last has the header, count and `more`. */
-async function streamRange(
-  member: Member,
-  request: RangeRequest,
-  replies: ReplySink<RangeStreamResponse>,
-  call: RpcCallContext,
-  slices: ClientSlices,
-  pageBytes: number,
-): Promise<void> {
-  const { store } = member
-  const pages = new PagedRangeReader(store, request)
-  let keys = FIRST_PAGE_KEYS
-  try {
-    while (!call.aborted) {
-      checkSame(member, store)
-      checkReader(member, call, request)
-      const { kvs, last, count, more } = pages.next(keys, pageBytes)
-      if (last || kvs.length > 0) {
-        const header = last ? headerOf(member, pages.headerRevision) : undefined
-        const bytes = streamReply.encode({ rangeResponse: { header, kvs, count, more } })
-        const flowing = replies.sendEncoded(bytes)
-        slices.worked(bytes.length)
-        if (last) return
-        if (!flowing) await replies.drained()
-        keys = PAGE_KEYS
-      }
-      await slices.next()
-    }
-  } finally {
-    pages.close()
   }
 }

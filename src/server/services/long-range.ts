@@ -36,6 +36,8 @@ const PIECE_KEYS = 250
 const PIECE_BYTES = 256 * 1024
 /** How long a reader delays compaction. A slower one may find its revision compacted. */
 const PINNED_MS = 30_000
+/** A range gives up what it has read ahead when its client has read nothing for this long. */
+export const STALLED_MS = 5000
 
 /** The clock and time slices that all long-running work of a member shares. */
 export interface TimeSlicingDeps {
@@ -126,7 +128,7 @@ function releaseInTime(
   const release = (): void => {
     timer.cancel()
     pin.release()
-    range.close?.()
+    range.release?.()
   }
   // After an abort the pieces are never consumed, so their generator would not release it.
   call.signal.addEventListener('abort', release, { once: true })
@@ -165,7 +167,12 @@ async function* keyPieces(
     const piece = reply.encode({ kvs })
     length += piece.length
     slices.worked(0)
-    yield piece
+    const stall = clock.after(STALLED_MS, () => range.release?.())
+    try {
+      yield piece
+    } finally {
+      stall.cancel()
+    }
   }
   assert(length === range.bytes, 'a range reply has its measured length')
 }

@@ -22,13 +22,16 @@ const replyCodec = codec('etcdserverpb.RangeResponse')
 /** Counts its reads. Like a value file, it reads parts from the place where a value once lay. */
 class PartedBackend extends MemoryBackend {
   wholeReads = 0
+  wholeBytes = 0
   partReads = 0
   /** Changes each part that is read. */
   spoil = (part: Uint8Array): Uint8Array => part
 
   override get(key: Uint8Array) {
+    const value = super.get(key)
     this.wholeReads += 1
-    return super.get(key)
+    this.wholeBytes += value?.length ?? 0
+    return value
   }
 
   partsOf(key: Uint8Array) {
@@ -59,7 +62,7 @@ function filledStore(keys: readonly string[], backend = new PartedBackend(), pag
       kvs.push(...decoded(page.kvs))
       isLast = page.last
     }
-    reader.close()
+    reader.release()
     return valuesOf(kvs)
   }
   return { backend, store, put, readers: { long, short: () => valuesOf(range(store, ALL).kvs) } }
@@ -164,10 +167,10 @@ test('a step of a compaction reads few pages, however large their records are', 
 })
 
 /** Its windows hold about 1,500 records, and its history has about 270 pages. */
-function storeWithWindows(seed: number, backend = new PartedBackend()) {
+function storeWithWindows(seed: number, backend = new PartedBackend(), cacheBytes = 50_000) {
   const keys = Array.from({ length: 8000 }, (_, at) => `key${String(at).padStart(4, '0')}`)
   const random = seededRandom(seed)
-  const world = filledStore(shuffled(random, keys), backend, { ...PAGES, cacheBytes: 50_000 })
+  const world = filledStore(shuffled(random, keys), backend, { ...PAGES, cacheBytes })
   const reads = (read: () => unknown) => {
     backend.wholeReads = backend.partReads = 0
     read()
@@ -197,65 +200,93 @@ test('a range that reads ahead returns no record that is damaged or short', (t) 
       const at = random.below(part.length)
       return part.with(at, (part[at] ?? 0) ^ 1)
     }
-    for (const spoil of [flip, (part: Uint8Array) => part.subarray(1)]) {
+    for (const spoil of [flip, (part: Uint8Array) => part.subarray(0, -1)]) {
       backend.spoil = spoil
+      backend.partReads = 0
       t.strictSame(readers.long(), old)
+      t.ok(backend.partReads > 0)
     }
   }
   t.end()
 })
 
-test('a range that reads ahead keeps its revision and limit beside writes and compactions', (t) => {
-  for (const seed of seedsOf(t, 6)) {
-    const { backend, keys, put, random, store } = storeWithWindows(seed)
-    const remove = (key: string) => {
-      const request = { key: latin1ToBytes(key), rangeEnd: new Uint8Array(0), prevKv: false }
-      store.deleteRange(request, new MemoryLeases([]))
-    }
-    // The index knows only the size of a key's newest value, so these overflow their window.
-    for (const key of shuffled(random, keys).slice(4000)) put(key, key.repeat(random.below(8)))
-    for (const key of shuffled(random, keys).slice(7000)) remove(key)
-    const request = { ...ALL, limit: [0, 7000, 3000 + random.below(4000)][random.below(3)] ?? 0 }
-    const wanted = range(store, request)
-    const stream = new PagedRangeReader(store, request)
-    const scan = new KeyOrderRangeScan(store, request)
-    while (!scan.measure(100));
-    store.compact(store.revision)
-    const isStream = random.below(2) === 0
-    const kvs: RangeReplyKeyValue[] = []
-    let end: { count: number; more: boolean } | undefined
-    let hasReadAhead = false
-    while (end === undefined) {
-      const keysMax = 1 + random.below(100)
-      if (isStream) {
-        const page = stream.next(keysMax, 1 + random.below(3000))
-        kvs.push(...decoded(page.kvs))
-        if (page.last) end = page
-      } else {
-        scan.next(kvs, keysMax, 1 + random.below(3000))
-        if (scan.left === 0) end = scan
+for (const kind of ['stream', 'long range'] as const)
+  test(`a ${kind} that reads ahead keeps its revision and limit beside writes and compactions`, (t) => {
+    for (const seed of seedsOf(t, 3)) {
+      const { backend, keys, put, random, store } = storeWithWindows(seed)
+      const remove = (key: string) => {
+        const request = { key: latin1ToBytes(key), rangeEnd: new Uint8Array(0), prevKv: false }
+        store.deleteRange(request, new MemoryLeases([]))
       }
-      hasReadAhead ||= store.pages.readerAhead !== undefined
-      for (let write = 0; write < 5; write++) put(keys[random.below(keys.length)] ?? '', '')
-      remove(keys[random.below(keys.length)] ?? '')
-      if (kvs.length > 1000) store.compactStep(300)
-      backend.flush()
+      for (const key of shuffled(random, keys).slice(4000)) put(key, key.repeat(random.below(8)))
+      for (const key of shuffled(random, keys).slice(7000)) remove(key)
+      const request = { ...ALL, limit: [0, 7000, 3000 + random.below(4000)][random.below(3)] ?? 0 }
+      const wanted = range(store, request)
+      const stream = new PagedRangeReader(store, request)
+      const scan = new KeyOrderRangeScan(store, request)
+      while (!scan.measure(100));
+      store.compact(store.revision)
+      const kvs: RangeReplyKeyValue[] = []
+      let end: { count: number; more: boolean } | undefined
+      let rewritesAhead = 0
+      while (end === undefined) {
+        const keysMax = 1 + random.below(100)
+        if (kind === 'stream') {
+          const page = stream.next(keysMax, 1 + random.below(3000))
+          kvs.push(...decoded(page.kvs))
+          if (page.last) end = page
+        } else {
+          scan.next(kvs, keysMax, 1 + random.below(3000))
+          if (scan.left === 0) end = scan
+        }
+        // The index knows only the size of a key's newest value, so the older ones overflow a window.
+        for (let write = 0; write < 5; write++) put(keys[random.below(keys.length)] ?? '', '')
+        remove(keys[random.below(keys.length)] ?? '')
+        const { isReadAhead, rewrites } = store.pages
+        if (isReadAhead) store.compactStep(1000)
+        rewritesAhead += store.pages.rewrites - rewrites
+        if (rewritesAhead > 0 && random.below(50) === 0)
+          (kind === 'stream' ? stream : scan).release()
+        backend.flush()
+      }
+      t.ok(rewritesAhead > 0, 'pages were rewritten while windows were open')
+      t.ok(Buffer.from(replyCodec.encode({ kvs })).equals(replyCodec.encode({ kvs: wanted.kvs })))
+      t.match(end, { count: wanted.count, more: wanted.more })
     }
-    t.ok(hasReadAhead)
-    t.ok(Buffer.from(replyCodec.encode({ kvs })).equals(replyCodec.encode({ kvs: wanted.kvs })))
-    t.match(end, { count: wanted.count, more: wanted.more })
-  }
-  t.end()
-})
+    t.end()
+  })
 
-test('one range at a time reads ahead, until it is closed', (t) => {
+test('one range at a time reads ahead, until it is released', (t) => {
   for (const seed of seedsOf(t, 1)) {
     const { keys, old, readers, reads, store } = storeWithWindows(seed)
     const stalled = new PagedRangeReader(store, ALL)
     for (let part = 0; part < 20; part++) stalled.next(100)
     t.ok(reads(() => t.strictSame(readers.long(), old)) > keys.length / 2)
-    stalled.close()
+    stalled.release()
     t.ok(reads(() => t.strictSame(readers.long(), old)) < keys.length / 2.5)
+  }
+  t.end()
+})
+
+test('a step of a range that reads ahead reads few bytes, however large its records are', (t) => {
+  for (const seed of seedsOf(t, 1)) {
+    const { backend, keys, put, random, store } = storeWithWindows(seed, undefined, 10_000_000)
+    for (const key of shuffled(random, keys.slice(-30))) put(key, key.padEnd(300_000, '.'))
+    backend.flush()
+    const restarted = restoredStore(backend, { ...PAGES, cacheBytes: 10_000_000 })
+    const reader = new PagedRangeReader(restarted, ALL)
+    let mostBytes = 0
+    for (let isLast = false; !isLast;) {
+      backend.wholeBytes = 0
+      isLast = reader.next(100, 100_000).last
+      mostBytes = Math.max(mostBytes, backend.wholeBytes)
+    }
+    t.ok(restarted.pages.isReadAhead)
+    t.ok(mostBytes < 1_000_000, `${mostBytes} bytes in one step`)
+    const cached = new PagedRangeReader(store, ALL)
+    range(store, ALL)
+    while (!cached.next(100).last);
+    t.notOk(store.pages.isReadAhead, 'a range over cached pages does not read ahead')
   }
   t.end()
 })

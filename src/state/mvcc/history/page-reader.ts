@@ -14,12 +14,14 @@ const BUFFER_BYTES = 64 * 1024
  * ranges read its other records singly.
  */
 export class RangePutReader implements HistoryPutReader {
-  /** The puts that were not in the page of the put before. */
+  /** The puts that were neither in the cache, nor in the page of the put before. */
   diskReads = 0
   readonly #pages: HistoryPages
   readonly #isCaching: boolean
   #last: HistoryPage | undefined
   #lastServed = 0
+  /** The history's `rewrites` when the last page was read. */
+  #lastRewrites = 0
   /** The revision of the last put, if that was read singly. */
   #singleMain = -Infinity
   /** The unused end of the buffer for single records, and a view of all of it. */
@@ -38,7 +40,7 @@ export class RangePutReader implements HistoryPutReader {
       this.#lastServed += 1
       return putIn(last, main, sub)
     }
-    this.diskReads += 1
+    if (!this.#pages.isCachedAt(main, sub)) this.diskReads += 1
     // Keys that were written one after another are read faster by the page.
     const isAdjacent = Math.abs(main - this.#singleMain) <= 1
     const single = isAdjacent || this.#staysCached ? undefined : this.#readSingle(main, sub)
@@ -69,12 +71,14 @@ export class RangePutReader implements HistoryPutReader {
 
   #turnTo(main: number, sub: number): HistoryPage {
     const pages = this.#pages
-    if (this.#last !== undefined && this.#lastServed === 1 && !this.#staysCached)
-      pages.outline(this.#last)
+    const isWorthOutline = this.#lastServed === 1 && !this.#staysCached
+    const isCurrent = this.#lastRewrites === pages.rewrites
+    if (this.#last !== undefined && isWorthOutline && isCurrent) pages.outline(this.#last)
     const page = this.#isCaching ? pages.pageOf(main, sub) : pages.passedPage({ main, sub })
     assert(page !== undefined, 'history that is read has a page')
     this.#last = page
     this.#lastServed = 1
+    this.#lastRewrites = pages.rewrites
     return page
   }
 }

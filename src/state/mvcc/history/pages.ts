@@ -74,8 +74,10 @@ export type IsRecordLive = (page: HistoryPage, at: number) => boolean
 export class HistoryPages implements HistoryPutReader {
   readonly #backend: StateMachineBackend
   readonly options: HistoryPagesOptions
-  /** The range that has windows of records. */
-  readerAhead: object | undefined
+  /** Whether a range holds windows of records. Only one may at a time, which bounds their memory. */
+  isReadAhead = false
+  /** Counts the pages that compactions have rewritten or removed. */
+  rewrites = 0
   readonly #slots = new HistorySlotTable()
   #open: HistoryPageSummary | undefined
   /** How many records of the open page the backend has. */
@@ -186,13 +188,18 @@ export class HistoryPages implements HistoryPutReader {
     return Math.max(this.#slots.numberOf(main, sub), 0)
   }
 
-  /** Makes {@link outlineAt} work for a page, if the backend can read a part of it. */
+  isCachedAt(main: number, sub: number): boolean {
+    return this.#slots.find(main, sub)?.page !== undefined
+  }
+
+  /**
+   * Makes {@link outlineAt} work for a page, if the backend can read a part of it. The page must
+   * have been read since {@link rewrites} last changed.
+   */
   outline(page: HistoryPage): void {
     const slot = this.#slots.find(page.main, page.sub)
     if (slot === undefined || slot === this.#open || slot.outline !== undefined) return
-    // A compaction may have rewritten or removed the page since it was read.
-    const isSame = slot.main === page.main && slot.sub === page.sub && slot.used === page.used
-    if (isSame && this.#findPartReader(slot) !== undefined) this.#outlines.add(slot, page)
+    if (this.#findPartReader(slot) !== undefined) this.#outlines.add(slot, page)
   }
 
   /** The outline of the page that holds a position. Undefined if it has none, or is cached. */
@@ -287,6 +294,7 @@ export class HistoryPages implements HistoryPutReader {
     before: HistoryPageSummary | undefined,
     lives: IsRecordLive,
   ): number {
+    this.rewrites += 1
     const { count } = slot
     if (slot.dead === count) {
       this.#remove(slot)

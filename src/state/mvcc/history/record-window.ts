@@ -1,11 +1,12 @@
 import { unzeroedBytes } from '../../../base/index.ts'
 import { EncodedMessage, type KeyValue } from '../../../proto/generated/messages.ts'
+import { workOfPage } from './page.ts'
 import type { PageOutline } from './page-outlines.ts'
 import type { HistoryPages } from './pages.ts'
 
 /** A part of a page is read into this room behind the records. No outlined page is larger. */
 const PART_BYTES = 128 * 1024
-/** The work of reading, in the time that one small record takes. */
+/** The fixed work of a read, in the unit of {@link workOfPage}. */
 const PART_WORK = 4
 const PAGE_WORK = 60
 /** Ends a list of records. */
@@ -54,11 +55,10 @@ export class RecordWindow {
     return this.count === this.#mains.length || this.#expectedBytes >= this.#part.byteOffset
   }
 
-  /** Adds a record of about this size. Call it only before {@link read}. */
+  /** Adds a record of about this size, which is older than the window. Call it before {@link read}. */
   add(main: number, sub: number, expectedBytes: number): void {
     const record = this.count++
-    // Pages may be added while the window lives.
-    const list = Math.min(this.#pages.numberOf(main, sub), this.#firsts.length - 1)
+    const list = this.#pages.numberOf(main, sub)
     this.#mains[record] = main
     this.#subs[record] = sub
     this.#lengths[record] = 0
@@ -116,7 +116,7 @@ export class RecordWindow {
       const bytes = page.bytes.subarray(page.startAt(at), page.endAt(at))
       if (this.#reserve(record, bytes.length)) this.#bytes.set(bytes, this.#starts[record])
     }
-    return PAGE_WORK + page.count
+    return PAGE_WORK + workOfPage(page)
   }
 
   /** Reads the part of a page from a list's first record to its last, and returns the work. */
@@ -129,18 +129,21 @@ export class RecordWindow {
       from = Math.min(from, outline.startAt(at))
       to = Math.max(to, outline.endAt(at))
     }
-    let work = PART_WORK
-    if (to === 0 || to - from > PART_BYTES || !outline.read(from, to, this.#part)) return work
-    for (let record = first; record !== NONE; record = this.#nexts[record] as number, work++) {
+    if (to === 0 || to - from > PART_BYTES) return PART_WORK
+    const isWhole = outline.read(from, to, this.#part)
+    if (!isWhole) return PART_WORK
+    let count = 0
+    for (let record = first; record !== NONE; record = this.#nexts[record] as number) {
       const at = outline.find(this.mainAt(record), this.subAt(record))
       if (at < 0) continue
+      count += 1
       const start = outline.startAt(at) - from
       const length = outline.endAt(at) - outline.startAt(at)
       if (!outline.isIntact(at, this.#partWords, start) || !this.#reserve(record, length)) continue
       const source = this.#part.byteOffset + start
       this.#bytes.copyWithin(this.#starts[record] as number, source, source + length)
     }
-    return work
+    return PART_WORK + workOfPage({ count, used: to - from })
   }
 
   /** Gives a record its place, unless it does not fit. */

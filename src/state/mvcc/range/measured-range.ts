@@ -24,8 +24,8 @@ export interface TwoPassRangeScan {
    * bytes to copy for them, which exceed `bytesMax` only slightly.
    */
   next(kvs: RangeReplyKeyValue[], keysMax: number, bytesMax: number): number
-  /** Call it when no more key-values are wanted. */
-  close?(): void
+  /** Frees what was read ahead. Call it in the end, and when no more keys are wanted soon. */
+  release?(): void
 }
 
 /** The bytes that a reply copies from this key's record. */

@@ -68,8 +68,8 @@ export class KeyOrderRangeScan implements TwoPassRangeScan {
     return bytes
   }
 
-  close(): void {
-    this.#cursor.close()
+  release(): void {
+    this.#cursor.release()
   }
 }
 

@@ -1,6 +1,7 @@
+import { bytesToLatin1 } from '../../../base/index.ts'
 import type { RangeRequest } from '../../../proto/generated/messages.ts'
+import { readKeyValue } from '../history/key-value-bytes.ts'
 import { RangePutReader } from '../history/page-reader.ts'
-import type { KeyIndexHit } from '../key-index/hit.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 import { keySpan, type MvccReadView } from '../view.ts'
@@ -8,13 +9,11 @@ import { storedBytes } from './measured-range.ts'
 import { rangeAnswer, type RangeReplyKeyValue } from './range.ts'
 import { RangeReadAhead, type WindowSize } from './read-ahead.ts'
 
-/** After this many keys, a range knows whether its records are scattered, and how large they are. */
+/** Each time that it has read this many keys singly, a range considers reading ahead. */
 const SAMPLE_KEYS = 1000
 /** A window takes this share of the history, but between one and four times the page cache. */
 const WINDOW_SHARE = 1 / 16
 const WINDOW_CACHES_MAX = 4
-/** A window pays only if it has at least one record for this many pages. */
-const PAGES_PER_RECORD = 1
 
 /** The limits of one step. */
 export interface RangeStep {
@@ -29,7 +28,7 @@ export interface RangeStep {
 /**
  * Produces the key-values of a long range in key order, step by step. If their records turn out to
  * be scattered over the history, it reads them ahead, grouped by page. The caller must keep the
- * revision uncompacted, and must call {@link close}.
+ * revision uncompacted, and must call {@link release} in the end.
  */
 export class RangeCursor {
   /** The key-values that were produced. */
@@ -39,9 +38,11 @@ export class RangeCursor {
   readonly #revision: number
   readonly #limit: number
   readonly #puts: RangePutReader
+  /** The part of the span behind the key-values that were produced. */
   #rest: MvccKeySpan | undefined
   #bytes = 0
-  #isSampled = false
+  /** The counts when reading ahead was last considered. */
+  #sampled = { count: 0, diskReads: 0 }
   #ahead: RangeReadAhead | undefined
 
   constructor(view: MvccReadView, request: RangeRequest, revision: number, limit: number) {
@@ -54,12 +55,12 @@ export class RangeCursor {
   }
 
   get isDone(): boolean {
-    return this.#ahead?.isDone ?? (this.#rest === undefined || this.count === this.#limit)
+    return this.#rest === undefined || this.count === this.#limit
   }
 
   /** Once it is done, the part of the span behind the limit; undefined if there is none. */
   get rest(): MvccKeySpan | undefined {
-    return this.#ahead === undefined ? this.#rest : this.#ahead.rest
+    return this.#rest
   }
 
   /** Whether the next step may overwrite the bytes of the key-values that this one has added. */
@@ -69,62 +70,88 @@ export class RangeCursor {
 
   /** Adds the next key-values to `kvs`, possibly none. Returns their bytes. */
   next(kvs: RangeReplyKeyValue[], step: RangeStep): number {
-    if (this.isDone) return 0
-    if (!this.#isSampled && this.count >= SAMPLE_KEYS) this.#considerReadAhead()
+    const span = this.#rest
+    if (span === undefined || this.isDone) return 0
+    const isDue = this.count - this.#sampled.count >= SAMPLE_KEYS
+    if (this.#ahead === undefined && isDue) this.#considerReadAhead(span)
     const before = kvs.length
-    let bytes = 0
-    if (this.#ahead === undefined) bytes = this.#readSingly(kvs, step)
-    else {
-      for (const put of this.#ahead.next(step.keysMax, step.bytesMax)) {
-        kvs.push(put)
-        bytes += storedBytes(put)
-      }
-    }
+    const bytes =
+      this.#ahead === undefined
+        ? this.#readSingly(kvs, span, step)
+        : this.#readAhead(kvs, span, step, this.#ahead)
     this.count += kvs.length - before
     this.#bytes += bytes
     return bytes
   }
 
-  /** Lets another range read ahead. It may be called again. */
-  close(): void {
-    this.#isSampled = true
-    if (this.#view.pages.readerAhead === this) this.#view.pages.readerAhead = undefined
+  /** Drops what was read ahead, and lets another range read ahead. The range can still go on. */
+  release(): void {
+    if (this.#ahead === undefined) return
+    this.#ahead = undefined
+    this.#view.pages.isReadAhead = false
+    this.#beginSample()
   }
 
-  #readSingly(kvs: RangeReplyKeyValue[], { keysMax, looksMax, bytesMax }: RangeStep): number {
-    const span = this.#rest
-    if (span === undefined) return 0
+  #readAhead(
+    kvs: RangeReplyKeyValue[],
+    { to }: MvccKeySpan,
+    { keysMax, bytesMax }: RangeStep,
+    ahead: RangeReadAhead,
+  ): number {
+    const puts = ahead.next(keysMax, bytesMax)
+    let bytes = 0
+    for (const put of puts) {
+      kvs.push(put)
+      bytes += storedBytes(put)
+    }
+    const last = puts.at(-1)
+    if (ahead.isDone) this.#rest = ahead.rest
+    else if (last !== undefined) {
+      const { key } = readKeyValue(last.bytes, last.start, last.end)
+      this.#rest = { from: `${bytesToLatin1(key)}\0`, to }
+    }
+    return bytes
+  }
+
+  #readSingly(
+    kvs: RangeReplyKeyValue[],
+    span: MvccKeySpan,
+    { keysMax, looksMax, bytesMax }: RangeStep,
+  ): number {
     const search = { revision: this.#revision, named: this.#request.keysOnly, pages: this.#puts }
     let left = Math.min(keysMax, this.#limit - this.count)
     let bytes = 0
-    let next: KeyIndexHit | undefined
-    this.#rest = visitHits(this.#view, span, search, looksMax, (hit, keyBytes) => {
+    let isCut = false
+    const rest = visitHits(this.#view, span, search, looksMax, (hit, keyBytes) => {
       // Examine one more key, to learn whether this step is the last.
-      if (left === 0 || bytes >= bytesMax) {
-        next = hit
-        return false
-      }
+      isCut = left === 0 || bytes >= bytesMax
+      if (isCut) return false
       const kv = rangeAnswer(hit, this.#request)
       kvs.push(kv)
       left -= 1
       bytes += Math.max(storedBytes(kv), keyBytes)
       return true
     })
-    if (next !== undefined) this.#rest = { from: next.key, to: span.to }
+    // The rest begins just behind the last examined key, but an extra key still belongs to it.
+    this.#rest = isCut && rest !== undefined ? { ...rest, from: rest.from.slice(0, -1) } : rest
     return bytes
   }
 
-  #considerReadAhead(): void {
-    this.#isSampled = true
+  #beginSample(): void {
+    this.#sampled = { count: this.count, diskReads: this.#puts.diskReads }
+  }
+
+  #considerReadAhead(span: MvccKeySpan): void {
     const { keys, pages } = this.#view
-    const span = this.#rest
-    const isScattered = this.#puts.diskReads > this.count / 2
-    if (span === undefined || !isScattered || this.#request.keysOnly) return
+    const diskReads = this.#puts.diskReads - this.#sampled.diskReads
+    const isScattered = diskReads > (this.count - this.#sampled.count) / 2
+    this.#beginSample()
+    if (!isScattered || this.#request.keysOnly || pages.isReadAhead) return
     const limit = this.#limit - this.count
     const size = this.#windowSize(Math.min(keys.countLive(span), limit))
-    // Only one range at a time has windows, which bounds their memory.
-    if (size.records * PAGES_PER_RECORD < pages.count || pages.readerAhead !== undefined) return
-    pages.readerAhead = this
+    // A window with fewer records than there are pages would seldom find two in one page.
+    if (size.records < pages.count) return
+    pages.isReadAhead = true
     const remainder = { span, revision: this.#revision, limit }
     this.#ahead = new RangeReadAhead(this.#view, remainder, size, this.#puts)
   }

@@ -50,9 +50,9 @@ export class PagedRangeReader {
     return { kvs, last: true, count: this.#cursor.count + left, more: left > 0 }
   }
 
-  /** Call it when no more parts are wanted. */
-  close(): void {
-    this.#cursor.close()
+  /** Frees what was read ahead. Call it in the end, and when the next part is not wanted soon. */
+  release(): void {
+    this.#cursor.release()
   }
 
   /** The number of keys past the limit; undefined until it is known. */
