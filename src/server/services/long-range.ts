@@ -117,7 +117,7 @@ export async function longRange(
   }
 }
 
-/** Releases a range on an abort, or when the returned function is called. Its pin also times out. */
+/** Releases a range on an abort or by the returned function, and its pin on a timeout too. */
 function releaseInTime(
   range: TwoPassRangeScan,
   pin: RevisionPin,

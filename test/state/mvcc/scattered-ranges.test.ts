@@ -239,7 +239,7 @@ for (const kind of ['stream', 'long range'] as const)
           scan.next(kvs, keysMax, 1 + random.below(3000))
           if (scan.left === 0) end = scan
         }
-        // The index knows only the size of a key's newest value, so the older ones overflow a window.
+        // The index knows only the size of a key's newest value, so older ones overflow a window.
         for (let write = 0; write < 5; write++) put(keys[random.below(keys.length)] ?? '', '')
         remove(keys[random.below(keys.length)] ?? '')
         const { isReadAhead, rewrites } = store.pages

@@ -74,7 +74,7 @@ export type IsRecordLive = (page: HistoryPage, at: number) => boolean
 export class HistoryPages implements HistoryPutReader {
   readonly #backend: StateMachineBackend
   readonly options: HistoryPagesOptions
-  /** Whether a range holds windows of records. Only one may at a time, which bounds their memory. */
+  /** Whether a range holds windows of records. Only one may, which bounds their memory. */
   isReadAhead = false
   /** Counts the pages that compactions have rewritten or removed. */
   rewrites = 0

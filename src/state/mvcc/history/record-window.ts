@@ -55,7 +55,7 @@ export class RecordWindow {
     return this.count === this.#mains.length || this.#expectedBytes >= this.#part.byteOffset
   }
 
-  /** Adds a record of about this size, which is older than the window. Call it before {@link read}. */
+  /** Adds a record that is older than the window. Call it only before {@link read}. */
   add(main: number, sub: number, expectedBytes: number): void {
     const record = this.count++
     const list = this.#pages.numberOf(main, sub)

@@ -4,7 +4,7 @@ import type { HistoryPageSummary } from './slot.ts'
 /** The summaries of all pages, numbered in the order of history. */
 export class HistorySlotTable {
   readonly #slots: HistoryPageSummary[] = []
-  /** Each slot's `main`. A search through the slots themselves would miss the cache at each step. */
+  /** Each slot's `main`. A search through the slots would miss the cache at each step. */
   readonly #mains: number[] = []
   /** The result of the last search. */
   #lastFound = 0
