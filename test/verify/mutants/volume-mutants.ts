@@ -121,12 +121,16 @@ export const VOLUMES: readonly Mutant[] = [
     'spec.capacityBytes',
   ),
   // The pod runs, and no leftovers stay.
-  mutant(
-    'fails a volume over when the whole network was down',
-    'node/replica',
-    'leaseMs * CONNECTED_SHARE',
-    '0',
-  ),
+  {
+    ...mutant(
+      'fails a volume over when the whole network was down',
+      'node/replica',
+      'leaseMs * CONNECTED_SHARE',
+      '0',
+    ),
+    // Few seeds have an outage that shows it.
+    seedsMax: 200,
+  },
   mutant(
     'gives up the failover of a volume for a move',
     'control/situation',
