@@ -1,6 +1,6 @@
 import {
+  concatBytes,
   KeelsonError,
-  unzeroedBytes,
   type DiskStoreReadView,
   type DiskPut,
 } from '../../base/index.ts'
@@ -13,28 +13,21 @@ const HEAD_BYTES = 8
 /** A chunk cannot be parsed into records. */
 export class SnapshotChunkError extends KeelsonError<'malformed'> {}
 
-/**
- * All records of a pinned store, packed into chunks of whole records. The chunks share one buffer,
- * which stays in the processor's cache, so each is valid only until the next is asked for.
- */
+/** All records of a pinned store, packed into chunks of whole records. */
 export async function* packRecords(snapshot: DiskStoreReadView): AsyncGenerator<Uint8Array> {
-  let buffer = unzeroedBytes(2 * CHUNK_BYTES)
-  let used = 0
+  let parts: Uint8Array[] = []
+  let bytes = 0
   for await (const slice of snapshot.scan({})) {
     for (const [key, value] of slice) {
-      const bytes = HEAD_BYTES + key.length + value.length
-      if (used > 0 && (used >= CHUNK_BYTES || used + bytes > buffer.length)) {
-        yield buffer.subarray(0, used)
-        used = 0
-      }
-      if (bytes > buffer.length) buffer = unzeroedBytes(bytes)
-      for (const part of packRecord(key, value)) {
-        buffer.set(part, used)
-        used += part.length
-      }
+      parts.push(...packRecord(key, value))
+      bytes += HEAD_BYTES + key.length + value.length
     }
+    if (bytes < CHUNK_BYTES) continue
+    yield concatBytes(parts)
+    parts = []
+    bytes = 0
   }
-  if (used > 0) yield buffer.subarray(0, used)
+  if (bytes > 0) yield concatBytes(parts)
 }
 
 /** Encodes one record, as parts to concatenate; see {@link unpackRecords}. */

@@ -97,10 +97,7 @@ export interface PeerTransport {
   send(messages: readonly Message[]): void
   /** Calls one peer. Rejects with a `NetworkError`, whose `peerCode` is the peer's error code. */
   call(to: MemberId, method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
-  /**
-   * Streams the snapshot that `message` announces; resolves once the peer has accepted it. Each
-   * chunk is copied before the next is asked for.
-   */
+  /** Streams the snapshot that `message` announces; resolves once the peer has accepted it. */
   sendSnapshot(
     message: RaftSnapshotMessage,
     chunks: AsyncIterable<Uint8Array>,
