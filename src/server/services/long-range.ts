@@ -117,7 +117,10 @@ export async function longRange(
   }
 }
 
-/** Releases a range on an abort or by the returned function, and its pin on a timeout too. */
+/**
+ * Returns a function that frees the range's windows and its pin. An abort of the call does the
+ * same. The pin alone is also released after `PINNED_MS`.
+ */
 function releaseInTime(
   range: TwoPassRangeScan,
   pin: RevisionPin,

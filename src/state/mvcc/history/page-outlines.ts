@@ -1,4 +1,11 @@
-import { Arena, crc32cIn, type ValuePartReader } from '../../../base/index.ts'
+import {
+  Arena,
+  crc32cIn,
+  EMPTY_BYTES,
+  unzeroedBytes,
+  type ValuePartReader,
+} from '../../../base/index.ts'
+import { EncodedMessage, type KeyValue } from '../../../proto/generated/messages.ts'
 import type { HistoryPage } from './page.ts'
 import type { HistoryPageSummary } from './slot.ts'
 
@@ -7,6 +14,8 @@ const ENTRY_WORDS = 4
 const SUB = 1
 const END = 2
 const SUM = 3
+/** Single records share buffers of this size, because an allocation costs more than their read. */
+const BUFFER_BYTES = 64 * 1024
 
 /**
  * Keys are seldom written in their order, so a range would read a page for each key. An _outline_
@@ -17,6 +26,9 @@ const SUM = 3
  */
 export class PageOutlines {
   readonly #arena = new Arena(4 * ENTRY_WORDS)
+  /** The unused end of the buffer for single records, and a view of all of that buffer. */
+  #room: Uint8Array = EMPTY_BYTES
+  #words: DataView = new DataView(new ArrayBuffer(0))
 
   /** Outlines the closed page of a slot, unless that was done or would save nothing. */
   add(slot: HistoryPageSummary, page: HistoryPage): void {
@@ -48,6 +60,22 @@ export class PageOutlines {
     if (outline === undefined || readPart === undefined) return undefined
     const { words } = this.#arena.pieceOf(outline)
     return new PageOutline(slot, readPart, words, this.#arena.startOf(outline) / 4)
+  }
+
+  /** Undefined if the disk has other bytes there, because the page has moved or is damaged. */
+  record(outline: PageOutline, main: number, sub: number): EncodedMessage<KeyValue> | undefined {
+    const at = outline.find(main, sub)
+    if (at < 0) return undefined
+    const length = outline.endAt(at) - outline.startAt(at)
+    if (this.#room.length < length) {
+      this.#room = unzeroedBytes(Math.max(length, BUFFER_BYTES))
+      this.#words = new DataView(this.#room.buffer)
+    }
+    const room = this.#room
+    const isWhole = outline.read(outline.startAt(at), outline.endAt(at), room)
+    if (!isWhole || !outline.isIntact(at, this.#words, room.byteOffset)) return undefined
+    this.#room = room.subarray(length)
+    return new EncodedMessage(room, 0, length)
   }
 }
 

@@ -210,6 +210,15 @@ export class HistoryPages implements HistoryPutReader {
     return this.#outlines.of(slot)
   }
 
+  /**
+   * Reads a record without its page. Undefined if the page is cached or has no valid outline. The
+   * caller then reads the page, which reports any damage.
+   */
+  singleRecord(main: number, sub: number): EncodedMessage<KeyValue> | undefined {
+    const outline = this.outlineAt(main, sub)
+    return outline && this.#outlines.record(outline, main, sub)
+  }
+
   /** The first page that begins after a position. */
   pageAfter({ main, sub }: HistoryPosition): HistoryPage | undefined {
     const slot = this.#slots.all[this.#slots.numberOf(main, sub) + 1]
