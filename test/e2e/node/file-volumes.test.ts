@@ -1,3 +1,4 @@
+import { execFileSync, spawnSync } from 'node:child_process'
 import {
   existsSync,
   mkdirSync,
@@ -7,6 +8,7 @@ import {
   statSync,
   symlinkSync,
   unlinkSync,
+  writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
@@ -252,5 +254,44 @@ inMountNamespace(() => {
     t.equal(read(file), '1', 'a subPath keeps its version')
     await mountsOf(pod)
     t.equal(read(file), '2', 'until the container restarts')
+  })
+
+  void test('the runtime can mount a subPath after its ConfigMap has changed', async (t) => {
+    const world = await startWorld(t)
+    const { mountsOf } = startVolumes(t, world, scratchDir(t))
+    await world.client.create(ConfigMap, { metadata: at('cm'), data: { a: '1' } })
+    const volume = { configMap: { name: 'cm', items: [{ key: 'a', path: 'sub/a', mode: 0o640 }] } }
+    const mounts = [
+      { mountPath: '/all' },
+      { mountPath: '/file', subPath: 'sub/a' },
+      { mountPath: '/folder', subPath: 'sub' },
+    ]
+    const found = await mountsOf(await createPod(world, [volume], { mounts }))
+    const [dir = '', file = '', folder = ''] = found.map(({ hostPath }) => hostPath)
+    await world.client.patch(ConfigMap, at('cm'), { data: { a: '2' } })
+    await promptly('the change arrives', () => read(dir, 'sub/a') === '2')
+    const target = join(scratchDir(t), 'file')
+    writeFileSync(target, '')
+    // As runc does. The kernel refuses a source that has been deleted.
+    execFileSync('mount', ['--bind', file, target])
+    const text = read(target)
+    execFileSync('umount', [target])
+    t.strictSame([text, read(folder, 'a'), accessOf(folder, 'a')], ['1', '1', '640 0:0'])
+  })
+
+  void test('the files of a Secret stay out of swap', async (t) => {
+    const world = await startWorld(t)
+    const { start } = startVolumes(t, world, scratchDir(t))
+    await world.client.create(Secret, { metadata: at('s'), stringData: { a: '1' } })
+    const volumes = [{ secret: { secretName: 's' } }, { emptyDir: { medium: 'Memory' } }]
+    const dirs = await start(await createPod(world, volumes))
+    // An old kernel and a user namespace refuse the option, and the volumes must work there too.
+    const trial = ['-m', 'mount', '-t', 'tmpfs', '-o', 'noswap', 'tmpfs', scratchDir(t)]
+    const isPossible = spawnSync('unshare', trial).status === 0
+    t.comment(`noswap is ${isPossible ? '' : 'not '}possible here`)
+    for (const dir of dirs) {
+      const options = execFileSync('findmnt', ['-no', 'FS-OPTIONS', '-T', dir]).toString()
+      t.equal(options.includes('noswap'), isPossible)
+    }
   })
 })

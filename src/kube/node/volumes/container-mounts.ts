@@ -7,6 +7,7 @@ import type { Device, Mount } from '../cri/generated/messages.ts'
 import { StartError } from '../runtime/start-error.ts'
 import { makeParents } from './atomic-writer.ts'
 import { makeDirectory } from './ownership.ts'
+import { bindManagedSubPath } from './managed-sub-path.ts'
 import { bindSubPath } from './sub-path.ts'
 
 /** A volume that is set up. */
@@ -62,7 +63,7 @@ export async function containerMounts(
     if (subPath !== '') {
       const bind = async (): Promise<void> => {
         await volume.check?.()
-        await bindSubPath(path, subPath, hostPath)
+        await (isManaged ? bindManagedSubPath : bindSubPath)(path, subPath, hostPath)
       }
       await bind().catch((error: unknown) => {
         const what = `volumeMount "${mount.name}" of container "${container.name}"`

@@ -11,10 +11,15 @@ export function mountPointsIn(mountinfo: string, dir: string): readonly string[]
     .toSorted((a, b) => b.length - a.length)
 }
 
-/** Mounts a tmpfs on a directory, unless a file system is mounted there. */
+/**
+ * Mounts a tmpfs on a directory, unless a file system is mounted there. It may hold Secrets, so it
+ * stays out of swap where the kernel allows that: since Linux 6.4, and outside user namespaces.
+ */
 export async function ensureTmpfs(dir: string, options: readonly string[]): Promise<void> {
   if (statSync(dir).dev !== statSync(dirname(dir)).dev) return
-  await runProgram(['mount', '-n', '-t', 'tmpfs', '-o', options.join(','), 'tmpfs', dir])
+  const mount = (all: readonly string[]): Promise<string> =>
+    runProgram(['mount', '-n', '-t', 'tmpfs', '-o', all.join(','), 'tmpfs', dir])
+  await mount([...options, 'noswap']).catch(() => mount(options))
 }
 
 /** Shows a directory at a second path too, unless it is there already. */
