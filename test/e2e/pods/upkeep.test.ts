@@ -165,6 +165,24 @@ const CHECKS: Readonly<Record<string, Check>> = {
     t.equal(await outputOf('always', 'Always'), 'two')
   },
 
+  async 'a resize below the memory that a container uses waits, and kills nothing'(box, t) {
+    const limited = (memory: string) => ({ limits: { memory }, requests: { memory: '8Mi' } })
+    const usage = 'cd /sys/fs/cgroup; cat memory.max memory/memory.limit_in_bytes 2>/dev/null'
+    const containers = [shell(IDLE, { resources: limited('96Mi') })]
+    await box.start('full', { nodeName, containers })
+    await box.sh('full', 'head -c 40m /dev/zero >/dev/shm/ballast')
+    const spec = { containers: [{ name: 'main', resources: limited('24Mi') }] }
+    await box.kubectl(['patch', 'pod/full', '--subresource=resize', '-p', JSON.stringify({ spec })])
+    const message = await box.until('the resize fails', () => {
+      const { conditions = [] } = box.get(Pod, 'full')?.status ?? {}
+      return conditions.find(({ reason }) => reason === 'Error')?.message
+    })
+    t.match(message, /cannot decrease memory limits: .* \(25165824\) below current usage/)
+    await box.sh('full', 'rm /dev/shm/ballast')
+    await box.prints('the lower limit', 'full', usage, '25165824')
+    t.equal(box.statusOf('full')?.restartCount, 0)
+  },
+
   async "a resize changes the container's cgroup, and restarts nothing"(box, t) {
     const sized = (cpu: string, memory: string) => ({ limits: { cpu, memory } })
     const limits = `cd /sys/fs/cgroup; cat cpu.max memory.max cpu/cpu.cfs_quota_us \

@@ -9,7 +9,7 @@ import type { ContainerRunConfig } from '../runtime/runtime.ts'
 import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
 import { ignoreNotFound } from './calls.ts'
 import { CALL_TIMEOUT_MS } from './client.ts'
-import type { PodSandboxStatus } from './generated/messages.ts'
+import type { LinuxContainerResources, PodSandboxStatus } from './generated/messages.ts'
 import { annotationsOf, bareId, labelsOf, readAnnotations, runId } from './labels.ts'
 import { removeRunLogs } from './logs.ts'
 import type { CriRuntimeContext } from './parts.ts'
@@ -56,7 +56,7 @@ export async function createContainer(
     runtime: parts.features,
   })
   const config = {
-    ...(parts.cgroups?.withOomGroup(own) ?? own),
+    ...(parts.cgroups?.withUnifiedSettings(pod, own) ?? own),
     labels: { ...own.labels, ...labelsOf(pod, container) },
     annotations: { ...own.annotations, ...annotationsOf(run) },
   }
@@ -133,14 +133,31 @@ export async function resizeContainer(
   { pod, container }: { readonly pod: Pod; readonly container: Container },
 ): Promise<void> {
   if (cgroups === undefined) throw new Error('this node runs without cgroups')
-  const resizePod = () => cgroups.apply(pod, podResources(pod))
-  await resizePod().catch(() => undefined)
+  const ofPod = podResources(pod)
   const linux = containerResources(pod, container, node())
+  const { stats = [] } = await call('ListContainerStats', { filter: { id: containerId } })
+  assertMemoryFits('pod', ofPod, cgroups.memoryUsage(pod))
+  assertMemoryFits(`container "${container.name}"`, linux, stats[0]?.memory?.usageBytes?.value)
+  const resizePod = () => cgroups.apply(pod, ofPod)
+  await resizePod().catch(() => undefined)
   await call('UpdateContainerResources', { containerId, linux })
   await resizePod().catch((error: NodeJS.ErrnoException) => {
     // Another container is still above the pod's new CPU limit. Its resize will set the limit.
     if (error.code !== 'EINVAL') throw error
   })
+}
+
+/** Under cgroup v2 the kernel would kill to reach a lower limit. The message is the kubelet's. */
+function assertMemoryFits(
+  what: string,
+  { memoryLimitInBytes: limit = 0 }: LinuxContainerResources,
+  usage = 0,
+): void {
+  if (limit === 0 || usage <= limit) return
+  throw new Error(
+    `cannot decrease memory limits: attempting to set ${what} memory limit (${limit}) ` +
+      `below current usage (${usage})`,
+  )
 }
 
 /** Runs a probe or a hook against a container. Resolves with the reason if it fails. */

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { textOrEmpty } from '../../../os/index.ts'
 import type { ContainerConfig, LinuxContainerResources } from './generated/messages.ts'
@@ -71,11 +72,29 @@ export class PodCgroups {
     return this.#driver.pathOf(nameOf(pod.metadata.uid, pod.status.qosClass))
   }
 
-  /** Under v2 the OOM killer ends all processes of a container together, as with the kubelet. */
-  withOomGroup(config: ContainerConfig): ContainerConfig {
+  /**
+   * Adds the kubelet's settings for cgroup v2: the OOM killer ends all processes of a container
+   * together, and no container swaps. A kernel without swap accounting would refuse the second.
+   */
+  withUnifiedSettings(
+    pod: PodCgroupIdentity,
+    config: ContainerConfig,
+    root = CGROUP_ROOT,
+  ): ContainerConfig {
     if (this.#driver.version === 1) return config
-    const resources = { ...config.linux?.resources, unified: { 'memory.oom.group': '1' } }
+    const countsSwap = existsSync(join(root, this.parentOf(pod), 'memory.swap.max'))
+    const unified = { 'memory.oom.group': '1', ...(countsSwap && { 'memory.swap.max': '0' }) }
+    const resources = { ...config.linux?.resources, unified }
     return { ...config, linux: { ...config.linux, resources } }
+  }
+
+  /** The bytes of memory that the pod's cgroup uses, with its page cache. 0 if it has no cgroup. */
+  memoryUsage(pod: PodCgroupIdentity, root = CGROUP_ROOT): number {
+    const file =
+      this.#driver.version === 2
+        ? join(root, this.parentOf(pod), 'memory.current')
+        : join(root, 'memory', this.parentOf(pod), 'memory.usage_in_bytes')
+    return Number(textOrEmpty(file))
   }
 
   /** Creates the pod's cgroup if need be, and sets its limits. */

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { CgroupfsDriver } from '../../../../src/kube/node/cri/cgroupfs-driver.ts'
@@ -114,15 +114,19 @@ void test("the systemd cgroup driver updates a pod's existing slice and stops it
   t.equal(cgroups.parentOf(podOf('Burstable')), `/kubepods.slice/kubepods-burstable.slice/${slice}`)
 })
 
-void test("an OOM kill ends all of a container's processes only under cgroup v2", (t) => {
+void test('under cgroup v2, an OOM kill ends a whole container, and no container swaps', (t) => {
+  const pod = podOf('BestEffort')
   const root = t.testdir({ v1: {}, v2: { 'cgroup.controllers': '' } })
   const config = { linux: { resources: limits, securityContext: { privileged: true } } }
-  const under = (version: string) =>
-    new PodCgroups(new SystemdCgroupDriver(join(root, version), async () => '')).withOomGroup(
-      config,
-    )
-  t.strictSame(under('v1'), config)
-  const resources = { ...limits, unified: { 'memory.oom.group': '1' } }
-  t.strictSame(under('v2'), { linux: { ...config.linux, resources } })
+  const [v1, v2] = ['v1', 'v2'].map(
+    (version) => new PodCgroups(new SystemdCgroupDriver(join(root, version), async () => '')),
+  ) as [PodCgroups, PodCgroups]
+  const unified = () => v2.withUnifiedSettings(pod, config, root).linux?.resources?.unified
+  t.strictSame(v1.withUnifiedSettings(pod, config, root), config)
+  t.match(v2.withUnifiedSettings(pod, config, root), config)
+  t.strictSame(unified(), { 'memory.oom.group': '1' }, 'this kernel does not count swap')
+  mkdirSync(join(root, v2.parentOf(pod)), { recursive: true })
+  writeFileSync(join(root, v2.parentOf(pod), 'memory.swap.max'), 'max')
+  t.strictSame(unified(), { 'memory.oom.group': '1', 'memory.swap.max': '0' })
   t.end()
 })
