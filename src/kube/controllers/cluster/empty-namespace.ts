@@ -42,7 +42,7 @@ export async function emptyNamespace(client: KubeClient, cached: Namespace): Pro
       }),
     ),
   )
-  if (failures.length > 0) throw new Error(failures.join('; '))
+  if (failures.length > 0) throw new Error(failures.toSorted().join('; '))
   if (emptied.includes(false)) return
   const finalizers = live.spec.finalizers?.filter((one) => one !== FINALIZER)
   await client.update(Namespace, { ...live, spec: { finalizers } }, 'finalize')

@@ -73,6 +73,11 @@ export class ClusterObjectInventory {
     return this.#isDiscovered && this.#loading === 0
   }
 
+  /** The group versions whose server did not answer the last discovery. */
+  get unavailable(): readonly string[] {
+    return this.#unavailable
+  }
+
   /** The followed resources whose server answered the last discovery. */
   get available(): readonly Resource[] {
     return [...this.#followed.values()]

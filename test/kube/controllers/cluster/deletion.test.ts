@@ -261,6 +261,8 @@ void test('namespace deletion removes pods first and reports what remains in con
     valueAt((await rig.get(space)) ?? {}, 'status.conditions'),
   )
   t.match(conditions, [
+    { type: 'NamespaceDeletionDiscoveryFailure', status: 'False' },
+    { type: 'NamespaceDeletionGroupVersionParsingFailure', status: 'False' },
     { type: 'NamespaceDeletionContentFailure', status: 'False' },
     { type: 'NamespaceContentRemaining', message: 'pods. has 1 resource instances' },
     { type: 'NamespaceFinalizersRemaining', message: 'example.com/hold in 1 resource instances' },
@@ -283,7 +285,10 @@ void test('if one resource fails to delete, the namespace stays but its other co
   runEach(rig.world, namespaceController)
   await rig.delete(space)
   await rig.gone(`${space}/secrets/a`)
-  t.ok(await rig.get(space))
+  const conditions = await promptly('conditions', async () =>
+    valueAt((await rig.get(space)) ?? {}, 'status.conditions'),
+  )
+  t.match(conditions, { 2: { reason: 'ContentDeletionFailed', message: 'configmaps: not now' } })
   rig.before = async () => {}
   await rig.gone(space)
   t.notOk(await rig.get(`${space}/configmaps/a`))
