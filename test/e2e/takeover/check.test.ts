@@ -51,6 +51,35 @@ void test("takeover check passes manifests that rely on k3s's built-in component
   t.match(JSON.stringify(outcome), /1 workload will run.*deployment home\/notes/)
 })
 
+void test("takeover check assumes the node of a local volume, and guesses no Service's pods", async (t) => {
+  const dir = t.testdir({
+    'notes.yaml': `${NOTES}---${CLAIM}`,
+    'volume.yaml': `
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: notes}
+spec:
+  storageClassName: local-path
+  accessModes: [ReadWriteOnce]
+  capacity: {storage: 1Gi}
+  claimRef: {namespace: home, name: notes}
+  local: {path: /mnt/notes}
+  nodeAffinity:
+    required:
+      nodeSelectorTerms:
+      - matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [attic]}]`,
+    'service.yaml': `
+apiVersion: v1
+kind: Service
+metadata: {name: old, namespace: home}
+spec: {selector: {app: notes-old}, ports: [{port: 80}]}`,
+  })
+  const outcome = await check(t, '-f', dir)
+  t.equal(outcome.code, 0, problemsIn(outcome).join('\n'))
+  t.match(problemsIn(outcome).join(), 'your cluster has these: node label kubernetes.io/hostname.')
+  t.notMatch(JSON.stringify(outcome), /kubectl[^"]* (patch|set selector)/)
+})
+
 const NEEDS_KUBECTL = { skip: findProgram('kubectl') ? false : 'NOT TRIED: there is no kubectl' }
 
 void test(

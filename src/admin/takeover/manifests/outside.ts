@@ -1,5 +1,5 @@
 // Frees manifests from what only the user's own cluster has, such as Secrets and node labels. Pure.
-import { isObject, objectsOf, partOf, textIn } from '../../../kube/api/json.ts'
+import { isObject, objectsOf, partOf, textIn, textsIn } from '../../../kube/api/json.ts'
 import { BIND_COMPLETED } from '../../../kube/api/objects/volumes.ts'
 import type { ParsedManifest } from '../../../kube/client/manifests/parse.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
@@ -77,6 +77,7 @@ export function freeFromOutside(manifests: readonly ParsedManifest[]): SelfConta
     const claims =
       manifest.kind === 'PersistentVolumeClaim' ? [object] : objectsOf(spec['volumeClaimTemplates'])
     for (const claim of claims) freeClaim(partOf(claim, 'spec'), scope)
+    if (manifest.kind === 'PersistentVolume') freeVolume(spec, scope)
     return { ...manifest, object }
   })
   return { manifests: freed, needs: [...needs].toSorted() }
@@ -145,6 +146,24 @@ function freePlacement(pod: JsonObject, { need }: TakeoverManifestEditContext): 
   if (keys.some((key) => foreign.includes(key))) drop(affinity, required)
   drop(selector, ...foreign)
   drop(pod, 'nodeName')
+}
+
+/** A `local` volume must have an affinity, so it gets one that each simulated node meets. */
+function freeVolume(spec: JsonObject, { need }: TakeoverManifestEditContext): void {
+  const required = partOf(partOf(spec, 'nodeAffinity'), 'required')
+  const terms = objectsOf(required['nodeSelectorTerms'])
+  const foreign = terms
+    .flatMap((term) => objectsOf(term['matchExpressions']))
+    .map((one) => textIn(one, 'key'))
+    .filter((key) => !OWN_LABELS.has(key))
+  const named = terms
+    .flatMap((term) => objectsOf(term['matchFields']))
+    .flatMap((one) => textsIn(one, 'values'))
+  for (const key of foreign) need(`node label ${key}`)
+  for (const name of named) need(`Node ${name}`)
+  if (foreign.length + named.length === 0) return
+  const anyNode = { key: 'kubernetes.io/os', operator: 'Exists' }
+  Object.assign(required, { nodeSelectorTerms: [{ matchExpressions: [anyNode] }] })
 }
 
 /** Neither another class's driver nor the nodes of a hand-made volume are simulated. */
