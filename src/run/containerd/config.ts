@@ -15,6 +15,14 @@ const DISABLED_PLUGINS = [
 ]
 const CRI = 'plugins."io.containerd.grpc.v1.cri"'
 
+/** What containerd 2 turns on by default, and earlier versions do not. */
+const DEFAULTS_OF_2 = {
+  enable_cdi: true,
+  // With these, a user that is not root may bind port 80 and send a ping.
+  enable_unprivileged_ports: true,
+  enable_unprivileged_icmp: true,
+}
+
 type ContainerdConfigValues = Readonly<Record<string, unknown>>
 
 /** What differs between the configurations of Keelson's containerds. */
@@ -44,8 +52,7 @@ export function configText(config: ContainerdConfig): string {
   return [
     table('', { version: 2, ...folders, disabled_plugins: DISABLED_PLUGINS }),
     table('grpc', { address: paths?.socket }),
-    // CDI is off by default in 1.7.
-    table(CRI, { sandbox_image: config.sandboxImage, enable_cdi: true, ...config.cri }),
+    table(CRI, { sandbox_image: config.sandboxImage, ...DEFAULTS_OF_2, ...config.cri }),
     table(`${CRI}.cni`, { bin_dir: config.cniBinDir, conf_dir: config.cniConfDir }),
     table(`${CRI}.registry`, { config_path: config.hostsDir }),
     // Deprecated, but `hosts.toml` has no credentials.
