@@ -7,6 +7,7 @@ import { usedBytes } from '../../kube/addons/local-volumes/copying.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import { findProgram, isWithin, readMountTable } from '../../os/index.ts'
+import { hardThresholdsOf } from '../../run/like/index.ts'
 import { checkHost } from '../../run/host-checks/machine-checks.ts'
 import { FILES } from '../../run/layout/machine-dir.ts'
 import { UNIT_FILE } from '../../run/layout/unit.ts'
@@ -110,13 +111,15 @@ export async function checkRoom(
     return [failure('LayoutUnknown', message, 'move the node to containerd first')]
   }
   const { findings, copiedBytes } = await checkVolumes(volumes, flags.rootDir)
-  const imageBytes = IMAGE_GROWTH * images.reduce((sum, { bytes }) => sum + bytes, 0)
+  const sizes = images.map(({ bytes }) => bytes)
+  // The archive of one image at a time is on the disk too.
+  const imageBytes = IMAGE_GROWTH * sizes.reduce((a, b) => a + b, 0) + Math.max(0, ...sizes)
   const storeBytes = server ? STORE_COPIES * (await usedBytes(storePathOf(server))) : 0
   const needed = imageBytes + storeBytes + copiedBytes
   const place = existingAbove(flags.rootDir)
   const { bavail, blocks, bsize } = await statfs(place)
   const floors = (['nodefs.available', 'imagefs.available'] as const).map((signal) => {
-    return leastOf(flags.evictionHard.get(signal), blocks * bsize)
+    return leastOf(hardThresholdsOf(flags).get(signal), blocks * bsize)
   })
   const room = Math.max(0, bavail * bsize - Math.max(...floors))
   const what = `${counted(images.length, 'image')}${server ? ' and the store' : ''}`

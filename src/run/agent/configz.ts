@@ -1,4 +1,5 @@
 import type { EvictionThresholds } from '../../kube/node/upkeep/thresholds.ts'
+import { hardThresholdsOf } from '../like/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { nodeDnsAddress } from './addresses.ts'
 
@@ -14,6 +15,8 @@ export function configzOf(flags: NodeSettings, address: string): object {
     containerRuntimeEndpoint: `unix://${flags.runtimeEndpoint.replace(/^unix:\/\//, '')}`,
     staticPodPath: flags.podManifestPath,
     podLogsDir: flags.podLogsDir,
+    containerLogMaxSize: String(flags.containerLogMaxSize),
+    containerLogMaxFiles: flags.containerLogMaxFiles,
     clusterDomain: flags.clusterDomain,
     clusterDNS: clusterDns === undefined ? undefined : [clusterDns],
     resolvConf: flags.resolvConf,
@@ -21,7 +24,7 @@ export function configzOf(flags: NodeSettings, address: string): object {
     cgroupsPerQOS: flags.cgroups,
     systemReserved: flags.systemReserved,
     kubeReserved: flags.kubeReserved,
-    evictionHard: thresholdTexts(flags.evictionHard),
+    evictionHard: thresholdTexts(hardThresholdsOf(flags)),
     evictionSoft: flags.evictionSoft && thresholdTexts(flags.evictionSoft),
     evictionSoftGracePeriod:
       flags.evictionSoftGracePeriod &&

@@ -15,6 +15,7 @@ import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/upkeep/machine.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
+import { hardThresholdsOf } from '../like/index.ts'
 import { ROOT_DIR, type AgentSettings, type NodeSettings } from '../settings/node.ts'
 import { onlyAddress, routedAddress } from './addresses.ts'
 
@@ -136,7 +137,7 @@ export function describeMachine(
   const amounts = amountsOf(capacity)
   const reserved = reservedBy(flags)
   for (const [resource, signal] of EVICTED_FOR) {
-    const least = leastOf(flags.evictionHard.get(signal), amounts.get(resource) ?? 0)
+    const least = leastOf(hardThresholdsOf(flags).get(signal), amounts.get(resource) ?? 0)
     reserved.set(resource, (reserved.get(resource) ?? 0) + least)
   }
   const nodeInfo = {

@@ -41,6 +41,7 @@ import type { NodeProjectedTokens } from '../../kube/node/volumes/token.ts'
 import { configzOf } from './configz.ts'
 import { PULLS_DIR } from '../../kube/node/cri/pull-journal.ts'
 import { socketPathsOf } from '../like/host-links.ts'
+import { hardThresholdsOf } from '../like/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import { gatewayDnsFamily, nodeDnsAddress, podFamilies } from './addresses.ts'
 import { KEELSON_VERSION } from '../version.ts'
@@ -66,6 +67,8 @@ export interface ResolvedAgentSettings extends Pick<
   readonly ip: string
   /** True if Keelson has configured the containerd, with its mirrors and their credentials. */
   readonly hasOwnRuntime?: boolean
+  /** True for a node of `keelson up`, which changes no setting of the kernel that it shares. */
+  readonly sharesHost?: boolean
   /** The ranges of Services, where the cluster's settings tell them. */
   readonly serviceCidr?: string | undefined
   /** What the machine adds to its Node. */
@@ -373,7 +376,7 @@ export class ContainerdNodeAgent {
       podDir: (podUid) => this.#volumes.podDir(podUid),
       declaredMemory: flags.cgroups ? amountsOf(flags.capacity).get('memory') : undefined,
       limitedCgroup: podsShare(flags).memory === undefined ? undefined : runtime.podsCgroup,
-      thresholds: flags.evictionHard,
+      thresholds: hardThresholdsOf(flags),
       soft: flags.evictionSoft && {
         thresholds: flags.evictionSoft,
         gracePeriodsMs: flags.evictionSoftGracePeriod ?? new Map(),
@@ -383,6 +386,7 @@ export class ContainerdNodeAgent {
       localVolumes: () => this.#sizes.uses(),
       report: (pod, event) => pods.report(pod, event),
       hasErasable: () => hasUnusedVolume(flags.rootDir),
+      logPolicy: { fileBytesMax: flags.containerLogMaxSize, filesMax: flags.containerLogMaxFiles },
       imagePolicy: { high: flags.imageGcHighThreshold, low: flags.imageGcLowThreshold },
     })
   }

@@ -5,4 +5,4 @@
  * out. The files `k3s-*.ts` turn k3s's settings into Keelson's flags. They name each key that has
  * no effect, never write one of k3s's files, and never quote a token or a password.
  */
-export { K3S, likenessOf, type DistributionProfile } from './likeness.ts'
+export { hardThresholdsOf, K3S, likenessOf, type DistributionProfile } from './likeness.ts'

@@ -34,6 +34,8 @@ const PROGRAMS: Readonly<Record<string, K3sComponentFlagRules>> = {
     shared: [
       'allowed-unsafe-sysctls',
       'cloud-provider',
+      'container-log-max-files',
+      'container-log-max-size',
       'eviction-hard',
       'eviction-max-pod-grace-period',
       'eviction-pressure-transition-period',

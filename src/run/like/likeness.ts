@@ -1,5 +1,10 @@
 // All that a cluster with `--like` has in place of Keelson's defaults. Pure.
 import { K3S_SOCKET, LOCAL_PATH, TRAEFIK_CHART } from '../../kube/api/objects/k3s.ts'
+import {
+  DEFAULT_THRESHOLDS,
+  parseThresholds,
+  type EvictionThresholds,
+} from '../../kube/node/upkeep/thresholds.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 
 /** What users of another distribution rely on. */
@@ -21,6 +26,10 @@ export interface DistributionProfile {
     readonly version: string
     readonly values: object
   }
+  /** The default of `--eviction-hard`. */
+  readonly evictionHard: string
+  /** Whether each start loads br_netfilter, so that its users have never had to. */
+  readonly loadsBridgeFilter: boolean
   readonly configFile: string
   readonly registriesFile: string
   readonly dataDir: string
@@ -28,6 +37,8 @@ export interface DistributionProfile {
   readonly manifestsDir: string
   /** The folder of static pods, relative to the data directory. */
   readonly staticPodsDir: string
+  /** The folder of image archives, relative to the data directory. */
+  readonly imagesDir: string
   /** What the distribution itself writes into the folder of manifests, without endings. */
   readonly components: readonly string[]
   /** By an entry of `--disable`, the add-on that does that component's job here. */
@@ -66,11 +77,14 @@ export const K3S: DistributionProfile = {
       service: { spec: { ipFamilyPolicy: 'PreferDualStack' } },
     },
   },
+  evictionHard: 'nodefs.available<5%,imagefs.available<5%',
+  loadsBridgeFilter: true,
   configFile: '/etc/rancher/k3s/config.yaml',
   registriesFile: '/etc/rancher/k3s/registries.yaml',
   dataDir: '/var/lib/rancher/k3s',
   manifestsDir: 'server/manifests',
   staticPodsDir: 'agent/pod-manifests',
+  imagesDir: 'agent/images',
   components: [
     'ccm',
     'coredns',
@@ -88,4 +102,13 @@ export const K3S: DistributionProfile = {
 /** The record that a value of `--like` names. Undefined for an ordinary cluster. */
 export function likenessOf(like: string | null | undefined): DistributionProfile | undefined {
   return like === K3S.name ? K3S : undefined
+}
+
+/** A node's thresholds of hard eviction: its own, the distribution's, or else the kubelet's. */
+export function hardThresholdsOf(flags: {
+  readonly evictionHard?: EvictionThresholds | undefined
+  readonly like?: string | undefined
+}): EvictionThresholds {
+  const usual = likenessOf(flags.like)?.evictionHard ?? DEFAULT_THRESHOLDS
+  return flags.evictionHard ?? parseThresholds(usual)
 }

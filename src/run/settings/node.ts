@@ -1,5 +1,5 @@
 import type { Taint } from '../../kube/api/generated/core.ts'
-import { parseQuantity } from '../../kube/api/quantity.ts'
+import { NANO, parseQuantity } from '../../kube/api/quantity.ts'
 import { parseAllowedSysctl } from '../../kube/node/config/sysctls.ts'
 import {
   DEFAULT_THRESHOLDS,
@@ -43,6 +43,8 @@ type KeyValueFlagPairs = Readonly<Record<string, string>>
 const dir = declare({ form: '<dir>', parse: (given) => given, absolute: absolutePath })
 const path = declare({ form: '<path>', parse: (given) => given, absolute: absolutePath })
 const percent = between(0, 100)
+const fileCount = between(2, 10_000)
+const size = declare({ form: '<quantity>', parse: (given) => readSize(given) })
 const pairs = declare({ form: '<key=value>', parse: addPair })
 const taints = declare({ form: '<key=value:effect>', parse: addTaint })
 const quantities = declare({ form: '<resource=quantity>', parse: addQuantity })
@@ -74,6 +76,8 @@ export const NODE_SETTINGS = {
     'where to store replicated volumes: a blank device, a folder on btrfs or a new .img file',
   ),
   'pod-logs-dir': dir('/var/log/pods', "directory of the containers' logs"),
+  'container-log-max-size': size('10Mi', "size at which a container's log file is rotated"),
+  'container-log-max-files': fileCount('5', 'log files to keep for each container, at least 2'),
   'pod-manifest-path': dir(
     undefined,
     'directory of static pods, which run even while the API server is down',
@@ -139,7 +143,11 @@ export const NODE_SETTINGS = {
       'resources reserved for the host, such as cpu=200m,memory=1Gi',
     ),
     'kube-reserved': reservation(undefined, 'resources reserved for Keelson and containerd'),
-    'eviction-hard': thresholds(DEFAULT_THRESHOLDS, 'evict pods when less than this is free'),
+    'eviction-hard': thresholds(
+      undefined,
+      `evict pods when less than this is free (default: ${DEFAULT_THRESHOLDS}; ` +
+        'with --like k3s, 5% of the disk)',
+    ),
     'eviction-soft': thresholds(
       undefined,
       'evict pods when less than this stays free for a grace period',
@@ -206,6 +214,11 @@ function addTaint(given: string, earlier: readonly Taint[] = []): readonly Taint
   const [, key = want(`KEY[=VALUE]:${EFFECT}`), value, effect] = TAINT.exec(given) ?? []
   const others = earlier.filter((one) => one.key !== key || one.effect !== effect)
   return [...others, { key, value, effect } as Taint]
+}
+
+function readSize(given: string): number {
+  const bytes = Number((parseQuantity(given)?.nano ?? 0n) / NANO)
+  return bytes > 0 ? bytes : want('a size, such as 50Mi')
 }
 
 function readReservation(given: string): KeyValueFlagPairs {

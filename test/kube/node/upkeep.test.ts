@@ -1,5 +1,13 @@
-import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { test, type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
@@ -110,6 +118,7 @@ function rig(
     thresholds,
     soft,
     transitionMs: 60_000,
+    logPolicy: { fileBytesMax: 10 * MIB, filesMax: 5 },
     imagePolicy: { high: 100, low: 80 },
   })
   const round = async (afterSeconds = 10): Promise<void> => {
@@ -350,7 +359,8 @@ void test('a full container log is rotated, keeping five files, and an idle chec
   }
   const names = readdirSync(join(dir, 'a/logs')).toSorted()
   t.equal(names.length, 5)
-  t.match(names.at(-1), /^0\.log\.\d{8}-\d{6}$/)
+  t.match(names.slice(1), [/\.gz$/, /\.gz$/, /\.gz$/, /^0\.log\.\d{8}-\d{6}$/])
+  t.equal(gunzipSync(readFileSync(join(dir, 'a/logs', names[3] ?? ''))).length, 10 * MIB + 5)
   calls.length = 0
   await round()
   t.same(calls, [])

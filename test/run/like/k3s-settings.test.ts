@@ -46,7 +46,8 @@ disable-kube-proxy: false
 flannel-backend: host-gw
 node-label: [rack=r1, "ssd,zone=a"]
 node-taint: CriticalAddonsOnly=true:NoExecute
-kubelet-arg: [max-pods=200, "--system-reserved=cpu=1,memory=1Gi", container-log-max-files=3]
+kubelet-arg: [max-pods=200, "--system-reserved=cpu=1,memory=1Gi", container-log-max-files=3,
+  container-log-max-size=50Mi, image-pull-progress-deadline=2m]
 kube-apiserver-arg: [oidc-client-id=shop, audit-policy-file=/etc/audit.yaml]
 write-kubeconfig-mode: 0644
 token: ${SECRET}`,
@@ -63,13 +64,15 @@ token: ${SECRET}`,
     taint: [{ key: 'CriticalAddonsOnly', value: 'true', effect: 'NoExecute' }],
     capacity: { pods: '200' },
     systemReserved: { cpu: '1', memory: '1Gi' },
+    containerLogMaxFiles: 3,
+    containerLogMaxSize: 50 * 2 ** 20,
     oidcClientId: 'shop',
     auditPolicyFile: '/etc/audit.yaml',
     k3sConfig: 'none',
   })
   t.same(keysOf(settings, false), [
     'data-dir',
-    'kubelet-arg:container-log-max-files',
+    'kubelet-arg:image-pull-progress-deadline',
     'write-kubeconfig-mode',
     'token',
   ])

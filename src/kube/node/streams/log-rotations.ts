@@ -53,7 +53,7 @@ export class RotatingLogReader {
     if (inode === undefined) return live ?? (await this.#rotated()).at(-1)
     if (live?.inode === inode) return undefined
     const all = [...(await this.#rotated()), ...(live === undefined ? [] : [live])]
-    // The oldest files are deleted first. If ours is gone, all that remain are newer.
+    // The oldest files are compressed or deleted first. If ours is gone, all that remain are newer.
     return all
       .slice(all.findLastIndex((one) => one.inode === inode) + 1)
       .find(({ size }) => size > 0)

@@ -1,16 +1,18 @@
-import { existsSync, statSync } from 'node:fs'
-import { readdir, rename, rm } from 'node:fs/promises'
+import { createReadStream, createWriteStream, existsSync, statSync } from 'node:fs'
+import { readdir, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { createGzip } from 'node:zlib'
 import { bareId } from '../cri/labels.ts'
 import type { NodeHousekeepingDeps } from './parts.ts'
 
-/** The kubelet's defaults. The count includes the file that is being written. */
-const FILE_BYTES_MAX = 10 * 2 ** 20
-const FILES_MAX = 5
-
-/** Renames a running container's log to `N.log.TIMESTAMP` if it is full, and drops the oldest. */
+/**
+ * Renames a running container's log to `N.log.TIMESTAMP` if it is full. As with the kubelet, the
+ * oldest files are dropped, and all others are compressed but that newest one, which a log shipper
+ * may still be reading.
+ */
 export async function rotateLog(
-  { cri, clock }: Pick<NodeHousekeepingDeps, 'cri' | 'clock'>,
+  { cri, clock, logPolicy }: Pick<NodeHousekeepingDeps, 'cri' | 'clock' | 'logPolicy'>,
   runId: string,
   path: string,
 ): Promise<void> {
@@ -22,7 +24,7 @@ export async function rotateLog(
     await reopen()
     return
   }
-  if (size < FILE_BYTES_MAX) return
+  if (size < logPolicy.fileBytesMax) return
   const stamp = new Date(clock.wallTime()).toISOString().replaceAll(/[-:]|\..*/g, '')
   const rotated = `${path}.${stamp.replace('T', '-')}`
   await rename(path, rotated)
@@ -33,7 +35,32 @@ export async function rotateLog(
     if (!existsSync(path)) await rename(rotated, path)
     throw error
   }
-  const names = await readdir(dirname(path))
-  const older = names.filter((name) => name.startsWith(`${basename(path)}.`)).toSorted()
-  for (const name of older.slice(0, 1 - FILES_MAX)) await rm(join(dirname(path), name))
+  const all = await rotatedFiles(path)
+  for (const file of all.slice(0, 1 - logPolicy.filesMax)) await rm(file)
+  for (const file of all.slice(1 - logPolicy.filesMax)) {
+    if (file !== rotated && !file.endsWith('.gz')) await compress(file)
+  }
+}
+
+/** Oldest first. It deletes what an interrupted compression has left. */
+async function rotatedFiles(path: string): Promise<readonly string[]> {
+  const files = (await readdir(dirname(path)))
+    .filter((name) => name.startsWith(`${basename(path)}.`))
+    .map((name) => join(dirname(path), name))
+  const leftovers = files.filter((file) => file.endsWith('.tmp') || files.includes(`${file}.gz`))
+  for (const file of leftovers) await rm(file)
+  return files.filter((file) => !leftovers.includes(file)).toSorted()
+}
+
+async function compress(file: string): Promise<void> {
+  const draft = `${file}.tmp`
+  try {
+    const { mode } = await stat(file)
+    const output = createWriteStream(draft, { mode, flush: true })
+    await pipeline(createReadStream(file), createGzip(), output)
+    await rename(draft, `${file}.gz`)
+    await rm(file)
+  } finally {
+    await rm(draft, { force: true })
+  }
 }

@@ -14,6 +14,13 @@ export interface ImageGcPolicy {
   readonly low: number
 }
 
+/** When a container's log is rotated, and how much of it stays. */
+export interface ContainerLogPolicy {
+  readonly fileBytesMax: number
+  /** Includes the file that is being written, so it is at least 2. */
+  readonly filesMax: number
+}
+
 /** What the periodic tasks of a real node work on. */
 export interface NodeHousekeepingDeps extends Pick<KubeClientDeps, 'clock' | 'log' | 'signal'> {
   readonly cri: Pick<CriClient, 'call'>
@@ -33,6 +40,7 @@ export interface NodeHousekeepingDeps extends Pick<KubeClientDeps, 'clock' | 'lo
   /** How long a pressure condition outlasts its cause, so that it does not flap. */
   readonly transitionMs: number
   readonly imagePolicy: ImageGcPolicy
+  readonly logPolicy: ContainerLogPolicy
   /** Measures the mounted volumes of the built-in driver. */
   readonly localVolumes?: () => Promise<readonly LocalVolumeDiskUsage[]>
   /** Gives a pod an Event. */
