@@ -70,7 +70,12 @@ export async function copyImages(
   const journal = new ImagePullJournal(join(dir, 'copies'), { clock: realClock, log: SILENT_LOG })
   const uncopied: UncopiedImage[] = []
   await withOwnContainerd(dir, tell, async () => {
-    const own = await ContainerdImageStore.open(OWN_SOCKET, snapshotterIn(dir), journal)
+    const own = await ContainerdImageStore.open({
+      socket: OWN_SOCKET,
+      snapshotter: snapshotterIn(dir),
+      journal,
+      scratchDir: dir,
+    })
     for (const [at, image] of images.entries()) {
       tell(`copying image ${at + 1} of ${images.length}: ${image.names[0]}`)
       await copyImage(socket, image, own).catch((error: unknown) => {
@@ -107,7 +112,7 @@ async function copyImage(
   const [errors, [status], failure] = await Promise.all([
     text(child.stderr),
     once(child, 'close'),
-    own.load(child.stdout, undefined).then(
+    own.load(child.stdout).then(
       () => undefined,
       (error: unknown) => {
         child.stdout.destroy()

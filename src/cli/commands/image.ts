@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { bytesText } from '../../base/index.ts'
@@ -23,7 +23,9 @@ export function imageCommand(): Command {
   )
   image
     .command('load')
-    .description('load images from an OCI or docker save archive, plain or gzipped')
+    .description(
+      'load images from an OCI or docker save archive, which gzip or zstd may have compressed',
+    )
     .argument('<file>', 'the archive, or - for standard input')
     .option('--name <name>', 'the name of the image, in place of those in the archive', imageName)
     .action((file: string, _flags: object, self: Command) => load(file, self.optsWithGlobals()))
@@ -59,7 +61,7 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
   if (process.stderr.isTTY) console.error('loading the archive ...')
   const images = await (machine === undefined
     ? loadIntoRegistry(file, flags)
-    : machine.load(file === '-' ? process.stdin : createReadStream(file), flags.name))
+    : machine.load(file === '-' ? process.stdin : file, flags.name))
   const rows = images.map((image) => [image.name, image.digest])
   const lines = images.map((image) => `loaded ${image.name} (${image.digest})`)
   await report(lines, { json: { images }, head: ['name', 'digest'], rows }, flags.output)

@@ -1,10 +1,9 @@
 // `keelson image` on a machine, where images go straight into the node's containerd.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import type { Readable } from 'node:stream'
+import type { FileHandle } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
-import { createGunzip } from 'node:zlib'
 import { errorText } from '../../base/index.ts'
 import {
   formatImageReference,
@@ -15,10 +14,9 @@ import { CRI_NAMESPACE, CriClient } from '../../kube/node/cri/client.ts'
 import { flushImages } from '../../kube/node/cri/flush-images.ts'
 import type { ImagePullJournal } from '../../kube/node/cri/pull-journal.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
+import { openArchive, tarIn } from './archive-file.ts'
 import { isAnswering } from './own-containerd.ts'
 import { pauseImage } from '../../kube/addons/images/pause.ts'
-
-const GZIP_FIRST_BYTE = 0x1f
 
 /** An image under one of its names. */
 export interface ContainerdImageName {
@@ -26,25 +24,34 @@ export interface ContainerdImageName {
   readonly digest: string
 }
 
+/** Where a machine's images go. */
+export interface ContainerdImageStoreOptions {
+  readonly socket: string
+  /** Without one, containerd's default unpacks the images. */
+  readonly snapshotter: string | undefined
+  readonly journal: ImagePullJournal
+  /** A folder on a disk, which holds an archive from a pipe during its import. */
+  readonly scratchDir: string
+}
+
 /** The images of a running containerd. */
 export class ContainerdImageStore {
   readonly #socket: string
   readonly #snapshotter: string | undefined
   readonly #journal: ImagePullJournal
+  readonly #scratchDir: string
 
-  private constructor(socket: string, snapshotter: string | undefined, journal: ImagePullJournal) {
+  private constructor({ socket, snapshotter, journal, scratchDir }: ContainerdImageStoreOptions) {
     this.#socket = socket.replace(/^unix:\/\//, '')
     this.#snapshotter = snapshotter
     this.#journal = journal
+    this.#scratchDir = scratchDir
   }
 
-  /** Rejects if containerd is down. Without a snapshotter, its default unpacks the images. */
-  static async open(
-    socket: string,
-    snapshotter: string | undefined,
-    journal: ImagePullJournal,
-  ): Promise<ContainerdImageStore> {
-    if (await isAnswering(socket)) return new ContainerdImageStore(socket, snapshotter, journal)
+  /** Rejects if containerd is down. */
+  static async open(options: ContainerdImageStoreOptions): Promise<ContainerdImageStore> {
+    const { socket } = options
+    if (await isAnswering(socket)) return new ContainerdImageStore(options)
     throw new Error(`containerd does not answer at ${socket}; start keelson init or join first`)
   }
 
@@ -54,8 +61,12 @@ export class ContainerdImageStore {
     await this.#journal.undoEarlierBoots(callsOf(cri)).finally(() => cri.close())
   }
 
-  /** Imports an archive, plain or gzipped. `name` is a further name for its only image. */
-  async load(archive: Readable, name: string | undefined): Promise<readonly ContainerdImageName[]> {
+  /** Imports an archive from a path or a pipe. `name` is a further name for its only image. */
+  async load(
+    source: string | AsyncIterable<Buffer>,
+    name?: string,
+  ): Promise<readonly ContainerdImageName[]> {
+    await using archive = await openArchive(source, this.#scratchDir)
     const images = [
       ...(await this.#importDurably(archive)).matchAll(/^unpacking (\S+) \((\S+)\)/gm),
     ].map(([, found = '', digest = '']) => ({ name: found, digest }))
@@ -100,21 +111,26 @@ export class ContainerdImageStore {
   }
 
   /** Each image is in the journal from before containerd has it until its files are on disk. */
-  async #importDurably(archive: Readable): Promise<string> {
-    const source = await unzipped(archive)
+  async #importDurably(archive: FileHandle): Promise<string> {
     // An agent that has its sandbox image needs no tar library.
-    const { announcingImages } = await import('./image-ids.ts')
+    const { importPlatformOf, readContents } = await import('./archive-contents.ts')
+    const contents = await readContents(tarIn(archive))
+    const { best, hasOthers } = importPlatformOf(contents)
     // containerd would otherwise reuse the damaged layers.
     await this.#journal.awaitRecovery()
     const cri = new CriClient(this.#socket)
     const settlers: (() => Promise<void>)[] = []
-    const record = async (id: string): Promise<void> => {
-      const { image } = await cri.call('ImageStatus', { image: { image: id } })
-      // With the id as its name, the entry replaces that of a load that was killed.
-      settlers.push(await this.#journal.add({ image: id, had: image ? [id] : [] }, id))
-    }
     try {
-      return await this.#import(announcingImages(source, record))
+      for (const id of contents.ids) {
+        const { image } = await cri.call('ImageStatus', { image: { image: id } })
+        // With the id as its name, the entry replaces that of a load that was killed.
+        settlers.push(await this.#journal.add({ image: id, had: image ? [id] : [] }, id))
+      }
+      return await this.#import(archive, best).catch((error: unknown) => {
+        // Another image in the archive may exist only for one of the other platforms.
+        if (!hasOthers) throw error
+        return this.#import(archive, undefined)
+      })
     } finally {
       // An import that fails may have finished some of its images.
       await flushImages(cri).finally(() => cri.close())
@@ -122,18 +138,19 @@ export class ContainerdImageStore {
     }
   }
 
-  async #import(source: AsyncIterable<Buffer>): Promise<string> {
+  async #import(archive: FileHandle, platform: string | undefined): Promise<string> {
     // Since 1.7, only an import by the client itself prints the images' names in a stable form.
     const help = await runProgram([...this.#ctr(), 'import', '--help'])
     const local = help.includes('--local') ? ['--local'] : []
     const unpack = this.#snapshotter === undefined ? [] : [`--snapshotter=${this.#snapshotter}`]
-    const [, ...args] = [...this.#ctr(), 'import', ...local, ...unpack, '-']
+    const only = platform === undefined ? [] : [`--platform=${platform}`]
+    const [, ...args] = [...this.#ctr(), 'import', ...local, ...unpack, ...only, '-']
     const child = spawn(findProgram('ctr') ?? 'ctr', args)
     const [output, errors, [status], failure] = await Promise.all([
       text(child.stdout),
       text(child.stderr),
       once(child, 'close'),
-      pipeline(source, child.stdin).then(() => '', errorText),
+      pipeline(tarIn(archive), child.stdin).then(() => '', errorText),
     ])
     if (status === 0) return output
     const cause = errors.trim().split('\n').at(-1) || failure
@@ -143,16 +160,6 @@ export class ContainerdImageStore {
   #ctr(): readonly string[] {
     return ['ctr', `--address=${this.#socket}`, `--namespace=${CRI_NAMESPACE}`, 'images']
   }
-}
-
-async function unzipped(archive: Readable): Promise<Readable> {
-  await once(archive, 'readable')
-  const head = archive.read() as Buffer | null
-  if (head === null) throw new Error('the archive is empty')
-  archive.unshift(head)
-  const source = head[0] === GZIP_FIRST_BYTE ? archive.compose(createGunzip()) : archive
-  // An error that comes before the import reads the stream is thrown by that read.
-  return source.on('error', () => undefined)
 }
 
 function fullName(name: string): string {

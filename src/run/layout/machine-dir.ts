@@ -30,6 +30,7 @@ export const FILES = {
   node: 'node.json',
   containerd: 'node-runtime',
   like: 'like',
+  k3sImports: 'k3s-imports.json',
   backups: 'backups',
   restoring: 'restoring',
   unfinishedRestore: 'unfinished-restore.json',

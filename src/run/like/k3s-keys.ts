@@ -55,7 +55,8 @@ const RULES: Readonly<Record<string, K3sSettingTranslator>> = {
   'data-dir': ({ key, text }) =>
     together([
       flag('k3s-manifests', join(text, K3S.manifestsDir)),
-      harmless(key, 'Keelson keeps its data in --data-dir, and reads only the manifests there'),
+      flag('k3s-images', join(text, K3S.imagesDir)),
+      harmless(key, 'Keelson keeps its data in --data-dir, and reads only manifests and images'),
     ]),
   disable: joinedAs('disable'),
   'disable-helm-controller': () => flag('disable', 'helm-controller'),

@@ -16,7 +16,7 @@ import { inForce } from '../settings/cluster-values.ts'
 import { LiveSettingValue } from '../supervisor/live.ts'
 import { keepTunnels } from '../../kube/node/streams/tunnels.ts'
 import { PROOF_IMAGE } from '../self-test/request.ts'
-import { loadPause } from './machine-images.ts'
+import { loadK3sImages, loadPause } from './machine-images.ts'
 import { findRuntimes, HANDLERS, RUNTIME_LABEL } from '../containerd/runtimes.ts'
 import { serveNodeRequests } from './node-requests.ts'
 
@@ -59,6 +59,7 @@ async function runJoinedNode(machine: MachineRecord, url: string): Promise<void>
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
     const health = new NodeHealthTracker()
     const annotations = { [PROOF_IMAGE]: (await loadPause(deps, machine, health)) ?? '' }
+    if (hasOwnRuntime) await loadK3sImages(deps, machine)
     const found = hasOwnRuntime ? findRuntimes() : []
     const labels = Object.fromEntries(found.map(({ handler }) => [RUNTIME_LABEL + handler, 'true']))
     const ownedLabels = hasOwnRuntime ? HANDLERS.map((handler) => RUNTIME_LABEL + handler) : []

@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, SILENT_LOG } from '../../base/index.ts'
 import type { NodeHealthTracker } from '../../kube/node/node-health.ts'
@@ -8,6 +8,8 @@ import { ImagePullJournal, PULLS_DIR } from '../../kube/node/cri/pull-journal.ts
 import { realClock } from '../../os/index.ts'
 import { ContainerdImageStore } from '../containerd/images.ts'
 import { snapshotterIn } from '../containerd/own-containerd.ts'
+import { importArchives } from '../like/image-archives.ts'
+import { likenessOf } from '../like/index.ts'
 import { upOrInstalledDir } from '../layout/installed-dir.ts'
 import { refuseVoteOnly, type MachineRecord } from '../layout/machine.ts'
 import { FILES, readMemberRecord, readNodeRecord } from '../layout/machine-dir.ts'
@@ -30,11 +32,12 @@ export async function machineImages(
     clock: realClock,
     log: SILENT_LOG,
   })
-  return ContainerdImageStore.open(
-    record.runtimeEndpoint,
-    snapshotterIn(join(dir, FILES.containerd)),
+  return ContainerdImageStore.open({
+    socket: record.runtimeEndpoint,
+    snapshotter: snapshotterIn(join(dir, FILES.containerd)),
     journal,
-  )
+    scratchDir: dir,
+  })
 }
 
 /**
@@ -43,20 +46,15 @@ export async function machineImages(
  */
 export async function loadPause(
   deps: KubeClientDeps,
-  { containerdDir: dir, flags }: MachineRecord,
+  machine: MachineRecord,
   health: NodeHealthTracker,
 ): Promise<string | undefined> {
+  const { containerdDir: dir, flags } = machine
   if (!dir || flags.sandboxImage || !existsSync(pauseArchiveIn(dir))) return undefined
-  const journal = new ImagePullJournal(join(flags.rootDir, PULLS_DIR), deps)
   const load = async (): Promise<void> => {
-    const images = await ContainerdImageStore.open(
-      flags.runtimeEndpoint,
-      snapshotterIn(dir),
-      journal,
-    )
-    await images.recover()
+    const images = await openRecovered(deps, machine)
     const isLoaded = (await images.list()).some(({ name }) => name === pauseImage())
-    if (!isLoaded) await images.load(createReadStream(pauseArchiveIn(dir)), undefined)
+    if (!isLoaded) await images.load(pauseArchiveIn(dir))
   }
   const attempt = async (): Promise<void> => {
     await load().catch((error: unknown) => {
@@ -69,4 +67,33 @@ export async function loadPause(
   }
   await attempt().catch(syncOnDemand(deps, 'the sandbox image', attempt))
   return pauseImage()
+}
+
+/** On a machine that is like k3s, imports the archives in k3s's folder of images. Never rejects. */
+export async function loadK3sImages(deps: KubeClientDeps, machine: MachineRecord): Promise<void> {
+  const likeness = likenessOf(machine.flags.like)
+  if (likeness === undefined) return
+  const folder = machine.flags.k3sImages ?? join(likeness.dataDir, likeness.imagesDir)
+  if (!existsSync(folder)) return
+  try {
+    const images = await openRecovered(deps, machine)
+    await importArchives(images, folder, join(machine.dir, FILES.k3sImports), deps.log)
+  } catch (error) {
+    deps.log.warn('cannot import the image archives', { folder, error: errorText(error) })
+  }
+}
+
+/** The agent's own access to the images, which first removes what a power cut has damaged. */
+async function openRecovered(
+  deps: KubeClientDeps,
+  { dir, containerdDir, flags }: MachineRecord,
+): Promise<ContainerdImageStore> {
+  const images = await ContainerdImageStore.open({
+    socket: flags.runtimeEndpoint,
+    snapshotter: containerdDir === undefined ? undefined : snapshotterIn(containerdDir),
+    journal: new ImagePullJournal(join(flags.rootDir, PULLS_DIR), deps),
+    scratchDir: dir,
+  })
+  await images.recover()
+  return images
 }

@@ -15,7 +15,7 @@ import { readNodeName } from '../settings/kinds.ts'
 import type { MachineSettings } from '../settings/machine.ts'
 import { NODE_SETTINGS } from '../settings/node.ts'
 import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
-import { absoluteTexts } from '../settings/setting.ts'
+import { absoluteTexts, without } from '../settings/setting.ts'
 import { assertNoClone } from './clones/find-original.ts'
 import {
   FILES,
@@ -126,7 +126,8 @@ function runtimeOf(
   const isGiven = (name: string): boolean => name in flags.given
   const hasOwn = knownName === undefined ? !isGiven('runtime-endpoint') : existsSync(containerdDir)
   if (!hasOwn) {
-    const stray = Object.keys(RUNTIME_SETTINGS).find(isGiven)
+    // k3s's `data-dir` implies the folder of images, and k3s ignores that here too.
+    const stray = Object.keys(without(RUNTIME_SETTINGS, 'k3s-images')).find(isGiven)
     if (stray === undefined) return { flags, containerdDir: undefined }
     throw new UsageError(`--${stray} has no effect, since this machine uses the host's containerd`)
   }

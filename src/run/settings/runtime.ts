@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { file, growingList, named, splitList, want } from './kinds.ts'
+import { directory, file, growingList, named, splitList, want } from './kinds.ts'
 import { declare, grouped, type DeclareSetting, type ParsedSettings } from './setting.ts'
 
 /** A registry's name becomes that of a folder. */
@@ -39,6 +39,11 @@ export const RUNTIME_SETTINGS = grouped('Images:', {
     'accept any certificate from these registries or mirrors, which lets others pose as them',
   ),
   'registry-auth': file(undefined, "logins for registries and mirrors, as in Docker's config.json"),
+  'k3s-images': directory(
+    undefined,
+    'with --like k3s, import the image archives in this directory at each start ' +
+      '(default: /var/lib/rancher/k3s/agent/images)',
+  ),
   'https-proxy': proxy(undefined, 'pull images through this proxy (default: $HTTPS_PROXY)'),
   'proxy-bypass': growingList(
     '',

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { gzipSync } from 'node:zlib'
+import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { test } from 'tap'
 import { digestOf, hexOf } from '../../../src/kube/addons/images/digest.ts'
 import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
@@ -141,6 +141,16 @@ void test('a docker save archive loads with symlinked and gzipped layers', async
   ])
 })
 
+void test('an archive may be compressed with zstd, in one frame or in several', async (t) => {
+  const store = await newStore(t)
+  const archive = await layout([entryOf(one, named('a:1'))], partsOf(one))
+  const frames = [archive.subarray(0, 1000), archive.subarray(1000)]
+  for (const parts of [[archive], frames]) {
+    const compressed = Buffer.concat(parts.map((part) => zstdCompressSync(part)))
+    t.match(await load(store, compressed), [{ digest: one.manifest.digest }])
+  }
+})
+
 void test('loading an invalid image archive fails with the cause and leaves no files', async (t) => {
   const store = await newStore(t)
   const entries = [entryOf(two, named('a:2')), entryOf(one, named('a:1'))]
@@ -152,7 +162,9 @@ void test('loading an invalid image archive fails with the cause and leaves no f
     [Buffer.alloc(0), /the input is empty/],
     [Buffer.from('short'), /not a tar file/],
     [Buffer.from('text\n'.repeat(500)), /not a tar file/],
-    [Buffer.from('28b52ffd0000', 'hex'), /zstd -dc FILE/],
+    [Buffer.from('fd377a585a00', 'hex'), /xz -dc FILE/],
+    [zstdCompressSync(good).subarray(0, -40), /truncated|not a tar file/],
+    [zstdCompressSync(good).fill(255, 4, 40), /damaged: zstd/],
     [await tar([file('etc/passwd', {})]), /not docker export/],
     [await tar([file('manifest.json', { name: 'web app' })]), /not an image archive/],
     [good.subarray(0, 4000), /truncated at .*blobs/],

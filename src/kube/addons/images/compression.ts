@@ -1,11 +1,23 @@
-import { pipeline } from 'node:stream'
-import { createGunzip } from 'node:zlib'
+import { pipeline, type Transform } from 'node:stream'
+import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { ImageError } from './image-error.ts'
 
 /** The bytes that {@link compressionOf} needs. */
 export const MAGIC_BYTES = 6
 
-const MAGIC = { gzip: '1f8b', zstd: '28b52ffd', xz: 'fd377a585a00', bzip2: '425a68' }
+const MAGIC = {
+  gzip: '1f8b',
+  zstd: '28b52ffd',
+  xz: 'fd377a585a00',
+  bzip2: '425a68',
+  lz4: '04224d18',
+}
+
+const CHUNK_BYTES = 256 * 1024
+const DECOMPRESSORS: Partial<Record<string, () => Transform>> = {
+  gzip: () => createGunzip({ chunkSize: CHUNK_BYTES }),
+  zstd: () => createZstdDecompress({ chunkSize: CHUNK_BYTES }),
+}
 
 /** The name of the program that compressed a file that starts with `head`. */
 export function compressionOf(head: Buffer): string | undefined {
@@ -13,28 +25,30 @@ export function compressionOf(head: Buffer): string | undefined {
   return Object.entries(MAGIC).find(([, magic]) => hex.startsWith(magic))?.[0]
 }
 
-/** The content of a stream that is plain or compressed with gzip. */
+/** The content of a stream that is plain or compressed with gzip or zstd. */
 export async function* decompressed(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const chunks = withHead(input)
+  let compression: string | undefined
   try {
     const head = (await chunks.next()).value ?? Buffer.alloc(0)
     const whole = async function* (): AsyncGenerator<Buffer> {
       yield head
       yield* chunks
     }
-    const compression = compressionOf(head)
+    compression = compressionOf(head)
     if (compression === undefined) return yield* whole()
-    if (compression !== 'gzip') {
+    const decompressor = DECOMPRESSORS[compression]
+    if (decompressor === undefined) {
       const advice = `${compression} -dc FILE | keelson image load -`
       throw new ImageError('archive', `the file is compressed with ${compression}: use ${advice}`)
     }
     // The pipeline's errors reach the reader of its last stream.
-    yield* pipeline(whole(), createGunzip({ chunkSize: 256 * 1024 }), () => {})
+    yield* pipeline(whole(), decompressor(), () => {})
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
-    if (!code.startsWith('Z_')) throw error
+    if (!/^Z(STD)?_/.test(code)) throw error
     const fault = code === 'Z_BUF_ERROR' ? 'truncated' : 'damaged'
-    throw new ImageError('archive', `the archive is ${fault}: gzip: ${message}`)
+    throw new ImageError('archive', `the archive is ${fault}: ${compression}: ${message}`)
   } finally {
     void chunks.return(undefined)
   }

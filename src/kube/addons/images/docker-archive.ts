@@ -63,13 +63,13 @@ async function readLayer(
   const head = await buffer(createReadStream(file.path, { end: MAGIC_BYTES }))
   const compression = compressionOf(head)
   if (compression === undefined) throw mismatch(path)
-  if (compression !== 'gzip') {
+  if (compression !== 'gzip' && compression !== 'zstd') {
     const advice = 'save the image as an OCI archive'
     throw new ImageError('archive', `${path} is compressed with ${compression}: ${advice}`)
   }
   const plain = await measure(decompressed(createReadStream(file.path)))
   if (plain.digest !== diffId) throw mismatch(path)
-  return { mediaType: `${MEDIA_TYPES.layer}+gzip`, digest, size }
+  return { mediaType: `${MEDIA_TYPES.layer}+${compression}`, digest, size }
 }
 
 function required(files: ImageArchiveFiles, path: string): ImageBlobTempFile {

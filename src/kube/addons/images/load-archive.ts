@@ -20,7 +20,7 @@ export interface LoadImageArchiveOptions {
 }
 
 /**
- * Loads an OCI or `docker save` archive, plain or gzipped, from a path or a stream. The store
+ * Loads an OCI or `docker save` archive, plain or compressed, from a path or a stream. The store
  * changes only after the whole archive is read and verified.
  */
 export async function loadArchive(

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { digestOf, hexOf, measure } from './digest.ts'
 import { buildManifest, MEDIA_TYPES, NAME_ANNOTATION, REF_ANNOTATION } from './manifest.ts'
 import { storedName } from './names.ts'
+import { ociArchitecture } from './platform.ts'
 import { encodeTar, treeEntries, type TarEntry } from './tar-writer.ts'
 
 /** An image of one layer. */
@@ -19,19 +20,12 @@ export interface SingleLayerImageSpec {
   readonly arch?: string
 }
 
-/** Node's names of architectures, where OCI has others. */
-const ARCHITECTURES: Partial<Record<string, string>> = {
-  x64: 'amd64',
-  ia32: '386',
-  ppc64: 'ppc64le',
-}
-
 /** Writes an OCI archive and returns the image's digest, which is the same for the same tree. */
 export async function writeImageArchive(file: string, spec: SingleLayerImageSpec): Promise<string> {
   const name = storedName(spec.name)
   const layerContent = (): AsyncIterable<Buffer> => encodeTar(treeEntries(spec.rootDir))
   const layer = { mediaType: MEDIA_TYPES.layer, ...(await measure(layerContent())) }
-  const config = configOf(spec, layer.digest)
+  const config = imageConfigOf(spec, [layer.digest])
   const { digest, bytes, mediaType } = buildManifest({
     config: { mediaType: MEDIA_TYPES.config, digest: digestOf(config), size: config.length },
     layers: [layer],
@@ -49,21 +43,24 @@ export async function writeImageArchive(file: string, spec: SingleLayerImageSpec
   return digest
 }
 
-function configOf(spec: SingleLayerImageSpec, layerDigest: string): Buffer {
-  const { entrypoint, cmd, env, user, workingDir, arch = process.arch } = spec
+/** An image's configuration. `diffIds` are the digests of its uncompressed layers. */
+export function imageConfigOf(spec: SingleLayerImageSpec, diffIds: readonly string[]): Buffer {
+  const { entrypoint, cmd, env, user, workingDir, arch } = spec
   const config = {
-    architecture: ARCHITECTURES[arch] ?? arch,
+    architecture: ociArchitecture(arch),
     os: 'linux',
     config: { Entrypoint: entrypoint, Cmd: cmd, Env: env, User: user, WorkingDir: workingDir },
-    rootfs: { type: 'layers', diff_ids: [layerDigest] },
+    rootfs: { type: 'layers', diff_ids: diffIds },
   }
   return Buffer.from(JSON.stringify(config))
 }
 
-function smallFile(path: string, bytes: Buffer): TarEntry {
+/** A file of an archive. */
+export function smallFile(path: string, bytes: Buffer): TarEntry {
   return { path, size: bytes.length, content: [bytes] }
 }
 
-function blobPath(digest: string): string {
+/** Where an OCI layout has the content with this digest. */
+export function blobPath(digest: string): string {
   return `blobs/sha256/${hexOf(digest)}`
 }

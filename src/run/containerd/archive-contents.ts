@@ -1,0 +1,70 @@
+// What an image archive holds, as far as an import must know it beforehand.
+import { Parser } from 'tar'
+import { listText, parseRecord, unlessThrown, type JsonRecord } from '../../base/index.ts'
+import { digestOf } from '../../kube/addons/images/digest.ts'
+import { MAX_MANIFEST_BYTES, parseManifest } from '../../kube/addons/images/manifest.ts'
+import { platformOf, runnablePlatforms } from '../../kube/addons/images/platform.ts'
+
+/** The images in an archive. An index may list further platforms, which the archive lacks. */
+export interface ImageArchiveContents {
+  /** The id of each image, which is the digest of its configuration. */
+  readonly ids: readonly string[]
+  readonly platforms: readonly string[]
+}
+
+/** Reads a whole archive. It leaves out what is damaged, since containerd names that. */
+export async function readContents(archive: AsyncIterable<Buffer>): Promise<ImageArchiveContents> {
+  const ids = new Set<string>()
+  const platforms = new Set<string | undefined>()
+  const present = new Set<string>()
+  /** An index overrules the platform in a configuration, which cross-builds often get wrong. */
+  const listed = new Map<string, JsonRecord>()
+  for await (const file of smallFiles(archive)) {
+    const json = parseRecord(file.toString())
+    if (json === undefined) continue
+    const digest = digestOf(file)
+    present.add(digest)
+    if ('rootfs' in json) {
+      ids.add(digest)
+      platforms.add(platformOf(json))
+    }
+    for (const child of unlessThrown(() => parseManifest(file))?.children ?? []) {
+      if (child.platform) listed.set(child.digest, child.platform)
+    }
+  }
+  for (const [digest, platform] of listed) {
+    if (present.has(digest)) platforms.add(platformOf(platform))
+  }
+  return { ids: [...ids], platforms: [...platforms].filter((one) => one !== undefined) }
+}
+
+/**
+ * The value for `ctr import --platform`, and whether the archive has other platforms that run here.
+ * Without that flag, containerd also wants the 32-bit image that an index lists, which the archives
+ * of official images lack. Throws if no image would run on this machine.
+ */
+export function importPlatformOf(
+  { platforms }: Pick<ImageArchiveContents, 'platforms'>,
+  arch: string = process.arch,
+): { readonly best: string | undefined; readonly hasOthers: boolean } {
+  const runnable = runnablePlatforms(arch)
+  const [best, other] = runnable.filter((platform) => platforms.includes(platform))
+  if (best !== undefined || platforms.length === 0) return { best, hasOthers: other !== undefined }
+  throw new Error(
+    `the archive has images only for ${listText(platforms)}, and this machine runs ` +
+      `${runnable[0]}; pull or build the image with --platform ${runnable[0]}, and save it again`,
+  )
+}
+
+async function* smallFiles(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const parser = new Parser({ filter: (_path, { size }) => size <= MAX_MANIFEST_BYTES })
+  const next = (): ReturnType<Parser['next']> => unlessThrown(() => parser.next())
+  const pieces: Uint8Array[] = []
+  for await (const chunk of archive) {
+    parser.push(chunk)
+    for (let event = next(); event !== undefined; event = next()) {
+      if (event.type === 'body') pieces.push(event.data)
+      if (event.type === 'entryEnd') yield Buffer.concat(pieces.splice(0))
+    }
+  }
+}
