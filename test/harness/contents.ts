@@ -62,10 +62,10 @@ export function kubectlWith(
     (await runProgram([...enter, ...own, '-n=shop', ...line.split(' ')], { input })).trim()
 }
 
-/** Writes {@link IMAGE} as an archive into `dir`, and returns its path. */
-export async function writeImage(dir: string): Promise<string> {
+/** Writes {@link IMAGE} as an archive into `dir`, and returns its path. A release needs `plain`. */
+export async function writeImage(dir: string, form?: 'plain'): Promise<string> {
   const file = join(dir, 'image.tar')
-  await writeLocalImage(file, { name: IMAGE, cmd: ['sleep', '999'] })
+  await writeLocalImage(file, { name: IMAGE, cmd: ['sleep', '999'] }, form)
   return file
 }
 

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { writeImageArchive } from '../../kube/addons/images/write-archive.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
+import { writePublishedArchive } from './published-image.ts'
 
 const LOADER_CACHE = '/etc/ld.so.cache'
 const BASE_FILES = {
@@ -36,8 +37,15 @@ export interface HostBuiltTestImage {
   readonly cmd?: readonly string[]
 }
 
-/** Writes the image as an OCI archive. */
-export async function writeLocalImage(file: string, image: HostBuiltTestImage): Promise<void> {
+/**
+ * Writes the image as an OCI archive, by default in the form of a published image. The `plain` form
+ * has one platform and one layer, for programs that cannot import the other, such as Keelson 0.5.0.
+ */
+export async function writeLocalImage(
+  file: string,
+  image: HostBuiltTestImage,
+  form: 'published' | 'plain' = 'published',
+): Promise<void> {
   const { name, entrypoint = [], cmd = ['sh'], user } = image
   const rootDir = mkdtempSync(join(tmpdir(), 'keelson-image-'))
   const place = (path: string): string => {
@@ -67,7 +75,7 @@ export async function writeLocalImage(file: string, image: HostBuiltTestImage): 
       if (!existsSync(place(path))) mkdirSync(place(path))
       chmodSync(place(path), mode)
     }
-    await writeImageArchive(file, {
+    await (form === 'plain' ? writeImageArchive : writePublishedArchive)(file, {
       name,
       rootDir,
       entrypoint,

@@ -65,7 +65,7 @@ void test(
     const dir = temporaryDir(t)
     const password = join(dir, 'password')
     writeFileSync(password, 'correct horse\n')
-    const image = await writeImage(dir)
+    const image = await writeImage(dir, 'plain')
     const inPod = (script: string) =>
       eventually('the pod runs', () => kubectl('exec -i db -- sh -e', `${script}; echo done`))
     const backUp = async () => JSON.parse(await first.keelson('backup', '--output=json'))

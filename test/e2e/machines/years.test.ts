@@ -89,7 +89,7 @@ async function startOld(host: Host, args: readonly string[]): Promise<() => Prom
   await program.says('objects are ready', PATIENCE_MS)
   const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
   const [, snapshotter] = /^snapshotter = "(\w+)"/m.exec(config) ?? []
-  const image = await writeImage(machine.dir)
+  const image = await writeImage(machine.dir, 'plain')
   await machine.run(['ctr', '-n=k8s.io', 'images', 'import', `--snapshotter=${snapshotter}`, image])
   return async () => {
     await host.shell("pkill -of '^[^ ]*node .* init |^keelson join'")

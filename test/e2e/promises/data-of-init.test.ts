@@ -58,7 +58,7 @@ void test(
     await init(mainOf('0.2.0'))
     const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
     const [, snapshotter] = /^snapshotter = "(\w+)"/m.exec(config) ?? []
-    const image = await writeImage(machine.dir)
+    const image = await writeImage(machine.dir, 'plain')
     await machine.run([
       'ctr',
       '-n=k8s.io',

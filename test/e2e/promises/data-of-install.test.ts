@@ -33,7 +33,7 @@ void test(
     const place = join(dir, 'backups')
     const password = join(dir, 'password')
     writeFileSync(password, 'correct horse\n')
-    const image = await writeImage(dir)
+    const image = await writeImage(dir, 'plain')
     const withPassword = `--backup-password-file=${password}`
     const backups = [`--backup-to=${place}`, '--backup-keys', '--backup-volumes', withPassword]
     const fileReads = (text: string): Promise<unknown> => {

@@ -34,7 +34,7 @@ void test(
       `--backup-password-file=${password}`,
     ]
     await old('init', '--install', ...NODE_FLAGS, ...schedule)
-    await old('image', 'load', await writeImage(dir))
+    await old('image', 'load', await writeImage(dir, 'plain'))
     await kubectl('create namespace shop')
     await kubectl('create -f -', statefulSet('db', 'standard'))
     await inPod(host, 'shop/db-0', 'echo saved >rows')

@@ -55,7 +55,7 @@ void test(
     const place = join(dir, 'backups')
     const password = join(dir, 'password')
     writeFileSync(password, 'correct horse\n')
-    const image = await writeImage(dir)
+    const image = await writeImage(dir, 'plain')
     const nodeOfDatabase = () => kubectl('get pod/db-0 -o=jsonpath={.spec.nodeName}')
     const inDatabase = (script: string) =>
       eventually('the database runs', () => kubectl('exec -i db-0 -- sh -e', script))

@@ -27,7 +27,7 @@ const digestOf = (text: string): string =>
 /** Serves `app:1` for two platforms, of which a node pulls only its own. */
 async function serveRegistry(t: Test, { lan }: OldCluster) {
   const dir = temporaryDir(t)
-  await writeLocalImage(join(dir, 'image.tar'), { name: 'app:1', cmd: ['sleep', 'inf'] })
+  await writeLocalImage(join(dir, 'image.tar'), { name: 'app:1', cmd: ['sleep', 'inf'] }, 'plain')
   await runProgram(['tar', '-xf', join(dir, 'image.tar'), '-C', dir])
   const [{ mediaType, digest, size }] = JSON.parse(
     readFileSync(join(dir, 'index.json'), 'utf8'),

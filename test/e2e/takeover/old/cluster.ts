@@ -1,5 +1,6 @@
 // What the tests know of a cluster of k3s or kubeadm, and the images that both need.
 import { join } from 'node:path'
+import { ociArchitecture } from '../../../../src/kube/addons/images/platform.ts'
 import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import {
   writeLocalImage,
@@ -73,11 +74,14 @@ export async function loadImages(
 ): Promise<void> {
   const file = join(dir, 'image.tar')
   const ctr = `ctr --address=${socket} --namespace=k8s.io`
+  const platform = `--platform=linux/${ociArchitecture()}`
   for (const host of hosts)
     await retryStep('containerd answers', () => host.shell(`${ctr} version`))
   for (const image of images) {
     await writeLocalImage(file, image)
-    await Promise.all(hosts.map((host) => host.shell(`${ctr} images import "$1"`, file)))
+    await Promise.all(
+      hosts.map((host) => host.shell(`${ctr} images import ${platform} "$1"`, file)),
+    )
   }
 }
 
