@@ -12,6 +12,7 @@ import { removeTree } from '../../kube/node/volumes/mount-table.ts'
 import { isKubeletDir, KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { ifExists, syncFolder, textOrEmpty } from '../../os/index.ts'
 import { assertRoot } from '../../run/agent/host.ts'
+import { RAISED_SETTINGS_FILE, restoreConntrack } from '../../run/agent/kernel.ts'
 import { STATE_DIR } from '../../run/containerd/own-containerd.ts'
 import { removeSocketLink } from '../../run/like/host-links.ts'
 import { K3S } from '../../run/like/index.ts'
@@ -47,6 +48,7 @@ const IN_ROOT_DIR = [
   'keelson-last-logs',
   'keelson-pulls',
   'wireguard.key',
+  RAISED_SETTINGS_FILE,
 ]
 const ROOT_MARK = 'keelson-agent'
 
@@ -128,6 +130,7 @@ export async function reset(
       .catch((error: unknown) => {
         tell(`warning: the replicated volumes stay on their disk: ${errorText(error)}`)
       })
+    await restoreConntrack(node.rootDir)
     for (const name of IN_ROOT_DIR) await removeTree(join(node.rootDir, name))
     tell('removing links, routes, rules and cgroups')
     await removeNetwork(node)

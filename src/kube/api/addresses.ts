@@ -91,3 +91,8 @@ export function numberOf(text: string | undefined, family: IpAddressFamily): big
 export function parseIpv4(text: string | undefined): bigint | undefined {
   return numberOf(text, 'IPv4')
 }
+
+/** Whether an address means another host in each network namespace. */
+export function isLoopback(address: string): boolean {
+  return address.startsWith('127.') || address === '::1' || address === '0.0.0.0'
+}

@@ -409,6 +409,12 @@ export const CODES_BY_TOPIC = {
       meaning: 'An fsync takes more than 10 ms, which slows down every write to the store.',
       advice: 'Pass `--data-dir` with a directory on a faster disk.',
     },
+    ConntrackTableSmall: {
+      meaning:
+        "The kernel's table of connections has fewer than 131,072 entries, and Keelson runs " +
+        'in a container, where it cannot enlarge the table.',
+      advice: "Run the printed command on the container's host, and repeat it at each boot.",
+    },
     FirewallBlocksPods: {
       meaning: 'A firewall drops packets by default, and has no rule for the addresses of pods.',
       advice: 'Run the printed commands, which add the rules.',

@@ -3,7 +3,11 @@ import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import type { KubeComponentDeps } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
+import {
+  keepDnsAddress,
+  runClusterDns,
+  type ClusterDnsOptions,
+} from '../../kube/network/dns/cluster-dns.ts'
 import { withHostWatch, type NodeNetworkDeps } from '../../kube/network/host/host-watch.ts'
 import {
   keepLoopbackBalancers,
@@ -16,6 +20,9 @@ import { mappedPortsOf } from '../../kube/network/proxy/free-ports.ts'
 import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
+import { adjustOomScore } from '../../os/index.ts'
+import { loopbackNamesOf } from '../../kube/network/dns/own-names.ts'
+import { loadBridgeFilter, NODE_OOM_SCORE, raiseConntrack } from './kernel.ts'
 import { keepHostLinks } from '../like/host-links.ts'
 import { likenessOf } from '../like/index.ts'
 import { isKubeletDir } from '../../kube/node/volumes/paths.ts'
@@ -45,6 +52,7 @@ export async function runAgent(given: AgentSettings): Promise<void> {
   const { kubeconfig: file, context } = flags
   const access = await loadKubeconfig({ file, context, env: process.env })
   assertRoot()
+  adjustOomScore(NODE_OOM_SCORE)
   const setup: ResolvedAgentSettings = {
     flags,
     access,
@@ -108,6 +116,7 @@ async function startComponents(
   const likeness = likenessOf(flags.like)
   if (likeness !== undefined) {
     keepHostLinks(deps, likeness, flags)
+    if (likeness.loadsBridgeFilter && !setup.sharesHost) await loadBridgeFilter(deps.log)
     if (isKubeletDir(flags.rootDir)) process.title = KUBELET_TITLE
   }
   await thawLeftPods(deps.clock, flags.rootDir)
@@ -145,7 +154,9 @@ async function startComponents(
   }
   const reservedPorts = flags.nodeLoadBalancers ? ownPorts(flags) : undefined
   if (dns !== undefined) {
-    await supervisor.start(task('the DNS', () => serveDns(deps, flags, dns, node), onFailure))
+    await supervisor.start(
+      task('the DNS', () => serveDns(deps, flags, { ...dns, nodeIps }, node), onFailure),
+    )
   }
   await supervisor.start({
     name: 'the volume transfers',
@@ -168,12 +179,15 @@ async function startComponents(
       dns,
       metricsAddress: setup.ip,
       reservedPorts,
+      servesEveryAddress: likeness !== undefined,
       podPorts: () => node.pods?.pods().flatMap(mappedPortsOf) ?? [],
       onSynced: () => proxied.resolve(),
     })
   })
   // The node attracts traffic only when it has the rules for it.
   await proxied.promise
+  // The rules have made the kernel load the table's module.
+  if (!setup.sharesHost) await raiseConntrack(flags.rootDir, deps.log)
   if (ipv4 !== undefined) {
     await keep('the load balancers', async () => new LanLoadBalancers(deps, ipv4).start())
   }
@@ -184,14 +198,17 @@ async function startComponents(
 function serveDns(
   deps: NodeNetworkDeps,
   flags: NodeSettings,
-  place: { readonly address: string; readonly port: number },
+  place: Pick<ClusterDnsOptions, 'address' | 'port' | 'nodeIps'>,
   node: ContainerdNodeAgent,
 ): Promise<void> {
+  const nameServers = parseResolvConf(textOf(flags.resolvConf)).servers
+  const hostsFile = textOf('/etc/hosts')
   return runClusterDns(deps, {
     ...place,
     domain: flags.clusterDomain,
     namesNodes: likenessOf(flags.like) !== undefined,
-    upstreams: parseResolvConf(textOf(flags.resolvConf)).servers,
+    ownNames: loopbackNamesOf({ hostname: defaultName(), hostsFile, nameServers }),
+    upstreams: nameServers,
     onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps.clock)),
     onLookup: (client, name, isFound) => node.evidence.lookups.add(client, name, isFound),
     handOver: async (copy) => {

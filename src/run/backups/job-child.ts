@@ -1,4 +1,3 @@
-import { writeFile } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { isS3Url, openPlace, surveyBackups } from '../../backup/archive/index.ts'
 import {
@@ -9,18 +8,18 @@ import {
 import type { BackupWriteAndPruneOptions } from '../../backup/archive/index.ts'
 import { takeSnapshot } from '../../backup/changes/index.ts'
 import { aborted } from '../../base/index.ts'
-import { makeFolder, serveParent } from '../../os/index.ts'
+import { adjustOomScore, makeFolder, serveParent } from '../../os/index.ts'
 import type { BackupJobCalls, StoreBackupRequest } from './jobs.ts'
 
 /** A job fails if no byte moves for this long, as on a network file system that hangs. */
 const STALL_MS = 10 * 60_000
 /** When memory runs out, Linux is to kill this process before the member. */
-const OOM_SCORE_ADJUSTMENT = '800'
+const OOM_SCORE_ADJUSTMENT = 800
 
 /** The child process of `runJob`, which kills it after its job. Without a parent it cleans up. */
 export function runJobChild(): Promise<never> {
   lowerPriority()
-  writeFile('/proc/self/oom_score_adj', OOM_SCORE_ADJUSTMENT).catch(() => undefined)
+  adjustOomScore(OOM_SCORE_ADJUSTMENT)
   // Ctrl-C and systemd signal the parent too, which then stops this process.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {})
   const stopping = new AbortController()

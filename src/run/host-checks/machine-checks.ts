@@ -1,7 +1,9 @@
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 import { PORTS } from '../layout/machine.ts'
+import { likenessOf } from '../like/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
+import { gatherConntrack, judgeConntrack } from './conntrack.ts'
 import { gatherDisk, judgeDisk } from './disk.ts'
 import { findingText, type HealthFinding } from '../../kube/health/finding.ts'
 import {
@@ -21,8 +23,8 @@ import { TUNNELS } from '../../kube/network/pod-network/backends.ts'
 const PATIENCE_MS = 5000
 /** The firewall takes several calls, and its rules decide whether pods work. */
 const FIREWALL_PATIENCE_MS = 60_000
-/** The highest of the default thresholds for eviction. */
-const LEAST_FREE = 0.15
+/** The highest of the default thresholds for eviction, as a share of the disk. */
+const LEAST_FREE = { usual: 0.15, likeK3s: 0.05 }
 const STORE_PORTS = [PORTS.client, PORTS.peer]
 
 /** The machine that a host is, or is to become. */
@@ -36,7 +38,8 @@ export interface HostCheckTarget {
   readonly flags: Pick<
     NodeSettings,
     'podNetwork' | 'serviceProxy' | 'cniConfDir' | 'cgroups' | 'resolvConf' | 'port'
-  >
+  > &
+    Partial<Pick<NodeSettings, 'like'>>
 }
 
 /** A machine that has yet to join. */
@@ -67,6 +70,7 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
   }
   return [
     system.judgeKernel(system.gatherKernel()),
+    ...judgeConntrack(gatherConntrack()),
     ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
     ...judgePrograms(gatherPrograms(programs)),
     ...judgeRestic(restic),
@@ -76,7 +80,7 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
     ...SAVED_RULES.flatMap((file) => judgeSavedRules(file, textOrEmpty(file))),
     system.judgeResolver(flags.resolvConf, textOrEmpty(flags.resolvConf)),
     system.judgeClock(isSynchronized),
-    ...judgeDisk(disk, LEAST_FREE),
+    ...judgeDisk(disk, likenessOf(flags.like) ? LEAST_FREE.likeK3s : LEAST_FREE.usual),
   ]
 }
 

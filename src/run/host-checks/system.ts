@@ -1,7 +1,8 @@
 // The kernel, its cgroups, the resolver and the clock.
 import { existsSync } from 'node:fs'
 import { release } from 'node:os'
-import { isLoopback, parseResolvConf } from '../../kube/node/config/resolver.ts'
+import { isLoopback } from '../../kube/api/addresses.ts'
+import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 import { NOT_CHECKED, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 
@@ -27,7 +28,7 @@ export function gatherKernel(): KernelFacts {
   return { release: release(), hasBridgeFilter: existsSync('/proc/sys/net/bridge') }
 }
 
-/** The agent loads no module, because that would change the bridges of other programs too. */
+/** Only a node that is like k3s loads the module, which changes other programs' bridges too. */
 export function judgeKernel({ release: version, hasBridgeFilter }: KernelFacts): HealthFinding {
   const { ok, warning } = verdictsOf('kernel')
   if (hasBridgeFilter) return ok(`The kernel is Linux ${version}, and br_netfilter is loaded.`)

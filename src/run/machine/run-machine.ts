@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { LOCAL_DRIVER, POOL_SOURCE_FILE } from '../../kube/addons/local-volumes/names.ts'
-import { RpcChildProcess } from '../../os/index.ts'
+import { adjustOomScore, RpcChildProcess } from '../../os/index.ts'
+import { NODE_OOM_SCORE } from '../agent/kernel.ts'
 import { configureContainerd, keepContainerd } from '../containerd/own-containerd.ts'
 import { kubeLog } from '../control-plane/remote-deps.ts'
 import { MAIN } from '../program-path.ts'
@@ -23,6 +24,7 @@ const STOP_GRACE_MS = 7000
 
 /** Runs the machine until a signal stops it, and then ends the process. Pods keep running. */
 export async function runMachine({ machine: first, url }: PreparedMachine): Promise<never> {
+  adjustOomScore(NODE_OOM_SCORE)
   keepClusterOffProxy(first)
   const log = kubeLog()
   const cwd = process.cwd()

@@ -1,12 +1,10 @@
-import { writeFile } from 'node:fs/promises'
 import { Socket } from 'node:net'
 import { errorText } from '../../base/index.ts'
-import { serveParent, tellParent } from '../../os/index.ts'
+import { adjustOomScore, oomScoreAdjustment, serveParent, tellParent } from '../../os/index.ts'
 import type { MemberChildReport, MemberChildCalls } from './messages.ts'
 
 const EXIT_FAILED = 1
-/** When memory runs out, Linux is to kill this process before the member. */
-const OOM_SCORE_ADJUSTMENT = '500'
+const OOM_SCORE_ADJUSTMENT = 500
 
 /** What takes the connections of each of the member's listeners. */
 export type ChildConnectionAcceptors = ((socket: Socket) => void)[]
@@ -20,7 +18,10 @@ export type ChildProcessMain<Setup> = (
 
 /** The main function of a member's child process. It ends with the member. */
 export function runChild<Setup>(start: ChildProcessMain<Setup>): Promise<never> {
-  writeFile('/proc/self/oom_score_adj', OOM_SCORE_ADJUSTMENT).catch(() => undefined)
+  // When memory runs out, Linux is to kill this process before the member. A machine's member is
+  // protected from that, and there the pods must go first.
+  const inherited = oomScoreAdjustment()
+  adjustOomScore(inherited < 0 ? inherited + 1 : OOM_SCORE_ADJUSTMENT)
   process.on('uncaughtException', (error) => fail(error.stack ?? errorText(error)))
   const stopping = Promise.withResolvers<void>()
   const onStop = (): void => stopping.resolve()

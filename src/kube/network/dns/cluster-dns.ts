@@ -13,7 +13,7 @@ import type { NodeNetworkDeps } from '../host/host-watch.ts'
 import { customDnsOf } from './custom.ts'
 import type { DnsStateSnapshot } from './stand-in.ts'
 import { DnsResponder } from './responder.ts'
-import { dnsSettingsOf } from './settings.ts'
+import { dnsSettingsOf, hostsIn } from './settings.ts'
 import { listen } from './listener.ts'
 
 /** Options of {@link runClusterDns}. */
@@ -28,6 +28,9 @@ export interface ClusterDnsOptions {
   readonly upstreams: readonly string[]
   /** Whether the name of each Node resolves to its addresses, as on k3s. */
   readonly namesNodes?: boolean
+  /** Names of the machine that resolve to `nodeIps`, unless the cluster's settings have them. */
+  readonly ownNames?: readonly string[]
+  readonly nodeIps?: readonly string[]
   /** Called when it can answer for the cluster's names. */
   readonly onComplete?: () => void
   readonly onLookup?: DnsResponder['onLookup']
@@ -58,7 +61,7 @@ export async function runClusterDns(
   const view = viewOf((resource) => informers.of(resource).cache)
   const responder = new DnsResponder(deps, place, view)
   responder.onLookup = options.onLookup
-  const settingsNow = followSettings(deps, responder, options.namesNodes ?? false)
+  const settingsNow = followSettings(deps, responder, options)
   const synced = Promise.all(SOURCES.map((resource) => informers.of(resource).synced))
   await addAddress(address)
   const { close } = await listen(deps, address, port, responder)
@@ -74,21 +77,23 @@ export async function runClusterDns(
   close()
 }
 
-/** Returns a reader of the data of `kube-dns`, to whose hosts those of the nodes are added. */
+/** Returns a reader of the data of `kube-dns`, to whose hosts those of the machines are added. */
 function followSettings(
   deps: KubeComponentDeps,
   responder: DnsResponder,
-  namesNodes: boolean,
+  { namesNodes = false, ownNames = [], nodeIps = [] }: ClusterDnsOptions,
 ): () => DnsStateSnapshot['settings'] {
   const nodes = namesNodes ? deps.informers.of(Node) : undefined
   const settingsNow = (): DnsStateSnapshot['settings'] => {
     const data = deps.informers.of(SETTINGS).cache.get(keyOf(KUBE_DNS))?.data
-    if (nodes === undefined) return data
-    return {
-      ...data,
-      hosts: [data?.['hosts'] ?? '', ...nodes.cache.list().map(hostLines)].join('\n'),
-    }
+    const shared = [data?.['hosts'] ?? '', ...(nodes?.cache.list().map(hostLines) ?? [])]
+    const known = hostsIn(shared.join('\n'), [])
+    const own = ownNames
+      .filter((name) => !known.has(name))
+      .flatMap((name) => nodeIps.map((ip) => `${ip} ${name}`))
+    return { ...data, hosts: [...shared, ...own].join('\n') }
   }
+  responder.configure(dnsSettingsOf(settingsNow()))
   const events = new EventRecorder(deps, { component: 'kube-dns' })
   const report = (map: ConfigMap | undefined, problems: readonly string[]): void => {
     if (map === undefined || problems.length === 0) return

@@ -16,6 +16,9 @@ const LISTENING = { TCP: '0A', UDP: '07' }
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/
 const AT_NODES = 'at nodes'
 
+/** Where programs of the host listen at a port: nowhere, only on loopback, or also elsewhere. */
+type HostPortUse = 'none' | 'loopback' | 'outside'
+
 /** Options of {@link FreeHostPorts}. */
 export interface FreeHostPortsOptions {
   readonly nodeName: string
@@ -33,8 +36,8 @@ export class FreeHostPorts {
   readonly #deps: NodeNetworkDeps
   readonly #reserved: readonly string[]
   readonly #events: EventRecorder
-  /** Whether each port that a Service asks for is free. */
-  #ports = new Map<string, boolean>()
+  /** How the host uses each port that a Service asks for. */
+  #ports = new Map<string, HostPortUse>()
   /** The `hostPort`s that load balancers have too, and that were reported. */
   #shared: readonly string[] = []
   readonly #podPorts: () => readonly string[]
@@ -50,7 +53,12 @@ export class FreeHostPorts {
   }
 
   has(port: string): boolean {
-    return this.#ports.get(port) === true
+    return this.#ports.has(port) && this.#ports.get(port) !== 'outside'
+  }
+
+  /** Whether a port is free on loopback too. */
+  hasOnLoopback(port: string): boolean {
+    return this.#ports.get(port) === 'none'
   }
 
   /** Resolves after a first look. `onChange` gets the keys of the affected Services. */
@@ -83,13 +91,14 @@ export class FreeHostPorts {
 
   async #look(): Promise<readonly string[]> {
     const services = this.#deps.informers.of(Service).cache.find(indexAtNodes, AT_NODES)
-    const used = new Set([...this.#reserved, ...(services.length > 0 ? await hostPorts() : [])])
+    const uses = services.length > 0 ? await hostPorts() : new Map<string, HostPortUse>()
+    for (const port of this.#reserved) uses.set(port, 'outside')
     const before = this.#ports
-    this.#ports = new Map(services.flatMap(portsOf).map((port) => [port, !used.has(port)]))
+    this.#ports = new Map(services.flatMap(portsOf).map((port) => [port, uses.get(port) ?? 'none']))
     this.#warnOfPods(services)
     return services.flatMap((service) => {
-      const changed = portsOf(service).filter((port) => before.get(port) !== this.has(port))
-      for (const port of changed.filter((one) => used.has(one))) {
+      const changed = portsOf(service).filter((port) => before.get(port) !== this.#ports.get(port))
+      for (const port of changed.filter((one) => !this.has(one))) {
         const message = `The host uses the port ${port}, so this node does not serve it`
         this.#events.record(service, warning('HostPortUnavailable', message))
       }
@@ -114,16 +123,21 @@ function portsOf({ spec }: Service): readonly string[] {
   return (spec.ports ?? []).map(portName)
 }
 
-/** The ports at which programs of the host listen beyond loopback. */
-async function hostPorts(): Promise<string[]> {
+/** The ports at which programs of the host listen. */
+async function hostPorts(): Promise<Map<string, HostPortUse>> {
   const lists = Object.entries(LISTENING).flatMap(([protocol, state]) =>
     ['', '6'].map(async (family) => {
       const text = await ifExists(readFile(`/proc/net/${protocol.toLowerCase()}${family}`, 'utf8'))
       const rows = (text ?? '').matchAll(new RegExp(`: (\\w+):(\\w{4}) \\S+ ${state} `, 'g'))
-      return [...rows].flatMap(([, address = '', port = '']) =>
-        LOOPBACK.test(address) ? [] : portName({ protocol, port: parseInt(port, 16) }),
-      )
+      return [...rows].map(([, address = '', port = '']) => ({
+        port: portName({ protocol, port: parseInt(port, 16) }),
+        isOnLoopback: LOOPBACK.test(address),
+      }))
     }),
   )
-  return (await Promise.all(lists)).flat()
+  const uses = new Map<string, HostPortUse>()
+  for (const { port, isOnLoopback } of (await Promise.all(lists)).flat()) {
+    if (uses.get(port) !== 'outside') uses.set(port, isOnLoopback ? 'loopback' : 'outside')
+  }
+  return uses
 }

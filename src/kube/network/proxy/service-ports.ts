@@ -6,6 +6,7 @@ import { isAtNodes, LOOPBACK_BALANCER_PREFIX, portName } from '../../api/objects
 import { GATEWAY_ENDPOINTS, isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { hasLabels } from '../../api/objects/selectors.ts'
+import type { FreeHostPorts } from './free-ports.ts'
 import { parseSubnet } from '../subnets.ts'
 import type { PeerNodeHealthTable, UnhealthyNodeTrafficMode } from '../failover/peer-health.ts'
 
@@ -33,7 +34,9 @@ export interface ServiceProxyNode {
   readonly dns?: Pick<ServiceProxyEndpoint, 'address' | 'port'> | undefined
   readonly addresses?: readonly string[] | undefined
   /** The ports, as `80/TCP`, that load balancers may have at its addresses. */
-  readonly freePorts?: Pick<ReadonlySet<string>, 'has'> | undefined
+  readonly freePorts?: Pick<FreeHostPorts, 'has' | 'hasOnLoopback'> | undefined
+  /** Whether load balancers also answer at the addresses that its Node does not list. */
+  readonly servesEveryAddress?: boolean | undefined
   readonly peerHealth?: Pick<PeerNodeHealthTable, 'steer'>
 }
 
@@ -54,6 +57,9 @@ export interface ProxiedServicePort {
   readonly balancerIps: readonly string[]
   /** This node's own addresses, if the load balancer has its port there. */
   readonly nodeIps?: readonly string[] | undefined
+  /** Whether it has that port at every other address of the machine too, and at 127.0.0.1. */
+  readonly isAtEveryAddress?: boolean
+  readonly isAtLoopback?: boolean
   /** The clients that may use the load balancer. Undefined allows all. */
   readonly sourceRanges: readonly string[] | undefined
   readonly isInternalLocal: boolean
@@ -120,12 +126,26 @@ export function proxiedPorts(
       protocol: port.protocol.toLowerCase(),
       port: port.port,
       nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
-      ...(node.freePorts?.has(portName(port)) &&
-        isAtNodes(service) && { nodeIps: node.addresses?.flatMap(usable) }),
+      ...(isAtNodes(service) && placesAt(node, port, family)),
       targets: isOwnDns
         ? [{ ...dns, isLocal: true, isReady: true }]
         : steered(byHints(targetsOf(port, slices, node.name, family), node), node),
     }))
+}
+
+/** Where on its machine a node serves a load balancer's port. */
+function placesAt(
+  { freePorts, addresses, servesEveryAddress }: ServiceProxyNode,
+  port: ServicePort,
+  family: IpAddressFamily,
+): Pick<ProxiedServicePort, 'nodeIps' | 'isAtEveryAddress' | 'isAtLoopback'> {
+  if (!freePorts?.has(portName(port))) return {}
+  const nodeIps = addresses?.flatMap((address) => usableAddress(address, family))
+  if (!servesEveryAddress) return { nodeIps }
+  // The agent relays only TCP from the node ports of 127.0.0.1.
+  const isRelayed = family === 'IPv4' && port.protocol === 'TCP' && isPort(port.nodePort)
+  const isAtLoopback = isRelayed && freePorts.hasOnLoopback(portName(port))
+  return { nodeIps, isAtEveryAddress: true, isAtLoopback }
 }
 
 /** The key of the Service that a slice belongs to, as the terms of an index. */

@@ -37,6 +37,7 @@ export interface ServiceProxyOptions {
   readonly metricsAddress?: string
   /** With these, load balancers get all other ports that the host leaves free. */
   readonly reservedPorts?: readonly string[] | undefined
+  readonly servesEveryAddress?: ServiceProxyNode['servesEveryAddress']
   readonly podPorts?: FreeHostPortsOptions['podPorts']
   /** Called each time that the kernel has the current rules. */
   readonly onSynced?: () => void
@@ -75,6 +76,7 @@ export async function runServiceProxy(
     ...placeOf(nodes.cache.get(nodeName)),
     dns,
     freePorts,
+    servesEveryAddress: options.servesEveryAddress,
     peerHealth: deps.peerHealth,
   })
   const proxies = clusters.map((cluster) => new ServiceProxy(deps, node, cluster))

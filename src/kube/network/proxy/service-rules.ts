@@ -3,6 +3,8 @@ import { NFT } from '../nft.ts'
 import { MASQUERADE, REFUSE, type SharedNftSetName } from './layout.ts'
 import type { ProxiedServicePort, ServiceProxyEndpoint } from './service-ports.ts'
 
+const LOCALHOST = '127.0.0.1'
+
 /** An element of a shared set, or with a verdict, of a shared map. */
 export interface NftSetElement {
   readonly set: SharedNftSetName
@@ -67,11 +69,20 @@ function addExternal(rules: ServiceNftRules, port: ProxiedServicePort, clusterCi
     const allowed = sourceRanges?.map((range) => `${ip} saddr ${range} ${next}`)
     return allowed ? addChain(rules, `${name}/${id}`, [...allowed, 'drop']) : next
   }
+  // Only an endpoint on this node can see the client's address.
+  const atNode = (): string =>
+    guard('node-sources', hasLocalEndpoint(port) ? balance(rules, port, 'local') : verdict)
   for (const address of port.nodeIps ?? []) {
-    // Only an endpoint on this node can see the client's address.
-    const next = hasLocalEndpoint(port) ? balance(rules, port, 'local') : verdict
-    const key = keyAt(address, port)
-    rules.elements.push({ set: 'external-ports', key, verdict: guard('node-sources', next) })
+    rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict: atNode() })
+  }
+  if (port.isAtEveryAddress) {
+    rules.elements.push({ set: 'node-ports', key: `${protocol} . ${port.port}`, verdict: atNode() })
+  }
+  if (port.isAtLoopback) {
+    // A packet cannot leave loopback, so it goes to the agent's relay of the node port.
+    const toRelay = `meta l4proto tcp dnat to ${LOCALHOST}:${nodePort}`
+    const guarded = guard('loopback-sources', addChain(rules, `loopback/${id}`, [toRelay]))
+    rules.elements.push({ set: 'external-ports', key: keyAt(LOCALHOST, port), verdict: guarded })
   }
   for (const address of balancerIps) {
     const guarded = guard('sources', verdict)

@@ -1,5 +1,5 @@
 import { errorText } from '../../../base/index.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import { isLoopback, type IpAddressFamily } from '../../api/addresses.ts'
 import type { NodeNetworkDeps } from '../host/host-watch.ts'
 import { findProgram, hostAddresses, runProgram } from '../../../os/index.ts'
 import type { ProxiedServicePort } from './service-ports.ts'
@@ -40,6 +40,7 @@ export function frontendsOf(
     for (const address of [clusterIp, ...externalIps, ...balancerIps, ...nodeIps]) {
       frontends.set(`${address}:${each.port}`, targets)
     }
+    if (each.isAtEveryAddress) frontends.set(`node:${each.port}`, targets)
     if (each.nodePort !== undefined) frontends.set(`node:${each.nodePort}`, targets)
   }
   return frontends
@@ -108,7 +109,9 @@ async function deleteStaleFlows(
 ): Promise<void> {
   const movable = MOVABLE[protocol]
   const listing = await runProgram(['conntrack', '-L', '-f', family.toLowerCase(), ...movable])
-  for (const filter of staleFlows(listing, frontends, hostAddresses())) {
+  // No rule leads from loopback to an endpoint, and its flows may be those of the host's programs.
+  const served = hostAddresses().filter((address) => !isLoopback(address))
+  for (const filter of staleFlows(listing, frontends, served)) {
     await runProgram(['conntrack', '-D', ...movable, ...filter.split(' ')]).catch(
       (error: unknown) => {
         // The flow has expired since the listing.

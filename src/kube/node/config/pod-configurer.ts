@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { ConfigMap, Secret, Service } from '../../api/generated/core.ts'
+import { isLoopback } from '../../api/addresses.ts'
 import type { Container, Node, Pod } from '../../api/generated/core.ts'
 import { RuntimeClass } from '../../api/generated/node.ts'
 import { CONFIG_SOURCE } from '../../api/objects/pods.ts'
@@ -25,13 +26,7 @@ import {
   terminationMessage,
   writeHostsFile,
 } from './pod-files.ts'
-import {
-  isLoopback,
-  parseResolvConf,
-  podResolver,
-  UPSTREAM_FILES,
-  type NodeDnsConfig,
-} from './resolver.ts'
+import { parseResolvConf, podResolver, UPSTREAM_FILES, type NodeDnsConfig } from './resolver.ts'
 import { ignoredFields, type NodeFeatures, type RuntimeFeatures } from './review.ts'
 import { serviceVariables } from './service-links.ts'
 import { idMappingOf } from './user-namespace.ts'

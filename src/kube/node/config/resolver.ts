@@ -1,3 +1,4 @@
+import { isLoopback } from '../../api/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { warning, type KubeEventDraft } from '../../client/events.ts'
 
@@ -81,11 +82,6 @@ export function podResolver(
 
 function wantsClusterDns({ spec: { dnsPolicy, hostNetwork } }: Pod): boolean {
   return dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork)
-}
-
-/** Whether a server's address means another one in each network namespace. */
-export function isLoopback(server: string): boolean {
-  return server.startsWith('127.') || server === '::1' || server === '0.0.0.0'
 }
 
 /** A pod cannot reach its node's loopback. The cluster's DNS can, and so is the last resort. */

@@ -37,6 +37,6 @@ export async function runUpAgent(dir: string, given: AgentSettings): Promise<voi
   const deps = failoverDeps(access, machine.flags.rootDir)
   await Promise.all([
     certificates.keep(deps, upKeysDir),
-    runNode(deps, { ...machine, ...serving, access }),
+    runNode(deps, { ...machine, ...serving, access, sharesHost: true }),
   ])
 }
