@@ -5,7 +5,6 @@ import { parseRecord } from '../../base/index.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { findProgram, textOrEmpty } from '../../os/index.ts'
 import { ENCRYPTION_FILE } from '../../run/backups/restore.ts'
-import { DROP_IN_DIR } from '../../run/containerd/drop-ins.ts'
 import { PORTS, urlOf } from '../../run/layout/machine.ts'
 import { systemctl } from '../../run/layout/systemctl.ts'
 import { K3S } from '../../run/like/index.ts'
@@ -13,6 +12,7 @@ import type { UnusedK3sKey } from '../../run/like/translation.ts'
 import { readK3sSettings, registriesFileOf, type K3sSettings } from '../../run/like/k3s-settings.ts'
 import type { GivenSettingTexts } from '../../run/settings/setting.ts'
 import { uninstalledDirsOf } from '../foreign/origin.ts'
+import { judgeOmissions } from './k3s-omissions.ts'
 import {
   boundTo,
   type TakeoverSourceControlPlane,
@@ -76,7 +76,7 @@ export async function surveyK3s(unit: string): Promise<TakeoverMachineInspection
         : undefined,
     given: { ...proxyOf(env), ...given, like: ['k3s'] },
   } as const
-  return { old, findings: [...judgeSettings(settings), ...judgeTemplates(dir)] }
+  return { old, findings: [...judgeSettings(settings), ...judgeOmissions(dir)] }
 }
 
 /** An agent reaches the servers through a balancer of its own, which saves their addresses. */
@@ -84,19 +84,6 @@ function balancedUrlsIn(dir: string): readonly string[] {
   const saved = parseRecord(textOrEmpty(join(dir, 'agent/etc/k3s-agent-load-balancer.json')))
   const addresses = saved?.['ServerAddresses']
   return Array.isArray(addresses) ? addresses.map((address) => `https://${address}`) : []
-}
-
-function judgeTemplates(dir: string): readonly HealthFinding[] {
-  return ['config.toml.tmpl', 'config-v3.toml.tmpl']
-    .map((name) => join(dir, 'agent/etc/containerd', name))
-    .filter((file) => existsSync(file))
-    .map((file) =>
-      warning(
-        'SettingIgnored',
-        `Keelson's containerd does not read ${file}.`,
-        `put the settings that you need into a file in ${DROP_IN_DIR} first`,
-      ),
-    )
 }
 
 /** The files of a server, whose folder is `server` in k3s's data directory. */

@@ -6,11 +6,11 @@ import { contains, parseClusterCidrs, parseSubnet } from '../../kube/network/sub
 import { findProgram, runProgram } from '../../os/index.ts'
 import { hostNetworks, type HostSubnetInUse } from '../../run/layout/ranges.ts'
 import type { TakeoverDistribution } from '../foreign/origin.ts'
+import { CLUSTER_LINK } from './listeners.ts'
 
 /** Keelson's own, since the old network's configuration stays in the usual one for the way back. */
 export const CNI_CONF_DIR = '/etc/keelson/cni'
 
-const LINK = /^(cni0|flannel[.-].*|kube-ipvs0)$/
 const TABLE = / (kube-proxy|flannel-ipv[46])$/
 /** k3s's pods end without their runtime, so the rules of their host ports stay too. */
 const CHAINS = { k3s: /^(KUBE-|FLANNEL-|CNI-(HOSTPORT|DN|SN)-)/, kubeadm: /^(KUBE-|FLANNEL-)/ }
@@ -26,7 +26,7 @@ const IPTABLES = ['iptables', 'ip6tables'].flatMap((name) => [
 /** `pods` is the range of all pods. */
 export async function removeOldNetwork(pods: string, from: TakeoverDistribution): Promise<void> {
   for (const { ifname } of await listLinks()) {
-    if (LINK.test(ifname)) await runProgram(['ip', 'link', 'delete', ifname])
+    if (CLUSTER_LINK.test(ifname)) await runProgram(['ip', 'link', 'delete', ifname])
   }
   for (const range of parseClusterCidrs(pods)) {
     const family = familyOf(range.cidr) === 'IPv4' ? '-4' : '-6'

@@ -1,4 +1,5 @@
 // What works on a machine before a move, and whether it works again afterwards.
+import { networkInterfaces } from 'node:os'
 import { errorText, hostAndPort, sleep } from '../../base/index.ts'
 import { Pod, Service } from '../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
@@ -9,6 +10,13 @@ import { inTurns } from '../../kube/client/in-turns.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
 import { reach } from '../health/joined.ts'
+import {
+  hostPortsOf,
+  lastingAddresses,
+  listenersOf,
+  type HostPortListener,
+  type ServiceListener,
+} from './listeners.ts'
 
 const POLL_MS = 500
 
@@ -20,19 +28,13 @@ interface PreTakeoverReadyPod {
   readonly containers: readonly string[]
 }
 
-/** An address of a Service at which a TCP connection from this machine was accepted. */
-interface PreTakeoverServiceAddress {
-  readonly service: string
-  /** Of the Service. `port` differs from it for a node port. */
-  readonly servicePort: number
-  readonly host: string
-  readonly port: number
-}
-
 /** What must work again. */
 export interface TakeoverBaseline {
   readonly pods: readonly PreTakeoverReadyPod[]
-  readonly listeners: readonly PreTakeoverServiceAddress[]
+  /** Those at which a TCP connection from this machine was accepted. */
+  readonly listeners: readonly ServiceListener[]
+  /** Missing in a journal of 0.5.0. */
+  readonly hostPorts?: readonly HostPortListener[]
 }
 
 /** What does not work again, each as a clause. */
@@ -41,19 +43,39 @@ export interface TakeoverRegressions {
   readonly listeners: readonly { readonly service: string; readonly lack: string }[]
 }
 
-/** Lists the ready pods of a node that are meant to keep running, and tries each Service. */
-export async function takeBaseline(
-  client: KubeClient,
-  node: string,
-  ip: string,
-): Promise<TakeoverBaseline> {
+/**
+ * Lists the ready pods of a node that are meant to keep running. It tries their `hostPort`s and
+ * each Service, at every address of the machine.
+ */
+export async function takeBaseline(client: KubeClient, node: string): Promise<TakeoverBaseline> {
   const { items } = await client.list(Pod, { fieldSelector: `spec.nodeName=${node}` })
-  const pods = items
-    .filter((pod) => isActive(pod) && isReady(pod) && pod.spec.restartPolicy === 'Always')
-    .map((pod) => ({ uid: pod.metadata.uid, workload: workloadOf(pod), containers: idsOf(pod) }))
-  const all = (await client.list(Service)).items.flatMap((one) => listenersOf(one, ip))
-  const accepted = await inTurns(all, accepts)
-  return { pods, listeners: all.filter((_, at) => accepted[at]) }
+  const ready = items.filter(
+    (pod) => isActive(pod) && isReady(pod) && pod.spec.restartPolicy === 'Always',
+  )
+  const addresses = lastingAddresses(networkInterfaces())
+  const listeners = (await client.list(Service)).items.flatMap((one) => listenersOf(one, addresses))
+  const hostPorts = ready.flatMap((pod) =>
+    hostPortsOf(pod).flatMap((port) =>
+      addresses.map((host) => ({ workload: workloadOf(pod), host, port })),
+    ),
+  )
+  return {
+    pods: ready.map((pod) => {
+      return { uid: pod.metadata.uid, workload: workloadOf(pod), containers: idsOf(pod) }
+    }),
+    listeners: (await tryAll(listeners)).open,
+    hostPorts: (await tryAll(hostPorts)).open,
+  }
+}
+
+/** A baseline without the pods of these workloads. */
+export function withoutWorkloads(
+  { pods, listeners, hostPorts = [] }: TakeoverBaseline,
+  workloads: readonly string[],
+): TakeoverBaseline {
+  const stays = ({ workload }: { readonly workload: string }): boolean =>
+    !workloads.includes(workload)
+  return { pods: pods.filter(stays), listeners, hostPorts: hostPorts.filter(stays) }
 }
 
 /** Such as `Deployment shop/web`. A node may not read the owners, so the names must tell. */
@@ -132,14 +154,26 @@ async function lacksOf(
     const { spec } = services.find(({ metadata }) => keyOf(metadata) === service) ?? {}
     return spec?.ports?.some(({ port }) => port === servicePort)
   })
-  const accepted = await inTurns(wanted, accepts)
-  const listeners = wanted
-    .filter((_, at) => !accepted[at])
-    .map(({ service, host, port }) => ({
-      service,
-      lack: `the Service ${service} does not answer at ${hostAndPort(host, port)}`,
-    }))
-  return { pods, listeners }
+  const listeners = (await tryAll(wanted)).closed.map(({ service, host, port }) => ({
+    service,
+    lack: `the Service ${service} does not answer at ${hostAndPort(host, port)}`,
+  }))
+  return { pods: await lackingHostPorts(baseline, own.items), listeners }
+}
+
+/** A port is no longer wanted if its pod has left the node, or has stopped asking for it. */
+async function lackingHostPorts(
+  { hostPorts = [] }: TakeoverBaseline,
+  pods: readonly Pod[],
+): Promise<readonly string[]> {
+  const wanted = hostPorts.filter(({ workload, port }) =>
+    pods.some(
+      (pod) => isActive(pod) && workloadOf(pod) === workload && hostPortsOf(pod).includes(port),
+    ),
+  )
+  return (await tryAll(wanted)).closed.map(({ workload, host, port }) => {
+    return `the ${workload} does not answer at ${hostAndPort(host, port)}`
+  })
 }
 
 /** A pod that is gone may have a successor. `seesAll` says whether one would be in `pods`. */
@@ -169,21 +203,13 @@ function idsOf({ status }: Pod): readonly string[] {
   return (status.containerStatuses ?? []).flatMap(({ containerID }) => containerID ?? [])
 }
 
-function listenersOf(
-  { metadata, spec, status }: Service,
-  ip: string,
-): readonly PreTakeoverServiceAddress[] {
-  const service = keyOf(metadata)
-  const balancers = (status.loadBalancer.ingress ?? []).flatMap((one) => one.ip ?? [])
-  const hosts = [...(spec.clusterIPs ?? []), ...balancers].filter((host) => host !== 'None')
-  return (spec.ports ?? [])
-    .filter(({ protocol }) => protocol === 'TCP')
-    .flatMap(({ port: servicePort, nodePort }) => [
-      ...hosts.map((host) => ({ service, servicePort, host, port: servicePort })),
-      ...(nodePort ? [{ service, servicePort, host: ip, port: nodePort }] : []),
-    ])
-}
-
-async function accepts(listener: PreTakeoverServiceAddress): Promise<boolean> {
-  return (await reach(listener)).outcome === 'open'
+/** Divides listeners by whether they accept a TCP connection. */
+async function tryAll<Listener extends { readonly host: string; readonly port: number }>(
+  listeners: readonly Listener[],
+): Promise<Readonly<Record<'open' | 'closed', readonly Listener[]>>> {
+  const isOpen = await inTurns(listeners, async (one) => (await reach(one)).outcome === 'open')
+  return {
+    open: listeners.filter((_, at) => isOpen[at]),
+    closed: listeners.filter((_, at) => !isOpen[at]),
+  }
 }

@@ -46,6 +46,7 @@ import {
   lacksNothing,
   servedOnlyBy,
   takeBaseline,
+  withoutWorkloads,
   workloadOf,
   type TakeoverRegressions,
 } from './proof.ts'
@@ -114,7 +115,7 @@ async function begin(order: TakeoverOptions): Promise<TakeoverJournal> {
   const hasBlocker = blockersIn(findings, isForced).length > 0
   await order.confirm(findings, hasBlocker)
   if (fit === undefined || hasBlocker) throw new Error('nothing was changed')
-  const { old, node, ip, servers } = fit
+  const { old, node, servers } = fit
   const given = await copyFiles(fit)
   const flags = readSettings(INIT_SETTINGS, given)
   const runtimeDir = join(resolve(flags.dataDir), FILES.containerd)
@@ -127,7 +128,7 @@ async function begin(order: TakeoverOptions): Promise<TakeoverJournal> {
       throw new Error(`${problem}; nothing was stopped; pass --force to go on`)
     tell(`warning: ${problem}`)
   }
-  const baseline = await takeBaseline(node.client, node.name, ip)
+  const baseline = await takeBaseline(node.client, node.name)
   let handover: ClusterWideTakeoverDecisions = {
     volumes: [],
     replaced: [],
@@ -249,8 +250,7 @@ async function prove(
 ): Promise<readonly HealthFinding[]> {
   const { ok, warning, failure } = verdictsOf('proof')
   const { old, node, handover } = journal
-  const { listeners } = journal.baseline
-  const pods = journal.baseline.pods.filter(({ workload }) => !handover.replaced.includes(workload))
+  const baseline = withoutWorkloads(journal.baseline, handover.replaced)
   const client = await keelsonClientOf(journal)
   tell('waiting for the pods and Services that worked before')
   let unmoved: readonly string[] = []
@@ -266,12 +266,7 @@ async function prove(
     const isExcused = lacks.listeners.every(({ service }) => excused.has(service))
     return lacksNothing(lacks) || (isExcused && realClock.now() > othersEnd)
   }
-  const lacks = await awaitBaseline(
-    client,
-    { node, baseline: { pods, listeners } },
-    timeoutMs,
-    isDone,
-  )
+  const lacks = await awaitBaseline(client, { node, baseline }, timeoutMs, isDone)
   const back = (await signOfUninstall(old)) ? '' : ', or keelson takeover back to return'
   const way = `run keelson why -A for the cause${back}`
   const waits = unmoved.length > 0 && 'run keelson takeover there, and then here again'
@@ -296,7 +291,7 @@ async function prove(
   const answers = lacksNothing(lacks) ? ', and each Service that answered here answers again' : ''
   return [
     ok(
-      `Keelson runs ${node}. Its pods that were ready (${pods.length}) are ready again${answers}.`,
+      `Keelson runs ${node}. Its pods that were ready (${baseline.pods.length}) are ready again${answers}.`,
     ),
     ...findings,
     ...(isFirstServer(journal) ? await backUpVolumes(journal, tell) : []),
