@@ -68,7 +68,10 @@ export function markDeleted(
   const grace = isFirst
     ? graceOf(graceSeconds)
     : Math.min(earlier, graceOf(graceSeconds ?? earlier))
-  const isHeld = finalizers.length > 0 || rules.delaysRemoval?.(live) === true
+  const isDelayed = rules.delaysRemoval?.(live) === true
+  // A pod in its grace period and a namespace with contents keep the first delete's policy.
+  if (!isFirst && (isDelayed || (grace > 0 && grace === earlier))) return live
+  const isHeld = finalizers.length > 0 || isDelayed
   if (!isHeld && grace === 0 && rules.graceSeconds === undefined) return undefined
   const start = Date.parse(isFirst ? writer.time : textOf(deletionTimestamp)) - earlier * 1000
   const marked = withMetadata(live, {

@@ -16,7 +16,7 @@ export function applyJsonPatch(live: JsonObject, patch: JsonValue): JsonObject {
   }
   if (patch.length > OPERATIONS_MAX) {
     const what = `The allowed maximum operations in a JSON patch is ${OPERATIONS_MAX}`
-    throw new PatchError('tooLarge', `${what}, got ${patch.length}`)
+    throw new PatchError('tooLarge', `Request entity too large: ${what}, got ${patch.length}`)
   }
   let document = deepCopy(live)
   let copied = 0

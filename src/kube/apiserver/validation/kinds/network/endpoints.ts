@@ -23,6 +23,7 @@ import { addressProblem, endpointAddress } from '../addresses.ts'
 const ADDRESS_TYPES = ['FQDN', 'IPv4', 'IPv6']
 const ENDPOINTS_MAX = 1000
 const ADDRESSES_MAX = 100
+const PORTS_MAX = 20_000
 const HINTS_MAX = 8
 
 function subsetProblems(
@@ -56,6 +57,7 @@ function sliceProblems(slice: UnvalidatedFields<'discovery.EndpointSlice'>): Fie
     ...endpoints.flatMap(({ addresses }, index) =>
       addressListProblems(type, textsOf(addresses), `endpoints[${index}].addresses`),
     ),
+    ...atMost(PORTS_MAX, portNames, 'ports'),
     ...repeats(portNames).map(([at, name]) => duplicate(`ports[${at}].name`, name)),
   ]
 }
