@@ -38,10 +38,13 @@ interface DefaultDropFirewallHook {
   readonly accepts: readonly string[]
   readonly allowPods: (cidr: string) => readonly string[]
   readonly allowPort: (port: FirewallPort) => string
+  /** What fails without the rule for pods, if not the usual for this hook. */
+  readonly loss?: string
   /** What has to follow the commands. */
   readonly ending: string
 }
 
+const FIREWALLD_POLICY = 'keelson-pods'
 const HOOKS = ['input', 'forward'] as const
 const LOSSES = {
   input: 'pods cannot reach the DNS and the API on their node',
@@ -87,7 +90,7 @@ export function judgeFirewall(
       `run ${commands.map((command) => `sudo ${command}`).join(' && ')}${ending}`
     const found: HealthFinding[] = []
     if (podCidr !== undefined && !names(podCidr) && !names(BRIDGE)) {
-      const message = `The firewall in ${name} has no ${hook} rule for ${podCidr}, so ${LOSSES[hook]}.`
+      const message = `The firewall in ${name} has no ${hook} rule for ${podCidr}, so ${filter.loss ?? LOSSES[hook]}.`
       found.push(warning('FirewallBlocksPods', message, remedy(filter.allowPods(podCidr))))
     }
     const closed = hook === 'input' ? ports.filter(({ number }) => !names(`${number}`)) : []
@@ -163,18 +166,41 @@ function iptablesCommands(chain: string): FirewallFixCommands {
   }
 }
 
-/** firewalld rejects at the end of its zones. One trusted source opens both hooks. */
+/**
+ * firewalld rejects at the end of its zones. A trusted source lets the pods' own packets in and
+ * through. Those that another node sends from its own address, as for a webhook or a node port,
+ * need a policy, since a zone is chosen by the sender.
+ */
 function firewalldFilters(listing: string): DefaultDropFirewallHook[] {
-  const accepts = listing.split('\n').filter((rule) => /\baccept\b|_trusted\b/.test(rule))
-  const filter: DefaultDropFirewallHook = {
+  const rules = listing.split('\n')
+  const shared = {
     name: 'firewalld',
-    hook: 'input',
-    accepts,
-    allowPods: (cidr) => [`firewall-cmd --permanent --zone=trusted --add-source=${cidr}`],
-    allowPort: (port) => `firewall-cmd --permanent --add-port=${portText(port)}`,
+    allowPort: (port: FirewallPort) => `firewall-cmd --permanent --add-port=${portText(port)}`,
     ending: ' && sudo firewall-cmd --reload',
   }
-  return [filter]
+  const policy = `firewall-cmd --permanent --policy=${FIREWALLD_POLICY}`
+  const newPolicy = [
+    `firewall-cmd --permanent --new-policy=${FIREWALLD_POLICY}`,
+    `${policy} --add-ingress-zone=ANY`,
+    `${policy} --add-egress-zone=ANY`,
+  ]
+  const input: DefaultDropFirewallHook = {
+    ...shared,
+    hook: 'input',
+    accepts: rules.filter((rule) => /\baccept\b|_trusted\b/.test(rule) && !/ daddr /.test(rule)),
+    allowPods: (cidr) => [`firewall-cmd --permanent --zone=trusted --add-source=${cidr}`],
+  }
+  const forward: DefaultDropFirewallHook = {
+    ...shared,
+    hook: 'forward',
+    accepts: rules.filter((rule) => / daddr \S+ accept\b/.test(rule)),
+    loss: 'other nodes reach neither webhooks nor node ports on this machine',
+    allowPods: (cidr) => [
+      ...(listing.includes(FIREWALLD_POLICY) ? [] : newPolicy),
+      `${policy} --add-rich-rule='rule family=ipv4 destination address=${cidr} accept'`,
+    ],
+  }
+  return [input, forward]
 }
 
 function nftFilters(table: string, listing: string): DefaultDropFirewallHook[] {

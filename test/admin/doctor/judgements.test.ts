@@ -77,9 +77,11 @@ void test("doctor suggests ufw and firewalld commands in each tool's own syntax"
   t.match(remedies(firewalld('tcp dport 22 accept')), [
     '--zone=trusted --add-source=10.244.0.0/16 && sudo firewall-cmd --reload',
     '--add-port=6443/tcp',
+    /--new-policy=keelson-pods .* destination address=10.244.0.0\/16 accept/,
   ])
   const trusted = 'ip saddr 10.244.0.0/16 goto filter_IN_trusted\ntcp dport 6443 accept'
-  t.equal(levels(firewalld(trusted)), 'ok')
+  t.match(firewalld(trusted), { length: 1, 0: { message: 'neither webhooks nor node ports' } })
+  t.equal(levels(firewalld(`${trusted}\n\tip daddr 10.244.0.0/16 accept`)), 'ok')
 })
 
 void test('doctor fails if containerd cannot find the CNI plugins that the agent needs', async (t) => {

@@ -6,3 +6,5 @@ root=$2
 
 bootstrap "$1"
 in_apt satisfy --no-install-recommends "$(needs_of Depends)" "$(needs_of Recommends)"
+# Nothing starts it but test/e2e/hosts/firewalld.test.ts.
+in_apt install --no-install-recommends firewalld
