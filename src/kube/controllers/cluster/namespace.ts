@@ -1,6 +1,7 @@
 import { Namespace } from '../../api/generated/core.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
+import { isSame } from '../../api/objects/same.ts'
 import type { KubeComponentDeps } from '../../client/cache/informers.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'
@@ -19,7 +20,8 @@ export const namespaceController: Controller = defineController<
 >({
   name: 'namespace-controller',
   for: Namespace,
-  wakesOn: isDeleting,
+  // A status with a new failure must not cut the back-off short.
+  wakesOn: (now, before) => isDeleting(now) && !isSame(deletionOf(now), deletionOf(before)),
   minIntervalMs: 100,
   source: watchContents,
   plan(namespace, { observed: inventory, now, failed }) {
@@ -30,7 +32,8 @@ export const namespaceController: Controller = defineController<
     const blocking = pods ?? [...contents.values()].flat()
     const isWaiting = blocking.length > 0 && blocking.every(isDeleting)
     const { unavailable } = inventory
-    const failure = isWaiting || unavailable.length > 0 ? undefined : failed?.message
+    const hasFailed = failed?.write.verb === 'task'
+    const failure = hasFailed && !isWaiting && unavailable.length === 0 ? failed.message : undefined
     let { conditions } = namespace.status
     for (const one of deletionConditions({ contents, unavailable, failure })) {
       conditions = withCondition(conditions, one, now)
@@ -39,10 +42,19 @@ export const namespaceController: Controller = defineController<
     if (isWaiting) return { status }
     const empty = task(`empty the namespace ${name}`, (client) => emptyNamespace(client, namespace))
     // A namespace that goes at once needs no conditions.
-    const isStuck = failed !== undefined || unavailable.length > 0
-    return { writes: [empty], status: isStuck ? status : undefined, wakeAt: now + UNFOLLOWED_MS }
+    const isShown = namespace.status.conditions !== undefined
+    const isStuck = hasFailed || unavailable.length > 0
+    return {
+      writes: [empty],
+      status: isStuck || isShown ? status : undefined,
+      wakeAt: now + UNFOLLOWED_MS,
+    }
   },
 })
+
+function deletionOf(namespace: Namespace | undefined): unknown {
+  return namespace && [namespace.metadata.uid, isDeleting(namespace), namespace.spec]
+}
 
 function watchContents(
   deps: KubeComponentDeps,
