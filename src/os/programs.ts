@@ -26,6 +26,8 @@ export interface RunProgramOptions {
   readonly encoding?: 'utf8' | 'latin1'
   /** Gets each line of the output, which is then not gathered. It must not throw. */
   readonly onLine?: ((line: string) => void) | undefined
+  /** Gets the program's pid, unless it could not be started. */
+  readonly onSpawn?: (pid: number | undefined) => void
   /** Kills the program. */
   readonly signal?: AbortSignal | undefined
 }
@@ -40,13 +42,23 @@ export function findProgram(name: string): string | undefined {
 /** Runs a program without a shell. Resolves with its output, or rejects with its error text. */
 export function runProgram(
   [name = '', ...args]: readonly string[],
-  { input, needsPipe, cwd, env, encoding = 'utf8', onLine, signal }: RunProgramOptions = {},
+  {
+    input,
+    needsPipe,
+    cwd,
+    env,
+    encoding = 'utf8',
+    onLine,
+    onSpawn,
+    signal,
+  }: RunProgramOptions = {},
 ): Promise<string> {
   const path = findProgram(name)
   if (path === undefined) return Promise.reject(new ProgramError(`${name} is not installed`))
   const [program = path, ...words] = [...(needsPipe ? THROUGH_PIPE : []), path, ...args]
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, { cwd, env, signal, killSignal: 'SIGKILL' })
+    onSpawn?.(child.pid)
     let output = ''
     let errors = ''
     child.stdout.setEncoding(encoding).on('data', (text: string) => {

@@ -1,13 +1,14 @@
 import { openPlace, readPassword } from '../../backup/archive/index.ts'
 import { ChangeArchive } from '../../backup/changes/index.ts'
 import { assert } from '../../base/index.ts'
-import { serveParent } from '../../os/index.ts'
+import { dropOomProtection, serveParent } from '../../os/index.ts'
 import type { ChangesProcessCalls } from './changes-process.ts'
 
 /**
  * The child of `ChangesProcess`. It keeps its priority, since a busy store has the most to lose.
  */
 export function runChangesChild(): Promise<never> {
+  dropOomProtection('self')
   // Ctrl-C and systemd signal the parent too, which then has its last changes to save.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => {})
   let archive: ChangeArchive | undefined

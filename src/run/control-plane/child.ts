@@ -17,7 +17,7 @@ import { controlPlaneOptions } from './options.ts'
 /** The child process of a member that runs its control plane. */
 export function runControlPlaneChild(): Promise<number> {
   tuneEngineForObjects()
-  return runChild(start)
+  return runChild(start, { isEssential: true })
 }
 
 function start(

@@ -16,12 +16,16 @@ export type ChildProcessMain<Setup> = (
   stopping: Promise<void>,
 ) => Promise<{ close(): Promise<void> }>
 
-/** The main function of a member's child process. It ends with the member. */
-export function runChild<Setup>(start: ChildProcessMain<Setup>): Promise<never> {
-  // When memory runs out, Linux is to kill this process before the member. A machine's member is
-  // protected from that, and there the pods must go first.
+/**
+ * The main function of a member's child process. It ends with the member. When memory runs out,
+ * Linux kills it before the member. On a machine, all pods die before a child that `isEssential`.
+ */
+export function runChild<Setup>(
+  start: ChildProcessMain<Setup>,
+  { isEssential = false } = {},
+): Promise<never> {
   const inherited = oomScoreAdjustment()
-  adjustOomScore(inherited < 0 ? inherited + 1 : OOM_SCORE_ADJUSTMENT)
+  adjustOomScore(isEssential && inherited < 0 ? inherited + 1 : OOM_SCORE_ADJUSTMENT)
   process.on('uncaughtException', (error) => fail(error.stack ?? errorText(error)))
   const stopping = Promise.withResolvers<void>()
   const onStop = (): void => stopping.resolve()

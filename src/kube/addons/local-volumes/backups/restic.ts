@@ -4,6 +4,7 @@ import {
   ProgramError,
   runProgram,
   type RunProgramOptions,
+  dropOomProtection,
 } from '../../../../os/index.ts'
 import { newestOf, parseVersion, versionText } from '../../../api/objects/volume-version.ts'
 import type { VolumeVersion } from '../../../api/objects/volume-version.ts'
@@ -73,7 +74,7 @@ export function restic(
   const cache = cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']
   const command = [...launcher, findProgram('restic') ?? 'restic', ...cache, '--quiet', ...args]
   const run = (signal?: AbortSignal): Promise<string> =>
-    runProgram(command, { ...options, env, signal })
+    runProgram(command, { ...options, env, signal, onSpawn: dropOomProtection })
   return (probe ? whileAnswering(probe, options.signal, run) : run(options.signal))
     .catch((cause: unknown) => {
       const text = errorText(cause).replace(/^\S+ failed:/, 'restic failed:')

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import type { Duplex } from 'node:stream'
-import { findProgram, ProgramError } from '../../../../os/index.ts'
+import { dropOomProtection, findProgram, ProgramError } from '../../../../os/index.ts'
 import type { VolumeReplicaClient, VolumeReplicaRequest, CopyProcessPipes } from './volume-files.ts'
 
 const OUTPUT_CHARS_MAX = 2000
@@ -59,6 +59,7 @@ function start(
   signal.throwIfAborted()
   const stdio = ['pipe', 'pipe', 'pipe', usesFd3 ? 'pipe' : 'ignore'] as const
   const child = spawn(assertInstalled(name), args, { stdio: [...stdio], detached: true })
+  dropOomProtection(child.pid)
   const [stdin, stdout, stderr, extra] = child.stdio as unknown as [Duplex, Duplex, Duplex, Duplex]
   const pipes = usesFd3 ? { from: extra, to: extra } : { from: stdout, to: stdin }
   const output = usesFd3 ? collect(stdout) : () => ''
