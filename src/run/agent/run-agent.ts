@@ -3,11 +3,7 @@ import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import { familyOf } from '../../kube/api/addresses.ts'
 import type { KubeComponentDeps } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import {
-  keepDnsAddress,
-  runClusterDns,
-  type ClusterDnsOptions,
-} from '../../kube/network/dns/cluster-dns.ts'
+import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
 import { withHostWatch, type NodeNetworkDeps } from '../../kube/network/host/host-watch.ts'
 import {
   keepLoopbackBalancers,
@@ -198,16 +194,20 @@ async function startComponents(
 function serveDns(
   deps: NodeNetworkDeps,
   flags: NodeSettings,
-  place: Pick<ClusterDnsOptions, 'address' | 'port' | 'nodeIps'>,
+  {
+    nodeIps,
+    ...place
+  }: { readonly address: string; readonly port: number; readonly nodeIps: readonly string[] },
   node: ContainerdNodeAgent,
 ): Promise<void> {
   const nameServers = parseResolvConf(textOf(flags.resolvConf)).servers
   const hostsFile = textOf('/etc/hosts')
+  const names = loopbackNamesOf({ hostname: defaultName(), hostsFile, nameServers })
   return runClusterDns(deps, {
     ...place,
     domain: flags.clusterDomain,
     namesNodes: likenessOf(flags.like) !== undefined,
-    ownNames: loopbackNamesOf({ hostname: defaultName(), hostsFile, nameServers }),
+    machine: { names, ips: nodeIps },
     upstreams: nameServers,
     onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps.clock)),
     onLookup: (client, name, isFound) => node.evidence.lookups.add(client, name, isFound),

@@ -12,8 +12,8 @@ import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NodeNetworkDeps } from '../host/host-watch.ts'
 import { customDnsOf } from './custom.ts'
 import type { DnsStateSnapshot } from './stand-in.ts'
-import { DnsResponder } from './responder.ts'
-import { dnsSettingsOf, hostsIn } from './settings.ts'
+import { DnsResponder, type DnsResponderOptions } from './responder.ts'
+import { dnsSettingsOf } from './settings.ts'
 import { listen } from './listener.ts'
 
 /** Options of {@link runClusterDns}. */
@@ -28,9 +28,7 @@ export interface ClusterDnsOptions {
   readonly upstreams: readonly string[]
   /** Whether the name of each Node resolves to its addresses, as on k3s. */
   readonly namesNodes?: boolean
-  /** Names of the machine that resolve to `nodeIps`, unless the cluster's settings have them. */
-  readonly ownNames?: readonly string[]
-  readonly nodeIps?: readonly string[]
+  readonly machine?: DnsResponderOptions['machine']
   /** Called when it can answer for the cluster's names. */
   readonly onComplete?: () => void
   readonly onLookup?: DnsResponder['onLookup']
@@ -56,12 +54,13 @@ export async function runClusterDns(
     address,
     port,
     upstreams,
+    machine: options.machine,
     domain: options.domain.toLowerCase().replace(/\.$/, ''),
   }
   const view = viewOf((resource) => informers.of(resource).cache)
   const responder = new DnsResponder(deps, place, view)
   responder.onLookup = options.onLookup
-  const settingsNow = followSettings(deps, responder, options)
+  const settingsNow = followSettings(deps, responder, options.namesNodes ?? false)
   const synced = Promise.all(SOURCES.map((resource) => informers.of(resource).synced))
   await addAddress(address)
   const { close } = await listen(deps, address, port, responder)
@@ -77,23 +76,21 @@ export async function runClusterDns(
   close()
 }
 
-/** Returns a reader of the data of `kube-dns`, to whose hosts those of the machines are added. */
+/** Returns a reader of the data of `kube-dns`, to whose hosts those of the nodes are added. */
 function followSettings(
   deps: KubeComponentDeps,
   responder: DnsResponder,
-  { namesNodes = false, ownNames = [], nodeIps = [] }: ClusterDnsOptions,
+  namesNodes: boolean,
 ): () => DnsStateSnapshot['settings'] {
   const nodes = namesNodes ? deps.informers.of(Node) : undefined
   const settingsNow = (): DnsStateSnapshot['settings'] => {
     const data = deps.informers.of(SETTINGS).cache.get(keyOf(KUBE_DNS))?.data
-    const shared = [data?.['hosts'] ?? '', ...(nodes?.cache.list().map(hostLines) ?? [])]
-    const known = hostsIn(shared.join('\n'), [])
-    const own = ownNames
-      .filter((name) => !known.has(name))
-      .flatMap((name) => nodeIps.map((ip) => `${ip} ${name}`))
-    return { ...data, hosts: [...shared, ...own].join('\n') }
+    if (nodes === undefined) return data
+    return {
+      ...data,
+      hosts: [data?.['hosts'] ?? '', ...nodes.cache.list().map(hostLines)].join('\n'),
+    }
   }
-  responder.configure(dnsSettingsOf(settingsNow()))
   const events = new EventRecorder(deps, { component: 'kube-dns' })
   const report = (map: ConfigMap | undefined, problems: readonly string[]): void => {
     if (map === undefined || problems.length === 0) return

@@ -9,6 +9,7 @@ import {
   type CorefileServerBlock,
 } from './custom.ts'
 import { clusterIpsOf } from './indexes.ts'
+import { machineReply, type MachineHostEntry } from './own-names.ts'
 import { isInDomain, RCODE, resolve, type DnsResponseContent } from './resolve.ts'
 import { rewritten } from './rewrite.ts'
 import { dnsSettingsOf, hostReply, nameIn, stubOf, type DnsSettings } from './settings.ts'
@@ -21,6 +22,8 @@ import { DnsForwarder, type DnsDeps } from './forwarder.ts'
 export interface DnsResponderOptions extends Omit<ClusterDnsZone, 'view'> {
   readonly port: number
   readonly upstreams: readonly string[]
+  /** The names whose addresses `upstreams` would get wrong, and the right addresses. */
+  readonly machine?: MachineHostEntry | undefined
 }
 
 /** The answer to a question, or the servers that have it. A rule may have changed its name. */
@@ -40,6 +43,7 @@ export class DnsResponder {
   readonly #deps: DnsDeps
   readonly #zone: ClusterDnsZone
   readonly #upstreams: readonly string[]
+  readonly #machine: MachineHostEntry | undefined
   #settings = dnsSettingsOf()
   #custom = customDnsOf()
   /** By the list of servers, so that each has its own cache and its own limit. */
@@ -47,12 +51,13 @@ export class DnsResponder {
 
   constructor(
     deps: DnsDeps,
-    { upstreams, ...zone }: DnsResponderOptions,
+    { upstreams, machine, ...zone }: DnsResponderOptions,
     view: ClusterDnsZone['view'],
   ) {
     this.#deps = deps
     this.#zone = { ...zone, view }
     this.#upstreams = upstreams
+    this.#machine = machine
   }
 
   configure(settings: DnsSettings): void {
@@ -117,6 +122,8 @@ export class DnsResponder {
     if (reply !== undefined) return { question, reply }
     const servers = this.#serversOf(name, block)
     if (servers === undefined) return failure
+    const own = servers === this.#upstreams ? machineReply(this.#machine, question) : undefined
+    if (own !== undefined) return { question, reply: own }
     // A block reaches the cluster's names by forwarding to the cluster's DNS.
     const isSelf = block !== main && servers.some((one) => this.#isSelf(one))
     return isSelf ? this.#route(question, transport, hops + 1) : { question, servers }
