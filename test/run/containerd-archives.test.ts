@@ -13,12 +13,12 @@ void test('an archive has only the platforms whose image is in it', async (t) =>
   t.strictSame((await readContents(createReadStream(file))).platforms, ['linux/arm64'])
 })
 
-void test("an import prefers the machine's platform to a 32-bit one, and refuses others", async (t) => {
+void test("an import prefers the machine's platform to a 32-bit one, and names others", async (t) => {
   const on = (arch: string, ...platforms: string[]) => importPlatformOf({ platforms }, arch)
   t.same(on('x64', 'linux/386', 'linux/amd64'), { best: 'linux/amd64', hasOthers: true })
   t.same(on('arm64', 'linux/amd64', 'linux/arm/v6'), { best: 'linux/arm/v6', hasOthers: false })
   t.same(on('x64'), { best: undefined, hasOthers: false }, 'containerd names what is wrong')
-  t.throws(() => on('x64', 'linux/arm64'), /only for linux\/arm64, .* --platform linux\/amd64/)
+  t.match(on('x64', 'linux/arm64').mismatch, /only for linux\/arm64, .* --platform linux\/amd64/)
 })
 
 void test("an archive in k3s's folder is imported again if it has changed, or its image is gone", async (t) => {

@@ -1,6 +1,6 @@
 // What k3s does to a host or a node, and `--like k3s` does not.
 import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import { unlessThrown } from '../../base/index.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { DROP_IN_DIR } from '../../run/containerd/drop-ins.ts'
@@ -8,7 +8,7 @@ import { K3S } from '../../run/like/index.ts'
 
 /** Each completes "Keelson does not". The reference's table has a row for each, in these words. */
 export const K3S_OMISSIONS: readonly string[] = [
-  'lengthen the timeouts of tracked connections',
+  'change the timeouts of tracked connections',
   "add rules to the host's firewall",
   'install kubectl, crictl and ctr',
   "read containerd's templates and drop-ins",
@@ -16,6 +16,7 @@ export const K3S_OMISSIONS: readonly string[] = [
   'pull the images of a list',
   'import archives while it runs',
   'import archives in bzip2 or lz4',
+  'run image credential providers',
   "read the kubelet's drop-ins",
   'free more disk space than eviction needs',
   'let pods set the sysctls for forwarding',
@@ -23,11 +24,12 @@ export const K3S_OMISSIONS: readonly string[] = [
   'use public name servers as a last resort',
   'serve UDP or IPv6 load balancers on loopback',
   'limit load balancers to labelled nodes',
+  'keep load balancers off tainted nodes',
 ]
 
 const CONTAINERD_ADVICE = `put the settings that you need into a file in ${DROP_IN_DIR} first`
 
-/** The files in k3s's data directory that users write, and that have no effect on Keelson. */
+/** The files that users write, and that have no effect here. A relative folder is k3s's own. */
 const UNREAD_FILES = [
   { dir: 'agent/etc/containerd', names: /^config(-v3)?\.toml\.tmpl$/, advice: CONTAINERD_ADVICE },
   { dir: 'agent/etc/containerd/config.toml.d', names: /\.toml$/, advice: CONTAINERD_ADVICE },
@@ -38,6 +40,11 @@ const UNREAD_FILES = [
     advice: 'pass the settings that you need as flags of keelson takeover',
   },
   {
+    dir: '/var/lib/rancher/credentialprovider',
+    names: /^config\.yaml$/,
+    advice: 'give the pods that pull from those registries an imagePullSecret first',
+  },
+  {
     dir: K3S.imagesDir,
     names: /\.(txt|tar\.bz2|tbz|tar\.lz4)$/i,
     advice:
@@ -45,16 +52,16 @@ const UNREAD_FILES = [
   },
 ]
 
-/** Names all omissions, and warns of each file in k3s's data directory that one of them affects. */
+/** Names all omissions, and warns of each file that one of them leaves unread. */
 export function judgeOmissions(dataDir: string): readonly HealthFinding[] {
   const { ok, warning } = verdictsOf('settings')
   const unread = UNREAD_FILES.flatMap(({ dir, names, advice }) =>
-    (unlessThrown(() => readdirSync(join(dataDir, dir))) ?? [])
+    (unlessThrown(() => readdirSync(resolve(dataDir, dir))) ?? [])
       .filter((name) => names.test(name))
       .map((name) => {
         return warning(
           'SettingIgnored',
-          `Keelson does not read ${join(dataDir, dir, name)}.`,
+          `Keelson does not read ${resolve(dataDir, dir, name)}.`,
           advice,
         )
       }),

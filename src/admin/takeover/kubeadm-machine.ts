@@ -193,6 +193,8 @@ function kubeletGiven(config: JsonObject): GivenSettingTexts {
     'allowed-unsafe-sysctls': textsIn(config, 'allowedUnsafeSysctls').join(),
     capacity: typeof config['maxPods'] === 'number' ? `pods=${config['maxPods']}` : '',
     'cluster-domain': textIn(config, 'clusterDomain'),
+    'container-log-max-files': scalarText(config['containerLogMaxFiles']),
+    'container-log-max-size': textIn(config, 'containerLogMaxSize'),
     'eviction-hard': pairs('evictionHard', '<'),
     'image-gc-high-threshold': scalarText(config['imageGCHighThresholdPercent']),
     'image-gc-low-threshold': scalarText(config['imageGCLowThresholdPercent']),

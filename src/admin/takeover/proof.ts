@@ -1,6 +1,7 @@
 // What works on a machine before a move, and whether it works again afterwards.
 import { networkInterfaces } from 'node:os'
 import { errorText, hostAndPort, sleep } from '../../base/index.ts'
+import { isLoopback } from '../../kube/api/addresses.ts'
 import { Pod, Service } from '../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'
@@ -33,8 +34,9 @@ export interface TakeoverBaseline {
   readonly pods: readonly PreTakeoverReadyPod[]
   /** Those at which a TCP connection from this machine was accepted. */
   readonly listeners: readonly ServiceListener[]
-  /** Missing in a journal of 0.5.0. */
+  /** Missing in a journal of 0.5.0, as are the machine's addresses. */
   readonly hostPorts?: readonly HostPortListener[]
+  readonly addresses?: readonly string[]
 }
 
 /** What does not work again, each as a clause. */
@@ -65,17 +67,19 @@ export async function takeBaseline(client: KubeClient, node: string): Promise<Ta
     }),
     listeners: (await tryAll(listeners)).open,
     hostPorts: (await tryAll(hostPorts)).open,
+    addresses,
   }
 }
 
 /** A baseline without the pods of these workloads. */
 export function withoutWorkloads(
-  { pods, listeners, hostPorts = [] }: TakeoverBaseline,
+  baseline: TakeoverBaseline,
   workloads: readonly string[],
 ): TakeoverBaseline {
+  const { pods, hostPorts = [] } = baseline
   const stays = ({ workload }: { readonly workload: string }): boolean =>
     !workloads.includes(workload)
-  return { pods: pods.filter(stays), listeners, hostPorts: hostPorts.filter(stays) }
+  return { ...baseline, pods: pods.filter(stays), hostPorts: hostPorts.filter(stays) }
 }
 
 /** Such as `Deployment shop/web`. A node may not read the owners, so the names must tell. */
@@ -150,20 +154,30 @@ async function lacksOf(
   const pods = lackingPods(baseline, all?.items ?? own.items, all !== undefined)
   if (pods.length > 0) return { pods, listeners: [] }
   const services = (await client.list(Service)).items
-  const wanted = baseline.listeners.filter(({ service, servicePort }) => {
-    const { spec } = services.find(({ metadata }) => keyOf(metadata) === service) ?? {}
-    return spec?.ports?.some(({ port }) => port === servicePort)
+  const present = lastingAddresses(networkInterfaces())
+  // An address of a VPN or a temporary one may have gone since, unless a Service's status has it.
+  const isGone = (host: string): boolean =>
+    baseline.addresses?.includes(host) === true && !present.includes(host)
+  const serviceOf = (key: string): Service | undefined =>
+    services.find(({ metadata }) => keyOf(metadata) === key)
+  const wanted = baseline.listeners.filter(({ service, servicePort, host }) => {
+    const { spec, status } = serviceOf(service) ?? {}
+    const isExpected = !isGone(host) || status?.loadBalancer.ingress?.some(({ ip }) => ip === host)
+    return isExpected && spec?.ports?.some(({ port }) => port === servicePort)
   })
-  const listeners = (await tryAll(wanted)).closed.map(({ service, host, port }) => ({
-    service,
-    lack: `the Service ${service} does not answer at ${hostAndPort(host, port)}`,
-  }))
-  return { pods: await lackingHostPorts(baseline, own.items), listeners }
+  const listeners = (await tryAll(wanted)).closed.map(({ service, host, port }) => {
+    const lacksNodePorts = serviceOf(service)?.spec.allocateLoadBalancerNodePorts === false
+    const cause = isLoopback(host) && lacksNodePorts ? ', where it needs node ports' : ''
+    const lack = `the Service ${service} does not answer at ${hostAndPort(host, port)}${cause}`
+    return { service, lack }
+  })
+  const hostPorts = (baseline.hostPorts ?? []).filter(({ host }) => !isGone(host))
+  return { pods: await lackingHostPorts(hostPorts, own.items), listeners }
 }
 
 /** A port is no longer wanted if its pod has left the node, or has stopped asking for it. */
 async function lackingHostPorts(
-  { hostPorts = [] }: TakeoverBaseline,
+  hostPorts: readonly HostPortListener[],
   pods: readonly Pod[],
 ): Promise<readonly string[]> {
   const wanted = hostPorts.filter(({ workload, port }) =>

@@ -58,10 +58,11 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
     throw new InvalidArgumentError('- reads a pipe, as in docker save IMAGE | keelson image load -')
   }
   const machine = await openMachine(flags)
+  const warn = (text: string): void => console.error(`warning: ${text}`)
   if (process.stderr.isTTY) console.error('loading the archive ...')
   const images = await (machine === undefined
     ? loadIntoRegistry(file, flags)
-    : machine.load(file === '-' ? process.stdin : file, flags.name))
+    : machine.load(file === '-' ? process.stdin : file, { name: flags.name, warn }))
   const rows = images.map((image) => [image.name, image.digest])
   const lines = images.map((image) => `loaded ${image.name} (${image.digest})`)
   await report(lines, { json: { images }, head: ['name', 'digest'], rows }, flags.output)

@@ -69,6 +69,8 @@ export interface ResolvedAgentSettings extends Pick<
   readonly hasOwnRuntime?: boolean
   /** True for a node of `keelson up`, which changes no setting of the kernel that it shares. */
   readonly sharesHost?: boolean
+  /** The names of images that are never collected. */
+  readonly keptImages?: readonly string[]
   /** The ranges of Services, where the cluster's settings tell them. */
   readonly serviceCidr?: string | undefined
   /** What the machine adds to its Node. */
@@ -387,6 +389,7 @@ export class ContainerdNodeAgent {
       report: (pod, event) => pods.report(pod, event),
       hasErasable: () => hasUnusedVolume(flags.rootDir),
       logPolicy: { fileBytesMax: flags.containerLogMaxSize, filesMax: flags.containerLogMaxFiles },
+      keptImages: this.#setup.keptImages,
       imagePolicy: { high: flags.imageGcHighThreshold, low: flags.imageGcLowThreshold },
     })
   }

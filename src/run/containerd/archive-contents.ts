@@ -10,6 +10,8 @@ export interface ImageArchiveContents {
   /** The id of each image, which is the digest of its configuration. */
   readonly ids: readonly string[]
   readonly platforms: readonly string[]
+  /** Whether an index names platforms. containerd checks the platform only then. */
+  readonly listsPlatforms: boolean
 }
 
 /** Reads a whole archive. It leaves out what is damaged, since containerd names that. */
@@ -35,25 +37,39 @@ export async function readContents(archive: AsyncIterable<Buffer>): Promise<Imag
   for (const [digest, platform] of listed) {
     if (present.has(digest)) platforms.add(platformOf(platform))
   }
-  return { ids: [...ids], platforms: [...platforms].filter((one) => one !== undefined) }
+  return {
+    ids: [...ids],
+    platforms: [...platforms].filter((one) => one !== undefined),
+    listsPlatforms: listed.size > 0,
+  }
+}
+
+/** How to import an archive on a machine. */
+export interface ImportPlatformChoice {
+  /** For `ctr import --platform`. */
+  readonly best: string | undefined
+  /** Whether the archive has further platforms that run here. */
+  readonly hasOthers: boolean
+  /** Says what to do if the archive has no image for this machine. */
+  readonly mismatch?: string
 }
 
 /**
- * The value for `ctr import --platform`, and whether the archive has other platforms that run here.
- * Without that flag, containerd also wants the 32-bit image that an index lists, which the archives
- * of official images lack. Throws if no image would run on this machine.
+ * Without `--platform`, containerd also wants the 32-bit image that an index lists, which the
+ * archives of official images lack.
  */
 export function importPlatformOf(
   { platforms }: Pick<ImageArchiveContents, 'platforms'>,
   arch: string = process.arch,
-): { readonly best: string | undefined; readonly hasOthers: boolean } {
+): ImportPlatformChoice {
   const runnable = runnablePlatforms(arch)
   const [best, other] = runnable.filter((platform) => platforms.includes(platform))
-  if (best !== undefined || platforms.length === 0) return { best, hasOthers: other !== undefined }
-  throw new Error(
+  const choice = { best, hasOthers: other !== undefined }
+  if (best !== undefined || platforms.length === 0) return choice
+  const mismatch =
     `the archive has images only for ${listText(platforms)}, and this machine runs ` +
-      `${runnable[0]}; pull or build the image with --platform ${runnable[0]}, and save it again`,
-  )
+    `${runnable[0]}; pull or build the image with --platform ${runnable[0]}, and save it again`
+  return { ...choice, mismatch }
 }
 
 async function* smallFiles(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -34,6 +34,13 @@ export interface ContainerdImageStoreOptions {
   readonly scratchDir: string
 }
 
+/** Options of {@link ContainerdImageStore.load}. */
+export interface ContainerdImageLoadOptions {
+  /** A further name for the archive's only image. */
+  readonly name?: string | undefined
+  readonly warn?: ((text: string) => void) | undefined
+}
+
 /** The images of a running containerd. */
 export class ContainerdImageStore {
   readonly #socket: string
@@ -61,14 +68,14 @@ export class ContainerdImageStore {
     await this.#journal.undoEarlierBoots(callsOf(cri)).finally(() => cri.close())
   }
 
-  /** Imports an archive from a path or a pipe. `name` is a further name for its only image. */
+  /** Imports an archive from a path or a pipe. */
   async load(
     source: string | AsyncIterable<Buffer>,
-    name?: string,
+    { name, warn }: ContainerdImageLoadOptions = {},
   ): Promise<readonly ContainerdImageName[]> {
     await using archive = await openArchive(source, this.#scratchDir)
     const images = [
-      ...(await this.#importDurably(archive)).matchAll(/^unpacking (\S+) \((\S+)\)/gm),
+      ...(await this.#importDurably(archive, warn)).matchAll(/^unpacking (\S+) \((\S+)\)/gm),
     ].map(([, found = '', digest = '']) => ({ name: found, digest }))
     const [first] = images
     if (first === undefined)
@@ -111,11 +118,17 @@ export class ContainerdImageStore {
   }
 
   /** Each image is in the journal from before containerd has it until its files are on disk. */
-  async #importDurably(archive: FileHandle): Promise<string> {
+  async #importDurably(
+    archive: FileHandle,
+    warn: ContainerdImageLoadOptions['warn'],
+  ): Promise<string> {
     // An agent that has its sandbox image needs no tar library.
     const { importPlatformOf, readContents } = await import('./archive-contents.ts')
     const contents = await readContents(tarIn(archive))
-    const { best, hasOthers } = importPlatformOf(contents)
+    const { best, hasOthers, mismatch } = importPlatformOf(contents)
+    if (mismatch !== undefined && contents.listsPlatforms) throw new Error(mismatch)
+    // Such an image may run all the same: a cross-build mislabels it, or the host emulates it.
+    if (mismatch !== undefined) warn?.(mismatch)
     // containerd would otherwise reuse the damaged layers.
     await this.#journal.awaitRecovery()
     const cri = new CriClient(this.#socket)

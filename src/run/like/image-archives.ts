@@ -18,15 +18,16 @@ interface ArchiveImport {
 }
 
 /**
- * Imports each archive in a folder, in the order of their names. `recordFile` lets it skip an
+ * Imports each archive below a folder, in the order of their names. `recordFile` lets it skip an
  * archive that has not changed, if the node still has its images. A bad archive is only logged.
+ * Resolves with the names of all their images.
  */
 export async function importArchives(
   images: Pick<ContainerdImageStore, 'list' | 'load'>,
   folder: string,
   recordFile: string,
   log: Log,
-): Promise<void> {
+): Promise<readonly string[]> {
   const before = new Map(Object.entries(parseRecord(textOrEmpty(recordFile)) ?? {}))
   const present = new Set((await images.list()).map(({ name }) => name))
   const importOne = async (file: string): Promise<ArchiveImport> => {
@@ -35,12 +36,14 @@ export async function importArchives(
     const known = before.get(file) as ArchiveImport | undefined
     if (known?.stamp === stamp && known.names.every((name) => present.has(name))) return known
     log.info('importing an image archive', { file })
-    const names = (await images.load(file)).map(({ name }) => name)
+    const names = (await images.load(file, { warn: (text) => log.warn(text, { file }) })).map(
+      ({ name }) => name,
+    )
     // The list of images has only tags.
     return { stamp, names: names.filter((name) => !name.includes('@')) }
   }
   const imports: Record<string, ArchiveImport> = {}
-  for (const name of (await readdir(folder)).toSorted()) {
+  for (const name of (await readdir(folder, { recursive: true })).toSorted()) {
     const file = join(folder, name)
     if (PULL_LIST.test(name)) log.warn('a list of images to pull has no effect', { file })
     if (!ARCHIVE.test(name)) continue
@@ -51,4 +54,5 @@ export async function importArchives(
     }
   }
   await replaceFile(recordFile, encodeJson(imports))
+  return Object.values(imports).flatMap(({ names }) => names)
 }

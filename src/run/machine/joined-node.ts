@@ -59,7 +59,7 @@ async function runJoinedNode(machine: MachineRecord, url: string): Promise<void>
     if (hasOwnRuntime) await awaitContainerd(deps.signal)
     const health = new NodeHealthTracker()
     const annotations = { [PROOF_IMAGE]: (await loadPause(deps, machine, health)) ?? '' }
-    if (hasOwnRuntime) await loadK3sImages(deps, machine)
+    const keptImages = hasOwnRuntime ? await loadK3sImages(deps, machine) : []
     const found = hasOwnRuntime ? findRuntimes() : []
     const labels = Object.fromEntries(found.map(({ handler }) => [RUNTIME_LABEL + handler, 'true']))
     const ownedLabels = hasOwnRuntime ? HANDLERS.map((handler) => RUNTIME_LABEL + handler) : []
@@ -67,7 +67,8 @@ async function runJoinedNode(machine: MachineRecord, url: string): Promise<void>
     const { podTokens } = rotation
     const serviceCidr = inForce(machine.settings)['service-cluster-ip-range'] ?? undefined
     const own = { hasOwnRuntime, podTokens, serviceCidr, onServing, labels, annotations, health }
-    await runNode(deps, { ...machine, ...certificates.serving(), ...own, ownedLabels, access })
+    const setup = { ...machine, ...certificates.serving(), ...own, ownedLabels, keptImages, access }
+    await runNode(deps, setup)
   }
   await Promise.all([
     // A member signs for itself: it has the CA, and its address would never be approved.

@@ -69,17 +69,24 @@ export async function loadPause(
   return pauseImage()
 }
 
-/** On a machine that is like k3s, imports the archives in k3s's folder of images. Never rejects. */
-export async function loadK3sImages(deps: KubeClientDeps, machine: MachineRecord): Promise<void> {
+/**
+ * On a machine that is like k3s, imports the archives in k3s's folder of images, and resolves with
+ * the names of their images. Never rejects.
+ */
+export async function loadK3sImages(
+  deps: KubeClientDeps,
+  machine: MachineRecord,
+): Promise<readonly string[]> {
   const likeness = likenessOf(machine.flags.like)
-  if (likeness === undefined) return
+  if (likeness === undefined) return []
   const folder = machine.flags.k3sImages ?? join(likeness.dataDir, likeness.imagesDir)
-  if (!existsSync(folder)) return
+  if (!existsSync(folder)) return []
   try {
     const images = await openRecovered(deps, machine)
-    await importArchives(images, folder, join(machine.dir, FILES.k3sImports), deps.log)
+    return await importArchives(images, folder, join(machine.dir, FILES.k3sImports), deps.log)
   } catch (error) {
     deps.log.warn('cannot import the image archives', { folder, error: errorText(error) })
+    return []
   }
 }
 

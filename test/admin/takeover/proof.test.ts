@@ -28,6 +28,15 @@ void test('the proof of a takeover fails if a load balancer no longer answers on
   t.match((await awaitBaseline(onlySite, before, 0)).listeners, [
     { lack: `the Service default/site does not answer at 127.0.0.1:${port}` },
   ])
+  // No interface has this address, as if a VPN had been removed.
+  const host = '127.0.0.9'
+  const listeners = before.baseline.listeners.map((one) => ({ ...one, host }))
+  const later = { node: 'n', baseline: { pods: [], listeners, addresses: [host] } }
+  t.strictSame(
+    (await awaitBaseline(onlySite, later, 0)).listeners,
+    [],
+    'a lost address is left out',
+  )
 })
 
 void test('the proof tries all addresses of a machine but those of the old pod network', async (t) => {

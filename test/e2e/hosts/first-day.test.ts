@@ -6,7 +6,10 @@ import { test } from 'tap'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
-import { DELETED_FILES } from '../../../src/verify/workloads/published-image.ts'
+import {
+  DELETED_FILES,
+  writePublishedArchive,
+} from '../../../src/verify/workloads/published-image.ts'
 import { PATIENCE_MS } from '../../harness/contents.ts'
 import { startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
@@ -121,15 +124,27 @@ void test(
       t.equal(await runLoaded('pipe', 'pipe.test/app:1'), 'pipe.test/app:1')
     })
 
-    await t.test('a 32-bit image loads, and one for another platform is refused', async (t) => {
-      const load = async (arch: string): Promise<string> => {
-        const rootDir = t.testdir({ file: arch })
-        await writeImageArchive(join(dir, 'image.tar'), { name: `${arch}:1`, rootDir, arch })
-        return host.keelson('image', 'load', join(dir, 'image.tar'))
+    await t.test('a 32-bit image loads, and one for another platform is named', async (t) => {
+      const rootDir = t.testdir({ file: '' })
+      const file = join(dir, 'image.tar')
+      const load = async (
+        write: typeof writePublishedArchive | typeof writeImageArchive,
+        arch: string,
+      ) => {
+        await write(file, { name: `${arch}:1`, rootDir, arch })
+        return host.keelsonWithErrors('image', 'load', file)
       }
-      t.match(await load(process.arch === 'arm64' ? 'arm' : 'ia32'), /^loaded /)
-      await t.rejects(load('s390x'), /only for linux\/s390x, .* with --platform linux\//)
+      const advice = /only for linux\/s390x, .* with --platform linux\//
+      t.match(
+        await load(writePublishedArchive, process.arch === 'arm64' ? 'arm' : 'ia32'),
+        /^loaded /,
+      )
+      t.match(await load(writePublishedArchive, 's390x'), advice)
       t.notMatch(await host.keelson('image', 'list'), 's390x')
+      // Without an index the platform may only be mislabelled, and earlier releases load it.
+      const said = await load(writeImageArchive, 's390x')
+      t.match(said, advice)
+      t.match(said, /^warning: .*\nloaded /)
     })
 
     await t.test("the archives in k3s's folder are imported, and a bad one is named", async (t) => {
@@ -164,6 +179,7 @@ void test(
         const get = () => host.shell(`curl -s --noproxy '*' -m2 http://${address}:8000 || :`)
         return until(`${address} says ${text}`, async () => (await get()) === text, PATIENCE_MS)
       }
+      await host.shell('busybox httpd -h /run -p 127.0.0.53:8000')
       await kubectl('create -f -', pod('web', serve('pod', '80')))
       await kubectl('expose pod/web --type=LoadBalancer --port=8000 --target-port=80')
       for (const address of [ip, SECOND_ADDRESS, '127.0.0.1']) await answers(address, 'pod')

@@ -124,6 +124,7 @@ function rig(
   const round = async (afterSeconds = 10): Promise<void> => {
     await clock.advanceAtRest(afterSeconds * 1000)
     await upkeep.round()
+    await upkeep.rotation
   }
   /** Gives a pod its final status, and then cleans it up unless it `lingers`. */
   const end = (uid: string, { lingers = false } = {}): void => {

@@ -14,9 +14,10 @@ const RECHECK_MS = 5000
 const LISTENING = { TCP: '0A', UDP: '07' }
 /** 127.0.0.0/8, also mapped to IPv6, and ::1, in the byte order of x86-64 and arm64. */
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/
+const LOCALHOST = /^(0{16}FFFF0000)?0100007F$/
 const AT_NODES = 'at nodes'
 
-/** Where programs of the host listen at a port: nowhere, only on loopback, or also elsewhere. */
+/** Where the host listens at a port. `loopback` is 127.0.0.1 alone, and not 127.0.0.53. */
 type HostPortUse = 'none' | 'loopback' | 'outside'
 
 /** Options of {@link FreeHostPorts}. */
@@ -56,7 +57,7 @@ export class FreeHostPorts {
     return this.#ports.has(port) && this.#ports.get(port) !== 'outside'
   }
 
-  /** Whether a port is free on loopback too. */
+  /** Whether a port is free at 127.0.0.1 too. */
   hasOnLoopback(port: string): boolean {
     return this.#ports.get(port) === 'none'
   }
@@ -131,13 +132,14 @@ async function hostPorts(): Promise<Map<string, HostPortUse>> {
       const rows = (text ?? '').matchAll(new RegExp(`: (\\w+):(\\w{4}) \\S+ ${state} `, 'g'))
       return [...rows].map(([, address = '', port = '']) => ({
         port: portName({ protocol, port: parseInt(port, 16) }),
-        isOnLoopback: LOOPBACK.test(address),
+        address,
       }))
     }),
   )
   const uses = new Map<string, HostPortUse>()
-  for (const { port, isOnLoopback } of (await Promise.all(lists)).flat()) {
-    if (uses.get(port) !== 'outside') uses.set(port, isOnLoopback ? 'loopback' : 'outside')
+  for (const { port, address } of (await Promise.all(lists)).flat()) {
+    if (!LOOPBACK.test(address)) uses.set(port, 'outside')
+    else if (LOCALHOST.test(address) && !uses.has(port)) uses.set(port, 'loopback')
   }
   return uses
 }

@@ -79,10 +79,11 @@ function addExternal(rules: ServiceNftRules, port: ProxiedServicePort, clusterCi
     rules.elements.push({ set: 'node-ports', key: `${protocol} . ${port.port}`, verdict: atNode() })
   }
   if (port.isAtLoopback) {
-    // A packet cannot leave loopback, so it goes to the agent's relay of the node port.
+    // A packet cannot leave loopback, so it goes to the agent's relay of the node port. That is
+    // open to the same clients, whatever the source ranges say.
     const toRelay = `meta l4proto tcp dnat to ${LOCALHOST}:${nodePort}`
-    const guarded = guard('loopback-sources', addChain(rules, `loopback/${id}`, [toRelay]))
-    rules.elements.push({ set: 'external-ports', key: keyAt(LOCALHOST, port), verdict: guarded })
+    const relayed = addChain(rules, `loopback/${id}`, [toRelay])
+    rules.elements.push({ set: 'external-ports', key: keyAt(LOCALHOST, port), verdict: relayed })
   }
   for (const address of balancerIps) {
     const guarded = guard('sources', verdict)

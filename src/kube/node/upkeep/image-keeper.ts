@@ -6,7 +6,7 @@ import type { NodeHousekeepingDeps } from './parts.ts'
 
 type ImageGcDeps = Pick<
   NodeHousekeepingDeps,
-  'cri' | 'clock' | 'log' | 'pods' | 'health' | 'rootDir'
+  'cri' | 'clock' | 'log' | 'pods' | 'health' | 'rootDir' | 'keptImages'
 >
 
 /** Reports the node's images, and removes those that nothing needs when the disk is short. */
@@ -27,7 +27,7 @@ export class ImageGcManager {
 
   /** Reads the runtime's images, and notes which ones containers use. */
   async refresh(): Promise<void> {
-    const { cri, clock, health } = this.#parts
+    const { cri, clock, health, keptImages = [] } = this.#parts
     if (this.#dir === undefined) {
       const dir = (await cri.call('ImageFsInfo', {})).imageFilesystems?.[0]?.fsId?.mountpoint
       if (dir !== undefined && existsSync(dir)) this.#dir = dir
@@ -41,10 +41,11 @@ export class ImageGcManager {
     const seenAt = this.#hasListed ? now : -Number.MAX_SAFE_INTEGER
     this.#hasListed = true
     this.#records = images.map((image) => {
-      const { id = '', size = 0, repoDigests = [], pinned } = image
+      const { id = '', size = 0, repoTags = [], repoDigests = [], pinned } = image
       const isUsed = [id, ...repoDigests].some((name) => used.has(name))
       const { firstSeenAt = seenAt, lastUsedAt } = known.get(id) ?? {}
-      const isNeeded = isUsed || pinned === true || isLoaded(image)
+      const isKept = pinned === true || repoTags.some((name) => keptImages.includes(name))
+      const isNeeded = isUsed || isKept || isLoaded(image)
       return { id, size, firstSeenAt, lastUsedAt: isUsed ? now : lastUsedAt, isNeeded }
     })
     health.update({ images: listedImages(images) })

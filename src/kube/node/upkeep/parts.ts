@@ -40,6 +40,8 @@ export interface NodeHousekeepingDeps extends Pick<KubeClientDeps, 'clock' | 'lo
   /** How long a pressure condition outlasts its cause, so that it does not flap. */
   readonly transitionMs: number
   readonly imagePolicy: ImageGcPolicy
+  /** The names of images that stay even if no pod uses them. */
+  readonly keptImages?: readonly string[] | undefined
   readonly logPolicy: ContainerLogPolicy
   /** Measures the mounted volumes of the built-in driver. */
   readonly localVolumes?: () => Promise<readonly LocalVolumeDiskUsage[]>

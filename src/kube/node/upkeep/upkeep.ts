@@ -27,6 +27,7 @@ export class NodeHousekeeping {
   readonly #diskWatch: DiskFillingPodDetector
   /** The tasks whose last round failed, which has been logged. */
   readonly #failing = new Set<string>()
+  #rotation: Promise<void> | undefined
   #imagesDueAt = -Infinity
   #imagesInUse = ''
   #wasDiskShort = false
@@ -46,9 +47,17 @@ export class NodeHousekeeping {
     }
   }
 
+  /** The rotation of logs that a round has begun, until it is over. */
+  get rotation(): Promise<void> | undefined {
+    return this.#rotation
+  }
+
   /** Does each task once. Never rejects. */
   async round(): Promise<void> {
-    await this.#attempt('rotate logs', () => this.#rotateLogs())
+    // Compressing a flooded log takes long, and eviction must not wait for it.
+    this.#rotation ??= this.#attempt('rotate logs', () => this.#rotateLogs()).finally(() => {
+      this.#rotation = undefined
+    })
     await this.#attempt('collect images', () => this.#keepImages())
     await this.#attempt('check for eviction', () => this.#relieve())
     await this.#attempt('find what fills the disk', () => this.#diskWatch.check(this.#diskRoom()))
