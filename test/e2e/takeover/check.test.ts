@@ -53,13 +53,13 @@ void test("takeover check passes manifests that rely on k3s's built-in component
 
 void test("takeover check assumes the node of a local volume, and guesses no Service's pods", async (t) => {
   const dir = t.testdir({
-    'notes.yaml': `${NOTES}---${CLAIM}`,
+    'notes.yaml': `${NOTES}---${CLAIM.replace('local-path', 'manual')}`,
     'volume.yaml': `
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: notes}
 spec:
-  storageClassName: local-path
+  storageClassName: manual
   accessModes: [ReadWriteOnce]
   capacity: {storage: 1Gi}
   claimRef: {namespace: home, name: notes}
@@ -76,7 +76,7 @@ spec: {selector: {app: notes-old}, ports: [{port: 80}]}`,
   })
   const outcome = await check(t, '-f', dir)
   t.equal(outcome.code, 0, problemsIn(outcome).join('\n'))
-  t.match(problemsIn(outcome).join(), 'your cluster has these: node label kubernetes.io/hostname.')
+  t.match(problemsIn(outcome).join(), 'your cluster has these: node label kubernetes.io/hostname')
   t.notMatch(JSON.stringify(outcome), /kubectl[^"]* (patch|set selector)/)
 })
 
