@@ -3,6 +3,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { version } from './checkout.mjs'
 import { run } from './programs.mjs'
+import { NODE_LIBRARIES } from './system-packages.mjs'
 import { installTree } from './tree.mjs'
 
 /** For dpkg, only a tilde makes 0.4.0-dev older than 0.4.0. */
@@ -15,7 +16,8 @@ export function makeDeb(file, tree, target, compression) {
   const size = Number.parseInt(run(deb, 'du', '-sk', '.'))
   cpSync(new URL('deb', import.meta.url), join(deb, 'DEBIAN'), { recursive: true })
   const fields = { version: debVersion, size, architecture: target.debian }
-  const ofNode = existsSync(join(tree, 'node/lib/libstdc++.so.6')) ? '' : 'libstdc++6, '
+  const hasLibraries = existsSync(join(tree, 'node/lib/libstdc++.so.6'))
+  const ofNode = hasLibraries ? '' : `${NODE_LIBRARIES.join(', ')}, `
   const control = readFileSync(join(deb, 'DEBIAN/control'), 'utf8')
     .replace(/\{(\w+)\}/g, (_, name) => fields[name])
     .replace(/^Depends: /m, `Depends: ${ofNode}`)

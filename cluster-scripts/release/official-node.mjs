@@ -28,7 +28,7 @@ function filesIn(archive) {
   }
 }
 
-/** Copies `bin/node` to `dir`, and returns its components. It needs the host's libstdc++. */
+/** Copies `bin/node` to `dir`, and returns its components. It needs `NODE_LIBRARIES`. */
 export function copyOfficialNode(dir, { archive, folder, version, arch }, work) {
   run(work, 'tar', '--force-local', '-xf', archive, `${folder}/bin/node`, `${folder}/LICENSE`)
   cpSync(join(work, folder, 'bin/node'), join(dir, 'bin/node'), { dereference: true })

@@ -5,6 +5,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { run } from './programs.mjs'
 
+/** What the Node project's builds need beside glibc. conda-forge's bring their own libraries. */
+export const NODE_LIBRARIES = ['libatomic1', 'libstdc++6']
+
 const OWN_APT = fileURLToPath(new URL('own-apt.sh', import.meta.url))
 const UNPACK = 'dpkg-deb --fsys-tarfile "$0" | tar -x --keep-directory-symlink'
 
@@ -17,7 +20,7 @@ export function fetchSystemPackages(target, work) {
   mkdirSync(dir)
   const apt = (...args) => run(dir, 'sh', OWN_APT, dir, target.debian, ...args)
   apt('update', '--error-on=any')
-  apt('install', '--download-only', '--no-install-recommends', 'libstdc++6', 'busybox-static')
+  apt('install', '--download-only', '--no-install-recommends', ...NODE_LIBRARIES, 'busybox-static')
   apt('download', 'libc6-dev')
   return {
     base: unpack(join(dir, 'archives'), join(work, 'base')),

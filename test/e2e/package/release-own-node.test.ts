@@ -66,6 +66,14 @@ test(
       readFileSync(fileOf(`${process.arch}.cdx.json`), 'utf8'),
       `pkg:generic/nodejs@${version}`,
     )
-    t.match(await runProgram(['dpkg-deb', '--field', fileOf('.deb'), 'Depends']), 'libstdc++6')
+    const depends = await runProgram(['dpkg-deb', '--field', fileOf('.deb'), 'Depends'])
+    const inImage = readFileSync(fileOf('.oci.cdx.json'), 'utf8')
+    const linked = await runProgram(['readelf', '-d', node ?? ''])
+    const beyondGlibc = /\[(lib(?!c\.|m\.|dl\.|pthread\.|gcc_s\.)[\w+]+)\.so\.(\d+)\]/g
+    for (const [, library, major] of linked.matchAll(beyondGlibc)) {
+      t.match(depends, `${library}${major}`, `the .deb depends on ${library}`)
+      t.match(inImage, `"${library}${major}"`, `the image has ${library}`)
+    }
+    t.match(depends, 'libstdc++6')
   },
 )
