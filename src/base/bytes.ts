@@ -57,13 +57,20 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end: number = bytes.
 /** The inverse of {@link bytesToLatin1}. */
 export function latin1ToBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)
-  latin1Write.call(bytes, text, 0, text.length)
+  writeLatin1(bytes, 0, text)
   return bytes
 }
 
+/**
+ * V8 keeps an array of up to this size in its heap. Node's write would first move it out, and a
+ * garbage collection at that moment aborts the process.
+ */
+const IN_HEAP_BYTES_MAX = 64
+
 /** Writes `text` as latin1 into `bytes` at `at`. It must fit. */
 export function writeLatin1(bytes: Uint8Array, at: number, text: string): void {
-  latin1Write.call(bytes, text, at, text.length)
+  if (bytes.length > IN_HEAP_BYTES_MAX) latin1Write.call(bytes, text, at, text.length)
+  else for (let from = 0; from < text.length; from++) bytes[at + from] = text.charCodeAt(from)
 }
 
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1

@@ -5,8 +5,17 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 /** The young generation stops growing at 4 MiB, of which V8 reports a little less as usable. */
 const YOUNG_BYTES = 3 * 1024 * 1024
 
+/**
+ * Optimized code calls some of Node's functions directly, such as `Buffer.byteLength` and `write`.
+ * If one of them causes a garbage collection, the V8 of Node 26 can abort the process.
+ */
+export function avoidFastApiCalls(): void {
+  setFlagsFromString('--no-turbo-fast-api-calls')
+}
+
 /** For a member. */
 export function tuneEngine(): void {
+  avoidFastApiCalls()
   // V8 counts buffers, of which a put allocates ten times its size. It would start a full
   // collection after a few megabytes, although the next scavenge frees them.
   setFlagsFromString('--heap-growing-percent=200')
@@ -47,11 +56,13 @@ export function collectYoungAtOnce(): void {
 
 /** For a control plane. Its heap is mostly a cache, which V8 would let grow fourfold. */
 export function tuneEngineForObjects(): void {
+  avoidFastApiCalls()
   setFlagsFromString('--heap-growing-percent=100')
 }
 
 /** For an agent, `up` and a vote-only member, to which a small heap matters more than speed. */
 export function tuneEngineForSize(): void {
+  avoidFastApiCalls()
   collectYoungAtOnce()
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--optimize-for-size')

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { avoidFastApiCalls } from '../../run/supervisor/tune-engine.ts'
 import { replayMembers, runMembers } from './members/command.ts'
 import { runModelSeeds } from './model-command.ts'
 import { replayCores, runCores } from './raft/command.ts'
@@ -33,6 +34,7 @@ export async function runSim(
   args: readonly string[],
   withHelp = (command: Command): Command => command,
 ): Promise<number> {
+  avoidFastApiCalls()
   try {
     const command = withHelp(program()).parse(args, { from: 'user' })
     const flags: SimCommandFlags = command.opts()
