@@ -119,6 +119,7 @@ function rig(
     soft,
     transitionMs: 60_000,
     logPolicy: { fileBytesMax: 10 * MIB, filesMax: 5 },
+    keptImages: ['kept'],
     imagePolicy: { high: 100, low: 80 },
   })
   const round = async (afterSeconds = 10): Promise<void> => {
@@ -310,6 +311,14 @@ void test('image GC spares a new image for two minutes, but not one present at s
   t.ok(images.has('new'))
   await round()
   t.notOk(images.has('new'))
+})
+
+void test("image GC spares an image of k3s's folder, although it looks pulled", async (t) => {
+  const { images, round } = rig(t, [], 'nodefs.available<1Ei')
+  const repoDigests = ['kept@sha256:1']
+  images.set('kept', { id: 'kept', size: 9, repoTags: ['kept'], repoDigests, pinned: false })
+  await round()
+  t.same([images.has('kept'), images.has('spare')], [true, false])
 })
 
 void test('image GC frees the disk from 85% to 80% usage, least recently used images first', async (t) => {
