@@ -1,11 +1,11 @@
 // An import reads its archive twice, which a pipe does not allow.
 import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { open, stat, unlink, writeFile, type FileHandle } from 'node:fs/promises'
+import { open, unlink, writeFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
+import { archiveSize } from '../../kube/addons/images/archive-size.ts'
 import { decompressed } from '../../kube/addons/images/compression.ts'
-import { ifExists } from '../../os/index.ts'
 
 const CHUNK_BYTES = 2 ** 20
 
@@ -15,13 +15,8 @@ export async function openArchive(
   scratchDir: string,
 ): Promise<FileHandle> {
   if (typeof source !== 'string') return copyOf(source, scratchDir)
-  const stats = await ifExists(stat(source))
-  if (stats === undefined) throw new Error(`${source} does not exist`)
-  if (stats.isDirectory()) {
-    const advice = `tar -C ${source} -c . | keelson image load -`
-    throw new Error(`${source} is a directory: for an OCI layout, use ${advice}`)
-  }
-  return stats.isFile() ? open(source) : copyOf(createReadStream(source), scratchDir)
+  const isPipe = (await archiveSize(source)) === undefined
+  return isPipe ? copyOf(createReadStream(source), scratchDir) : open(source)
 }
 
 /** The tar archive in a file, from its start. */

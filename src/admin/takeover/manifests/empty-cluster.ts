@@ -1,5 +1,6 @@
 // The objects of a new cluster that is like k3s.
 import { randomUUID } from 'node:crypto'
+import { ociArchitecture } from '../../../kube/addons/images/platform.ts'
 import { Namespace, Node } from '../../../kube/api/generated/core.ts'
 import { IngressClass } from '../../../kube/api/generated/networking.ts'
 import { PriorityClass } from '../../../kube/api/generated/scheduling.ts'
@@ -29,7 +30,7 @@ export function emptyCluster(): readonly KubeObject[] {
       ...(at === 0 && K3S.roleLabels),
       'kubernetes.io/hostname': name,
       'kubernetes.io/os': 'linux',
-      'kubernetes.io/arch': process.arch === 'arm64' ? 'arm64' : 'amd64',
+      'kubernetes.io/arch': ociArchitecture(),
     }
     const status = {
       capacity,

@@ -1,8 +1,7 @@
 import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
-import { ifExists } from '../../../os/index.ts'
 import { ImageArchiveFiles } from './archive-files.ts'
 import type { VerifiedTarballImage } from './archive-image.ts'
+import { archiveSize } from './archive-size.ts'
 import { readDockerArchive } from './docker-archive.ts'
 import { ImageError } from './image-error.ts'
 import { nameIn, repositoryOf, storedName, tagOf } from './names.ts'
@@ -45,7 +44,7 @@ async function* chunksOf(
   file: string | AsyncIterable<Buffer>,
   onProgress: LoadImageArchiveOptions['onProgress'],
 ): AsyncGenerator<Buffer> {
-  const total = typeof file === 'string' ? await sizeOf(file) : undefined
+  const total = typeof file === 'string' ? await archiveSize(file) : undefined
   const input: AsyncIterable<Buffer> =
     typeof file === 'string' ? createReadStream(file, { highWaterMark: 1024 * 1024 }) : file
   let done = 0
@@ -55,16 +54,6 @@ async function* chunksOf(
     onProgress?.(done, total)
   }
   if (done === 0) throw new ImageError('archive', 'not an image archive: the input is empty')
-}
-
-async function sizeOf(path: string): Promise<number | undefined> {
-  const stats = await ifExists(stat(path))
-  if (stats === undefined) throw new ImageError('archive', `${path} does not exist`)
-  if (stats.isDirectory()) {
-    const advice = `tar -C ${path} -c . | keelson image load -`
-    throw new ImageError('archive', `${path} is a directory: for an OCI layout, use ${advice}`)
-  }
-  return stats.isFile() ? stats.size : undefined
 }
 
 /** Docker 25 and later write both formats. The OCI layout wins, because it keeps the digests. */
