@@ -24,7 +24,7 @@ export function imageCommand(): Command {
   image
     .command('load')
     .description(
-      'load images from an OCI or docker save archive, which gzip or zstd may have compressed',
+      'load images from an OCI or docker save archive (plain, or compressed with gzip or zstd)',
     )
     .argument('<file>', 'the archive, or - for standard input')
     .option('--name <name>', 'the name of the image, in place of those in the archive', imageName)

@@ -411,7 +411,7 @@ export const CODES_BY_TOPIC = {
     },
     ConntrackTableSmall: {
       meaning:
-        "The kernel's table of connections has fewer than 131,072 entries, and Keelson runs " +
+        "The kernel's connection-tracking table has fewer than 131,072 entries, and Keelson runs " +
         'in a container, where it cannot enlarge the table.',
       advice: "Run the printed command on the container's host, and repeat it at each boot.",
     },
