@@ -130,11 +130,11 @@ async function tryOn(
     )
   const connected = await run(checks.service)
   if (connected.length < Math.max(pods.length, 2)) {
-    return [
-      ...findings,
-      skippedCheck('policy', 'that check needs two pods that can reach each other'),
-    ]
+    const reason = 'that check needs two pods that can reach each other'
+    return [...findings, skippedCheck('nodeport', reason), skippedCheck('policy', reason)]
   }
+  if (await canAllFetchPorts(access, pods)) await run(checks.nodePort)
+  else findings.push(skippedCheck('nodeport', 'that check needs Keelson 0.6 on each tested node'))
   await stage.isolate()
   await run(checks.policy)
   return findings
@@ -183,6 +183,15 @@ function checksOf(stage: SelfTestNamespace, access: ApiServerConnectionConfig) {
       ask: fetch,
       answer: () => `${SERVED.bytes} bytes`,
     },
+    // A node port forwards from the node's own address, from which an API server calls a webhook
+    // too. A firewall may drop such packets although it accepts those of pods.
+    nodePort: {
+      name: 'nodeport',
+      remedy: `the firewall of another node may drop what this node forwards to its pods; ${OPEN_IT}`,
+      claim: 'A pod downloads 1 MiB from another pod through a node port',
+      ask: (pod, next) => exec(pod, 'fetch-port', pod.nodeIp, `${next.nodePort}`),
+      answer: () => `${SERVED.bytes} bytes`,
+    },
     policy: {
       name: 'policy',
       claim: 'A NetworkPolicy blocks connections between pods',
@@ -190,6 +199,16 @@ function checksOf(stage: SelfTestNamespace, access: ApiServerConnectionConfig) {
       answer: () => 'no connection',
     },
   } satisfies Record<string, SelfTestCheck>
+}
+
+/** The pause program of earlier releases takes an unknown command for `resolve`. */
+async function canAllFetchPorts(
+  access: ApiServerConnectionConfig,
+  pods: readonly SelfTestPod[],
+): Promise<boolean> {
+  const command = ['/pause', 'fetch-port', '127.0.0.1', '1']
+  const answers = pods.map((pod) => execIn(access, pod, command).catch(errorText))
+  return !(await Promise.all(answers)).includes('127.0.0.1')
 }
 
 function skippedCheck(check: string, reason: string): HealthFinding {

@@ -1,4 +1,5 @@
 // The objects of one self-test.
+import { isIP } from 'node:net'
 import { SERVED } from '../../kube/addons/images/pause-program.ts'
 import { LOCAL_DRIVER } from '../../kube/addons/local-volumes/names.ts'
 import { NEEDS_NO_BACKUP } from '../../kube/api/backups/protection.ts'
@@ -34,7 +35,10 @@ export interface SelfTestPod {
   readonly namespace: string
   readonly name: string
   readonly node: string
+  /** The address of the pod's node, in the Service's IP family. */
+  readonly nodeIp: string
   readonly clusterIp: string
+  readonly nodePort: number
 }
 
 /** The namespace of a self-test. */
@@ -85,9 +89,22 @@ export class SelfTestNamespace {
       })
     }
     await this.#client.create(Pod, { metadata, spec: podSpec(node, storageClassName && name) })
-    const spec = { selector: metadata.labels, ports: [{ port: SERVED.port }] }
-    const service = await this.#client.create(Service, { metadata, spec })
-    return { namespace, name, node: node.metadata.name, clusterIp: service.spec.clusterIP ?? '' }
+    const { spec } = await this.#client.create(Service, {
+      metadata,
+      spec: { type: 'NodePort', selector: metadata.labels, ports: [{ port: SERVED.port }] },
+    })
+    const clusterIp = spec.clusterIP ?? ''
+    const nodeIp = node.status.addresses?.find(
+      ({ type, address }) => type === 'InternalIP' && isIP(address) === isIP(clusterIp),
+    )
+    return {
+      namespace,
+      name,
+      node: node.metadata.name,
+      nodeIp: nodeIp?.address ?? '',
+      clusterIp,
+      nodePort: spec.ports?.[0]?.nodePort ?? 0,
+    }
   }
 
   /** `ready`, or the last warning about the pod or its claim. */

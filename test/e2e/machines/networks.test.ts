@@ -93,7 +93,7 @@ void test(
             ...line,
             ...(name === 'nat' ? ['--taint=home=yes:NoSchedule'] : []),
           )
-          for (const check of ['logs', 'exec', 'dns', 'volume', 'service', 'policy']) {
+          for (const check of ['logs', 'exec', 'dns', 'volume', 'service', 'nodeport', 'policy']) {
             t.match(
               said,
               new RegExp(`^ok: ${check}: .*\\(tested on ${name}, \\S+\\)$`, 'm'),

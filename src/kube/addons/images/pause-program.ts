@@ -70,15 +70,16 @@ static int store(const char *path) {
   return puts(buffer), 0;
 }
 
-/* The arguments are for keelson doctor --try: store FILE, or serve, fetch or resolve HOST. */
+/* The arguments are for keelson doctor --try: store FILE; serve, fetch or resolve HOST; or
+   fetch-port HOST PORT. */
 int main(int argc, char **argv) {
   if (argc < 3) return hold();
   if (!strcmp(argv[1], "store")) return store(argv[2]);
   struct addrinfo *at, hints = {.ai_socktype = SOCK_STREAM};
-  int error = getaddrinfo(argv[2], "${SERVED.port}", &hints, &at);
+  int error = getaddrinfo(argv[2], argc > 3 ? argv[3] : "${SERVED.port}", &hints, &at);
   if (error) return puts(gai_strerror(error)), 1;
   if (!strcmp(argv[1], "serve")) return serve(at);
-  if (!strcmp(argv[1], "fetch")) return fetch(at);
+  if (!strcmp(argv[1], "fetch") || !strcmp(argv[1], "fetch-port")) return fetch(at);
   getnameinfo(at->ai_addr, at->ai_addrlen, buffer, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
   return puts(buffer), 0;
 }
