@@ -55,7 +55,7 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
   const podCidr = plan.podCidr.split(',').find((cidr) => !cidr.includes(':'))
   const signal = AbortSignal.timeout(PATIENCE_MS)
   const programs = programsOf(plan)
-  const [trials, firewall, isSynchronized, disk, runtime, restic] = await Promise.all([
+  const [trials, firewall, clock, disk, runtime, restic] = await Promise.all([
     gatherTrials(programs.required, plan.podCidr),
     gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
     system.gatherClock(signal),
@@ -79,7 +79,7 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
     ...(podCidr === undefined ? [] : judgeFirewall(firewall, { podCidr, ports })),
     ...SAVED_RULES.flatMap((file) => judgeSavedRules(file, textOrEmpty(file))),
     system.judgeResolver(flags.resolvConf, textOrEmpty(flags.resolvConf)),
-    system.judgeClock(isSynchronized),
+    system.judgeClock(clock),
     ...judgeDisk(disk, likenessOf(flags.like) ? LEAST_FREE.likeK3s : LEAST_FREE.usual),
   ]
 }
@@ -102,7 +102,7 @@ export async function assertFitHost(
 
 /** The checks of a vote-only member's host, which needs none of a node's programs. */
 export async function checkVoterHost(dir: string): Promise<HealthFinding[]> {
-  const [firewall, isSynchronized, disk] = await Promise.all([
+  const [firewall, clock, disk] = await Promise.all([
     gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
     system.gatherClock(AbortSignal.timeout(PATIENCE_MS)),
     gatherDisk(dir),
@@ -110,7 +110,7 @@ export async function checkVoterHost(dir: string): Promise<HealthFinding[]> {
   const ports = STORE_PORTS.map((number): FirewallPort => ({ number, protocol: 'tcp' }))
   return [
     ...judgeFirewall(firewall, { podCidr: undefined, ports }),
-    system.judgeClock(isSynchronized),
+    system.judgeClock(clock),
     ...judgeDisk(disk, 0),
   ]
 }

@@ -78,20 +78,34 @@ export function judgeResolver(path: string, text: string): HealthFinding {
   return ok(`Names outside the cluster are resolved by ${servers.join(', ')}${stub}.`)
 }
 
-/** Whether the clock is synchronized. Undefined on a host without systemd. */
-export async function gatherClock(signal: AbortSignal): Promise<boolean | undefined> {
-  const command = ['timedatectl', 'show', '--property=NTPSynchronized', '--value']
-  const answer = await runProgram(command, { signal }).catch(() => undefined)
-  return answer === undefined ? undefined : answer.trim() === 'yes'
+/** What systemd knows of the clock. */
+export interface ClockFacts {
+  readonly isSynchronized: boolean
+  /** Whether a time service is installed, without which `timedatectl set-ntp` fails. */
+  readonly hasService: boolean
+}
+
+/** Undefined on a host without systemd. */
+export async function gatherClock(signal: AbortSignal): Promise<ClockFacts | undefined> {
+  const answer = await runProgram(['timedatectl', 'show'], { signal }).catch(() => undefined)
+  if (answer === undefined) return undefined
+  const lines = answer.split('\n')
+  return {
+    isSynchronized: lines.includes('NTPSynchronized=yes'),
+    hasService: lines.includes('CanNTP=yes'),
+  }
 }
 
 /** Certificates and tokens are judged by each machine's own clock. */
-export function judgeClock(isSynchronized: boolean | undefined): HealthFinding {
+export function judgeClock(clock: ClockFacts | undefined): HealthFinding {
   const { ok, hint, warning } = verdictsOf('clock')
-  if (isSynchronized === undefined)
+  if (clock === undefined)
     return hint(NOT_CHECKED, 'The clock was not checked, because timedatectl does not answer.')
-  if (isSynchronized) return ok('The clock is synchronized.')
+  if (clock.isSynchronized) return ok('The clock is synchronized.')
   const message =
     "The clock is not synchronized, so other machines may refuse this machine's certificates."
-  return warning('ClockNotSynchronized', message, 'run sudo timedatectl set-ntp true')
+  const remedy = clock.hasService
+    ? 'run sudo timedatectl set-ntp true'
+    : 'install a time service, such as systemd-timesyncd or chrony'
+  return warning('ClockNotSynchronized', message, remedy)
 }

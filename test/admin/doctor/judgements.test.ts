@@ -103,7 +103,14 @@ void test('doctor warns of a slow disk or unsynced clock, and fails without the 
     { level: 'warning', message: 'an fsync takes 40.0 ms' },
   ])
   t.equal(judgeKernel({ release: '6.1', hasBridgeFilter: false }).level, 'warning')
-  t.equal(levels([true, undefined, false].map(judgeClock)), 'ok,ok,warning')
+  const clocks = [
+    { isSynchronized: true, hasService: true },
+    undefined,
+    { isSynchronized: false, hasService: true },
+    { isSynchronized: false, hasService: false },
+  ].map(judgeClock)
+  t.equal(levels(clocks), 'ok,ok,warning,warning')
+  t.match(clocks.slice(2), [{ remedy: 'set-ntp' }, { remedy: 'install a time service' }])
   t.equal(judgeResolver('/r', 'search lan').level, 'warning')
   t.equal(judgeResolver('/r', 'nameserver 127.0.0.53').level, 'ok')
   t.match(judgeCgroups({ version: 2, controllers: ['cpu', 'pids'] }), {
