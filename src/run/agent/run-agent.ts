@@ -17,6 +17,7 @@ import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
 import { adjustOomScore } from '../../os/index.ts'
+import { nodeNameServersOf, RESOLVED_SERVERS_FILE } from '../../kube/network/dns/node-servers.ts'
 import { loopbackNamesOf } from '../../kube/network/dns/own-names.ts'
 import { loadBridgeFilter, NODE_OOM_SCORE, raiseConntrack } from './kernel.ts'
 import { keepHostLinks } from '../like/host-links.ts'
@@ -200,7 +201,8 @@ function serveDns(
   }: { readonly address: string; readonly port: number; readonly nodeIps: readonly string[] },
   node: ContainerdNodeAgent,
 ): Promise<void> {
-  const nameServers = parseResolvConf(textOf(flags.resolvConf)).servers
+  const serversIn = (file: string): string[] => parseResolvConf(textOf(file)).servers
+  const nameServers = serversIn(flags.resolvConf)
   const hostsFile = textOf('/etc/hosts')
   const names = loopbackNamesOf({ hostname: defaultName(), hostsFile, nameServers })
   return runClusterDns(deps, {
@@ -208,7 +210,8 @@ function serveDns(
     domain: flags.clusterDomain,
     namesNodes: likenessOf(flags.like) !== undefined,
     machine: { names, ips: nodeIps },
-    upstreams: nameServers,
+    readNodeServers: () =>
+      nodeNameServersOf(serversIn(flags.resolvConf), serversIn(RESOLVED_SERVERS_FILE)),
     onComplete: deps.host.syncOnDemand('the rules of the DNS', () => dismissStandIn(deps.clock)),
     onLookup: (client, name, isFound) => node.evidence.lookups.add(client, name, isFound),
     handOver: async (copy) => {

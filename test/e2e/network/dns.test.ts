@@ -15,6 +15,7 @@ import { findProgram, realClock } from '../../../src/os/index.ts'
 import { DnsResponseCache } from '../../../src/kube/network/dns/cache.ts'
 import { runClusterDns } from '../../../src/kube/network/dns/cluster-dns.ts'
 import { customDnsOf } from '../../../src/kube/network/dns/custom.ts'
+import { followingChanges, nodeNameServersOf } from '../../../src/kube/network/dns/node-servers.ts'
 import { DnsResponder } from '../../../src/kube/network/dns/responder.ts'
 import { framed, framesOf } from '../../../src/kube/network/dns/wire.ts'
 import { startApi } from '../../harness/api/api.ts'
@@ -103,11 +104,12 @@ async function addObjects({ client }: KubeComponentDeps): Promise<void> {
 }
 
 /** A server that knows only `example.test`. Over UDP it first sends a response with a wrong id. */
-async function startUpstream(t: Test): Promise<string> {
+async function startUpstream(t: Test, names = ['example.test']): Promise<string> {
   const respond = (query: Buffer, idShift = 0): Buffer => {
     const { id = 0, questions = [] } = packet.decode(query)
-    const isKnown = questions[0]?.name === 'example.test' && idShift === 0
-    const answers = isKnown ? [{ type: 'A', name: 'example.test', data: '192.0.2.7' } as const] : []
+    const name = questions[0]?.name ?? ''
+    const isKnown = names.includes(name) && idShift === 0
+    const answers = isKnown ? [{ type: 'A', name, data: '192.0.2.7' } as const] : []
     const flags = isKnown ? 0 : 3
     return packet.encode({ type: 'response', id: id ^ idShift, flags, questions, answers })
   }
@@ -192,7 +194,8 @@ void test('the cluster DNS server resolves cluster names and forwards other quer
   await addObjects(world)
   const upstream = await startUpstream(t)
   const port = await freePort()
-  void runClusterDns(world, { ...ZONE, port, upstreams: [`${HOST}:${await freePort()}`, upstream] })
+  const upstreams = [`${HOST}:${await freePort()}`, upstream]
+  void runClusterDns(world, { ...ZONE, port, readNodeServers: () => ({ upstreams }) })
   await untilServing(port)
 
   await t.test('the cluster DNS answers each kind of name over UDP and TCP', async (t) => {
@@ -388,6 +391,36 @@ void test('the cluster DNS server resolves cluster names and forwards other quer
       t.strictSame([...new Set(summaries.slice(0, -1)), summaries.at(-1)], ['SERVFAIL', 'REFUSED'])
     },
   )
+
+  await t.test('short names and .local also go to the servers behind resolved', async (t) => {
+    const upstreams = [await startUpstream(t, ['printer'])]
+    const behindResolved = [await startUpstream(t, ['nas', 'db.corp.local', 'hidden.test'])]
+    const responder = new DnsResponder(world, { ...place, upstreams, behindResolved }, view)
+    const ask = async (name: string) =>
+      summaryOf(await responder.respond(queryOf(`A ${name}`), 'udp'))
+    for (const name of ['printer', 'nas', 'db.corp.local']) {
+      t.equal(await ask(name), 'NOERROR 192.0.2.7', name)
+    }
+    t.equal(await ask('absent'), 'NXDOMAIN')
+    t.equal(await ask('hidden.test'), 'NXDOMAIN', 'resolved alone routes the other names')
+  })
+
+  await t.test("the cluster DNS follows a change of the node's name servers", async (t) => {
+    let now = 0
+    let listed = [await startUpstream(t, ['old.test'])]
+    const responder = new DnsResponder(world, place, view)
+    const clock = { ...realClock, now: () => now }
+    responder.nodeServers = followingChanges(clock, () => nodeNameServersOf(listed, []))
+    const askLater = async (name: string) => {
+      now += 5000
+      return summaryOf(await responder.respond(queryOf(`A ${name}`), 'udp'))
+    }
+    t.equal(await askLater('old.test'), 'NOERROR 192.0.2.7')
+    listed = [await startUpstream(t, ['new.test', 'later.test'])]
+    t.equal(await askLater('new.test'), 'NOERROR 192.0.2.7')
+    listed = []
+    t.equal(await askLater('later.test'), 'NOERROR 192.0.2.7', 'an empty file changes nothing')
+  })
 
   await t.test('the cluster DNS survives randomly corrupted queries (seed 24)', async (t) => {
     const random = seededRandom(24)

@@ -11,6 +11,7 @@ import { selectionByName } from '../../client/kube-client.ts'
 import { hostAddresses, runProgram } from '../../../os/index.ts'
 import type { NodeNetworkDeps } from '../host/host-watch.ts'
 import { customDnsOf } from './custom.ts'
+import { followingChanges, type NodeNameServers } from './node-servers.ts'
 import type { DnsStateSnapshot } from './stand-in.ts'
 import { DnsResponder, type DnsResponderOptions } from './responder.ts'
 import { dnsSettingsOf } from './settings.ts'
@@ -24,8 +25,8 @@ export interface ClusterDnsOptions {
   readonly port?: number | undefined
   /** Such as `cluster.local`. */
   readonly domain: string
-  /** The servers for all other names, as `IP` or `IP:PORT`. */
-  readonly upstreams: readonly string[]
+  /** Reads the servers for all other names. */
+  readonly readNodeServers: () => NodeNameServers
   /** Whether the name of each Node resolves to its addresses, as on k3s. */
   readonly namesNodes?: boolean
   readonly machine?: DnsResponderOptions['machine']
@@ -49,16 +50,17 @@ export async function runClusterDns(
   options: ClusterDnsOptions,
 ): Promise<void> {
   const { informers, signal } = deps
-  const { address, port = 53, upstreams } = options
+  const { address, port = 53 } = options
+  const nodeServers = followingChanges(deps.clock, options.readNodeServers)
   const place = {
     address,
     port,
-    upstreams,
     machine: options.machine,
     domain: options.domain.toLowerCase().replace(/\.$/, ''),
   }
   const view = viewOf((resource) => informers.of(resource).cache)
-  const responder = new DnsResponder(deps, place, view)
+  const responder = new DnsResponder(deps, { ...place, ...nodeServers() }, view)
+  responder.nodeServers = nodeServers
   responder.onLookup = options.onLookup
   const settingsNow = followSettings(deps, responder, options.namesNodes ?? false)
   const synced = Promise.all(SOURCES.map((resource) => informers.of(resource).synced))
@@ -72,7 +74,8 @@ export async function runClusterDns(
   const objects = Object.fromEntries(SOURCES.map((one) => [one.kind, view.list(one)]))
   const settings = settingsNow()
   const custom = view.get(CUSTOM, COREDNS_CUSTOM)?.data
-  if (responder.isComplete) await options.handOver?.({ ...place, objects, settings, custom })
+  const copy = { ...place, ...nodeServers(), objects, settings, custom }
+  if (responder.isComplete) await options.handOver?.(copy)
   close()
 }
 

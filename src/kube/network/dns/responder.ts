@@ -9,6 +9,7 @@ import {
   type CorefileServerBlock,
 } from './custom.ts'
 import { clusterIpsOf } from './indexes.ts'
+import { isWithheldByResolved, type NodeNameServers } from './node-servers.ts'
 import { machineReply, type MachineHostEntry } from './own-names.ts'
 import { isInDomain, RCODE, resolve, type DnsResponseContent } from './resolve.ts'
 import { rewritten } from './rewrite.ts'
@@ -19,17 +20,20 @@ import type { ClusterDnsZone } from './zone.ts'
 import { DnsForwarder, type DnsDeps } from './forwarder.ts'
 
 /** Where a server is, and where it sends the names of other domains. */
-export interface DnsResponderOptions extends Omit<ClusterDnsZone, 'view'> {
+export interface DnsResponderOptions extends Omit<ClusterDnsZone, 'view'>, NodeNameServers {
   readonly port: number
-  readonly upstreams: readonly string[]
   /** The names whose addresses `upstreams` would get wrong, and the right addresses. */
   readonly machine?: MachineHostEntry | undefined
 }
 
+interface ForwardedQuestion {
+  readonly question: Question
+  readonly servers: readonly string[]
+}
+
 /** The answer to a question, or the servers that have it. A rule may have changed its name. */
-type DnsQueryRoute = { readonly question: Question } & (
-  { readonly reply: DnsResponseContent } | { readonly servers: readonly string[] }
-)
+type DnsQueryRoute =
+  { readonly question: Question; readonly reply: DnsResponseContent } | ForwardedQuestion
 
 /** How often server blocks may hand a name on to each other. */
 const HOPS_MAX = 8
@@ -40,9 +44,11 @@ export class DnsResponder {
   isComplete = false
   /** Is told of each query for an address, and whether the name exists. */
   onLookup: ((client: string, name: string, isFound: boolean) => void) | undefined
+  /** Gives the node's present servers, as the same object while they do not change. */
+  nodeServers: (() => NodeNameServers) | undefined
   readonly #deps: DnsDeps
   readonly #zone: ClusterDnsZone
-  readonly #upstreams: readonly string[]
+  #node: NodeNameServers
   readonly #machine: MachineHostEntry | undefined
   #settings = dnsSettingsOf()
   #custom = customDnsOf()
@@ -51,12 +57,12 @@ export class DnsResponder {
 
   constructor(
     deps: DnsDeps,
-    { upstreams, machine, ...zone }: DnsResponderOptions,
+    { upstreams, behindResolved, machine, ...zone }: DnsResponderOptions,
     view: ClusterDnsZone['view'],
   ) {
     this.#deps = deps
     this.#zone = { ...zone, view }
-    this.#upstreams = upstreams
+    this.#node = { upstreams, behindResolved }
     this.#machine = machine
   }
 
@@ -89,18 +95,25 @@ export class DnsResponder {
   async #answer(query: DnsQuery, message: Buffer, transport: DnsTransport): Promise<Buffer> {
     const { question, rcode } = query
     if (question === undefined) return encodeResponse(query, { rcode }, transport)
+    this.#followNodeServers()
     const route = await this.#route(question, transport)
     const isRenamed = route.question.name !== question.name
     if ('reply' in route) {
       return encodeResponse(query, renamed(route.reply, route.question, question), transport)
     }
     const sent = isRenamed ? encodeQuery(route.question) : message
-    const outcome = await this.#forwarder(route.servers).forward(sent, transport)
+    const outcome = await this.#forward(route, sent, transport)
     if (typeof outcome === 'number') return encodeResponse(query, { rcode: outcome }, transport)
     if (!isRenamed) return outcome
     const { answers, authorities, flag_tc: isTruncated } = decoded(outcome) ?? {}
     const reply = { rcode: rcodeOf(outcome), answers, authorities, isTruncated }
     return encodeResponse(query, renamed(reply, route.question, question), transport)
+  }
+
+  #followNodeServers(): void {
+    const servers = this.nodeServers?.() ?? this.#node
+    if (servers !== this.#node) this.#forwarders.clear()
+    this.#node = servers
   }
 
   /** Asks the parts of the server block that has the name, in CoreDNS's order. */
@@ -122,7 +135,7 @@ export class DnsResponder {
     if (reply !== undefined) return { question, reply }
     const servers = this.#serversOf(name, block)
     if (servers === undefined) return failure
-    const own = servers === this.#upstreams ? machineReply(this.#machine, question) : undefined
+    const own = servers === this.#node.upstreams ? machineReply(this.#machine, question) : undefined
     if (own !== undefined) return { question, reply: own }
     // A block reaches the cluster's names by forwarding to the cluster's DNS.
     const isSelf = block !== main && servers.some((one) => this.#isSelf(one))
@@ -134,12 +147,32 @@ export class DnsResponder {
     const servers = block.forwards.find(
       ({ zone, except }) => isInZones(name, [zone]) && !isInZones(name, except),
     )?.servers
-    const usual = this.#settings.upstreams ?? this.#upstreams
+    const usual = this.#settings.upstreams ?? this.#node.upstreams
     if (servers === 'refused') return undefined
     if (block === this.#custom.main && (servers === undefined || servers === 'node')) {
       return stubOf(this.#settings, name) ?? usual
     }
     return servers === 'node' ? usual : servers
+  }
+
+  /** A name that systemd-resolved may withhold also goes to its servers. The first find counts. */
+  #forward(
+    { question, servers }: ForwardedQuestion,
+    query: Buffer,
+    transport: DnsTransport,
+  ): Promise<Buffer | number> {
+    const { upstreams, behindResolved } = this.#node
+    const usual = this.#forwarder(servers).forward(query, transport)
+    if (servers !== upstreams || !behindResolved || !isWithheldByResolved(question.name)) {
+      return usual
+    }
+    const direct = this.#forwarder(behindResolved).forward(query, transport)
+    const finds = [usual, direct].map(async (pending) => {
+      const outcome = await pending
+      if (typeof outcome !== 'number' && rcodeOf(outcome) === RCODE.NOERROR) return outcome
+      throw new Error('these servers have not found the name')
+    })
+    return Promise.any(finds).catch(() => direct)
   }
 
   #forwarder(servers: readonly string[]): DnsForwarder {
@@ -189,7 +222,7 @@ export class DnsResponder {
       return { ...reply, answers: [...reply.answers, ...entries] }
     }
     const sent = encodeQuery(route.question)
-    const outcome = await this.#forwarder(route.servers).forward(sent, transport)
+    const outcome = await this.#forward(route, sent, transport)
     // The alias is true whatever becomes of its target, so it is answered as by CoreDNS: NOERROR.
     if (typeof outcome === 'number' || rcodeOf(outcome) !== RCODE.NOERROR) return reply
     const { answers: found, flag_tc: isTruncated } = decoded(outcome) ?? {}
