@@ -1,4 +1,5 @@
 import { test } from 'tap'
+import { concernsPodNetwork } from '../../../src/kube/network/pod-network/links.ts'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { NodeNetworkDeps } from '../../../src/kube/network/host/host-watch.ts'
@@ -95,4 +96,11 @@ void test('the pod network rejects two cluster CIDRs of the same IP family', asy
     }),
     { message: 'the cluster CIDR fd00::/48,fd01::/48 has two ranges of one IP family' },
   )
+})
+
+void test("the renewal of the API's address does not make the agent check its pod network", (t) => {
+  const eventOf = (options: string) => `[ADDR]2: eth0    inet 10.1.0.9/32 ${options} eth0`
+  t.notOk(concernsPodNetwork(eventOf('metric 6443 scope global dynamic'), ['IPv4']))
+  t.ok(concernsPodNetwork(eventOf('metric 100 scope global dynamic'), ['IPv4']), "DHCP's does")
+  t.end()
 })

@@ -17,6 +17,11 @@ const ADVERTISED_MS = 200
 /** The search for duplicates takes seconds, and the flag `nodad` would skip the advertisement. */
 const ADVERTISING = { ndisc_notify: '1', accept_dad: '0' }
 
+/** Whether a line of `ip monitor label` is about an address that {@link holdAddress} has added. */
+export function isOfHeldAddress(event: string): boolean {
+  return event.startsWith('[ADDR]') && event.includes(` metric ${MARK} `)
+}
+
 /** The link of a machine's own address, if `address` is another one of the same subnet. */
 export function linkFor(address: string, ownIp: string): string | undefined {
   return address !== ownIp && neighboursOf(ownIp)(address) ? cardOf(ownIp)?.link : undefined

@@ -1,4 +1,5 @@
 import { ADDRESS_BITS, addressText, familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { isOfHeldAddress } from '../host/lan-address.ts'
 import { hasAddress, runBatch, type IprouteLink } from '../iproute.ts'
 import { parseSubnet, type Subnet } from '../subnets.ts'
 import { innerMtu, OWN_LINKS, PROBE_LINK, PROBE_PORTS, TUNNELS } from './backends.ts'
@@ -28,6 +29,8 @@ const CHANGE = {
 export function concernsPodNetwork(event: string, families: readonly IpAddressFamily[]): boolean {
   if (event.startsWith('[NEIGH]')) return event.includes(TUNNELS.vxlan.link)
   if (LOST_RULE.test(event)) return true
+  // The holder of the API's address renews it every second.
+  if (isOfHeldAddress(event)) return false
   return OWN_LINK.test(event) || families.some((family) => CHANGE[family].test(event))
 }
 
