@@ -1,9 +1,9 @@
 // The containerd of `init` and `join`. It shares no setting, socket or folder with the host's.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { systemdOwnsCgroups } from '../../kube/node/cri/systemd-driver.ts'
 import { errorText, sleep, UsageError, type Log } from '../../base/index.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
 import { withoutProxyFor } from '../../rpc/index.ts'
@@ -156,12 +156,4 @@ function mayLowerOomScore(): Promise<boolean> {
     () => true,
     () => false,
   )
-}
-
-/**
- * On cgroup v2, systemd expects to be the only writer of the hierarchy's top. runc asks it
- * through a socket, which a stand-in for systemctl lacks.
- */
-function systemdOwnsCgroups(): boolean {
-  return existsSync('/run/systemd/private') && existsSync('/sys/fs/cgroup/cgroup.controllers')
 }

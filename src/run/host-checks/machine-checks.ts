@@ -16,7 +16,7 @@ import {
 import { gatherPorts, judgePorts, NO_ADDRESS } from './ports.ts'
 import { gatherPrograms, judgePrograms, judgeRestic, type HostProgramNeeds } from './programs.ts'
 import * as system from './system.ts'
-import { gatherTrials, judgeTrials } from './trials.ts'
+import { gatherBusTrial, gatherTrials, judgeTrials } from './trials.ts'
 import { TUNNELS } from '../../kube/network/pod-network/backends.ts'
 
 /** The state of the clock is not worth a longer wait. */
@@ -55,8 +55,9 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
   const podCidr = plan.podCidr.split(',').find((cidr) => !cidr.includes(':'))
   const signal = AbortSignal.timeout(PATIENCE_MS)
   const programs = programsOf(plan)
-  const [trials, firewall, clock, disk, runtime, restic] = await Promise.all([
+  const [trials, busTrial, firewall, clock, disk, runtime, restic] = await Promise.all([
     gatherTrials(programs.required, plan.podCidr),
+    flags.cgroups && hostRuntime === undefined ? gatherBusTrial() : [],
     gatherFirewall(AbortSignal.timeout(FIREWALL_PATIENCE_MS)),
     system.gatherClock(signal),
     gatherDisk(plan.dir),
@@ -74,7 +75,7 @@ export async function checkHost(plan: HostCheckTarget): Promise<HealthFinding[]>
     ...(flags.cgroups ? [system.judgeCgroups(system.gatherCgroups())] : []),
     ...judgePrograms(gatherPrograms(programs)),
     ...judgeRestic(restic),
-    ...judgeTrials(trials),
+    ...judgeTrials([...trials, ...busTrial]),
     ...runtime,
     ...(podCidr === undefined ? [] : judgeFirewall(firewall, { podCidr, ports })),
     ...SAVED_RULES.flatMap((file) => judgeSavedRules(file, textOrEmpty(file))),

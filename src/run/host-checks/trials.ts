@@ -7,6 +7,7 @@ import { podRules } from '../../kube/network/pod-network/node-config.ts'
 import { policySteps } from '../../kube/network/policy/tables.ts'
 import { hookCommands, tableCommands } from '../../kube/network/proxy/layout.ts'
 import { parseClusterCidrs, type Subnet } from '../../kube/network/subnets.ts'
+import { systemdOwnsCgroups } from '../../kube/node/cri/systemd-driver.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
 import { isRoot } from '../isolation/namespaces.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
@@ -52,6 +53,20 @@ export async function gatherTrials(
   )
   const facts = await Promise.all(wanted.map(attempt))
   return isolation.error === undefined ? facts : [...facts, isolation]
+}
+
+/** A node asks systemd for its pods' cgroups over D-Bus, which a minimal system may lack. */
+export async function gatherBusTrial(): Promise<ProgramTrialResult[]> {
+  if (!systemdOwnsCgroups()) return []
+  const manager = ['org.freedesktop.systemd1', '/org/freedesktop/systemd1']
+  const trial = await attempt({
+    program: 'busctl',
+    task: "reach systemd, which creates the pods' cgroups",
+    isVital: true,
+    remedy: 'install the package dbus, and run sudo systemctl start dbus',
+    run: () => runProgram(['busctl', 'call', ...manager, 'org.freedesktop.DBus.Peer', 'Ping']),
+  })
+  return [trial]
 }
 
 /** A finding for each program that failed, in its own words. */

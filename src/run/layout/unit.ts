@@ -31,6 +31,8 @@ export function unitText(
 Description=Keelson, a Kubernetes machine
 Wants=network-online.target
 After=network-online.target dbus.service containerd.service
+# A shutdown must stop the pods before the services that hold their volumes or the node's address.
+After=remote-fs-pre.target nfs-server.service iscsid.service open-iscsi.service tailscaled.service
 RequiresMountsFor=${dirs.map(quoted).join(' ')}
 StartLimitIntervalSec=0
 
@@ -51,10 +53,14 @@ RestartSec=2
 KillMode=process
 Delegate=yes
 OOMPolicy=continue
+# systemd-oomd ignores OOM scores, and would kill the shims of all pods with this service.
+ManagedOOMPreference=omit
+# Containers inherit these limits.
 LimitNOFILE=1048576
+LimitNPROC=infinity
 TasksMax=infinity
-# A core dump would hold keys, tokens and data.
-LimitCORE=0
+# A core dump would hold keys, tokens and data. A container may raise its own limit.
+LimitCORE=0:infinity
 
 [Install]
 WantedBy=multi-user.target

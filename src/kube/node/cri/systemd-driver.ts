@@ -53,6 +53,14 @@ export class SystemdCgroupDriver implements CgroupDriver {
   }
 }
 
+/**
+ * On cgroup v2, systemd expects to be the only writer of the hierarchy's top. runc asks it
+ * through a socket, which a stand-in for systemctl lacks.
+ */
+export function systemdOwnsCgroups(): boolean {
+  return existsSync('/run/systemd/private') && existsSync('/sys/fs/cgroup/cgroup.controllers')
+}
+
 /** A dash in a slice's name separates it from its parent's. */
 function sliceOf(name: CgroupName): string {
   return `${name.map((part) => part.replaceAll('-', '_')).join('-')}.slice`
