@@ -69,7 +69,7 @@ await test('a node uses a real kernel as the kubelet does', { timeout: 3 * HOUR_
   })
 
   await step('the node loads br_netfilter, and enlarges the table of connections', async (t) => {
-    t.equal(await vm.run('cat /proc/sys/net/bridge/bridge-nf-call-iptables'), '1')
+    t.equal(await vm.run('cat /proc/sys/net/bridge/bridge-nf-call-iptables || true'), '1')
     t.equal(await vm.run(CONNTRACK_MAX), '131072')
   })
 

@@ -1,4 +1,5 @@
-// A virtual machine under QEMU's software emulation, with one CPU and no network card.
+// A virtual machine under QEMU's software emulation, with one CPU. No packet can leave it but to
+// one other such machine.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { resolve } from 'node:path'
@@ -9,18 +10,24 @@ import { startProgram } from '../../harness/processes.ts'
 import type { Program } from '../../harness/program.ts'
 import { until } from '../../harness/until.ts'
 
-/** Their files are made by `.ci/tools vm` and `.ci/tools vm-arm64`. */
-const MACHINES = {
-  x86_64: { hardware: { cpu: 'Westmere' }, tty: 'ttyS0', cache: 'vm', boot: 'root' },
-  aarch64: {
+const PC = { architecture: 'x86_64', hardware: { cpu: 'Westmere' }, tty: 'ttyS0' }
+/** Their files are made by `.ci/tools vm`, `vm-arm64` and `vm-pair`. */
+const SYSTEMS = {
+  'debian-12': { ...PC, disk: 'vm/disk.img', boot: 'vm/root' },
+  'debian-12-arm64': {
+    architecture: 'aarch64',
     // The CPU of a Raspberry Pi 4.
     hardware: { machine: 'virt', cpu: 'cortex-a72' },
     tty: 'ttyAMA0',
-    cache: 'vm-arm64',
-    boot: '.',
+    disk: 'vm-arm64/disk.img',
+    boot: 'vm-arm64',
   },
+  m1: { ...PC, disk: 'vm-pair/m1.img', boot: 'vm-pair/root' },
+  m2: { ...PC, disk: 'vm-pair/m2.img', boot: 'vm-pair/root' },
 }
-const BOOT_MS = 600_000
+/** With random addresses, QEMU would translate a program's code again for each process. */
+const FOR_SPEED = 'mitigations=off norandmaps init_on_alloc=0'
+const BOOT_MS = 1_200_000
 const SCRIPT_S = 1800
 const REPLY_MS = 60_000
 /** A guest that is busy on a busy host may not get to its agent for minutes. */
@@ -28,13 +35,29 @@ const STATUS_MS = 1_800_000
 const POLL_MS = 500
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id'
 
+/** A network card whose frames go to another machine's socket. */
+interface Cable {
+  readonly macAddress: string
+  readonly ownSocket: string
+  readonly peerSocket: string
+}
+
 interface VmOptions {
-  readonly architecture?: keyof typeof MACHINES
+  readonly system?: keyof typeof SYSTEMS
+  readonly memoryMb?: number
+  /** The size of an empty third disk, which the system may use for swap. */
+  readonly swapMb?: number
+  readonly cable?: Cable
   /**
    * Whether the machine's clock counts 1 ns for each instruction. By the real clock, emulation is
    * so slow that requests time out under load, and their retries take all of the CPU.
    */
   readonly countsInstructions?: boolean
+  /**
+   * How many real seconds a second of the machine's clock takes. It serves the same purpose, and
+   * keeps the clocks of two machines together.
+   */
+  readonly slowdown?: number
 }
 
 interface Status {
@@ -54,41 +77,55 @@ export class Vm {
     this.#qemu = qemu
   }
 
-  /** The machine has the folder `files` at /mnt, and writes its console to the file `log`. */
-  static async start(
-    t: Test,
-    files: string,
-    log: string,
-    { architecture = 'x86_64', countsInstructions = false }: VmOptions = {},
-  ): Promise<Vm> {
-    const { hardware, tty, cache, boot } = MACHINES[architecture]
+  /**
+   * The machine has the folder `files` at /mnt, and writes its console to the file `log`. Its guest
+   * agent listens on `FILES.sock`.
+   */
+  static async start(t: Test, files: string, log: string, setup: VmOptions = {}): Promise<Vm> {
+    const {
+      system = 'debian-12',
+      memoryMb = 4096,
+      swapMb,
+      cable,
+      countsInstructions,
+      slowdown,
+    } = setup
+    const { architecture, hardware, tty, disk, boot } = SYSTEMS[system]
     const socket = `${files}.sock`
-    await runProgram(['mke2fs', '-q', '-t', 'ext4', '-d', files, `${files}.img`, '2G'])
+    const disks = [resolve('.cache', disk), `${files}.img`]
+    await runProgram(['mke2fs', '-q', '-F', '-t', 'ext4', '-d', files, `${files}.img`, '2G'])
+    if (swapMb !== undefined) {
+      await runProgram(['truncate', `--size=${swapMb}M`, `${files}.swap`])
+      disks.push(`${files}.swap`)
+    }
     const options = {
       accel: 'tcg,tb-size=1024',
       ...hardware,
       ...(countsInstructions && { icount: 'shift=0' }),
-      m: '4096',
+      m: `${memoryMb}`,
       display: 'none',
       nic: 'none',
+      ...(cable && { netdev: cableBackend(cable) }),
       serial: `file:${log}`,
-      kernel: resolve('.cache', cache, boot, 'vmlinuz'),
-      initrd: resolve('.cache', cache, boot, 'initrd.img'),
-      append: `root=/dev/vda rw console=${tty} mitigations=off`,
+      kernel: resolve('.cache', boot, 'vmlinuz'),
+      initrd: resolve('.cache', boot, 'initrd.img'),
+      append: `root=/dev/vda rw console=${tty} net.ifnames=0 ${FOR_SPEED}`,
       chardev: `socket,id=agent,path=${socket},server=on,wait=off`,
     }
-    const disks = [resolve('.cache', cache, 'disk.img'), `${files}.img`]
     const devices = [
       'virtio-rng-pci',
       'virtio-serial-pci',
       'virtserialport,chardev=agent,name=org.qemu.guest_agent.0',
+      ...(cable ? [`virtio-net-pci,netdev=cable,mac=${cable.macAddress},romfile=`] : []),
     ]
-    const qemu = startProgram(t, `qemu-system-${architecture}`, [
+    const args = [
       '-nodefaults',
       ...Object.entries(options).flatMap(([name, value]) => [`-${name}`, value]),
       ...disks.flatMap((file) => ['-drive', `file=${file},format=raw,if=virtio,snapshot=on`]),
       ...devices.flatMap((device) => ['-device', device]),
-    ])
+    ]
+    const env = { ...process.env, ...(slowdown && slowClock(slowdown)) }
+    const qemu = startProgram(t, `qemu-system-${architecture}`, args, { env })
     const vm = new Vm(socket, qemu)
     await vm.#awaitBoot('')
     return vm
@@ -148,4 +185,14 @@ export class Vm {
       socket.destroy()
     }
   }
+}
+
+/** The variables that slow down the clock of QEMU, from which all of the machine's clocks follow. */
+function slowClock(slowdown: number): Record<string, string> {
+  return { LD_PRELOAD: resolve('.cache/bin/libfaketimeMT.so.1'), FAKETIME: `+0 x${1 / slowdown}` }
+}
+
+function cableBackend({ ownSocket, peerSocket }: Cable): string {
+  const ends = `local.type=unix,local.path=${ownSocket},remote.type=unix,remote.path=${peerSocket}`
+  return `dgram,id=cable,${ends}`
 }

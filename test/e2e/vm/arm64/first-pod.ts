@@ -22,7 +22,7 @@ t.setTimeout(3 * HOUR_MS)
 process.env['PATH'] += ':/usr/sbin:/sbin'
 mkdirSync(LOGS, { recursive: true })
 const vm = await Vm.start(t, await gatherFiles(), join(LOGS, 'console.log'), {
-  architecture: 'aarch64',
+  system: 'debian-12-arm64',
   countsInstructions: true,
 })
 
