@@ -163,7 +163,8 @@ export class Vm {
       return (await this.run(BOOT_ID, REPLY_MS).catch(() => earlierId)) !== earlierId
     }
     await until('the machine boots', hasBooted, BOOT_MS, 4 * POLL_MS)
-    await this.run('systemctl is-system-running --wait || { systemctl --failed; false; }')
+    await this.run(`[ -d /run/systemd/system ] || exit 0
+      systemctl is-system-running --wait || { systemctl --failed; false; }`)
   }
 
   /** Each call has a connection of its own, so that a reboot leaves no state here. */

@@ -1,8 +1,8 @@
 import type { HealthFinding } from '../../../../src/kube/health/finding.ts'
 import type { Vm } from '../vm.ts'
 
-/** The findings that no command mends on a machine without a time server or a fast disk. */
-const OF_EMULATION = ['clock', 'disk']
+/** The findings that no command mends on a machine without a time server, a fast disk or Docker Hub. */
+const OF_EMULATION = ['clock', 'disk', 'registry']
 
 /** The warnings and failures of `keelson doctor`. */
 export async function problemsOf(vm: Vm, flags = ''): Promise<HealthFinding[]> {

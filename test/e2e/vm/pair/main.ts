@@ -8,6 +8,7 @@ import { errorText } from '../../../../src/base/index.ts'
 import { DOCKER } from './docker.ts'
 import { findPair, onBoth, PAIR_DIR, startPair, type Pair } from './machines.ts'
 import { NETWORK } from './network.ts'
+import { OTHER_INIT } from './other-init.ts'
 import { RESET } from './reset.ts'
 import { RESOURCES } from './resources.ts'
 import { RESTARTS } from './restarts.ts'
@@ -16,7 +17,16 @@ import { SET_UP } from './set-up.ts'
 import type { PairStep } from './step.ts'
 
 const HOUR_MS = 3_600_000
-const STEPS = [...SET_UP, ...NETWORK, ...RESOURCES, ...RESTARTS, ...DOCKER, ...RESET, ROUTER]
+const STEPS = [
+  ...SET_UP,
+  ...NETWORK,
+  ...RESOURCES,
+  ...RESTARTS,
+  ...DOCKER,
+  ...RESET,
+  ROUTER,
+  OTHER_INIT,
+]
 const USAGE = `usage: npm run test:vm:pair -- [--boot | STEP...]
 
 Boots two machines, sets up a cluster, and runs the steps that you name, or else all of them.

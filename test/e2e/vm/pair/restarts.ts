@@ -88,11 +88,7 @@ const reboot: PairStep = {
     await checkWays(t, pair)
     t.equal(await m1.run('cat /var/log/notes/web'), 'preStop\nTERM')
     t.equal(await m2.run(CONTAINERS), before, "the other node's pods have kept running")
-    const problems = await problemsOf(m1, '--try')
-    t.strictSame(
-      problems.filter(({ check }) => check !== 'registry'),
-      [],
-    )
+    t.strictSame(await problemsOf(m1, '--try'), [])
   },
 }
 
