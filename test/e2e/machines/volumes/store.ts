@@ -1,4 +1,4 @@
-// A StatefulSet of one pod and one claim, in a namespace of its own on a site's machines.
+// A StatefulSet of one pod with its claims, in a namespace of its own on a site's machines.
 import { StatefulSet } from '../../../../src/kube/api/generated/apps.ts'
 import { Event, Namespace, PersistentVolume } from '../../../../src/kube/api/generated/core.ts'
 import { PersistentVolumeClaim, Pod } from '../../../../src/kube/api/generated/core.ts'
@@ -45,12 +45,18 @@ export class Store {
     this.claimAt = { namespace: name, name: `data-${name}-0` }
   }
 
-  /** The container mounts the volumes `data` and `shared`. */
-  async create(storageClassName: string, storage: string, container: object): Promise<void> {
+  /** The container mounts the volumes `data` and `shared`. `moreClaims` has classes by name. */
+  async create(
+    storageClassName: string,
+    storage: string,
+    container: object,
+    moreClaims: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     const { client, name } = this
     const labels = { app: name }
     const volumes = [{ name: 'shared', hostPath: { path: this.site.sharedDir } }]
     const resources = { requests: { storage } }
+    const classes = Object.entries({ data: storageClassName, ...moreClaims })
     // A rewind takes the client's own name for that of a controller.
     await client.apply(Namespace, { metadata: { name, labels } }, 'user')
     await client.apply(
@@ -63,12 +69,10 @@ export class Store {
             metadata: { labels },
             spec: { volumes, containers: [{ name, ...container }] },
           },
-          volumeClaimTemplates: [
-            {
-              metadata: { name: 'data' },
-              spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources },
-            },
-          ],
+          volumeClaimTemplates: classes.map(([name, storageClassName]) => ({
+            metadata: { name },
+            spec: { storageClassName, accessModes: ['ReadWriteOnce'] as const, resources },
+          })),
         },
       },
       'user',
