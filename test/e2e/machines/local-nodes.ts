@@ -7,7 +7,7 @@ import type { Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { remoteDeps } from '../../../src/run/control-plane/remote-deps.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
-import { Pod, Service } from '../../../src/kube/api/generated/core.ts'
+import { PersistentVolumeClaim, Pod, Service } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
@@ -50,9 +50,14 @@ export class LocalNodes {
     return up
   }
 
+  /** Starts a command such as `volume move`. */
+  start(command: string, ...args: readonly string[]): Program {
+    return this.#start(command.split(' '), args)
+  }
+
   /** Runs a command such as `cluster pause`, and resolves with its output. */
   async run(command: string, ...args: readonly string[]): Promise<string> {
-    const program = this.#start(command.split(' '), args)
+    const program = this.start(command, ...args)
     const { code } = await program.exited
     if (code !== 0) throw new Error(`${command} exited with ${code}: ${program.stderr}`)
     return program.stdout
@@ -118,13 +123,34 @@ export class LocalNodes {
     })
   }
 
-  /** Runs shell text in a new pod, and resolves with its output. */
-  async inPod(name: string, script: string, nodeName?: string): Promise<string> {
+  /** Creates a claim that {@link startPod} can mount. */
+  async claim(name: string, storageClassName: string): Promise<void> {
+    const resources = { requests: { storage: '32Mi' } }
+    await this.client.create(PersistentVolumeClaim, {
+      metadata: { namespace, name },
+      spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources },
+    })
+  }
+
+  /** Creates a pod that runs shell text once. It has the claim, if one is named, at /data. */
+  async startPod(name: string, script: string, node?: string, claimName?: string): Promise<void> {
     const command = ['sh', '-c', `exec >/dev/termination-log 2>&1\n${script}`]
+    const volumes = claimName ? [{ name: 'data', persistentVolumeClaim: { claimName } }] : []
+    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: '/data' }))
     await this.client.create(Pod, {
       metadata: { namespace, name, labels: { name } },
-      spec: { nodeName, restartPolicy: 'Never', containers: [{ name, image: IMAGE, command }] },
+      spec: {
+        nodeSelector: node === undefined ? undefined : { 'kubernetes.io/hostname': node },
+        restartPolicy: 'Never',
+        containers: [{ name, image: IMAGE, command, volumeMounts }],
+        volumes,
+      },
     })
+  }
+
+  /** Runs a pod as {@link startPod} does, and resolves with its output. */
+  async inPod(name: string, script: string, node?: string, claimName?: string): Promise<string> {
+    await this.startPod(name, script, node, claimName)
     let ended: { readonly message?: string | undefined } | undefined
     await until(`pod ${name} ends`, async () => {
       const pod = await this.client.get(Pod, { namespace, name })

@@ -42,6 +42,9 @@ const UNSTEADY = ['exit 23', 'exit 24']
 const SHORT_PASS_MS = 5000
 const PASSES_MAX = 3
 const SLOW_DISK_MS = 600_000
+const NEEDS_IDS =
+  'without root, a node needs subordinate ids to receive a volume; ' +
+  'install newuidmap, and give the user a range in /etc/subuid and /etc/subgid'
 
 type FolderVolumeEngineTask = () => Promise<unknown>
 
@@ -90,6 +93,8 @@ export class FolderVolumeEngine extends VolumeEngineBase implements VolumeFileEn
 
   async prepare(): Promise<void> {
     assertInstalled('rsync')
+    // rsync's daemon calls setgroups, which a user namespace with a single id forbids.
+    if (textOrEmpty('/proc/self/setgroups').trim() === 'deny') throw new Error(NEEDS_IDS)
   }
 
   async serve(

@@ -18,10 +18,15 @@ const LABEL = 'keelson-pool'
 /** A signature of a file system, a RAID or a partition table would be in this part of a device. */
 const HEAD_BYTES = 1 << 20
 
+/** Root of a user namespace can neither mount btrfs nor set its quotas. */
+export function assertRealRoot(): void {
+  if (textOrEmpty('/proc/self/uid_map').includes(ALL_USERS)) return
+  throw unfit('a replicated volume needs a node that runs as root; use the class standard')
+}
+
 /** The path that a pool at `dir` gets, given the setting `--volume-pool`. */
 export async function chooseBacking(dir: string, setting: string | undefined): Promise<string> {
   if (findProgram('mkfs.btrfs') === undefined) throw unfit('btrfs-progs is not installed')
-  if (!textOrEmpty('/proc/self/uid_map').includes(ALL_USERS)) throw unfit('it runs without root')
   if (setting === undefined) return `${dir}.${(await isBtrfs(dirname(dir))) ? 'subvolume' : 'img'}`
   const stats = await ifExists(stat(setting))
   if (stats?.isBlockDevice()) return setting

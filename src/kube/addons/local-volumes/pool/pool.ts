@@ -7,7 +7,7 @@ import { runProgram, textOrEmpty } from '../../../../os/index.ts'
 import { NEEDS_CGROUPS, POOL_DIR, POOL_SOURCE_FILE, type VolumePoolFlags } from '../names.ts'
 import { megabytes } from '../room.ts'
 import { allocate, chooseBacking, growImage, isImage, isImageLinked } from './backing.ts'
-import { makeBacking, mountBacking, shrinkImage, unfit } from './backing.ts'
+import { assertRealRoot, makeBacking, mountBacking, shrinkImage, unfit } from './backing.ts'
 import { grownImageBytes, imageBytes, neededBytes, SHORT_SHARE, unpromisedBytes } from './budget.ts'
 import type { VolumePoolCommitments } from './budget.ts'
 import { chargeInner } from './inner.ts'
@@ -63,6 +63,7 @@ export class BtrfsVolumePool {
 
   /** Sets room aside for a volume or its copy. Rejects with `ResourceExhausted`. */
   async reserve(id: string, bytes: number): Promise<void> {
+    assertRealRoot()
     if (this.#flags.cgroups === false) throw unfit(NEEDS_CGROUPS)
     const file = join(this.dir, 'reserved', id)
     if ((await this.open()) && this.promisedTo(id) >= bytes) return
