@@ -8,6 +8,7 @@ import { Grid } from '../policies/grid.ts'
 import { runScenarios, SCENARIOS } from '../run-scenarios.ts'
 import { clusterFor, needsNodes } from '../../../harness/nodes.ts'
 import { control } from '../set-up.ts'
+import { ADDON_IMAGES, addonScenarios } from './addons.ts'
 import { familyScenarios, nodeIps } from './scenarios.ts'
 
 type Check = (t: Test, grid: Grid, cluster: PodCluster) => Promise<void>
@@ -81,23 +82,35 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'the node agent restores network state that another program removes': removals,
 }
 
-/** Runs the scenarios that use addresses, and the network policies, on two nodes of `up`. */
+/** Tests addresses, add-ons and network policies on two nodes of `up`. */
 export async function runFamilies(
   t: Test,
   families: readonly IpAddressFamily[],
   upFlags: readonly string[],
 ): Promise<void> {
-  const suiteTitle = `pods, Services and NetworkPolicies work with ${upFlags.join(' ')}`
-  void t.test(suiteTitle, await needsNodes('etcd', 'ip6tables'), async (t) => {
-    const spec = { agents: 'keelson', nodes: 2, images: SCENARIO_IMAGES, upFlags } as const
-    const cluster = await clusterFor(t, spec)
-    const common = SCENARIOS.filter(({ usesAddresses }) => usesAddresses === true)
-    await runScenarios(t, cluster, [...common, ...familyScenarios(families)])
-    await t.test("NetworkPolicies are enforced in each of the cluster's IP families", async (t) => {
-      const grid = await Grid.start(t, cluster)
-      for (const [title, check] of Object.entries(CHECKS)) {
-        await t.test(title, (t) => check(t, grid, cluster))
-      }
-    })
-  })
+  const suiteTitle = `pods, Services, add-ons and NetworkPolicies work with ${upFlags.join(' ')}`
+  void t.test(
+    suiteTitle,
+    await needsNodes('etcd', 'ip6tables', 'haproxy', 'helm', 'rsync'),
+    async (t) => {
+      const images = [...SCENARIO_IMAGES, ...ADDON_IMAGES]
+      const spec = { agents: 'keelson', nodes: 2, images, upFlags } as const
+      const cluster = await clusterFor(t, spec)
+      const common = SCENARIOS.filter(({ usesAddresses }) => usesAddresses === true)
+      await runScenarios(t, cluster, [
+        ...addonScenarios(families, cluster),
+        ...common,
+        ...familyScenarios(families),
+      ])
+      await t.test(
+        "NetworkPolicies are enforced in each of the cluster's IP families",
+        async (t) => {
+          const grid = await Grid.start(t, cluster)
+          for (const [title, check] of Object.entries(CHECKS)) {
+            await t.test(title, (t) => check(t, grid, cluster))
+          }
+        },
+      )
+    },
+  )
 }

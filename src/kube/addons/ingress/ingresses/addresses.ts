@@ -1,8 +1,14 @@
+import { Service } from '../../../api/generated/core.ts'
 import { Ingress } from '../../../api/generated/networking.ts'
+import { ADDRESS_ASSIGNED } from '../../../api/objects/cloud.ts'
+import { conditionOf } from '../../../api/objects/conditions.ts'
+import { keyOf } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
+import type { InformerCacheReader } from '../../../client/cache/view.ts'
 import type { ReconcileContext } from '../../../client/runner/controller.ts'
 import { update, type Write } from '../../../client/runner/writes.ts'
-import { addressesOf, isServing } from '../proxy-objects.ts'
+import type { GatewayConditionProblem } from '../../gateway-api/conditions.ts'
+import { addressesOf, isServing, proxyAt } from '../proxy-objects.ts'
 
 /** A proxy's pods do not report their rules. They load new ones in about half this time. */
 const LOAD_MS = 1000
@@ -15,6 +21,18 @@ export interface IngressAddressPlan {
   readonly writes: readonly Write[]
   readonly arrivals: IngressArrivalTimes
   readonly wakeAt: number | undefined
+}
+
+/** Says why a proxy's Service has no address. Its own Events lie where users do not look. */
+export function refusedAddressOf(
+  view: InformerCacheReader,
+  proxy: string,
+): GatewayConditionProblem | undefined {
+  const at = proxyAt(proxy)
+  const assigned = conditionOf(view.get(Service, at)?.status.conditions, ADDRESS_ASSIGNED)
+  if (assigned?.status !== 'False' || addressesOf(view, proxy).length > 0) return undefined
+  const message = `the Service ${keyOf(at)} has no load balancer address: ${assigned.message}`
+  return { reason: 'AddressNotAssigned', message }
 }
 
 /**

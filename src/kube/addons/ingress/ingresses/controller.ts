@@ -42,7 +42,7 @@ import {
   type IngressProxySettings,
 } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
-import { planAddresses, type IngressArrivalTimes } from './addresses.ts'
+import { planAddresses, refusedAddressOf, type IngressArrivalTimes } from './addresses.ts'
 import { authSecretsOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { ensureDefaultCertificate } from './default-certificate.ts'
@@ -115,7 +115,12 @@ function plan(
       : removeProxy(context, INGRESS_PROXY)
   drafts.push(...built.warnings, ...simulationEvents(context, ours))
   const refused = context.refused && { reason: 'ProxyNotUpdated', message: context.refused.message }
-  for (const problem of [refused, missingImageOf(context, INGRESS_PROXY)]) {
+  const problems = [
+    refused,
+    missingImageOf(context, INGRESS_PROXY),
+    refusedAddressOf(context, INGRESS_PROXY),
+  ]
+  for (const problem of problems) {
     if (problem === undefined) continue
     drafts.push(...ours.map((about) => ({ ...warning(problem.reason, problem.message), about })))
   }
