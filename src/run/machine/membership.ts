@@ -98,10 +98,12 @@ export async function publishAddress(
     const members = await store.members({ serializable: true })
     const own = members.find((one) => one.name === name)
     if (own === undefined || isAt(own, ip)) return
-    // The others cannot reach this member yet, so it must ask them.
+    // The others cannot call this member yet, so it must ask them. If it leads, they could not
+    // forward the request to it.
+    const { isLeader } = await store.status(urlOf(ip, 'client'))
     const others = members.filter((one) => one !== own).flatMap((one) => one.clientUrls)
     const tls = await storeIdentity({ ...record, dir })
-    const via = others.length === 0 ? store : connect({ endpoints: others, tls })
+    const via = isLeader || others.length === 0 ? store : connect({ endpoints: others, tls })
     await via.membership.update(own.id, [urlOf(ip, 'peer')]).finally(() => via.close())
     log.info('the member has a new address', { address: ip })
   })

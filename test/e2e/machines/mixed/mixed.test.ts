@@ -74,10 +74,13 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await restart(second, '10.243.0.72')
     await untilListed(second, '10.243.0.72', first)
 
-    // As in a cluster of two members, the quorum now needs the member that moves.
+    // The quorum now needs the member that moves, which must lead because it has the last write.
+    await systemctl(second, 'stop')
+    await write(first, 'before-the-move')
     await systemctl(box, 'stop')
     await renumber(first, '10.243.0.71')
     await restart(first)
+    await systemctl(second, 'start')
     await untilListed(first, '10.243.0.71', second)
 
     // This member has missed the last change, and finds only one peer at a known address.
