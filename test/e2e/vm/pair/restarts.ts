@@ -56,7 +56,7 @@ const shutdown: PairStep = {
     await m1.run(`kubectl -n kube-system create configmap keelson-cloud-provider \\
         --from-literal=addresses=192.168.50.200-192.168.50.209
       ${apply(...balancers, NFS_WRITER)} kubectl wait --for=condition=Ready pod/nfs --timeout=150s`)
-    const held = await m2.run(`: >/var/log/notes/web; sleep 15; retry eval "${POOL_ADDRESSES}"`)
+    const held = await m2.run(`rm -f /var/log/notes/web; sleep 15; retry eval "${POOL_ADDRESSES}"`)
     const [address = ''] = held.split(' ')
     await m1.run(`systemd-run --unit=client --quiet bash -c 'while sleep 1; do
       page=$(curl -sS --max-time 5 ${address}/node 2>&1); echo "$page" | tr -s " "
@@ -82,7 +82,7 @@ const reboot: PairStep = {
   async run(t, pair) {
     const { m1, m2 } = pair
     const before = await m2.run(CONTAINERS)
-    await m1.run(': >/var/log/notes/web')
+    await m1.run('rm -f /var/log/notes/web')
     await m1.reboot()
     await m1.run(`retry kubectl exec web-m1 -- true; ${WEB_IS_READY}`)
     await checkWays(t, pair)
