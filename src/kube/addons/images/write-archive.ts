@@ -32,9 +32,16 @@ export async function writeImageArchive(file: string, spec: SingleLayerImageSpec
   })
   const annotations = { [NAME_ANNOTATION]: name, [REF_ANNOTATION]: name }
   const entry = { mediaType, digest, size: bytes.length, annotations }
+  // Unless Docker keeps its images in containerd, `docker load` reads only this list.
+  const forDocker = {
+    Config: blobPath(digestOf(config)),
+    RepoTags: name.includes('@') ? [] : [name],
+    Layers: [blobPath(layer.digest)],
+  }
   const archive = encodeTar([
     smallFile('oci-layout', Buffer.from('{"imageLayoutVersion":"1.0.0"}')),
     smallFile('index.json', buildManifest({ manifests: [entry] }).bytes),
+    smallFile('manifest.json', Buffer.from(JSON.stringify([forDocker]))),
     smallFile(blobPath(digest), bytes),
     smallFile(blobPath(digestOf(config)), config),
     { path: blobPath(layer.digest), size: layer.size, content: layerContent() },

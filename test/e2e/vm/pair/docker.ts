@@ -9,7 +9,8 @@ const SUCCEEDED = 'kubectl wait --for=jsonpath={.status.phase}=Succeeded --timeo
 /** Docker's own store is Debian's default, and containerd's is that of Docker 29. */
 function startDocker(usesContainerdStore: boolean): string {
   const config = { features: { 'containerd-snapshotter': usesContainerdStore } }
-  return `echo '${JSON.stringify(config)}' >/etc/docker/daemon.json; systemctl restart docker`
+  return `echo '${JSON.stringify(config)}' >/etc/docker/daemon.json; systemctl reset-failed
+    systemctl restart docker`
 }
 
 function jobOf(name: string, image: string): object {

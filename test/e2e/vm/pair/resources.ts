@@ -8,9 +8,9 @@ const IDLE = 'trap exit TERM; sleep inf & wait'
 const READY = 'kubectl wait --for=condition=Ready --timeout=150s'
 const FAILED = 'kubectl wait --for=jsonpath={.status.phase}=Failed --timeout=200s'
 const NEVER = { restartPolicy: 'Never' }
-/** Changes when one of Keelson's processes or its containerd starts again. */
-const OWN_PROCESSES = `systemctl show -P MainPID keelson
-  pgrep -f '^/usr/bin/containerd --config'; pgrep -f '^/usr/lib/keelson/node'`
+/** Changes when one of Keelson's processes, its containerd or the web server starts again. */
+const BYSTANDERS = `systemctl show -P MainPID keelson
+  pgrep -f '^/usr/bin/containerd --config'; pgrep -f '^/usr/lib/keelson/node'; pgrep -o httpd`
 
 const limits: PairStep = {
   name: 'limits',
@@ -57,17 +57,13 @@ const eviction: PairStep = {
       container: { volumeMounts: [{ name: 'memory', mountPath: '/memory' }] },
       spec: { ...NEVER, volumes: [{ name: 'memory', emptyDir: { medium: 'Memory' } }] },
     })
-    const before = await m2.run(OWN_PROCESSES)
+    const before = await m2.run(BYSTANDERS)
     await m1.run(`${apply(leaky)} ${FAILED} pod/leaky`)
     const status = await m1.run(
       "kubectl get pod leaky -o jsonpath='{.status.reason} {.status.message}'",
     )
     t.match(status, /^Evicted .*memory/)
-    t.equal(
-      await m1.run('kubectl get pod web-m2 -o jsonpath={..phase}{..restartCount}'),
-      'Running0',
-    )
-    t.equal(await m2.run(OWN_PROCESSES), before)
+    t.equal(await m2.run(BYSTANDERS), before)
     // A restart ends the five minutes for which the node would refuse pods without requests.
     await m1.run('kubectl delete pod leaky')
     await m2.run('systemctl restart keelson')
@@ -80,18 +76,14 @@ const fullMemory: PairStep = {
   title: 'when a pod takes all memory at once, the kernel kills that pod and nothing else',
   async run(t, pair) {
     const { m1, m2 } = pair
-    const before = await m2.run(OWN_PROCESSES)
+    const before = await m2.run(BYSTANDERS)
     const flood = podOf('flood', 'm2', 'exec tail /dev/zero', { spec: NEVER })
     await m1.run(`${apply(flood)} ${FAILED} pod/flood`)
     const victims = await m2.run("journalctl -k | sed -n 's/.*Out of memory: Killed [^(]*(//p'")
     t.comment(victims)
     t.match(victims, /^tail\)/, 'the kernel ran out of memory')
     t.notMatch(victims, /^(?!tail|pause|sh)/m, 'and killed only processes of that pod')
-    t.equal(
-      await m1.run('kubectl get pod web-m2 -o jsonpath={..phase}{..restartCount}'),
-      'Running0',
-    )
-    t.equal(await m2.run(OWN_PROCESSES), before)
+    t.equal(await m2.run(BYSTANDERS), before)
     await m1.run('kubectl delete pod flood')
     await checkWays(t, pair)
   },
