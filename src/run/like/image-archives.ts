@@ -1,6 +1,7 @@
 // k3s's folder `agent/images`, whose archives a node imports before it starts pods.
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { encodeJson, errorText, parseRecord, type Log } from '../../base/index.ts'
 import { replaceFile, textOrEmpty } from '../../os/index.ts'
 import type { ContainerdImageStore } from '../containerd/images.ts'
@@ -28,12 +29,12 @@ export async function importArchives(
   recordFile: string,
   log: Log,
 ): Promise<readonly string[]> {
-  const before = new Map(Object.entries(parseRecord(textOrEmpty(recordFile)) ?? {}))
+  const recorded = parseRecord(textOrEmpty(recordFile)) ?? {}
   const present = new Set((await images.list()).map(({ name }) => name))
   const importOne = async (file: string): Promise<ArchiveImport> => {
     const { size, mtimeMs } = await stat(file)
     const stamp = `${size} ${mtimeMs}`
-    const known = before.get(file) as ArchiveImport | undefined
+    const known = recorded[file] as ArchiveImport | undefined
     if (known?.stamp === stamp && known.names.every((name) => present.has(name))) return known
     log.info('importing an image archive', { file })
     const names = (await images.load(file, { warn: (text) => log.warn(text, { file }) })).map(
@@ -53,6 +54,11 @@ export async function importArchives(
       log.warn('cannot import an image archive', { file, error: errorText(error) })
     }
   }
-  await replaceFile(recordFile, encodeJson(imports))
+  if (!isDeepStrictEqual(imports, recorded)) {
+    // On a full disk the names matter most: they keep the images from garbage collection.
+    await replaceFile(recordFile, encodeJson(imports)).catch((error: unknown) => {
+      log.warn('cannot record the imported archives', { file: recordFile, error: errorText(error) })
+    })
+  }
   return Object.values(imports).flatMap(({ names }) => names)
 }
