@@ -1,8 +1,8 @@
-import { createReadStream, utimesSync, writeFileSync } from 'node:fs'
+import { createReadStream, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
-import { importPlatformOf, readContents } from '../../src/run/containerd/archive-contents.ts'
+import { importPlatformOf, readContents } from '../../src/kube/addons/images/archive-contents.ts'
 import { importArchives } from '../../src/run/like/image-archives.ts'
 import { writePublishedArchive } from '../../src/verify/workloads/published-image.ts'
 
@@ -48,4 +48,17 @@ void test("an archive in k3s's folder is imported again if it has changed, or it
   t.equal(await start(), 'b.TGZ bad.tar')
   writeFileSync(join(dir, 'record'), '{"torn')
   t.equal(await start(), 'a.tar b.TGZ bad.tar')
+})
+
+void test("an import of k3s's archives needs no write to return the images to keep", async (t) => {
+  const dir = t.testdir({ images: { 'a.tar': 'a' } })
+  const held = [{ name: 'a:1', digest: '', size: 0 }]
+  const images = { list: async () => held, load: async () => held }
+  const start = (record: string) =>
+    importArchives(images, join(dir, 'images'), join(dir, record), SILENT_LOG)
+  t.strictSame(await start('absent/record'), ['a:1'], 'if the record cannot be written')
+  await start('record')
+  utimesSync(join(dir, 'record'), 1, 1)
+  t.strictSame(await start('record'), ['a:1'])
+  t.equal(statSync(join(dir, 'record')).mtimeMs, 1000, 'an unchanged record is not written')
 })

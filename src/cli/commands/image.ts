@@ -58,7 +58,6 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
     throw new InvalidArgumentError('- reads a pipe, as in docker save IMAGE | keelson image load -')
   }
   const machine = await openMachine(flags)
-  const warn = (text: string): void => console.error(`warning: ${text}`)
   if (process.stderr.isTTY) console.error('loading the archive ...')
   const images = await (machine === undefined
     ? loadIntoRegistry(file, flags)
@@ -68,15 +67,25 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
   await report(lines, { json: { images }, head: ['name', 'digest'], rows }, flags.output)
 }
 
+function warn(text: string): void {
+  console.error(`warning: ${text}`)
+}
+
 async function loadIntoRegistry(
   file: string,
   { dataDir = UP_DIR, name }: ImageCommandFlags,
 ): Promise<readonly ContainerdImageName[]> {
   const { loadArchive } = await import('../../kube/addons/images/load-archive.ts')
+  const { checkPlatform } = await import('../../kube/addons/images/archive-contents.ts')
   const store = await openStore(dataDir)
   const progress = await showProgress({ stderrIsTerminal: process.stderr.isTTY }, bytesText)
   return loadArchive(store, file === '-' ? process.stdin : file, {
     name,
+    check: (contents) => {
+      // A warning must not share its line with the progress.
+      progress.end()
+      checkPlatform(contents, warn)
+    },
     onProgress: (done, total) => {
       if (total !== undefined) progress.set(done, total)
     },

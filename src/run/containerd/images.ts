@@ -123,12 +123,11 @@ export class ContainerdImageStore {
     warn: ContainerdImageLoadOptions['warn'],
   ): Promise<string> {
     // An agent that has its sandbox image needs no tar library.
-    const { importPlatformOf, readContents } = await import('./archive-contents.ts')
+    const { checkPlatform, importPlatformOf, readContents } =
+      await import('../../kube/addons/images/archive-contents.ts')
     const contents = await readContents(tarIn(archive))
-    const { best, hasOthers, mismatch } = importPlatformOf(contents)
-    if (mismatch !== undefined && contents.listsPlatforms) throw new Error(mismatch)
-    // Such an image may run all the same: a cross-build mislabels it, or the host emulates it.
-    if (mismatch !== undefined) warn?.(mismatch)
+    checkPlatform(contents, warn)
+    const { best, hasOthers } = importPlatformOf(contents)
     // containerd would otherwise reuse the damaged layers.
     await this.#journal.awaitRecovery()
     const cri = new CriClient(this.#socket)

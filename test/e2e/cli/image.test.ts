@@ -6,6 +6,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import { test } from 'tap'
 import { ImageStore } from '../../../src/kube/addons/images/store.ts'
+import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
+import { writePublishedArchive } from '../../../src/verify/workloads/published-image.ts'
 import { MAIN, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { archiveOf, drafts } from '../../kube/addons/fixtures.ts'
@@ -30,6 +32,26 @@ void test('keelson image loads, lists and removes images', async (t) => {
   t.match(await image('load', 'absent'), { code: 1, err: /absent does not exist/ })
   t.match(await image('load', file, '--name', 'Web'), { code: 2, err: /lowercase/ })
   t.match(await image('rm', 'nginx:1.27', 'a.io/web'), { code: 0, out: /freed [1-9]/ })
+})
+
+void test('keelson image load names an archive for another platform', async (t) => {
+  const cwd = temporaryDir(t)
+  const image = (...args: string[]) => keelson(t, ['image', ...args], { cwd })
+  const file = join(cwd, 'image.tar')
+  const spec = { name: 'app:1', rootDir: t.testdir({ file: '' }) }
+  const advice = 'only for linux/s390x, .* with --platform linux/'
+
+  await writePublishedArchive(file, { ...spec, arch: 's390x' })
+  t.match(await image('load', file), { code: 1, err: new RegExp(advice) })
+  t.equal((await image('ls')).out, '', 'nothing is loaded')
+
+  // Without an index the platform may only be mislabelled.
+  await writeImageArchive(file, { ...spec, arch: 's390x' })
+  const err = new RegExp(`^warning: .*${advice}`)
+  t.match(await image('load', file), { code: 0, out: /^loaded /, err })
+
+  await writePublishedArchive(file, spec)
+  t.has(await image('load', file), { code: 0, err: '' })
 })
 
 void test('a killed image load leaves no image, and its temporary files are cleaned up', async (t) => {

@@ -40,6 +40,13 @@ export class ImageArchiveFiles {
     return typeof found === 'string' ? undefined : found
   }
 
+  /** The content of each file that is small enough to be a manifest. */
+  async *smallFiles(): AsyncGenerator<Buffer> {
+    for (const { path, size } of this.#drafts) {
+      if (size <= MAX_MANIFEST_BYTES) yield readFile(path)
+    }
+  }
+
   /** Deletes the files that were not moved into the store. */
   async discard(): Promise<void> {
     for (const draft of this.#drafts) await draft.discard()

@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../base/index.ts'
 
 /**
- * - `archive`: the file is not a complete image archive.
+ * - `archive`: the file is not a complete image archive, or is for another platform.
  * - `name`: an image has no name, or an invalid one.
  * - `manifest`: a manifest is malformed.
  * - `incomplete`: a manifest refers to content that is missing.

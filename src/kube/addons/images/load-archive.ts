@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs'
+import { contentsOf, type ImageArchiveContents } from './archive-contents.ts'
 import { ImageArchiveFiles } from './archive-files.ts'
 import type { VerifiedTarballImage } from './archive-image.ts'
 import { archiveSize } from './archive-size.ts'
@@ -14,6 +15,8 @@ export interface LoadImageArchiveOptions {
   /** Replaces the names in an archive of one image. */
   readonly name?: string | undefined
   readonly source?: StoredImageOrigin
+  /** Runs before the store changes, and may throw to refuse the archive. */
+  readonly check?: (contents: ImageArchiveContents) => void
   /** Gets the bytes read. The total of a pipe is unknown. */
   readonly onProgress?: (done: number, total: number | undefined) => void
 }
@@ -25,7 +28,7 @@ export interface LoadImageArchiveOptions {
 export async function loadArchive(
   store: ImageStore,
   file: string | AsyncIterable<Buffer>,
-  { name, source = 'loaded', onProgress }: LoadImageArchiveOptions = {},
+  { name, source = 'loaded', check, onProgress }: LoadImageArchiveOptions = {},
 ): Promise<readonly { name: string; digest: string }[]> {
   const givenName = name === undefined ? undefined : storedName(name)
   const files = new ImageArchiveFiles()
@@ -33,6 +36,7 @@ export async function loadArchive(
     await files.read(store, chunksOf(file, onProgress))
     const found = await findImages(files)
     const images = assignNames(found, givenName)
+    check?.(await contentsOf(files.smallFiles()))
     await store.addImages(images, source, [...new Set(found.flatMap(({ content }) => content))])
     return images.map(({ name, manifest }) => ({ name, digest: manifest.digest }))
   } finally {

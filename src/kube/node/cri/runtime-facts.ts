@@ -1,5 +1,6 @@
 // What the runtime says about itself.
 import { readFile } from 'node:fs/promises'
+import { ociArchitecture } from '../../api/objects/image-platform.ts'
 import { compareText } from '../../api/objects/resource.ts'
 import type { RuntimeFeatures } from '../config/review.ts'
 import type { RuntimeInfo } from '../runtime/runtime.ts'
@@ -7,9 +8,6 @@ import type { CriCall } from './calls.ts'
 import { hasStatus } from './client.ts'
 
 const STATUS_MS = 10_000
-
-/** Node's names of architectures, where Go's differ. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ppc64: 'ppc64le' }
 
 /** The part of containerd's configuration that a verbose `Status` shows. */
 interface CriStatusConfig {
@@ -42,7 +40,7 @@ export async function readInfo(call: CriCall, hostIps: readonly string[]): Promi
   return {
     version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`,
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? 'Linux',
-    architecture: ARCHITECTURES[process.arch] ?? process.arch,
+    architecture: ociArchitecture(),
     labels: {},
     hostIps,
     declared: {

@@ -1,9 +1,10 @@
 // What an image archive holds, as far as an import must know it beforehand.
 import { Parser } from 'tar'
-import { listText, parseRecord, unlessThrown, type JsonRecord } from '../../base/index.ts'
-import { digestOf } from '../../kube/addons/images/digest.ts'
-import { MAX_MANIFEST_BYTES, parseManifest } from '../../kube/addons/images/manifest.ts'
-import { platformOf, runnablePlatforms } from '../../kube/addons/images/platform.ts'
+import { listText, parseRecord, unlessThrown, type JsonRecord } from '../../../base/index.ts'
+import { digestOf } from './digest.ts'
+import { ImageError } from './image-error.ts'
+import { MAX_MANIFEST_BYTES, parseManifest } from './manifest.ts'
+import { platformOf, runnablePlatforms } from '../../api/objects/image-platform.ts'
 
 /** The images in an archive. An index may list further platforms, which the archive lacks. */
 export interface ImageArchiveContents {
@@ -15,13 +16,18 @@ export interface ImageArchiveContents {
 }
 
 /** Reads a whole archive. It leaves out what is damaged, since containerd names that. */
-export async function readContents(archive: AsyncIterable<Buffer>): Promise<ImageArchiveContents> {
+export function readContents(archive: AsyncIterable<Buffer>): Promise<ImageArchiveContents> {
+  return contentsOf(smallFiles(archive))
+}
+
+/** `files` are those of an archive that are small enough to be a manifest. */
+export async function contentsOf(files: AsyncIterable<Buffer>): Promise<ImageArchiveContents> {
   const ids = new Set<string>()
   const platforms = new Set<string | undefined>()
   const present = new Set<string>()
   /** An index overrules the platform in a configuration, which cross-builds often get wrong. */
   const listed = new Map<string, JsonRecord>()
-  for await (const file of smallFiles(archive)) {
+  for await (const file of files) {
     const json = parseRecord(file.toString())
     if (json === undefined) continue
     const digest = digestOf(file)
@@ -70,6 +76,15 @@ export function importPlatformOf(
     `the archive has images only for ${listText(platforms)}, and this machine runs ` +
     `${runnable[0]}; pull or build the image with --platform ${runnable[0]}, and save it again`
   return { ...choice, mismatch }
+}
+
+/** Throws if the archive has no image that runs here, or warns if it may only be mislabelled. */
+export function checkPlatform(contents: ImageArchiveContents, warn?: (text: string) => void): void {
+  const { mismatch } = importPlatformOf(contents)
+  if (mismatch === undefined) return
+  if (contents.listsPlatforms) throw new ImageError('archive', mismatch)
+  // Such an image may run all the same: a cross-build mislabels it, or the host emulates it.
+  warn?.(mismatch)
 }
 
 async function* smallFiles(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
