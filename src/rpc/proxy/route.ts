@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import type { Socket } from 'node:net'
@@ -27,9 +28,25 @@ export async function throughProxy(
       createConnection: () => timed(socket),
     }
   }
-  const socket = await openTunnel(proxyUrl, server, options.signal)
-  const { path: _path, signal: _signal, ...tls } = options
-  const secured = (): Socket =>
-    connect({ ...endpointOf(server), ...(tls as ConnectionOptions), socket })
-  return { ...common, createConnection: () => timed(isSecure ? secured() : socket) }
+  const tunnel = await openTunnel(proxyUrl, server, options.signal)
+  const socket = isSecure ? await handshake(tunnel, server, options) : tunnel
+  return { ...common, createConnection: () => timed(socket) }
+}
+
+/**
+ * Node fails a request with "socket hang up" if its socket has unread bytes when the request takes
+ * it. A quick server's half of the handshake would be such bytes, so the handshake ends first.
+ */
+async function handshake(tunnel: Socket, server: URL, options: RequestOptions): Promise<Socket> {
+  const { path: _path, signal, timeout = 0, ...tls } = options
+  const socket = connect({ ...endpointOf(server), ...(tls as ConnectionOptions), socket: tunnel })
+  const giveUp = (): void => void socket.destroy(new Error(`no traffic for ${timeout / 1000} s`))
+  socket.setTimeout(timeout).once('timeout', giveUp)
+  try {
+    await once(socket, 'secureConnect', { signal })
+    return socket.off('timeout', giveUp)
+  } catch (error) {
+    socket.destroy()
+    throw error
+  }
 }
