@@ -100,6 +100,22 @@ void test('a cached tag follows the upstream registry, and is served while that 
   )
 })
 
+void test('the image cache waits out a brief 429, and gives up on a lasting one', async (t) => {
+  const { hub, pull } = await setUp(t)
+  /** The outcome of a pull, and the number of 429s that the registry has sent for it. */
+  const throttled = async (tag: string, times: number, retryAfter: string) => {
+    let count = 0
+    hub.fault = (response) => {
+      if (++count === times) hub.fault = undefined
+      response.writeHead(429, { 'retry-after': retryAfter }).end()
+    }
+    return [await outcome(pull(`app/manifests/${tag}`)), count]
+  }
+  t.strictSame(await throttled('brief', 2, '0'), ['200', 2])
+  t.strictSame(await throttled('endless', Infinity, '0'), ['404 MANIFEST_UNKNOWN', 3])
+  t.strictSame(await throttled('quota', Infinity, '3600'), ['404 MANIFEST_UNKNOWN', 1])
+})
+
 void test('the image cache renews a registry token that is rejected or expired', async (t) => {
   const { hub, digestOfTag } = await setUp(t)
   await digestOfTag()

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { setTimeout as wait } from 'node:timers/promises'
 import { errorText, KeelsonError, type JsonRecord } from '../../../base/index.ts'
 import { DEFAULT_REGISTRY } from '../../api/objects/image-reference.ts'
 import { MANIFEST_TYPES, MAX_MANIFEST_BYTES, parseJson } from '../images/manifest.ts'
@@ -14,6 +15,10 @@ const TOKEN_SECONDS = 60
 const TOKEN_MARGIN_MS = 5000
 /** Registries answer an outdated token with any of these, and not always with a challenge. */
 const TOKEN_REFUSALS: ReadonlySet<number | undefined> = new Set([400, 401, 403])
+/** After a 429 the node pulls past the cache, which then never gets the image. So it asks again. */
+const THROTTLE_RETRIES = 2
+/** A longer `Retry-After` means a used-up quota, which the node's own login may not share. */
+const THROTTLE_SECONDS_MAX = 3
 const ACCEPT = [...MANIFEST_TYPES, '*/*'].join(', ')
 
 /**
@@ -55,7 +60,7 @@ export class UpstreamRegistryClient {
     const timer = setTimeout(() => abort.abort(), timeoutMs)
     try {
       const options = { method, accept: ACCEPT, signal: abort.signal }
-      const response = await this.#withLogin(remote, resource, options)
+      const response = await this.#withRetries(remote, resource, options)
       assertOk(remote, response)
       return await use(method === 'HEAD' ? response.resume() : response)
     } catch (error) {
@@ -65,6 +70,22 @@ export class UpstreamRegistryClient {
       throw new UpstreamError('unreachable', `cannot pull from ${remote.host}: ${reason}`)
     } finally {
       clearTimeout(timer)
+    }
+  }
+
+  async #withRetries(
+    remote: RemoteImageRepository,
+    resource: string,
+    options: UpstreamRegistryRequest,
+  ): Promise<IncomingMessage> {
+    // A HEAD checks a tag that is cached, which can be served at once.
+    for (let left = options.method === 'GET' ? THROTTLE_RETRIES : 0; ; left--) {
+      const response = await this.#withLogin(remote, resource, options)
+      const seconds = Number(response.headers['retry-after'] ?? 1)
+      const isBrief = response.statusCode === 429 && seconds <= THROTTLE_SECONDS_MAX
+      if (!isBrief || left === 0) return response
+      response.destroy()
+      await wait(seconds * 1000, undefined, { signal: options.signal })
     }
   }
 
