@@ -2,7 +2,7 @@
 // saved restores. 0.2.0 had no `--install`.
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'tap'
+import { test, type Test } from 'tap'
 import { KEELSON_VERSION } from '../../../src/run/version.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
@@ -20,6 +20,7 @@ import { mainOf, needsRelease } from './releases.ts'
 
 const CONFIG = '/etc/keelson/config.yaml'
 const VOLUME_SAVED = /-r(\d+)\.db","volumes":1,"msg":"saved the local volumes"/g
+const PASSWORD_SENT = 'warning: the nodes receive the backup password itself'
 const skip = needsRelease('0.3.0').skip || (await needsNodes('restic')).skip
 
 void test(
@@ -82,18 +83,29 @@ void test(
       "backups go on by the file's keys, into the old repository",
     )
 
-    await host.keelson('reset', '--yes')
-    await host.keelson('init', '--install', ...NODE_FLAGS, `--restore=${oldPlace}`, withPassword)
-    await host.keelson('image', 'load', image)
-    const restored = await host.keelson(
-      'volume',
-      'restore',
-      oldPlace,
-      `--password-file=${password}`,
-      '--output=json',
-    )
-    t.match(JSON.parse(restored), { volumes: [{ outcome: 'restored' }] })
-    await checkObjects(t, kubectl, written)
-    await t.resolves(fileReads('old\nold'), 'the pod starts again on the saved volume')
+    /** Resolves with all that `volume restore` prints. */
+    const restoreFrom = async (t: Test, from: string): Promise<string> => {
+      await host.keelson('reset', '--yes')
+      await host.keelson('init', '--install', ...NODE_FLAGS, `--restore=${from}`, withPassword)
+      await host.keelson('image', 'load', image)
+      const restore = ['volume', 'restore', from, `--password-file=${password}`, '--output=json']
+      const said = await host.keelsonWithErrors(...restore)
+      const json = said.split('\n').find((line) => line.startsWith('{'))
+      t.match(JSON.parse(json ?? '{}'), { volumes: [{ outcome: 'restored' }] }, said)
+      await checkObjects(t, kubectl, written)
+      await t.resolves(fileReads('old\nold'), 'the pod starts again on the saved volume')
+      return said
+    }
+
+    // First, because a restore from a writable repository adds the key for nodes.
+    await t.test('a read-only repository of 0.3.0 restores, with a warning', async (t) => {
+      const readOnly = join(dir, 'read-only')
+      await host.shell(`mkdir ${readOnly}; mount --bind -o ro ${oldPlace} ${readOnly}`)
+      t.match(await restoreFrom(t, readOnly), PASSWORD_SENT)
+    })
+
+    await t.test('a writable repository of 0.3.0 restores without that warning', async (t) => {
+      t.notMatch(await restoreFrom(t, oldPlace), PASSWORD_SENT)
+    })
   },
 )

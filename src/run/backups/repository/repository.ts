@@ -1,4 +1,5 @@
 import { pbkdf2Sync } from 'node:crypto'
+import { access, constants } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   ArchiveError,
@@ -93,8 +94,10 @@ export async function repositoryForNodes(
 ): Promise<{ readonly repository: ResticRepositoryAccess; readonly id: string }> {
   const id = await idOf(repository, signal)
   const derived = withDerivedPassword(repository, id)
-  await idOf(derived, signal).catch((error: unknown) => {
+  await idOf(derived, signal).catch(async (error: unknown) => {
     if (!(error instanceof WrongPassword)) throw error
+    // On a read-only file system, restic would retry its lock for a quarter of an hour.
+    if (repository.s3 === undefined) await access(join(repository.url, 'keys'), constants.W_OK)
     return restic(repository, ['key', 'add', `--user=${NODES_USER}`], {
       input: `${derived.password}\n`,
       signal,
