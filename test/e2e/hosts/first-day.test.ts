@@ -14,11 +14,11 @@ import { PATIENCE_MS } from '../../harness/contents.ts'
 import { startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { MAIN } from '../../harness/processes.ts'
-import { publicRegistry } from '../../harness/public-registry.ts'
+import { PublicRegistry } from '../../harness/public-registry.ts'
 import { until } from '../../harness/until.ts'
 
 const WAIT = `--timeout=${PATIENCE_MS}ms`
-const REGISTRY = { origin: `http://${GATEWAY_IP}:5001`, blobOrigin: `http://${GATEWAY_IP}:5002` }
+const REGISTRY = `${GATEWAY_IP}:5001`
 const SANDBOX = 'docker.io/public/pause:1'
 const APP = 'docker.io/public/app:1'
 const ARCHIVES = '/var/lib/rancher/k3s/agent/images'
@@ -74,10 +74,14 @@ void test(
     const runLoaded = (name: string, image: string): Promise<string> =>
       outputOf(name, 'cat /name', { image, imagePullPolicy: 'Never' })
 
-    const registry = await publicRegistry(t, REGISTRY, [
-      { name: SANDBOX, cmd: ['sleep', 'inf'] },
-      { name: APP, user: 'nobody' },
-    ])
+    const registry = await PublicRegistry.create(t, {
+      hosts: [REGISTRY],
+      blobOrigin: `http://${GATEWAY_IP}:5002`,
+      images: [
+        { name: SANDBOX, cmd: ['sleep', 'inf'] },
+        { name: APP, user: 'nobody' },
+      ],
+    })
     const server = createServer(registry.handler)
     for (const port of [5001, 5002]) {
       await host.lan.listen(port, (socket) => server.emit('connection', socket))
@@ -101,7 +105,7 @@ void test(
       '--like=k3s',
       '--resolv-conf=/run/resolv.conf',
       `--sandbox-image=${SANDBOX}`,
-      `--registry-mirror=docker.io=${REGISTRY.origin}`,
+      `--registry-mirror=docker.io=http://${REGISTRY}`,
     )
     await kubectl(`wait serviceaccount/default --for=create ${WAIT}`)
 

@@ -1,18 +1,13 @@
 // Two machines with the files that a k3s has left, on a LAN that has no way out.
 import { createServer } from 'node:https'
-import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { SILENT_LOG } from '../../../src/base/index.ts'
 import { HELM_IMAGE } from '../../../src/kube/addons/helm/job.ts'
-import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
-import { ImageStore } from '../../../src/kube/addons/images/store.ts'
-import { registryHandler } from '../../../src/kube/addons/registry/handler.ts'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
-import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { IMAGE, PATIENCE_MS } from '../../harness/contents.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
+import { PublicRegistry } from '../../harness/public-registry.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import * as manifests from './manifests.ts'
@@ -63,19 +58,10 @@ async function write(host: Host, files: Readonly<Record<string, string>>): Promi
 
 /** The only source of images, which demands a login. Resolves with the file of its CA. */
 async function serveMirror(t: Test, { lan }: Host): Promise<string> {
-  const dir = temporaryDir(t)
-  const store = await ImageStore.open(join(dir, 'store'))
-  for (const image of IMAGES) {
-    await writeLocalImage(join(dir, 'image.tar'), image)
-    await loadArchive(store, join(dir, 'image.tar'))
-  }
-  const options = { pullThrough: false, isReadOnly: true, ownHosts: [MIRROR], log: SILENT_LOG }
-  const handler = registryHandler(store, options)
+  const spec = { hosts: [MIRROR], images: IMAGES, logins: ['robot:0123'] }
+  const { handler } = await PublicRegistry.create(t, spec)
   const { caFile, sign } = await makeCertificates()
-  const server = createServer(await sign({ hosts: [GATEWAY_IP] }), (request, response) => {
-    if (request.headers.authorization === `Basic ${btoa('robot:0123')}`) handler(request, response)
-    else response.writeHead(401, { 'www-authenticate': 'Basic realm="test"' }).end()
-  })
+  const server = createServer(await sign({ hosts: [GATEWAY_IP] }), handler)
   await lan.listen(5001, (socket) => server.emit('connection', socket))
   return caFile
 }

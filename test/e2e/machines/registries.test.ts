@@ -5,16 +5,12 @@ import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { SILENT_LOG } from '../../../src/base/index.ts'
-import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
-import { ImageStore } from '../../../src/kube/addons/images/store.ts'
-import { registryHandler } from '../../../src/kube/addons/registry/handler.ts'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { PATIENCE_MS } from '../../harness/contents.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { needsNodes } from '../../harness/nodes.ts'
-import { temporaryDir } from '../../harness/processes.ts'
+import { PublicRegistry } from '../../harness/public-registry.ts'
 import { until } from '../../harness/until.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 
@@ -27,44 +23,33 @@ const AUTH_FILE = '/etc/keelson/auth.json'
 
 const loginOf = (user: string): string => btoa(`${user}:${PASSWORD}`)
 
-interface Registry {
+interface TlsRegistry extends Pick<PublicRegistry, 'users' | 'pulls'> {
   readonly server: Server
   readonly caFile: string
-  /** The users whose credentials it was sent, right or wrong. */
-  readonly seen: Set<string>
-  /** The requests that it let in, as `NAME by USER`. */
-  readonly pulls: Set<string>
+}
+
+interface TlsRegistrySpec {
+  readonly names: readonly string[]
+  readonly users?: readonly string[]
+  readonly isBasic?: boolean
 }
 
 /** Has its own CA, and serves `NAME/app:1`, which prints NAME. With `users` it demands a login. */
 async function makeRegistry(
   t: Test,
   host: string,
-  { names, users }: { names: readonly string[]; users?: readonly string[] },
-): Promise<Registry> {
-  const dir = temporaryDir(t)
-  const store = await ImageStore.open(join(dir, 'store'))
-  for (const name of names) {
-    const cmd = ['sh', '-c', 'cat /name; echo; exec sleep 999']
-    await writeLocalImage(join(dir, name), { name: `${name}/app:1`, files: { name }, cmd })
-    await loadArchive(store, join(dir, name))
-  }
-  const options = { pullThrough: false, isReadOnly: true, ownHosts: [host], log: SILENT_LOG }
-  const handler = registryHandler(store, options)
-  const { caFile, sign } = await makeCertificates()
-  const seen = new Set<string>()
-  const pulls = new Set<string>()
-  const server = createServer(await sign({ hosts: [GATEWAY_IP, FAR] }), (request, response) => {
-    const login = request.headers.authorization?.replace('Basic ', '') ?? ''
-    const [user = ''] = atob(login).split(':')
-    if (user !== '') seen.add(user)
-    if (users !== undefined && !users.map(loginOf).includes(login)) {
-      return void response.writeHead(401, { 'www-authenticate': 'Basic realm="test"' }).end()
-    }
-    pulls.add(`${request.url?.split('/')[2]} by ${user}`)
-    handler(request, response)
+  { names, users, isBasic = false }: TlsRegistrySpec,
+): Promise<TlsRegistry> {
+  const cmd = ['sh', '-c', 'cat /name; echo; exec sleep 999']
+  const registry = await PublicRegistry.create(t, {
+    hosts: [host],
+    images: names.map((name) => ({ name: `${name}/app:1`, files: { name }, cmd })),
+    ...(users && { logins: users.map((user) => `${user}:${PASSWORD}`) }),
+    isBasic,
   })
-  return { server, caFile, seen, pulls }
+  const { caFile, sign } = await makeCertificates()
+  const server = createServer(await sign({ hosts: [GATEWAY_IP, FAR] }), registry.handler)
+  return { server, caFile, users: registry.users, pulls: registry.pulls }
 }
 
 /** Tunnels to {@link FAR} alone. Resolves with the targets that it is asked for. */
@@ -118,7 +103,7 @@ void test(
   async (t) => {
     const [host, mirror, own, far] = await Promise.all([
       startHosts(t).then((addHost) => addHost('first')),
-      makeRegistry(t, MIRROR, { names: ['pause', 'mirrored'], users: ['mirror'] }),
+      makeRegistry(t, MIRROR, { names: ['pause', 'mirrored'], users: ['mirror'], isBasic: true }),
       makeRegistry(t, PRIVATE, { names: ['plain', 'secret', 'stale'], users: ['machine', 'pod'] }),
       makeRegistry(t, FAR, { names: ['far', 'pause'] }),
     ])
@@ -172,7 +157,7 @@ void test(
       'a registry mirror that requires a login serves pod images and the sandbox image',
       async (t) => {
         t.equal(await outcomeOf(host, 'mirrored'), 'mirrored')
-        t.ok(mirror.pulls.has('pause by mirror'))
+        t.ok(mirror.pulls.has('pause/app by mirror'))
       },
     )
 
@@ -187,7 +172,11 @@ void test(
       async (t) => {
         t.equal(await outcomeOf(host, 'secret'), 'secret')
         t.equal(await outcomeOf(host, 'stale'), 'stale')
-        t.same([...own.pulls].toSorted(), ['plain by machine', 'secret by pod', 'stale by machine'])
+        t.same([...own.pulls].toSorted(), [
+          'plain/app by machine',
+          'secret/app by pod',
+          'stale/app by machine',
+        ])
       },
     )
 
@@ -202,9 +191,9 @@ void test(
     await t.test(
       'registry credentials go only to their own host, and into no log or world-readable file',
       async (t) => {
-        t.same([...mirror.seen], ['mirror'])
-        t.same([...own.seen].toSorted(), ['former', 'machine', 'pod'])
-        t.same([...far.seen], [])
+        t.same([...mirror.users], ['mirror'])
+        t.same([...own.users].toSorted(), ['former', 'machine', 'pod'])
+        t.same([...far.users], [])
         const secrets = ['marlin', loginOf('mirror'), loginOf('machine')].map(
           (text) => `-e ${text}`,
         )

@@ -3,11 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { SILENT_LOG } from '../../../src/base/index.ts'
 import { explain } from '../../../src/insight/why/index.ts'
-import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
-import { ImageStore } from '../../../src/kube/addons/images/store.ts'
-import { registryHandler } from '../../../src/kube/addons/registry/handler.ts'
 import { Pod, Secret } from '../../../src/kube/api/generated/core.ts'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import { connectTo } from '../../harness/index.ts'
@@ -17,6 +13,7 @@ import { setVariables, startForwardProxy } from '../../rpc/forward-proxy.ts'
 import { LocalNodes } from '../machines/local-nodes.ts'
 import { moveToStandInHost, shell } from '../machines/stand-in-host.ts'
 import { temporaryDir } from '../../harness/processes.ts'
+import { PublicRegistry } from '../../harness/public-registry.ts'
 import { openBox } from './run-scenarios.ts'
 
 const skip = await moveToStandInHost()
@@ -29,27 +26,21 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 /** Serves `public/app:1`, and `private/app:1` to user:right. Each prints its kind. */
 async function startRegistry(t: Test): Promise<Server> {
-  const dir = temporaryDir(t)
-  const store = await ImageStore.open(join(dir, 'store'))
-  for (const kind of ['public', 'private']) {
-    // The layers differ: a node does not ask the cache for one that it has.
-    const image = { name: `${kind}/app:1`, files: { kind }, cmd: ['cat', '/kind'] }
-    await writeLocalImage(join(dir, kind), image)
-    await loadArchive(store, join(dir, kind))
-  }
+  // The layers differ: a node does not ask the cache for one that it has.
+  const images = ['public', 'private'].map((kind) => {
+    return { name: `${kind}/app:1`, files: { kind }, cmd: ['cat', '/kind'] }
+  })
+  const hosts = [HOST, FAR]
+  const { handler } = await PublicRegistry.create(t, {
+    hosts,
+    images,
+    logins: ['user:right'],
+    publicRepositories: ['public/app'],
+  })
   const certificates = await makeCertificates()
   shell(`ip address add ${HOST}/32 dev lo; mkdir -p /etc/ssl/certs`)
   writeFileSync(CA_FILE, certificates.ca)
-  const options = { pullThrough: false, isReadOnly: true, ownHosts: [HOST, FAR], log: SILENT_LOG }
-  const handler = registryHandler(store, options)
-  const server = createServer(
-    await certificates.sign({ hosts: [HOST, FAR] }),
-    (request, response) => {
-      const isKnown = request.headers.authorization === `Basic ${base64('user:right')}`
-      if (isKnown || request.url?.startsWith('/v2/public/')) return handler(request, response)
-      response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
-    },
-  )
+  const server = createServer(await certificates.sign({ hosts }), handler)
   await once(server.listen(443, HOST), 'listening')
   t.teardown(() => server.close().closeAllConnections())
   return server

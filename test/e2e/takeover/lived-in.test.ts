@@ -1,17 +1,12 @@
 // A k3s with what the plain likeness lacks, and real ones have: Docker's firewall, images from a
 // registry, an agent that calls its server by an alias, and names that only `k3s-serving` has.
-import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { runProgram } from '../../../src/os/index.ts'
 import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
 import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
-import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { DISK_FLAGS } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
-import { temporaryDir } from '../../harness/processes.ts'
+import { PublicRegistry } from '../../harness/public-registry.ts'
 import { asAdmin, retryStep, type OldCluster } from './old/cluster.ts'
 import { putFiles } from './old/hosts.ts'
 import { DATA } from './old/k3s-programs.ts'
@@ -19,41 +14,12 @@ import { startK3s } from './old/k3s.ts'
 import { problemsIn, PROGRAMS, takeover } from './shop.ts'
 
 const REGISTRY = `${GATEWAY_IP}:5001`
-const INDEX = 'application/vnd.oci.image.index.v1+json'
 
-const digestOf = (text: string): string =>
-  `sha256:${createHash('sha256').update(text).digest('hex')}`
-
-/** Serves `app:1` for two platforms, of which a node pulls only its own. */
-async function serveRegistry(t: Test, { lan }: OldCluster) {
-  const dir = temporaryDir(t)
-  await writeLocalImage(join(dir, 'image.tar'), { name: 'app:1', cmd: ['sleep', 'inf'] }, 'plain')
-  await runProgram(['tar', '-xf', join(dir, 'image.tar'), '-C', dir])
-  const [{ mediaType, digest, size }] = JSON.parse(
-    readFileSync(join(dir, 'index.json'), 'utf8'),
-  ).manifests
-  const entry = (architecture: string, at: string) => {
-    return { mediaType, digest: at, size, platform: { os: 'linux', architecture } }
-  }
-  const own = entry(process.arch.replace('x64', 'amd64'), digest)
-  const manifests = [entry('s390x', digestOf('never pulled')), own]
-  const index = JSON.stringify({ schemaVersion: 2, mediaType: INDEX, manifests })
-  const registry = { isUp: true, digest: digestOf(index) }
-  const server = createServer(({ url = '' }, response) => {
-    const name = url.replace(/.*\/|\?.*/g, '')
-    if (!registry.isUp) return response.writeHead(503).end()
-    const isIndex = ['1', registry.digest].includes(name)
-    const body = isIndex
-      ? Buffer.from(index)
-      : readFileSync(join(dir, 'blobs', name.replace(':', '/')))
-    return response
-      .writeHead(200, {
-        'content-type': isIndex ? INDEX : mediaType,
-        'content-length': body.length,
-        'docker-content-digest': isIndex ? registry.digest : name,
-      })
-      .end(body)
-  })
+/** Serves `app:1` for several platforms, of which a node pulls only its own. */
+async function serveRegistry(t: Test, { lan }: OldCluster): Promise<PublicRegistry> {
+  const images = [{ name: 'app:1', cmd: ['sleep', 'inf'] }]
+  const registry = await PublicRegistry.create(t, { hosts: [REGISTRY], images })
+  const server = createServer(registry.handler)
   await lan.listen(5001, (socket) => server.emit('connection', socket))
   return registry
 }
@@ -86,9 +52,9 @@ void test(
     await retryStep('pods can be made', () =>
       kubectl(`run tag ${onAgent} --image=${REGISTRY}/app:1`),
     )
-    await kubectl(`run digest ${onAgent} --image=${REGISTRY}/app@${registry.digest}`)
+    await kubectl(`run digest ${onAgent} --image=${REGISTRY}/app@${registry.digests[0]}`)
     await kubectl('wait pod/tag pod/digest --for=condition=Ready --timeout=120s')
-    registry.isUp = false
+    registry.isDown = true
 
     await agent.shell('iptables -P FORWARD DROP')
     const check = await takeover(agent, ['check'])
