@@ -7,6 +7,7 @@ import { COMMAND, WHEN_CALM } from './why/command.ts'
 import { CONTAINERS } from './why/containers.ts'
 import { EVIDENCE } from './why/evidence.ts'
 import { FIXES } from './why/fixes.ts'
+import { FOREIGN_IMAGES } from './why/foreign-images.ts'
 import { INSIDE } from './why/inside.ts'
 import { K3S_FIXES } from './why/k3s-fixes.ts'
 import { MESH } from './why/mesh.ts'
@@ -29,6 +30,7 @@ const ALL = {
   ...COMMAND,
   ...PLACEMENT,
   ...CONTAINERS,
+  ...FOREIGN_IMAGES,
   ...WORKLOADS,
   ...INSIDE,
   ...THREADS,

@@ -23,7 +23,11 @@ type ContainerStartErrorRule = readonly [
   ) => TracedFinding | undefined,
 ]
 
+const NO_PLATFORM = /no match for platform|no matching manifest for/
+
 const START_ERRORS: readonly ContainerStartErrorRule[] = [
+  // A node of `keelson up` fetches a loaded image as it inspects it, which is no pull.
+  [NO_PLATFORM, platformMissing],
   [
     /\b(configmap|secret) "([^"]+)" not found/,
     ({ pod: { metadata }, evidence }, kind, name) =>
@@ -110,6 +114,13 @@ const START_ERRORS: readonly ContainerStartErrorRule[] = [
 
 const UNREACHABLE = /no such host|dial tcp|i\/o timeout|connection refused|network is unreachable/i
 const UNAUTHORIZED = /unauthorized|access denied|authorization failed|no basic auth|\b40[13] /i
+
+function platformMissing({ pod, container }: ContainerUnderDiagnosis): TracedFinding {
+  return findingOf(
+    'ImagePlatformWrong',
+    `The image ${container.image} is not built for the platform of the node ${pod.spec.nodeName}.`,
+  )
+}
 
 function programError(
   subject: ContainerUnderDiagnosis & { readonly evidence: DiagnosisClusterView },
@@ -223,10 +234,7 @@ export function imageError(
     return findingOf('RegistryUnreachable', cause, { subject: node, chain })
   }
   // containerd ends this message with "not found" too.
-  if (/no match for platform|no matching manifest for/.test(message)) {
-    const cause = `The image ${image} is not built for the platform of the node ${pod.spec.nodeName}.`
-    return findingOf('ImagePlatformWrong', cause)
-  }
+  if (NO_PLATFORM.test(message)) return platformMissing(subject)
   if (/: not found|manifest unknown/.test(message)) {
     return findingOf('ImageNotFound', `The registry has no image ${image}.`)
   }
