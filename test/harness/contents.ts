@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 import { listBackups, openPlace } from '../../src/backup/archive/index.ts'
 import { findProgram, runProgram } from '../../src/os/index.ts'
-import { writeLocalImage } from '../../src/verify/workloads/local-image.ts'
+import { writeLocalImage, type HostBuiltTestImage } from '../../src/verify/workloads/local-image.ts'
 import { startUp } from './up.ts'
 import { MAIN, temporaryDir } from './processes.ts'
 import { until } from './until.ts'
@@ -14,6 +14,7 @@ import { until } from './until.ts'
 export const IMAGE = 'example.test/busybox:1'
 export const PATIENCE_MS = 120_000
 
+const BUSYBOX: HostBuiltTestImage = { name: IMAGE, cmd: ['sleep', '999'] }
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const WIDGETS = `
 apiVersion: apiextensions.k8s.io/v1
@@ -62,10 +63,22 @@ export function kubectlWith(
     (await runProgram([...enter, ...own, '-n=shop', ...line.split(' ')], { input })).trim()
 }
 
+/** The image with the user of distroless images. A pod that needs root sets `runAsUser: 0`. */
+export function asNonRoot(image: HostBuiltTestImage): HostBuiltTestImage {
+  return { ...image, user: '65532:65532' }
+}
+
 /** Writes {@link IMAGE} as an archive into `dir`, and returns its path. A release needs `plain`. */
 export async function writeImage(dir: string, form?: 'plain'): Promise<string> {
   const file = join(dir, 'image.tar')
-  await writeLocalImage(file, { name: IMAGE, cmd: ['sleep', '999'] }, form)
+  await writeLocalImage(file, BUSYBOX, form)
+  return file
+}
+
+/** The same with a user that is not root. */
+export async function writeNonRootImage(dir: string): Promise<string> {
+  const file = join(dir, 'image.tar')
+  await writeLocalImage(file, asNonRoot(BUSYBOX))
   return file
 }
 

@@ -30,6 +30,8 @@ export const SERVE = [
   listening('TCP-LISTEN:8081,fork,reuseaddr', "SYSTEM:'echo $SOCAT_PEERADDR'"),
   IDLE,
 ].join('\n')
+/** The part of a pod's spec that overrides the user of its images. */
+export const AS_ROOT = { securityContext: { runAsUser: 0, runAsGroup: 0 } } as const
 /** Answers an HTTP request with its method and path, and records the path in /tmp/calls. */
 const ECHO = `read -r method path _
 while read -r line && [ \${#line} -gt 1 ]; do :; done

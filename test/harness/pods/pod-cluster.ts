@@ -31,6 +31,8 @@ export interface PodClusterSpec {
   readonly serviceRange?: string
   /** More flags of `keelson up`. */
   readonly upFlags?: readonly string[]
+  /** More flags of the API server, if the cluster is not `keelson up`. */
+  readonly apiServerFlags?: readonly string[]
 }
 
 /** A temporary cluster with real nodes and no way out. */
@@ -57,7 +59,10 @@ export async function startPodCluster(spec: PodClusterSpec): Promise<PodCluster>
     const isUp = spec.upstreamApiOn === undefined && spec.agents === 'keelson'
     launched = isUp
       ? await launchUp(dir, spec.nodes, [...(spec.upFlags ?? []), ...rangeFlags])
-      : await assemble(dir, store, { ...spec, apiServerFlags: rangeFlags })
+      : await assemble(dir, store, {
+          ...spec,
+          apiServerFlags: [...(spec.apiServerFlags ?? []), ...rangeFlags],
+        })
     const connection = await connectTo(launched.kubeconfig, 'pods', ending.signal)
     const { cache } = connection.world.informers.of(Node)
     const isOpen = (node: Node): boolean =>

@@ -89,6 +89,7 @@ function kubeletConfig(dir: string): object {
     protectKernelDefaults: true,
     oomScoreAdj: 0,
     failSwapOn: false,
+    failCgroupV1: false,
     makeIPTablesUtilChains: false,
     evictionHard: { 'memory.available': '0%' },
     imageGCHighThresholdPercent: 100,

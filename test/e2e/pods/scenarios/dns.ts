@@ -1,5 +1,5 @@
 import { familyOf, type IpAddressFamily } from '../../../../src/kube/api/addresses.ts'
-import { ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
+import { AS_ROOT, ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** A script that prints the sorted addresses of a name. */
 export function addressesOf(name: string, family: IpAddressFamily = 'IPv4'): string {
@@ -92,7 +92,7 @@ export const DNS: readonly PodScenario[] = [
       const listen = `socat TCP-LISTEN:53,fork,reuseaddr SYSTEM:'echo host' & ${IDLE}`
       await Promise.all([
         box.server('mapped', { nodeName }, 'mapped', { ports }),
-        box.start('host', { nodeName, hostNetwork: true, containers: [shell(listen)] }),
+        box.start('host', { ...AS_ROOT, nodeName, hostNetwork: true, containers: [shell(listen)] }),
         box.start('client', { nodeName }),
       ])
       const both = `${ask(ip, 53, 'UDP')}; ${ask(ip, 53)}`

@@ -1,6 +1,6 @@
 import { ConfigMap, Node, Pod, Secret } from '../../../../src/kube/api/generated/core.ts'
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
-import { TOOLS } from '../images.ts'
+import { ENTRY_POINT, TOOLS } from '../images.ts'
 import { IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** Parses the output of `env`. */
@@ -165,7 +165,10 @@ export const ENVIRONMENT: readonly PodScenario[] = [
         const { state } = box.statusOf('secured', name) ?? {}
         t.equal(await box.logs('secured', name), expected, name, { state })
       }
-      await box.pod('root', { securityContext: { runAsNonRoot: true } })
+      await box.pod('root', {
+        securityContext: { runAsNonRoot: true },
+        containers: [{ name: 'main', image: ENTRY_POINT }],
+      })
       t.match(
         await box.waits('root', /CreateContainerConfigError/),
         'runAsNonRoot and image will run as root',

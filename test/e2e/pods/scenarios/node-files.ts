@@ -3,7 +3,7 @@ import {
   PersistentVolumeClaim,
   Secret,
 } from '../../../../src/kube/api/generated/core.ts'
-import { IDLE, shell, type PodScenario } from '../pod-box.ts'
+import { AS_ROOT, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** The spec of a pod that sees its node's files as log shippers and backup agents do. */
 function inspector(nodeName: string | undefined) {
@@ -12,7 +12,7 @@ function inspector(nodeName: string | undefined) {
     return { name, mountPath, mountPropagation: 'HostToContainer' } as const
   })
   const volumes = Object.entries(paths).map(([name, path]) => ({ name, hostPath: { path } }))
-  return { nodeName, volumes, containers: [shell(IDLE, { volumeMounts })] }
+  return { ...AS_ROOT, nodeName, volumes, containers: [shell(IDLE, { volumeMounts })] }
 }
 
 export const NODE_FILES: readonly PodScenario[] = [

@@ -10,7 +10,7 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import { IDLE, shell, type PodScenario } from '../pod-box.ts'
+import { AS_ROOT, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 const TOKEN_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
@@ -113,7 +113,7 @@ export const VOLUMES: readonly PodScenario[] = [
           },
         },
       })
-      await box.start('reader', spec)
+      await box.start('reader', { ...spec, ...AS_ROOT })
       const read = (...files: string[]) => box.sh('reader', show(...files))
       t.equal(await read('/map/a', '/secret/b'), '644 map\n644 secret')
       t.equal(await box.sh('reader', 'base64 /map/raw'), '3sr+ALq+')
@@ -168,6 +168,7 @@ export const VOLUMES: readonly PodScenario[] = [
       const resources = { requests: { cpu: '25m' }, limits: { memory: '64Mi' } }
       await box.finish('down', {
         ...spec,
+        ...AS_ROOT,
         containers: spec.containers.map((one) => ({ ...one, resources })),
       })
       t.match(await box.logs('down'), /^(400 down\n644 25\n644 64\n644 [1-9]\d*)\n\1$/)
@@ -286,7 +287,11 @@ export const VOLUMES: readonly PodScenario[] = [
       const nodeName = box.nodes[1]?.name ?? ''
       const path = `/var/lib/${box.namespace}`
       const host = { hostPath: { path, type: 'DirectoryOrCreate' } } as const
-      await box.finish('writer', { nodeName, ...mounting({ host }, 'echo kept >/host/file') })
+      await box.finish('writer', {
+        ...AS_ROOT,
+        nodeName,
+        ...mounting({ host }, 'echo kept >/host/file'),
+      })
       const claim = { accessModes: ['ReadWriteOnce'], storageClassName: box.namespace } as const
       const matchExpressions = [
         { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] },
