@@ -3,6 +3,7 @@ import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Namespace, PersistentVolume, Secret } from '../../../src/kube/api/generated/core.ts'
 import { PersistentVolumeClaim } from '../../../src/kube/api/generated/core.ts'
 import { keelson } from '../../harness/run-keelson.ts'
+import { asNonRoot } from '../../harness/contents.ts'
 import { TOOLS_IMAGE } from './images.ts'
 import { ask, IDLE, listening, shell } from './pod-box.ts'
 import { openBox } from './run-scenarios.ts'
@@ -14,7 +15,11 @@ void test(
   'rewind restores a deleted namespace with its Secret, Service and volume data',
   await needsNodes(),
   async (t) => {
-    const cluster = await clusterFor(t, { agents: 'keelson', nodes: 1, images: [TOOLS_IMAGE] })
+    const cluster = await clusterFor(t, {
+      agents: 'keelson',
+      nodes: 1,
+      images: [asNonRoot(TOOLS_IMAGE)],
+    })
     const shop = await openBox(t, 'shop', cluster)
     const outside = await openBox(t, 'outside', cluster)
     const { client } = shop

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
-import { PATIENCE_MS } from '../../harness/contents.ts'
+import { PATIENCE_MS, writeNonRootImage } from '../../harness/contents.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { until } from '../../harness/until.ts'
 import { barePod, follow, inPod, pointsOf, startLab, statefulSet, withProgress } from './shop.ts'
@@ -19,7 +19,7 @@ void test(
   "an in-place restore replaces a claim's files and keeps the old ones for an undo",
   await needsNodes('restic'),
   async (t) => {
-    const lab = await startLab(t)
+    const lab = await startLab(t, writeNonRootImage)
     const { first, dir, place, from } = lab
     const { keelson, kubectl } = first
     const worker = await lab.join('worker')

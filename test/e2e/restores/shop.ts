@@ -25,13 +25,17 @@ export interface Lab {
   join(name: string): Promise<Host>
 }
 
-export async function startLab(t: Test): Promise<Lab> {
+/** `writeArchive` builds {@link IMAGE}, which every machine loads. */
+export async function startLab(
+  t: Test,
+  writeArchive: (dir: string) => Promise<string> = writeImage,
+): Promise<Lab> {
   const addHost = await startHosts(t)
   const dir = temporaryDir(t)
   const place = join(dir, 'backups')
   const password = join(dir, 'password')
   writeFileSync(password, 'correct horse\n')
-  const image = await writeImage(dir)
+  const image = await writeArchive(dir)
   const add = async (name: string, ...args: readonly string[]): Promise<Host> => {
     const host = await addHost(name)
     await host.keelson(...args, '--install', ...NODE_FLAGS)
