@@ -15,7 +15,7 @@ import {
   type OciDescriptor,
 } from '../../kube/addons/images/manifest.ts'
 import { storedName } from '../../kube/addons/images/names.ts'
-import { ociArchitecture } from '../../kube/api/objects/image-platform.ts'
+import { ociArchitecture } from '../../kube/api/images/platform.ts'
 import { encodeTar, treeEntries, type TarEntry } from '../../kube/addons/images/tar-writer.ts'
 import {
   blobPath,

@@ -1,6 +1,6 @@
 // The objects of a new cluster that is like k3s.
 import { randomUUID } from 'node:crypto'
-import { ociArchitecture } from '../../../kube/api/objects/image-platform.ts'
+import { ociArchitecture } from '../../../kube/api/images/platform.ts'
 import { Namespace, Node } from '../../../kube/api/generated/core.ts'
 import { IngressClass } from '../../../kube/api/generated/networking.ts'
 import { PriorityClass } from '../../../kube/api/generated/scheduling.ts'

@@ -4,7 +4,7 @@ import { listText, parseRecord, unlessThrown, type JsonRecord } from '../../../b
 import { digestOf } from './digest.ts'
 import { ImageError } from './image-error.ts'
 import { MAX_MANIFEST_BYTES, parseManifest } from './manifest.ts'
-import { platformOf, runnablePlatforms } from '../../api/objects/image-platform.ts'
+import { platformOf, runnablePlatforms } from '../../api/images/platform.ts'
 
 /** The images in an archive. An index may list further platforms, which the archive lacks. */
 export interface ImageArchiveContents {

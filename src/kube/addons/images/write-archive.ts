@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { digestOf, hexOf, measure } from './digest.ts'
 import { buildManifest, MEDIA_TYPES, NAME_ANNOTATION, REF_ANNOTATION } from './manifest.ts'
 import { storedName } from './names.ts'
-import { ociArchitecture } from '../../api/objects/image-platform.ts'
+import { ociArchitecture } from '../../api/images/platform.ts'
 import { encodeTar, treeEntries, type TarEntry } from './tar-writer.ts'
 
 /** An image of one layer. */

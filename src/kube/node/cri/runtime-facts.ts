@@ -1,6 +1,6 @@
 // What the runtime says about itself.
 import { readFile } from 'node:fs/promises'
-import { ociArchitecture } from '../../api/objects/image-platform.ts'
+import { ociArchitecture } from '../../api/images/platform.ts'
 import { compareText } from '../../api/objects/resource.ts'
 import type { RuntimeFeatures } from '../config/review.ts'
 import type { RuntimeInfo } from '../runtime/runtime.ts'
