@@ -188,7 +188,7 @@ export class Vm {
   }
 }
 
-/** The variables that slow down the clock of QEMU, from which all of the machine's clocks follow. */
+/** The variables that slow down QEMU's clock, from which all of the machine's clocks follow. */
 function slowClock(slowdown: number): Record<string, string> {
   return { LD_PRELOAD: resolve('.cache/bin/libfaketimeMT.so.1'), FAKETIME: `+0 x${1 / slowdown}` }
 }

@@ -44,7 +44,8 @@ const registry: PairStep = {
     const image = 'localhost:5000/team/app:1'
     await m1.run(`sed -i '/^auth:/,/path:/d' /etc/docker/registry/config.yml
       systemctl start docker-registry; ${startDocker(true)}
-      docker load -i /mnt/image.tar; docker export $(docker create ${IMAGE}) | docker import - ${image}
+      docker load -i /mnt/image.tar
+      docker export $(docker create ${IMAGE}) | docker import - ${image}
       retry docker push ${image}
       ${apply(jobOf('pulled', image))} ${SUCCEEDED} pod/pulled`)
     t.equal(await m1.run('kubectl logs pulled'), '0')

@@ -1,7 +1,7 @@
 import type { HealthFinding } from '../../../../src/kube/health/finding.ts'
 import type { Vm } from '../vm.ts'
 
-/** The findings that no command mends on a machine without a time server, a fast disk or Docker Hub. */
+/** No command mends these on a machine without a time server, a fast disk or Docker Hub. */
 const OF_EMULATION = ['clock', 'disk', 'registry']
 
 /** The warnings and failures of `keelson doctor`. */
