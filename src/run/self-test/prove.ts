@@ -133,8 +133,14 @@ async function tryOn(
     const reason = 'that check needs two pods that can reach each other'
     return [...findings, skippedCheck('nodeport', reason), skippedCheck('policy', reason)]
   }
-  if (await canAllFetchPorts(access, pods)) await run(checks.nodePort)
-  else findings.push(skippedCheck('nodeport', 'that check needs Keelson 0.6 on each tested node'))
+  if (stage.nodePortRefusal !== undefined) {
+    const reason = `the cluster has refused a node port: ${stage.nodePortRefusal}`
+    findings.push(skippedCheck('nodeport', reason))
+  } else if (await canAllFetchPorts(access, pods)) {
+    await run(checks.nodePort)
+  } else {
+    findings.push(skippedCheck('nodeport', 'that check needs Keelson 0.6 on each tested node'))
+  }
   await stage.isolate()
   await run(checks.policy)
   return findings

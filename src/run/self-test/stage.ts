@@ -18,6 +18,7 @@ import { StorageClass } from '../../kube/api/generated/storage.ts'
 import { settingKey } from '../../kube/api/objects/local-volumes.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import type { Draft } from '../../kube/api/objects/resource.ts'
+import { ApiRefusal } from '../../kube/client/api-client.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { PROOF_IMAGE } from './request.ts'
 
@@ -46,6 +47,8 @@ export class SelfTestNamespace {
   /** A class of local volumes that deletes them, if the cluster has one. */
   readonly storageClass: string | undefined
   readonly namespace: string
+  /** Why a pod's Service has no node port, if one has none. */
+  nodePortRefusal: string | undefined
   readonly #client: KubeClient
 
   private constructor(client: KubeClient, namespace: string, storageClass: string | undefined) {
@@ -89,9 +92,16 @@ export class SelfTestNamespace {
       })
     }
     await this.#client.create(Pod, { metadata, spec: podSpec(node, storageClassName && name) })
-    const { spec } = await this.#client.create(Service, {
-      metadata,
-      spec: { type: 'NodePort', selector: metadata.labels, ports: [{ port: SERVED.port }] },
+    const create = (type: 'NodePort' | 'ClusterIP'): Promise<Service> =>
+      this.#client.create(Service, {
+        metadata,
+        spec: { type, selector: metadata.labels, ports: [{ port: SERVED.port }] },
+      })
+    // A cluster's policy may forbid node ports, and the other checks need none.
+    const { spec } = await create('NodePort').catch((error: unknown) => {
+      if (!(error instanceof ApiRefusal)) throw error
+      this.nodePortRefusal = error.message
+      return create('ClusterIP')
     })
     const clusterIp = spec.clusterIP ?? ''
     const nodeIp = node.status.addresses?.find(

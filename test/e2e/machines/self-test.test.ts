@@ -1,0 +1,52 @@
+// The self-test's check of node ports, on two machines.
+import { test } from 'tap'
+import type { HealthFinding } from '../../../src/kube/health/finding.ts'
+import { DISK_FLAGS, startHosts } from '../../harness/machines.ts'
+import { needsNodes } from '../../harness/nodes.ts'
+import { until } from '../../harness/until.ts'
+
+const NO_NODE_PORTS = `apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: no-node-ports}
+spec:
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [services]}
+  validations: [{expression: "object.spec.type != 'NodePort'", message: node ports are banned}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: no-node-ports}
+spec: {policyName: no-node-ports, validationActions: [Deny]}`
+
+void test('the self-test tries node ports where it may', await needsNodes(), async (t) => {
+  const addHost = await startHosts(t)
+  const [server, guarded] = await Promise.all([addHost('server'), addHost('guarded')])
+  await server.keelson('init', '--install', '--addons=dns', ...DISK_FLAGS)
+  const [line = ''] = /join .*/.exec(await server.keelson('token', 'create')) ?? []
+  await guarded.keelson(...line.split(' '), '--install', ...DISK_FLAGS)
+  const selfTest = async (): Promise<Record<string, HealthFinding>> => {
+    const { findings } = JSON.parse(await server.keelsonOutput('doctor', '--try', '--output=json'))
+    return Object.fromEntries(findings.map((one: HealthFinding) => [one.check, one]))
+  }
+
+  await guarded.shell(`nft 'add table ip guard
+    add chain ip guard forward { type filter hook forward priority 0; }
+    add rule ip guard forward ip saddr ${server.machine.ip} drop'`)
+  t.match(
+    await selfTest(),
+    { service: { level: 'ok' }, nodeport: { level: 'failure', message: 'node server fails' } },
+    'a firewall that forwards only the packets of pods fails that check',
+  )
+
+  await server.kubectl('apply -f -', NO_NODE_PORTS)
+  const create = 'create service nodeport probe --tcp=80 --dry-run=server -n=default'
+  await until('the policy is in force', async () =>
+    (await server.kubectl(create).catch(String)).includes('banned'),
+  )
+  t.match(
+    await selfTest(),
+    { service: { level: 'ok' }, nodeport: { level: 'warning' }, policy: { level: 'ok' } },
+    'a policy against node ports skips only that check',
+  )
+})
