@@ -104,12 +104,16 @@ async function addObjects({ client }: KubeComponentDeps): Promise<void> {
 }
 
 /** A server that knows only `example.test`. Over UDP it first sends a response with a wrong id. */
-async function startUpstream(t: Test, names = ['example.test']): Promise<string> {
+async function startUpstream(
+  t: Test,
+  names = ['example.test'],
+  data = '192.0.2.7',
+): Promise<string> {
   const respond = (query: Buffer, idShift = 0): Buffer => {
     const { id = 0, questions = [] } = packet.decode(query)
     const name = questions[0]?.name ?? ''
     const isKnown = names.includes(name) && idShift === 0
-    const answers = isKnown ? [{ type: 'A', name, data: '192.0.2.7' } as const] : []
+    const answers = isKnown ? [{ type: 'A', name, data } as const] : []
     const flags = isKnown ? 0 : 3
     return packet.encode({ type: 'response', id: id ^ idShift, flags, questions, answers })
   }
@@ -393,12 +397,15 @@ void test('the cluster DNS server resolves cluster names and forwards other quer
   )
 
   await t.test('short names and .local also go to the servers behind resolved', async (t) => {
-    const upstreams = [await startUpstream(t, ['printer'])]
-    const behindResolved = [await startUpstream(t, ['nas', 'db.corp.local', 'hidden.test'])]
+    const upstreams = [await startUpstream(t, ['printer'], '192.0.2.8')]
+    const behindResolved = [
+      await startUpstream(t, ['printer', 'nas', 'db.corp.local', 'hidden.test']),
+    ]
     const responder = new DnsResponder(world, { ...place, upstreams, behindResolved }, view)
     const ask = async (name: string) =>
       summaryOf(await responder.respond(queryOf(`A ${name}`), 'udp'))
-    for (const name of ['printer', 'nas', 'db.corp.local']) {
+    t.equal(await ask('printer'), 'NOERROR 192.0.2.8', 'what resolved finds has priority')
+    for (const name of ['nas', 'db.corp.local']) {
       t.equal(await ask(name), 'NOERROR 192.0.2.7', name)
     }
     t.equal(await ask('absent'), 'NXDOMAIN')

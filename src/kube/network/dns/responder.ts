@@ -1,5 +1,5 @@
 import type { Answer, Question } from 'dns-packet'
-import { hostAndPort } from '../../../base/index.ts'
+import { hostAndPort, sleep } from '../../../base/index.ts'
 import { Service } from '../../api/generated/core.ts'
 import { isNodeDns, KUBE_DNS } from '../../api/objects/cluster-dns.ts'
 import {
@@ -37,6 +37,8 @@ type DnsQueryRoute =
 
 /** How often server blocks may hand a name on to each other. */
 const HOPS_MAX = 8
+/** Longer than a VPN's server takes, and shorter than a search by multicast. */
+const RESOLVED_PATIENCE_MS = 700
 
 /** Answers DNS messages: the cluster's names from its objects, and others from upstream. */
 export class DnsResponder {
@@ -155,8 +157,11 @@ export class DnsResponder {
     return servers === 'node' ? usual : servers
   }
 
-  /** A name that systemd-resolved may withhold also goes to its servers. The first find counts. */
-  #forward(
+  /**
+   * A name that systemd-resolved may withhold goes to its servers too, but only if resolved does
+   * not find the name soon. It may know better, from /etc/hosts or from a VPN's servers.
+   */
+  async #forward(
     { question, servers }: ForwardedQuestion,
     query: Buffer,
     transport: DnsTransport,
@@ -166,13 +171,13 @@ export class DnsResponder {
     if (servers !== upstreams || !behindResolved || !isWithheldByResolved(question.name)) {
       return usual
     }
-    const direct = this.#forwarder(behindResolved).forward(query, transport)
-    const finds = [usual, direct].map(async (pending) => {
-      const outcome = await pending
-      if (typeof outcome !== 'number' && rcodeOf(outcome) === RCODE.NOERROR) return outcome
-      throw new Error('these servers have not found the name')
-    })
-    return Promise.any(finds).catch(() => direct)
+    const early = await Promise.race([usual, sleep(this.#deps.clock, RESOLVED_PATIENCE_MS)])
+    if (early && hasRcode(early, RCODE.NOERROR)) return usual
+    const direct = await this.#forwarder(behindResolved).forward(query, transport)
+    if (hasRcode(direct, RCODE.NOERROR)) return direct
+    // resolved refuses a name that it withholds, which clients take for a passing failure.
+    const own = await usual
+    return hasRcode(direct, RCODE.NXDOMAIN) && !hasRcode(own, RCODE.NOERROR) ? direct : own
   }
 
   #forwarder(servers: readonly string[]): DnsForwarder {
@@ -237,6 +242,10 @@ export class DnsResponder {
     const first = rest.length > 1 ? this.#deps.random.below(rest.length) : 0
     return [...aliases, ...rest.slice(first), ...rest.slice(0, first)]
   }
+}
+
+function hasRcode(outcome: Buffer | number, rcode: number): boolean {
+  return typeof outcome !== 'number' && rcodeOf(outcome) === rcode
 }
 
 /** Clients drop the records of a name that they did not ask for. */
