@@ -8,7 +8,6 @@ import { errorText } from '../../../src/base/index.ts'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { addedLines } from './host-state.ts'
 import { Vm } from './vm.ts'
 
 const HOUR_MS = 3_600_000
@@ -175,9 +174,15 @@ await step('a reboot stops the pods gracefully, and they serve again after the b
 
 await step('reset leaves the host as it was', async (t) => {
   await vm.run('keelson reset --yes')
-  const stateAfter = await vm.run('bash /mnt/host-state.sh')
-  t.strictSame(addedLines(stateBefore, stateAfter), [], 'nothing is left')
-  t.strictSame(addedLines(stateAfter, stateBefore), [], 'nothing is missing')
+  const before = stateBefore.split('\n')
+  const after = (await vm.run('bash /mnt/host-state.sh')).split('\n')
+  const surplus = (one: string[], other: string[]): string[] => {
+    const left = [...one]
+    for (const line of other) if (left.includes(line)) left.splice(left.indexOf(line), 1)
+    return left
+  }
+  t.strictSame(surplus(after, before), [], 'nothing is left')
+  t.strictSame(surplus(before, after), [], 'nothing is missing')
 })
 
 await step('up runs a pod with limits, without root', async (t) => {

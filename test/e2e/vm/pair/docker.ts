@@ -1,4 +1,5 @@
 // Docker beside a node: its archives, its registry, and Keelson's own image.
+import { followDoctor } from './doctor.ts'
 import { ADDRESSES, IMAGE } from './machines.ts'
 import { apply, podOf } from './objects.ts'
 import type { PairStep } from './step.ts'
@@ -19,11 +20,14 @@ function jobOf(name: string, image: string): object {
 
 const archives: PairStep = {
   name: 'docker',
-  title: 'archives of docker save run as pods, and Docker leaves the traffic of pods alone',
+  title: 'archives of docker save run as pods, and traffic passes beside Docker',
   async run(t, pair) {
     const { m1 } = pair
-    await m1.run(`${startDocker(true)}
-      docker load -i /mnt/image.tar; docker tag ${IMAGE} saved:containerd
+    // Docker drops forwarded packets only if it has turned forwarding on itself, as at a boot.
+    await m1.run(`sysctl -q net.ipv4.ip_forward=0; ${startDocker(true)}`)
+    t.match(await m1.run('iptables -S FORWARD'), '-P FORWARD DROP')
+    t.match((await followDoctor(m1)).join(), 'iptables -I FORWARD')
+    await m1.run(`docker load -i /mnt/image.tar; docker tag ${IMAGE} saved:containerd
       docker save saved:containerd | keelson image load -
       docker export $(docker create ${IMAGE}) >/root/files.tar
       ${startDocker(false)}

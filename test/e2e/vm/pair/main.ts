@@ -9,29 +9,23 @@ import { DOCKER } from './docker.ts'
 import { findPair, onBoth, PAIR_DIR, startPair, type Pair } from './machines.ts'
 import { NETWORK } from './network.ts'
 import { OTHER_INIT } from './other-init.ts'
-import { RESET } from './reset.ts'
+import { RESET, UNIT } from './reset.ts'
 import { RESOURCES } from './resources.ts'
 import { RESTARTS } from './restarts.ts'
 import { ROUTER } from './router.ts'
-import { SET_UP } from './set-up.ts'
+import { INSTALL, SET_UP } from './set-up.ts'
 import type { PairStep } from './step.ts'
 
 const HOUR_MS = 3_600_000
-const STEPS = [
-  ...SET_UP,
-  ...NETWORK,
-  ...RESOURCES,
-  ...RESTARTS,
-  ...DOCKER,
-  ...RESET,
-  ROUTER,
-  OTHER_INIT,
-]
+/** These need machines without a cluster. The last one removes systemd from m2. */
+const AFTER_RESET = [UNIT, ROUTER, OTHER_INIT]
+const STEPS = [...SET_UP, ...NETWORK, ...RESOURCES, ...RESTARTS, ...DOCKER, RESET, ...AFTER_RESET]
 const USAGE = `usage: npm run test:vm:pair -- [--boot | STEP...]
 
 Boots two machines, sets up a cluster, and runs the steps that you name, or else all of them.
 --boot only boots the machines, and keeps them for four hours or until Ctrl-C. Other runs then use
-those machines, and run no step that you do not name.
+those machines, and run only the steps that you name. The steps that follow reset in this list need
+machines without a cluster.
 
 ${STEPS.map(({ name, title }) => `  ${name.padEnd(12)} ${title}`).join('\n')}`
 
@@ -51,11 +45,19 @@ const pair = keptPair ?? (await startPair(t))
 if (values.boot) {
   await test('the machines are kept', { timeout: 5 * HOUR_MS }, () => wait(4 * HOUR_MS))
 } else {
-  const isNamed = (step: PairStep): boolean => names.length === 0 || names.includes(step.name)
-  const isNeeded = (step: PairStep): boolean => keptPair === undefined && SET_UP.includes(step)
-  for (const step of STEPS.filter((each) => isNamed(each) || isNeeded(each))) {
+  for (const step of chosenSteps()) {
     if (!(await runStep(step, pair)) && SET_UP.includes(step)) break
   }
+}
+
+function chosenSteps(): readonly PairStep[] {
+  const named = STEPS.filter(({ name }) => names.includes(name))
+  if (keptPair !== undefined) return named
+  if (named.length === 0) return STEPS
+  const needsCluster = named.some((step) => !AFTER_RESET.includes(step))
+  const needsReset = needsCluster && named.some((step) => AFTER_RESET.includes(step))
+  const needed = [...(needsCluster ? SET_UP : [INSTALL]), ...(needsReset ? [RESET] : [])]
+  return STEPS.filter((step) => named.includes(step) || needed.includes(step))
 }
 
 /** Resolves with whether the step ran to its end. */

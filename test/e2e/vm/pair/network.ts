@@ -5,12 +5,17 @@ import { apply, podOf, serviceOf } from './objects.ts'
 import type { PairStep } from './step.ts'
 import { checkWays, IN_WEB_POD } from './ways.ts'
 
-const DEVICES = { routes: 'eth0', vxlan: 'keelson-vxlan', wireguard: 'keelson-wg' }
+/** What `ip route get` says of each path. */
+const ROUTES = {
+  routes: 'via 192.168.50.1[12] dev eth0',
+  vxlan: 'dev keelson-vxlan',
+  wireguard: 'dev keelson-wg',
+}
 const OTHER_POD = { m1: '10.244.1.2', m2: '10.244.0.2' }
 const INSTALL_WIREGUARD = 'apt-get install -y --no-install-recommends wireguard-tools'
 const LAN_NAMES = ['nas', 'db.corp.local', 'www.lan.test']
 
-function pathStep(path: keyof typeof DEVICES): PairStep {
+function pathStep(path: keyof typeof ROUTES): PairStep {
   return {
     name: path,
     title: `traffic passes by each way with pod-network=${path}`,
@@ -24,7 +29,7 @@ function pathStep(path: keyof typeof DEVICES): PairStep {
       await pair.m1.run(`retry ${choose}`)
       await onBoth(pair, async (vm, name) => {
         t.comment(`${name}: ${(await followDoctor(vm)).join('\n')}`)
-        await vm.run(`has_route() { ip route get ${OTHER_POD[name]} | grep 'dev ${DEVICES[path]}'; }
+        await vm.run(`has_route() { ip route get ${OTHER_POD[name]} | grep '${ROUTES[path]}'; }
           retry has_route`)
       })
       await checkWays(t, pair)

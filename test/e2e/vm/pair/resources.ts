@@ -77,9 +77,11 @@ const fullMemory: PairStep = {
   async run(t, pair) {
     const { m1, m2 } = pair
     const before = await m2.run(BYSTANDERS)
+    const cursor = await m2.run("journalctl -k -n0 --show-cursor | sed -n 's/^-- cursor: //p'")
     const flood = podOf('flood', 'm2', 'exec tail /dev/zero', { spec: NEVER })
     await m1.run(`${apply(flood)} ${FAILED} pod/flood`)
-    const victims = await m2.run("journalctl -k | sed -n 's/.*Out of memory: Killed [^(]*(//p'")
+    const victims = await m2.run(`journalctl -k --after-cursor '${cursor}' |
+      sed -n 's/.*Out of memory: Killed [^(]*(//p'`)
     t.comment(victims)
     t.match(victims, /^tail\)/, 'the kernel ran out of memory')
     t.notMatch(victims, /^(?!tail|pause|sh)/m, 'and killed only processes of that pod')

@@ -8,12 +8,13 @@ import { checkWays } from './ways.ts'
 const DOCTOR_FLAGS = { m1: '--for init', m2: '--for join' }
 const SERVICES = { m1: 'NetworkManager firewalld', m2: 'systemd-networkd ufw' }
 
-const install: PairStep = {
+export const INSTALL: PairStep = {
   name: 'install',
   title: "the .deb installs, and doctor's commands leave no warning",
   run: (t, pair) =>
     onBoth(pair, async (vm, name) => {
-      await vm.run(`systemctl is-active ${SERVICES[name]} systemd-resolved containerd`)
+      const states = await vm.run(`systemctl is-active ${SERVICES[name]} systemd-resolved`)
+      t.equal(states, 'active\nactive\nactive')
       t.equal(await vm.run('stat -fc %T /sys/fs/cgroup'), 'cgroup2fs')
       t.match(await vm.run('swapon --show'), '/dev/vdc')
       await vm.run('apt-get install -y -o Dpkg::Options::=--force-unsafe-io /mnt/keelson_*.deb')
@@ -21,9 +22,7 @@ const install: PairStep = {
       t.comment(`${name}: ${commands.join('\n')}`)
       t.match(commands.join(), name === 'm1' ? 'firewall-cmd' : 'ufw')
       t.strictSame(await problemsOf(vm, DOCTOR_FLAGS[name]), [], name)
-      await vm.run(
-        'install -d -m 1777 /var/log/notes; bash /mnt/host-state.sh >/var/log/notes/before',
-      )
+      await vm.run('install -d -m 1777 /var/log/notes')
     }),
 }
 
@@ -50,4 +49,4 @@ const web: PairStep = {
 }
 
 /** Each needs those before it. */
-export const SET_UP: readonly PairStep[] = [install, cluster, web]
+export const SET_UP: readonly PairStep[] = [INSTALL, cluster, web]
