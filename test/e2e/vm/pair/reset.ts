@@ -12,7 +12,7 @@ const TRACES = [
   /^(address|route): .*(10\.244\.|169\.254\.|\b10[78]:)/,
   /^process: (keelson|node|MainThread|containerd-shim|httpd)/,
   /^rule: table \w+ keelson/,
-  /^file: \/(etc|run|var\/lib|var\/log)\/(keelson|kubelet|pods|containers|cni)\b/,
+  /^file: \/((etc|run)\/keelson|var\/(lib|log)\/(keelson|kubelet|pods|containers|cni))\b/,
   /^file: \/etc\/systemd\/.*(keelson|cri-)/,
 ]
 

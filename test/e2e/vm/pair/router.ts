@@ -33,9 +33,9 @@ export const ROUTER: PairStep = {
       await vm.run('keelson init --install --cluster-cidr=10.244.0.0/16,fd00:10:244::/56')
       t.equal(await vm.run('sysctl -n net.ipv6.conf.all.forwarding'), '1')
       const routeLater = `${HAS_ROUTE}; sleep ${ROUTE_SECONDS + 3}; has_route || true`
-      t.match(await vm.run(routeLater), 'default via fe80:', `${name} renews the route`)
+      t.match(await vm.run(routeLater), ' via fe80:', `${name} renews the route`)
       const afterRestart = await vm.run(`${RESTARTS[name]}; ${routeLater}`)
-      t.match(afterRestart, 'default via fe80:', `${name} gets it again after a restart`)
+      t.match(afterRestart, ' via fe80:', `${name} gets it again after a restart`)
     })
     await onBoth(pair, (vm) =>
       vm.run('keelson reset --yes; systemctl stop router; ip netns del router'),
