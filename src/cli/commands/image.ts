@@ -58,6 +58,12 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
     throw new InvalidArgumentError('- reads a pipe, as in docker save IMAGE | keelson image load -')
   }
   const machine = await openMachine(flags)
+  if (machine === undefined && flags.dataDir === undefined && !existsSync(UP_DIR)) {
+    warn(
+      `this host has no cluster, so the image goes to ./${UP_DIR}, for keelson up; ` +
+        'a machine needs it loaded after keelson init or join',
+    )
+  }
   if (process.stderr.isTTY) console.error('loading the archive ...')
   const images = await (machine === undefined
     ? loadIntoRegistry(file, flags)

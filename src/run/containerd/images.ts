@@ -74,9 +74,11 @@ export class ContainerdImageStore {
     { name, warn }: ContainerdImageLoadOptions = {},
   ): Promise<readonly ContainerdImageName[]> {
     await using archive = await openArchive(source, this.#scratchDir)
-    const images = [
-      ...(await this.#importDurably(archive, warn)).matchAll(/^unpacking (\S+) \((\S+)\)/gm),
-    ].map(([, found = '', digest = '']) => ({ name: found, digest }))
+    const output = await this.#importDurably(archive, warn)
+    const images: ContainerdImageName[] = []
+    for (const [, found = '', digest = ''] of output.matchAll(/^unpacking (\S+) \((\S+)\)/gm)) {
+      images.push({ name: await this.#completeName(found), digest })
+    }
     const [first] = images
     if (first === undefined)
       throw new Error('the image in the archive has no name; save the image again by its tag')
@@ -115,6 +117,18 @@ export class ContainerdImageStore {
     const gone = before.filter(({ name }) => !left.has(name))
     const sizes = [...new Map(gone.map(({ digest, size }) => [digest, size])).values()]
     return { removed: gone.map(({ name }) => name), freedBytes: sizes.reduce((a, b) => a + b, 0) }
+  }
+
+  /**
+   * ctr keeps the name in an OCI archive as it is, such as `busybox:1.37`. containerd's CRI looks
+   * up only the full name, and without it starts no container of that image, under any name.
+   */
+  async #completeName(name: string): Promise<string> {
+    const full = fullName(name)
+    if (full === name) return name
+    await runProgram([...this.#ctr(), 'tag', '--force', name, full])
+    await runProgram([...this.#ctr(), 'remove', name])
+    return full
   }
 
   /** Each image is in the journal from before containerd has it until its files are on disk. */

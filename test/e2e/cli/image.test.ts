@@ -61,7 +61,7 @@ void test('a killed image load leaves no image, and its temporary files are clea
   const child = spawn(process.execPath, [MAIN, 'image', 'load', '-', '--data-dir', dir])
   t.teardown(() => void child.kill('SIGKILL'))
   child.stdin.write(readFileSync(file).subarray(0, -2048))
-  await until('every file is begun', () => drafts(store).length === 5)
+  await until('every file is begun', () => drafts(store).length === 6)
   child.kill('SIGKILL')
   await once(child, 'exit')
   for (const name of drafts(store)) utimesSync(join(store.temporaryDir, name), 1, 1)

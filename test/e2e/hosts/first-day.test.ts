@@ -128,6 +128,29 @@ void test(
       t.equal(await runLoaded('pipe', 'pipe.test/app:1'), 'pipe.test/app:1')
     })
 
+    await t.test(
+      'an image that skopeo has named without a registry runs, and can be removed',
+      async (t) => {
+        const copy = join(dir, 'short.tar')
+        const original = await archiveOf('long.test/app:1')
+        await host.keelson('image', 'load', original)
+        for (const [at, given] of ['short:1', '1.37'].entries()) {
+          await host.shell(`skopeo copy oci-archive:${original} oci-archive:${copy}:${given}`)
+          const [, name = ''] =
+            /^loaded (\S+)/.exec(await host.keelson('image', 'load', copy)) ?? []
+          t.match(name, /^docker\.io\/library\//)
+          t.equal(await runLoaded(`short-${at}`, name), 'long.test/app:1')
+          t.equal(
+            await runLoaded(`long-${at}`, 'long.test/app:1'),
+            'long.test/app:1',
+            'also by its other name',
+          )
+        }
+        await host.keelson('image', 'remove', 'short:1')
+        t.notMatch(await host.keelson('image', 'list'), /short:1|import-/)
+      },
+    )
+
     await t.test('a 32-bit image loads, and one for another platform is named', async (t) => {
       const rootDir = t.testdir({ file: '' })
       const file = join(dir, 'image.tar')
