@@ -9,7 +9,7 @@ import { commandClient } from '../layout/discovery.ts'
 import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { execIn, readLog } from './pod-calls.ts'
 import { PROOF_IMAGE } from './request.ts'
-import { SelfTestNamespace, VOLUME_DIR, type SelfTestPod } from './stage.ts'
+import { NODE_IS_DOWN, SelfTestNamespace, VOLUME_DIR, type SelfTestPod } from './stage.ts'
 import { isTrue } from '../../kube/api/objects/conditions.ts'
 
 /** A first pod may be slow on a board. A first path through a NAT takes about 15 s. */
@@ -229,6 +229,6 @@ async function insist(
 ): Promise<string> {
   for (const end = realClock.now() + patienceMs; ; await sleep(realClock, RETRY_MS)) {
     const got = await ask().catch(errorText)
-    if (got === answer || realClock.now() > end) return got
+    if (got === answer || got === NODE_IS_DOWN || realClock.now() > end) return got
   }
 }

@@ -6,13 +6,14 @@ import { NEEDS_NO_BACKUP } from '../../kube/api/backups/protection.ts'
 import {
   Event,
   Namespace,
+  Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
   Service,
   ServiceAccount,
 } from '../../kube/api/generated/core.ts'
-import type { Node, PodSpec } from '../../kube/api/generated/core.ts'
+import type { PodSpec } from '../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../kube/api/generated/networking.ts'
 import { StorageClass } from '../../kube/api/generated/storage.ts'
 import { settingKey } from '../../kube/api/objects/local-volumes.ts'
@@ -24,6 +25,9 @@ import { PROOF_IMAGE } from './request.ts'
 
 /** Where a pod has its volume. */
 export const VOLUME_DIR = '/data'
+
+/** The state of a pod for which it is no use to wait. */
+export const NODE_IS_DOWN = 'the node is no longer Ready'
 
 const LABEL = 'keelson.io/try'
 /** The pods of an interrupted self-test stop after this time. The next self-test removes them. */
@@ -117,10 +121,12 @@ export class SelfTestNamespace {
     }
   }
 
-  /** `ready`, or the last warning about the pod or its claim. */
-  async stateOf({ namespace, name }: SelfTestPod): Promise<string> {
+  /** `ready`, {@link NODE_IS_DOWN}, or the last warning about the pod or its claim. */
+  async stateOf({ namespace, name, node }: SelfTestPod): Promise<string> {
     const pod = await this.#client.get(Pod, { namespace, name })
     if (pod !== undefined && isReady(pod)) return 'ready'
+    const host = await this.#client.get(Node, { name: node })
+    if (host === undefined || !isReady(host)) return NODE_IS_DOWN
     const fieldSelector = `type=Warning,involvedObject.name=${name}`
     const { items } = await this.#client.list(Event, { namespace, fieldSelector })
     return items.at(-1)?.message ?? `the pod is ${pod?.status.phase ?? 'gone'}`

@@ -1,4 +1,4 @@
-// The self-test's check of node ports, on two machines.
+// The self-test on two machines, of which one has a fault.
 import { test } from 'tap'
 import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { DISK_FLAGS, startHosts } from '../../harness/machines.ts'
@@ -19,7 +19,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata: {name: no-node-ports}
 spec: {policyName: no-node-ports, validationActions: [Deny]}`
 
-void test('the self-test tries node ports where it may', await needsNodes(), async (t) => {
+void test('the self-test names a fault of a node', await needsNodes(), async (t) => {
   const addHost = await startHosts(t)
   const [server, guarded] = await Promise.all([addHost('server'), addHost('guarded')])
   await server.keelson('init', '--install', '--addons=dns', ...DISK_FLAGS)
@@ -27,7 +27,8 @@ void test('the self-test tries node ports where it may', await needsNodes(), asy
   await guarded.keelson(...line.split(' '), '--install', ...DISK_FLAGS)
   const selfTest = async (): Promise<Record<string, HealthFinding>> => {
     const { findings } = JSON.parse(await server.keelsonOutput('doctor', '--try', '--output=json'))
-    return Object.fromEntries(findings.map((one: HealthFinding) => [one.check, one]))
+    // The first finding of each check counts.
+    return Object.fromEntries(findings.toReversed().map((one: HealthFinding) => [one.check, one]))
   }
 
   await guarded.shell(`nft 'add table ip guard
@@ -48,5 +49,12 @@ void test('the self-test tries node ports where it may', await needsNodes(), asy
     await selfTest(),
     { service: { level: 'ok' }, nodeport: { level: 'warning' }, policy: { level: 'ok' } },
     'a policy against node ports skips only that check',
+  )
+
+  await guarded.cutPower()
+  t.match(
+    await selfTest(),
+    { pods: { level: 'failure', message: /node guarded fails.*no longer Ready/ } },
+    'the self-test stops waiting for a node that has just died',
   )
 })
