@@ -60,8 +60,8 @@ async function load(file: string, flags: ImageCommandFlags): Promise<void> {
   const machine = await openMachine(flags)
   if (machine === undefined && flags.dataDir === undefined && !existsSync(UP_DIR)) {
     warn(
-      `this host has no cluster, so the image goes to ./${UP_DIR}, for keelson up; ` +
-        'a machine needs it loaded after keelson init or join',
+      `this host has no cluster yet, so the image is stored in ./${UP_DIR}, where only ` +
+        'keelson up uses it; after keelson init or keelson join, load the image again',
     )
   }
   if (process.stderr.isTTY) console.error('loading the archive ...')

@@ -193,7 +193,7 @@ function checksOf(stage: SelfTestNamespace, access: ApiServerConnectionConfig) {
     // too. A firewall may drop such packets although it accepts those of pods.
     nodePort: {
       name: 'nodeport',
-      remedy: `the firewall of another node may drop what this node forwards to its pods; ${OPEN_IT}`,
+      remedy: `the firewall on the other pod's node may drop forwarded packets; ${OPEN_IT}`,
       claim: 'A pod downloads 1 MiB from another pod through a node port',
       ask: (pod, next) => exec(pod, 'fetch-port', pod.nodeIp, `${next.nodePort}`),
       answer: () => `${SERVED.bytes} bytes`,
