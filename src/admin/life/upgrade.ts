@@ -13,6 +13,7 @@ import { KEELSON_VERSION } from '../../run/version.ts'
 import { prepareInit } from './init.ts'
 import { installedDir } from '../../run/layout/installed-dir.ts'
 import { prepareJoin } from './join.ts'
+import { withLike } from './like.ts'
 import { FILES, readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { urlOf } from '../../run/layout/machine.ts'
 import { withOwnStore } from '../../run/machine/membership.ts'
@@ -58,7 +59,9 @@ export async function reinstall(
 ): Promise<SystemdInstallResult> {
   adoptServicePath()
   const given = (await readMachineConfig(config, CONFIG_KEYS)) ?? {}
-  const settings = readSettings(JOIN_SETTINGS, given)
+  // Without k3s's files, the service's next start would take their values for new ones, and undo
+  // each later `keelson settings set`.
+  const settings = readSettings(JOIN_SETTINGS, await withLike(given, tell))
   const { server } = settings
   const prepare: SystemdInstallRequest['prepare'] = (stopService) => {
     const flags = { ...settings, stopService }

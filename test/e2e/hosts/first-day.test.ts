@@ -244,6 +244,17 @@ void test(
       await t.resolves(until('three files remain', isSettled, PATIENCE_MS))
     })
 
+    await t.test(
+      "an upgrade reads k3s's config, and keeps a later change of a setting",
+      async (t) => {
+        await host.keelson('settings', 'set', 'disable=traefik,metrics-server')
+        t.notMatch(await host.keelsonWithErrors('upgrade'), 'no longer given')
+        const settings = await host.keelson('settings', 'list')
+        t.match(settings, 'traefik,metrics-server')
+        t.notMatch(settings, 'helm-controller')
+      },
+    )
+
     await t.test('a namespace behind a dead API says so in its conditions', async (t) => {
       await kubectl('create namespace plain')
       await kubectl('create -f -', DEAD_API)
