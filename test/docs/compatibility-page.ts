@@ -45,7 +45,7 @@ type Row = readonly string[]
 
 const AS_ETCD = 'same as etcd'
 
-/** docs/reference/etcd.md, generated from the tables that the program uses. */
+/** docs/store/reference/etcd.md, generated from the tables that the program uses. */
 export function compatibilityPage(): string {
   return `# etcd reference
 

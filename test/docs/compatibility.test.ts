@@ -12,7 +12,7 @@ import { DIFFERENCES } from './differences.ts'
 
 // Keelson has every method, flag and command of etcd, or the reference says why not.
 
-const PAGE = 'docs/reference/etcd.md'
+const PAGE = 'docs/store/reference/etcd.md'
 
 test('the etcd compatibility reference matches its generator', (t) => {
   const page = compatibilityPage()

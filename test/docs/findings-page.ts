@@ -1,4 +1,4 @@
-// Generates docs/reference/findings.md from the catalogues of codes.
+// Generates docs/cluster/reference/findings.md from the catalogues of codes.
 import { CODES_BY_TOPIC, type CodeEntry } from '../../src/kube/health/codes.ts'
 
 const INTRODUCTION = `# Findings
@@ -13,7 +13,7 @@ Two kinds of finding appear in \`status\` but not in \`why -A\`. A *precaution* 
 now. A *total* counts problems that other findings describe individually.
 Only earlier releases report a *retired* code.
 
-If an object refers to another object that does not exist, [\`keelson why\`](../tasks/why.md) reports the missing object's
+If an object refers to another object that does not exist, [\`keelson why\`](../why.md) reports the missing object's
 kind followed by \`Missing\`, such as \`RoleMissing\`.
 `
 

@@ -3,7 +3,7 @@ import { test } from 'tap'
 import { CODES_BY_TOPIC, FINDING_CODES } from '../../src/kube/health/codes.ts'
 import { findingsPage } from './findings-page.ts'
 
-const PAGE = 'docs/reference/findings.md'
+const PAGE = 'docs/cluster/reference/findings.md'
 /** These files define codes that are also the type of a condition or the reason of an Event. */
 const SHARED_NAMES = [
   'kube/api/objects/pod-network.ts',
@@ -13,7 +13,7 @@ const SHARED_NAMES = [
 /** `why` builds these from the kind of a missing object. */
 const OF_KINDS = ['ConfigMapMissing', 'SecretMissing']
 
-test('docs/reference/findings.md matches its generator', (t) => {
+test('docs/cluster/reference/findings.md matches its generator', (t) => {
   const page = findingsPage()
   if (process.env['REWRITE'] === '1') writeFileSync(PAGE, page)
   t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 regenerates it')

@@ -33,8 +33,14 @@ test('every relative link in the docs points to an existing file and heading', (
   t.end()
 })
 
-test("every docs page is linked from the README, the manual's index or ARCHITECTURE.md", (t) => {
-  const lists = ['README.md', 'ARCHITECTURE.md', 'docs/README.md']
+test('every docs page is linked from the README, a table of contents or ARCHITECTURE.md', (t) => {
+  const lists = [
+    'README.md',
+    'ARCHITECTURE.md',
+    'docs/README.md',
+    'docs/store/README.md',
+    'docs/cluster/README.md',
+  ]
   const listed = links.filter(({ page }) => lists.includes(page)).map(({ target }) => target)
   const orphans = inDocs.filter((page) => !listed.includes(page))
   t.strictSame(orphans, [])

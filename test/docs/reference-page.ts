@@ -5,14 +5,14 @@ import { AGENT_SETTINGS } from '../../src/run/settings/node.ts'
 import type { SettingDeclaration, SettingsTable } from '../../src/run/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 
-/** docs/reference/flags.md, generated from the tables that the program uses. */
+/** docs/cluster/reference/flags.md, generated from the tables that the program uses. */
 export function referencePage(): string {
   const machine: SettingsTable = { ...INIT_SETTINGS, ...JOIN_SETTINGS }
   const of = (isMeant: (name: string) => boolean) => tableOf(machine, isMeant)
   return `# Flags and keys
 
 This page is generated from the tables that Keelson uses, and a test fails when it is out of date.
-The [etcd reference](etcd.md) has the flags of \`keelson server\`, and
+The [etcd reference](../../store/reference/etcd.md) has the flags of \`keelson server\`, and
 \`keelson help COMMAND\` shows the flags and examples of any command.
 
 ## init and join
@@ -22,7 +22,7 @@ These flags work only on the command line, and not in the config file. Only \`in
 ${of((name) => !(name in CONFIG_KEYS))}
 
 Every other flag is also a key of the
-[config file](../tasks/settings.md#change-a-setting-of-one-machine),
+[config file](../settings.md#change-a-setting-of-one-machine),
 without the two leading dashes.
 
 ### Joining
@@ -33,7 +33,7 @@ ${of((name) => !(name in INIT_SETTINGS))}
 
 ### Settings of the cluster
 
-[\`keelson settings\`](../tasks/settings.md#change-a-setting-of-the-cluster) changes these settings on all machines.
+[\`keelson settings\`](../settings.md#change-a-setting-of-the-cluster) changes these settings on all machines.
 
 ${of((name) => name in CLUSTER_SETTINGS)}
 

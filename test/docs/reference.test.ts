@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'tap'
 import { referencePage } from './reference-page.ts'
 
-const PAGE = 'docs/reference/flags.md'
+const PAGE = 'docs/cluster/reference/flags.md'
 
-test('docs/reference/flags.md matches its generator and describes every flag', (t) => {
+test('docs/cluster/reference/flags.md matches its generator and describes every flag', (t) => {
   const page = referencePage()
   if (process.env['REWRITE'] === '1') writeFileSync(PAGE, page)
   t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 regenerates it')

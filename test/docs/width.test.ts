@@ -6,7 +6,7 @@ import { pages } from './pages.ts'
 const COLUMNS_MAX = 125
 
 /** Nobody edits this page, and its lists are as long as the program's tables make them. */
-const GENERATED = 'docs/reference/etcd.md'
+const GENERATED = 'docs/store/reference/etcd.md'
 
 const TABLE_ROW = /^\s*\|/
 const ONE_LINK = /^\s*(- )?\(?!?\[[^\]]*\]\([^)]*\)\S*$/

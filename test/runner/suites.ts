@@ -48,11 +48,11 @@ export const SMOKE = [
  */
 export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'cluster-scripts/': ['e2e/package/', 'e2e/store/up', 'e2e/monitoring/'],
-  'docs/tasks/add-and-remove-machines.md': ['e2e/manual/former-member'],
-  'docs/tasks/local-backups.md': ['e2e/manual/local'],
-  'docs/tasks/lost-majority.md': ['e2e/manual/disasters'],
-  'docs/tasks/nodes.md': ['e2e/manual/local'],
-  'docs/tasks/restore-cluster.md': ['e2e/manual/disasters'],
+  'docs/cluster/add-and-remove-machines.md': ['e2e/manual/former-member'],
+  'docs/cluster/local-backups.md': ['e2e/manual/local'],
+  'docs/cluster/lost-majority.md': ['e2e/manual/disasters'],
+  'docs/cluster/nodes.md': ['e2e/manual/local'],
+  'docs/cluster/restore-cluster.md': ['e2e/manual/disasters'],
   'examples/': ['e2e/pods/examples', 'e2e/testing/'],
   'examples/store.yaml': ['e2e/package/release'],
   'package.json': ['e2e/package/'],

@@ -59,7 +59,9 @@ test("metrics match etcd's names, types, labels and buckets, or are listed as om
   const workTimes = new CallWorkHistograms(new ManualClock())
   const text = await createMetrics(new FakeMember(), { workTimes }).text()
   const series = parse(text)
-  const [, leftOut = ''] = readFileSync('docs/reference/metrics.md', 'utf8').split('## Left out')
+  const [, leftOut = ''] = readFileSync('docs/store/reference/metrics.md', 'utf8').split(
+    '## Left out',
+  )
   for (const [name, { kind, labels = [], buckets }] of Object.entries(etcd)) {
     const type = new RegExp(`^# TYPE ${name} (\\w+)$`, 'm').exec(text)?.[1]
     if (type === undefined) {

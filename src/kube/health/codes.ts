@@ -1,4 +1,4 @@
-// The catalogue of the codes of findings. docs/reference/findings.md is generated from it.
+// The catalogue of the codes of findings. docs/cluster/reference/findings.md is generated from it.
 import { OBJECT_CODES } from './object-codes.ts'
 import { TAKEOVER_CODES } from './takeover-codes.ts'
 

@@ -3,8 +3,8 @@
  *
  * It exports what the built-in controllers are written with: the kinds, the typed client and
  * `defineController`. `connect.ts` and `start-controllers.ts` run them on Node, from a kubeconfig,
- * against any Kubernetes. Every name here is public, and docs/reference/operator-library.md lists
- * it.
+ * against any Kubernetes. Every name here is public, and
+ * docs/cluster/reference/operator-library.md lists it.
  */
 /// <reference types="node" preserve="true" />
 export type { Log } from '../../base/index.ts'

@@ -64,7 +64,7 @@ void test('the proof tries all addresses of a machine but those of the old pod n
 })
 
 void test('the check names each thing of k3s that the reference says Keelson does not do', async (t) => {
-  const page = readFileSync('docs/reference/like-k3s.md', 'utf8')
+  const page = readFileSync('docs/cluster/reference/like-k3s.md', 'utf8')
   const documented = [...page.matchAll(/\| \*\*It does not (.*?)\.\*\*/g)].map(([, text]) => text)
   t.strictSame(documented, K3S_OMISSIONS)
   const dir = t.testdir({

@@ -1,4 +1,4 @@
-// The commands of docs/tasks/health.md print what the page shows.
+// The commands of docs/cluster/health.md print what the page shows.
 import { resolve } from 'node:path'
 import { test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
@@ -10,7 +10,7 @@ const ALIAS = `keelson() { '${process.execPath}' '${resolve('dist/src/cli/main.j
 const PATIENCE_MS = 120_000
 
 void test(
-  'the commands in docs/tasks/health.md print what the page shows',
+  'the commands in docs/cluster/health.md print what the page shows',
   { timeout: 600_000 },
   async (t) => {
     const cwd = temporaryDir(t)
@@ -23,7 +23,7 @@ void test(
       return { code, stdout: program.stdout }
     }
     const type = readerOf(t, shell)
-    for (const example of examplesOf('docs/tasks/health.md')) {
+    for (const example of examplesOf('docs/cluster/health.md')) {
       const { command, shown } = example
       if (command.includes('| jq') && !findProgram('jq')) continue
       // An election takes a moment. If the output never settles, the reader reports the difference.

@@ -55,7 +55,7 @@ void test('keelson up serves a web console with a sign-in link', async (t) => {
   t.notMatch(readFileSync(join(dir, 'cluster.json'), 'utf8'), 'sign-in')
   t.equal(statSync(join(dir, 'control.sock')).mode & 0o777, 0o600)
   await client.signIn(byLink((await linkOf(t, dir)).consoleLink))
-  const [example] = examplesOf('docs/tasks/console.md', 'Sign in')
+  const [example] = examplesOf('docs/cluster/console.md', 'Sign in')
   const printed = await keelson(t, ['console', '--data-dir', dir])
   t.ok(isShownBy(printed.out, example?.shown ?? ''), 'the manual shows the link as it is printed')
   const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['list', 'watch'] }]

@@ -1,5 +1,5 @@
 // A cluster of three machines with databases under load, and a user who follows
-// docs/tasks/disasters.md.
+// docs/cluster/disasters.md.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
@@ -37,7 +37,7 @@ export interface Subject {
 
 /** The blocks of commands of a section of the page. */
 function blocksOf(heading: string): readonly string[] {
-  const sections = readFileSync('docs/tasks/disasters.md', 'utf8').split(/^## /m)
+  const sections = readFileSync('docs/cluster/disasters.md', 'utf8').split(/^## /m)
   const text = sections.find((one) => one.startsWith(`${heading}\n`)) ?? ''
   return [...text.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, block = '']) => block)
 }

@@ -1,4 +1,4 @@
-// The disasters of docs/tasks/disasters.md, with PostgreSQL under load and power cuts that drop
+// The disasters of docs/cluster/disasters.md, with PostgreSQL under load and power cuts that drop
 // unsynced writes. Each ends with `amcheck`, and with no more rows lost than `status` had said.
 import { setTimeout as wait } from 'node:timers/promises'
 import { test, type Test } from 'tap'

@@ -1,5 +1,5 @@
 // A short form of the simulator's lives, on machines and by the commands of
-// docs/tasks/disasters.md. Each step meets what the earlier ones have left.
+// docs/cluster/disasters.md. Each step meets what the earlier ones have left.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'

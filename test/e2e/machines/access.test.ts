@@ -1,5 +1,5 @@
-// The table "Who may do what" of docs/concepts/security.md, on a member, a node and a stranger of
-// one LAN.
+// The table "Who may do what" of docs/cluster/concepts/security.md, on a member, a node and
+// a stranger of one LAN.
 import { join } from 'node:path'
 import { test } from 'tap'
 import { quote } from '../../../src/base/index.ts'
@@ -33,7 +33,7 @@ function hostReader(name: string): string {
 }
 
 void test(
-  'each kind of caller gets only the access that docs/concepts/security.md lists',
+  'each kind of caller gets only the access that docs/cluster/concepts/security.md lists',
   await needsNodes(),
   async (t) => {
     const addHost = await startHosts(t)

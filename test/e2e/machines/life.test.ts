@@ -1,4 +1,4 @@
-// Machines from `init --install` to `reset`, by the commands of docs/tasks/machines.md.
+// Machines from `init --install` to `reset`, by the commands of docs/cluster/machines.md.
 import { test } from 'tap'
 import { IMAGE, PATIENCE_MS, writeImage, writeVolume } from '../../harness/contents.ts'
 import { needsNodes } from '../../harness/nodes.ts'

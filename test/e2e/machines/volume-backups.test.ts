@@ -1,5 +1,5 @@
 // PostgreSQL outlives the loss of all machines, by the commands of
-// docs/tasks/backup-and-restore.md.
+// docs/cluster/backup-and-restore.md.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'

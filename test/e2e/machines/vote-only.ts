@@ -1,4 +1,4 @@
-// Two servers and a small third machine, by the commands of docs/tasks/machines.md.
+// Two servers and a small third machine, by the commands of docs/cluster/machines.md.
 import type { Test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
 import { eventually } from '../../harness/until.ts'

@@ -1,4 +1,4 @@
-// What three machines go through in their years, by the commands of docs/tasks/machines.md: an
+// What three machines go through in their years, by the commands of docs/cluster/machines.md: an
 // upgrade from 0.2.0 and back, a rotation of the keys, a power cut, a removal, the loss of all, and
 // a new address.
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// Runs the commands of docs/start/tutorial.md on a server without a way out. Local images stand in
-// for those of registries, and pebble for Let's Encrypt.
+// Runs the commands of docs/cluster/tutorial.md on a server without a way out. Local images
+// stand in for those of registries, and pebble for Let's Encrypt.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
@@ -9,7 +9,7 @@ import { PROXY_STAND_IN } from '../addons/proxy-image.ts'
 import { examplesOf, readerOf } from '../../docs/examples.ts'
 import { outcomeOf, type Terminal } from './machine-terminal.ts'
 
-const PAGE = 'docs/start/tutorial.md'
+const PAGE = 'docs/cluster/tutorial.md'
 const SECTIONS = [
   'Install',
   'Start the cluster',

@@ -42,9 +42,11 @@ void test(
       const { code } = await program.exited
       return { code, stdout: program.stdout }
     })
-    await type(examplesOf('docs/tasks/nodes.md'))
-    await type(examplesOf('docs/tasks/backup-and-restore.md', 'Create some data to practise with'))
-    const examples = examplesOf('docs/tasks/local-backups.md')
+    await type(examplesOf('docs/cluster/nodes.md'))
+    await type(
+      examplesOf('docs/cluster/backup-and-restore.md', 'Create some data to practise with'),
+    )
+    const examples = examplesOf('docs/cluster/local-backups.md')
     const taken = 1 + examples.findIndex(({ command }) => command.startsWith('keelson backup --to'))
     await type(examples.slice(0, taken))
     // The page goes on to restore the newest backup, which this attempt must not become.

@@ -1,4 +1,4 @@
-// Empty machines on which a test follows the pages of docs/tasks.
+// Empty machines on which a test follows the pages of docs/cluster.
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
@@ -48,7 +48,7 @@ export async function startReader(t: Test, names: readonly string[]) {
     return { code, stdout: stdout.replaceAll(place, PLACE) }
   })
   const follow = (page: string, heading?: string) =>
-    type(examplesOf(`docs/tasks/${page}.md`, heading))
+    type(examplesOf(`docs/cluster/${page}.md`, heading))
 
   const cutPower = (name: string) => (hosts.get(name) as Host).cutPower()
   return { follow, run, waitFor, cutPower, printed }

@@ -67,7 +67,7 @@ void test('each alert has a test case, a summary, an action and a row in the doc
   for (const { alert = '', annotations } of ALERTS) {
     t.ok(tested.has(alert) && annotations?.summary && annotations.action, alert)
   }
-  const rows = readFileSync('docs/reference/metrics.md', 'utf8').matchAll(
+  const rows = readFileSync('docs/store/reference/metrics.md', 'utf8').matchAll(
     /^\| `(Keelson\w+)` \| (.*?) \| (.*?) \|/gm,
   )
   t.strictSame(

@@ -8,10 +8,13 @@ import { startProgram, temporaryDir } from '../../harness/processes.ts'
 import { checkNodeExample } from '../testing/node-example.ts'
 import { compile, needsRelease, newProject, RELEASES, rootOf, type Release } from './releases.ts'
 
+/** Where the page on the client stands: before 0.5, in 0.5, and since then. */
+const CLIENT_PAGES = ['docs/client.md', 'docs/reference/client.md', 'docs/store/client.md']
+
 /** The snippets of a release's page on the client, which follow one another. */
 function snippetsOf(release: Release, endpoint: string): readonly string[] {
-  const before050 = join(rootOf(release), 'docs/client.md')
-  const path = existsSync(before050) ? before050 : join(rootOf(release), 'docs/reference/client.md')
+  const path = CLIENT_PAGES.map((page) => join(rootOf(release), page)).find(existsSync)
+  if (path === undefined) throw new Error('the release has no page on the client')
   const page = readFileSync(path, 'utf8')
   return [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = '']) =>
     code

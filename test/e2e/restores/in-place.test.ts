@@ -1,4 +1,4 @@
-// Restores that replace a claim's files, by the commands of docs/tasks/restore-volumes.md.
+// Restores that replace a claim's files, by the commands of docs/cluster/restore-volumes.md.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'

@@ -1,4 +1,4 @@
-// A namespace with volumes on machines, for the tests of docs/tasks/restore-volumes.md.
+// A namespace with volumes on machines, for the tests of docs/cluster/restore-volumes.md.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'

@@ -20,7 +20,7 @@ const dir = temporaryDir(t)
 const etcd = join(dir, 'etcd')
 const [script = ''] =
   /#!\/bin\/sh\n[^`]*keelson server "\$@"\n/.exec(
-    readFileSync('docs/reference/moving-from-etcd.md', 'utf8'),
+    readFileSync('docs/store/reference/moving-from-etcd.md', 'utf8'),
   ) ?? []
 writeFileSync(etcd, script, { mode: 0o755 })
 writeFileSync(join(dir, 'keelson'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`, {

@@ -12,12 +12,12 @@ import { startUp } from '../../harness/up.ts'
 import { examplesOf, readerOf, type Shell } from '../../docs/examples.ts'
 
 const PAGES = [
-  'docs/concepts/api-principles.md',
-  'docs/tasks/use-a-volume.md',
-  'docs/tasks/replicate-a-volume.md',
-  'docs/tasks/publish-an-app.md',
-  'docs/tasks/restrict-traffic.md',
-  'docs/tasks/autoscale.md',
+  'docs/cluster/concepts/api-principles.md',
+  'docs/cluster/use-a-volume.md',
+  'docs/cluster/replicate-a-volume.md',
+  'docs/cluster/publish-an-app.md',
+  'docs/cluster/restrict-traffic.md',
+  'docs/cluster/autoscale.md',
 ]
 const ALIAS = `alias keelson="'${process.execPath}' '${MAIN}'"`
 const timeout = 900_000

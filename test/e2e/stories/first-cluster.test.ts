@@ -8,11 +8,12 @@ void test(
   needing('kubectl', 'jq', 'curl'),
   async (t) => {
     const type = openTerminal(t)
-    const tour = examplesOf('docs/start/first-cluster.md')
+    const tour = examplesOf('docs/cluster/first-cluster.md')
     const fault = tour.findIndex(({ command }) => command.includes('kill-leader'))
     await type(tour.slice(0, fault))
-    for (const task of ['keys', 'plan', 'rewind', 'access', 'monitor']) {
-      await type(examplesOf(`docs/tasks/${task}.md`))
+    await type(examplesOf('docs/store/keys.md'))
+    for (const task of ['plan', 'rewind', 'access', 'monitor']) {
+      await type(examplesOf(`docs/cluster/${task}.md`))
     }
     await type(tour.slice(fault))
   },

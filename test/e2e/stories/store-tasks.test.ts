@@ -8,11 +8,11 @@ void test(
   needing('openssl'),
   async (t) => {
     const type = openTerminal(t)
-    const page = 'docs/tasks/operating.md'
+    const page = 'docs/store/operating.md'
     const stop = examplesOf(page, 'Stop the store')
     await type(examplesOf(page).slice(0, -stop.length))
-    for (const task of ['store-users', 'store-members', 'store-snapshots']) {
-      await type(examplesOf(`docs/tasks/${task}.md`))
+    for (const task of ['users', 'members', 'snapshots']) {
+      await type(examplesOf(`docs/store/${task}.md`))
     }
     await type(stop)
   },

@@ -26,6 +26,6 @@ exec ${quote(process.execPath, MAIN)} "$@" 2>&1
     writeFileSync(join(server.machine.dir, 'bin/keelson'), keelson, { mode: 0o755 })
     const terminal = (script: string) => server.shell(`export HOME=/run/admin\n${script}`)
     const follow = readerOf(t, (script) => outcomeOf(terminal, script))
-    await follow(examplesOf('docs/tasks/moving-from-k3s.md'))
+    await follow(examplesOf('docs/cluster/moving-from-k3s.md'))
   },
 )

@@ -1,4 +1,4 @@
-// docs/start/tutorial.md on a real systemd, from the .deb on. VM_HOLD=1 keeps a failed machine.
+// docs/cluster/tutorial.md on a real systemd, from the .deb on. VM_HOLD=1 keeps a failed machine.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -104,7 +104,7 @@ export class ChaosMachineCluster {
     return this.hosts.slice(0, this.hosts.length < MEMBERS ? 1 : MEMBERS)
   }
 
-  /** Sets the cluster up as docs/tasks/machines.md says. Resolves when all nodes are ready. */
+  /** Sets the cluster up as docs/cluster/machines.md says. Resolves when all nodes are ready. */
   async install(plan: ChaosMachineClusterSpec): Promise<void> {
     const { machines, preloads, memberFlags = [], hasBudgets, hasHealth, tell } = plan
     await mkdir(this.sharedDir)

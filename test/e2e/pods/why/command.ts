@@ -213,7 +213,7 @@ export const WHEN_CALM: Breakages = {
       const { code } = await program.exited
       return { code, stdout: program.stdout.replaceAll(box.namespace, 'shop') }
     })
-    const examples = examplesOf('docs/tasks/why.md')
+    const examples = examplesOf('docs/cluster/why.md')
     await read(examples.slice(0, -1))
     await scene.healthy('svc/web')
     await read(examples.slice(-1))
