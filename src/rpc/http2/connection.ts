@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { connectionWindowBytes, streamWindowBytes } from '../limits.ts'
 import type { Http2ConnectionEvents } from './connection-events.ts'
 import { endSoon } from './end-soon.ts'
@@ -21,7 +21,7 @@ import { Http2StreamTable } from './stream-table.ts'
  * Each read is processed in one pass, and the output of one event loop turn leaves in one write.
  */
 export class Http2FrameConnection<S extends Http2Stream> {
-  readonly socket: Socket
+  readonly socket: Duplex
   readonly writer: FrameWriter
   readonly flow: SendFlowControl<S>
   readonly streams = new Http2StreamTable<S>()
@@ -50,7 +50,7 @@ export class Http2FrameConnection<S extends Http2Stream> {
   #closed = false
 
   constructor(
-    socket: Socket,
+    socket: Duplex,
     server: boolean,
     held: RpcBufferBudget,
     events: Http2ConnectionEvents<S>,

@@ -12,6 +12,7 @@
  * allocate for a call what the call may not need.
  */
 export { http2Engine } from './engine.ts'
+export { messagePortChannel, serveMessagePort } from './message-port.ts'
 export type { PlainCall } from './plain/plain-call.ts'
 export { PlainClient } from './plain/plain-client.ts'
 export { PlainConnection } from './plain/plain-connection.ts'

@@ -1,4 +1,5 @@
 import { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 
 /** The part of a socket's native handle that the `onread` option uses. */
 interface NativeSocketHandle {
@@ -16,7 +17,7 @@ const CALLBACK = symbols.find(({ description }) => description === 'kBufferCb')
  * Passes a socket's input to `read`, in chunks that are valid only during the call. That saves a
  * buffer and a pass through the readable stream for each read, and for each TLS record.
  */
-export function readInPlace(socket: Socket, read: (chunk: Buffer) => void): void {
+export function readInPlace(socket: Duplex, read: (chunk: Buffer) => void): void {
   let isTried = false
   socket.on('data', (chunk: Buffer) => {
     // Bytes that the stream still holds must come first.
@@ -32,7 +33,7 @@ export function readInPlace(socket: Socket, read: (chunk: Buffer) => void): void
  * Does what Node's `onread` option does, which an accepted socket cannot be given. If a version of
  * Node works differently, the socket goes on emitting 'data'.
  */
-function useSharedBuffer(socket: Socket, read: (chunk: Buffer) => void): void {
+function useSharedBuffer(socket: Duplex, read: (chunk: Buffer) => void): void {
   const handle = (socket as { readonly _handle?: NativeSocketHandle | null })._handle
   if (BUFFER === undefined || CALLBACK === undefined || handle?.useUserBuffer === undefined) return
   const onRead = (length: number): boolean => {

@@ -1,4 +1,5 @@
 import { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { RpcChannel, RpcServerOptions } from '../engine.ts'
 import type { RpcServiceTable } from '../handler.ts'
 import { RpcBufferBudget } from '../held-bytes.ts'
@@ -8,7 +9,7 @@ import { Http2Channel } from './client/channel.ts'
 import { Http2ServerConnection } from './server/server-connection.ts'
 
 /** The kernel reports the death of the other process, and a slow one must not be disconnected. */
-const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
+export const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
 
 /** Options of {@link serveSocketPair}. */
 export interface SocketPairOptions extends Pick<RpcServerOptions, 'receiveBytesMax'> {
@@ -21,7 +22,7 @@ export interface SocketPairOptions extends Pick<RpcServerOptions, 'receiveBytesM
  * process that was given the other end can call.
  */
 export function serveSocketPair(
-  socket: Socket,
+  socket: Duplex,
   services: RpcServiceTable,
   { receiveBytesMax, isTrusted }: SocketPairOptions,
 ): void {

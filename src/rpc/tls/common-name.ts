@@ -1,8 +1,8 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { TLSSocket, type PeerCertificate } from 'node:tls'
 
 /** The common name of the client's certificate, if that certificate is trusted. */
-export function commonNameOf(socket: Socket): string | undefined {
+export function commonNameOf(socket: Duplex): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
   return commonNameIn(socket.getPeerCertificate())
 }

@@ -1,4 +1,5 @@
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { PATIENT_DIALING } from '../../../base/index.ts'
 import { socketLookup } from '../../dns/system-lookups.ts'
@@ -13,7 +14,7 @@ type DialAddress =
   Pick<TcpNetConnectOpts, 'host' | 'port' | 'localAddress' | 'lookup'> | { readonly path: string }
 
 /** Opens a socket and calls `ready` asynchronously once it can carry HTTP/2. */
-export type Http2Dialer = (ready: () => void) => Socket
+export type Http2Dialer = (ready: () => void) => Duplex
 
 /** Opens a socket to `endpoint`. It calls `ready` once it can carry HTTP/2, or emits an error. */
 export function dial(

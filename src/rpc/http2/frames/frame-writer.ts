@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import { flushSoon } from '../flush-queue.ts'
 import { Flag, FRAME_BYTES_MAX, FrameType } from './frames.ts'
@@ -32,7 +32,7 @@ export class FrameWriter {
   readonly encoder: HpackEncoder = new HpackEncoder()
   readonly out: SocketOutputBuffer = new SocketOutputBuffer()
   readonly #acks = new PingAcks(this.out, () => this.touch())
-  readonly #socket: Socket
+  readonly #socket: Duplex
   /** With an empty queue, OpenSSL copies a write at once but reports its completion later. */
   readonly #copies: boolean
   readonly #unread: RpcBufferReservation
@@ -43,7 +43,7 @@ export class FrameWriter {
   #paused = false
 
   /** The socket's backlog is counted in `unread`. `onRoom` runs when more data can be written. */
-  constructor(socket: Socket, unread: RpcBufferReservation, onRoom: () => void) {
+  constructor(socket: Duplex, unread: RpcBufferReservation, onRoom: () => void) {
     this.#socket = socket
     this.#copies = socket instanceof TLSSocket
     this.#unread = unread

@@ -25,6 +25,7 @@ export interface PlainClientEvents {
  * process alive only while it has requests.
  */
 export class PlainClient implements Http2ConnectionEvents<PlainCall> {
+  readonly #socket: Socket
   readonly #connection: Http2FrameConnection<PlainCall>
   readonly #events: PlainClientEvents
   #nextId = 1
@@ -34,6 +35,7 @@ export class PlainClient implements Http2ConnectionEvents<PlainCall> {
     // Unbounded, because the caller decides how much it sends, and windows bound the responses.
     const connection = new Http2FrameConnection(socket, false, new RpcBufferBudget(Infinity), this)
     this.#connection = connection
+    this.#socket = socket
     this.#events = events
     readInPlace(socket, (chunk) => connection.read(chunk))
     socket.write(PREFACE)
@@ -67,11 +69,11 @@ export class PlainClient implements Http2ConnectionEvents<PlainCall> {
       }
     }
     const connection = this.#connection
-    const { flow, socket, streams, writer } = connection
+    const { flow, streams, writer } = connection
     const call = new PlainCall(this.#nextId, connection)
     this.#nextId += 2
     connection.highestOwnId = call.id
-    if (streams.size === 0) socket.ref()
+    if (streams.size === 0) this.#socket.ref()
     streams.add(call)
     writer.headers(call.id, [], fields, body === undefined)
     if (body === undefined) connection.localEnd(call)
@@ -114,7 +116,7 @@ export class PlainClient implements Http2ConnectionEvents<PlainCall> {
 
   onStreamOver(): void {
     if (this.calls > 0) return
-    this.#connection.socket.unref()
+    this.#socket.unref()
     if (!this.isOpen) this.close('the last request has ended')
   }
 

@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { assert, tell, UNKNOWN_CLIENT } from '../../../base/index.ts'
 import { decodeRequest, encodeFailure } from '../../answers.ts'
 import { EncodedReplyPieces } from '../../encoded-pieces.ts'
@@ -24,6 +24,7 @@ import { readInPlace } from '../read-in-place.ts'
 import { MESSAGE_COST_BYTES, ConnectionReceiveBudget } from '../receive-budget.ts'
 import { answerPlainly } from './plain-exchange.ts'
 import { requestHead } from './request-head.ts'
+import type { SocketPeerIdentity } from '../../listener/socket-facts.ts'
 import { commonNameOf } from '../../tls/common-name.ts'
 import type { RpcRoute } from '../../route.ts'
 import { sendPieces } from '../send-pieces.ts'
@@ -62,8 +63,8 @@ export class Http2ServerConnection
   readonly #reader: GrpcMessageReader<ServerCall>
   readonly #stalls: Http2ClientStallDetector
 
-  constructor(socket: Socket, share: Http2ServerSharedState) {
-    const { remoteAddress, remotePort } = socket
+  constructor(socket: Duplex, share: Http2ServerSharedState) {
+    const { remoteAddress, remotePort } = socket as SocketPeerIdentity
     this.peer =
       remoteAddress === undefined ? `unix:${++socketsOpened}` : `${remoteAddress}:${remotePort}`
     this.commonName = commonNameOf(socket)

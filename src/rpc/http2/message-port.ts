@@ -1,0 +1,52 @@
+import { Duplex } from 'node:stream'
+import { MessageChannel, type MessagePort } from 'node:worker_threads'
+import type { RpcChannel } from '../engine.ts'
+import type { RpcServiceTable } from '../handler.ts'
+import { Http2Channel } from './client/channel.ts'
+import { NO_PINGS, serveSocketPair, type SocketPairOptions } from './socket-pair.ts'
+
+/** Serves gRPC to another thread, on a port of {@link messagePortChannel}, until that closes. */
+export function serveMessagePort(
+  port: MessagePort,
+  services: RpcServiceTable,
+  options: SocketPairOptions,
+): void {
+  serveSocketPair(byteStreamOf(port), services, options)
+}
+
+/**
+ * A channel to a server in another thread. For each connection it calls `offer` with a port, which
+ * must be passed to {@link serveMessagePort} or be closed.
+ */
+export function messagePortChannel(offer: (port: MessagePort) => void): RpcChannel {
+  return new Http2Channel('unix:thread', NO_PINGS, (ready) => {
+    const { port1, port2 } = new MessageChannel()
+    offer(port2)
+    process.nextTick(ready)
+    return byteStreamOf(port1)
+  })
+}
+
+/** A port has no backpressure. HTTP/2's flow control limits what waits in it for a busy thread. */
+function byteStreamOf(port: MessagePort): Duplex {
+  const stream = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _encoding, done) => {
+      // The writer reuses its block, and posting a view would clone all of that block.
+      const { buffer } = new Uint8Array(chunk)
+      port.postMessage(buffer, [buffer])
+      done()
+    },
+    final: (done) => {
+      port.close()
+      done()
+    },
+    destroy: (error, done) => {
+      port.close()
+      done(error)
+    },
+  })
+  port.on('message', (bytes: ArrayBuffer) => stream.push(Buffer.from(bytes)))
+  port.once('close', () => stream.push(null))
+  return stream
+}
