@@ -16,7 +16,12 @@ import {
   type Member,
 } from '../../member/index.ts'
 import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
-import { ConnectionAcceptor, hostAddressesOf, type RpcClientShares } from '../../rpc/index.ts'
+import {
+  ConnectionAcceptor,
+  hostAddressesOf,
+  type RpcClientShares,
+  type RpcServiceTable,
+} from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, CallWorkHistograms } from '../../server/index.ts'
 import type { RunningBackupSchedule } from '../backups/member-backups.ts'
@@ -60,11 +65,27 @@ export type MemberCompanionHost = Member & { resign(): Promise<void> }
 /** Code of the caller that runs while the member serves. It is closed before leadership moves. */
 export type MemberCompanion = (member: MemberCompanionHost, log: Log) => { close(): Promise<void> }
 
+/** What a member offers to clients. */
+export interface ServedClientApi {
+  readonly services: RpcServiceTable
+  readonly receiveBytesMax: number
+  /** The URLs of the client ports, with the ports that were chosen for port 0. */
+  readonly clientUrls: readonly string[]
+}
+
+/** The program in whose process a member runs. */
+export interface MemberHostProgram {
+  /** Serves the program's own client, from the time at which the client ports are open. */
+  serve(member: Member, api: ServedClientApi): { close(): unknown }
+}
+
 /** What the components of a member are made from. */
 export interface MemberComponentInputs {
   /** The backups and the control plane follow a change. All else keeps its first settings. */
   readonly settings: LiveSettingValue<CheckedMemberSettings>
   readonly companion?: MemberCompanion | undefined
+  /** With it, the member sets no flag of V8 and opens no debug socket. */
+  readonly hostProgram?: MemberHostProgram
   readonly log: Log
 }
 
@@ -74,7 +95,7 @@ export interface MemberComponentInputs {
  */
 export async function startComponents(
   supervisor: Supervisor,
-  { settings, companion, log }: MemberComponentInputs,
+  { settings, companion, hostProgram, log }: MemberComponentInputs,
   onFatal: (error: Error) => void,
   onLongWait: () => void = () => {},
 ): Promise<void> {
@@ -116,14 +137,16 @@ export async function startComponents(
     ready: async (started): Promise<boolean> => (await published) && started.membership.joined(),
     stop: (started) => started.stop(),
   })
-  // Nearly all of the state loaded at startup is long-lived.
-  collectYoungAtOnce()
-  const debug = { raftLog: member.raftLog, commit: () => member.status().raft.commit, network }
-  await supervisor.start({
-    name: 'the debug socket',
-    start: () => serveDebugSocket(join(folder, DEBUG_SOCKET), debug, log),
-    stop: close,
-  })
+  if (hostProgram === undefined) {
+    // Nearly all of the state loaded at startup is long-lived.
+    collectYoungAtOnce()
+    const debug = { raftLog: member.raftLog, commit: () => member.status().raft.commit, network }
+    await supervisor.start({
+      name: 'the debug socket',
+      start: () => serveDebugSocket(join(folder, DEBUG_SOCKET), debug, log),
+      stop: close,
+    })
+  }
   const move = await startMove(supervisor, { member, flags, folder, log })
 
   const workTimes = flags.metrics === 'extensive' ? new CallWorkHistograms(deps.clock) : undefined
@@ -211,6 +234,7 @@ export async function startComponents(
   // The servers stop later, so clients can still call while leadership moves.
   await supervisor.start({ name: 'the leadership', start: () => {}, stop: () => member.resign() })
   await Promise.race([published, sleep(realClock, WAIT_ELECTION_TIMEOUTS * flags.electionTimeout)])
+  const clientUrls: string[] = []
   await supervisor.start({
     name: 'the client ports',
     start: async (stopping) => {
@@ -226,10 +250,17 @@ export async function startComponents(
         }
       }
       for (const url of flags.listenClientUrls) {
-        log.info('serving client traffic', { address: await listen(() => rpc.listen(url)) })
+        const address = await listen(() => rpc.listen(url))
+        log.info('serving client traffic', { address })
+        clientUrls.push(address)
       }
     },
   })
+  if (hostProgram !== undefined) {
+    const api = { services: clients.services, receiveBytesMax: limits.receiveBytesMax, clientUrls }
+    const start = () => hostProgram.serve(member, api)
+    await supervisor.start({ name: "the program's client", start, stop: close })
+  }
   if (move !== undefined) {
     await supervisor.start(
       task('the watch on the old etcd', (signal) => move.whileServing(signal), onFatal),
