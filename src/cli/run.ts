@@ -99,6 +99,12 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   return (await import('./program.ts')).runProgram(args)
 }
 
+/** Runs the worker thread of `keelson/embed`. It starts here, so that it is part of the bundle. */
+export async function runMemberThread(): Promise<never> {
+  setDefaultAutoSelectFamilyAttemptTimeout(PATIENT_DIALING.autoSelectFamilyAttemptTimeout)
+  return (await import('../embed/thread/index.ts')).runEmbeddedMember()
+}
+
 /** Whether `args` are a ctl command, whose flags may come first: `--endpoints=URL get KEY`. */
 async function isForCtl(args: readonly string[]): Promise<boolean> {
   const [first = '', ...rest] = afterOutputFlag(args)

@@ -25,6 +25,7 @@ const LAYERS = [
   'console',
   'testing',
   'run',
+  'embed',
   'admin',
   'verify',
   'cli',

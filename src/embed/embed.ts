@@ -1,0 +1,78 @@
+import { connect, type Client } from '../client/index.ts'
+import { http2Engine, messagePortChannel } from '../rpc/http2/index.ts'
+import { checkOptions } from './check-options.ts'
+import { EmbedError } from './error.ts'
+import { MemberThread } from './member-thread.ts'
+import type { EmbedOptions } from './options.ts'
+import { ownEndpointOf, serverFlagsOf } from './server-flags.ts'
+
+/** What the client of an embedded member has besides a client's methods. */
+export interface EmbeddedMember extends AsyncDisposable {
+  /** The URLs of the member's client ports, with the port that was chosen for port 0. */
+  readonly clientUrls: readonly string[]
+  /**
+   * Resolves when the member has stopped: with undefined after `close`, and with the reason if it
+   * stopped by itself. The client is closed by then. It never rejects.
+   */
+  readonly stopped: Promise<EmbedError | undefined>
+  /** Closes the client and stops the member. Resolves once its directory and ports are free. */
+  close(): Promise<void>
+}
+
+/** A client of the member that runs in this program. */
+export type EmbeddedStore = EmbeddedMember & Client
+
+/**
+ * Starts a member in a worker thread. Resolves when it serves reads and writes, for which a
+ * majority of its cluster must run. Rejects with an EmbedError, and then leaves nothing running.
+ */
+export async function embed(options: EmbedOptions): Promise<EmbeddedStore> {
+  checkOptions(options)
+  const { signal, log } = options
+  const given = serverFlagsOf(options)
+  if (signal?.aborted === true) throw startCanceled(signal)
+  const thread = new MemberThread(given, log)
+  const clientUrls = await untilReady(thread, signal)
+
+  const client = connectTo(thread, options)
+  const closeClient = client.close.bind(client)
+  const stopped = thread.ended.finally(closeClient)
+  const close = async (): Promise<void> => {
+    closeClient()
+    thread.stop()
+    await stopped
+  }
+  const member: EmbeddedMember = { clientUrls, stopped, close, [Symbol.asyncDispose]: close }
+  return Object.assign(client, member)
+}
+
+/** Resolves with the URLs of the client ports. Rejects only after the thread has ended. */
+async function untilReady(
+  thread: MemberThread,
+  signal: AbortSignal | undefined,
+): Promise<readonly string[]> {
+  const stop = (): void => thread.stop()
+  signal?.addEventListener('abort', stop)
+  const clientUrls = await Promise.race([thread.ready, thread.ended.then(() => undefined)])
+  signal?.removeEventListener('abort', stop)
+  if (clientUrls !== undefined && signal?.aborted !== true) return clientUrls
+  throw (await thread.ended) ?? startCanceled(signal)
+}
+
+function startCanceled(signal: AbortSignal | undefined): EmbedError {
+  const text = 'the start was canceled before the member had reached a majority of its cluster'
+  return new EmbedError('canceled', text, { cause: signal?.reason })
+}
+
+function connectTo(thread: MemberThread, options: EmbedOptions): Client {
+  const { login, timeoutMs } = options
+  const own = ownEndpointOf(options)
+  return connect({
+    endpoints: [own],
+    // `status` and `moveLeader` may name the client port of another member.
+    openChannel: (url) =>
+      url === own ? messagePortChannel((port) => thread.connect(port)) : http2Engine.connect(url),
+    login,
+    ...(timeoutMs !== undefined && { timeoutMs }),
+  })
+}

@@ -1,0 +1,63 @@
+import { parentPort, workerData } from 'node:worker_threads'
+import { assert, errorText, UsageError } from '../../base/index.ts'
+import { superviseMember, type MemberStopRequest } from '../../run/member/supervise-member.ts'
+import { LiveSettingValue } from '../../run/supervisor/index.ts'
+import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from '../messages.ts'
+import { checkedSettingsOf } from './checked-settings.ts'
+import { lockDataDir } from './data-dir-lock.ts'
+import { embedCodeOf } from './error-code.ts'
+import { forwardedLog } from './forwarded-log.ts'
+import { ProgramConnections } from './program-connections.ts'
+
+/** Runs the member that `workerData` describes, and ends the thread when it has stopped. */
+export async function runEmbeddedMember(): Promise<never> {
+  assert(parentPort !== null, 'an embedded member runs in a worker thread')
+  const connections = new ProgramConnections()
+  const stopping = Promise.withResolvers<MemberStopRequest>()
+  parentPort.on('message', (request: MemberThreadRequest) => {
+    if (request.type === 'connect') connections.accept(request.port)
+    else stopping.resolve({ signal: undefined })
+  })
+  try {
+    await runUntil(stopping.promise, workerData as MemberThreadSetup, connections)
+  } catch (error) {
+    const cause = error instanceof Error ? error : new Error(errorText(error))
+    report({ type: 'failed', code: embedCodeOf(error), cause })
+  }
+  // In a worker this ends only the thread, with whatever an unfinished start has left open.
+  return process.exit()
+}
+
+async function runUntil(
+  stopping: Promise<MemberStopRequest>,
+  { given, hasLog }: MemberThreadSetup,
+  connections: ProgramConnections,
+): Promise<void> {
+  const { checked, warnings } = await checkedSettingsOf(given)
+  const { flags } = checked
+  await lockDataDir(flags.dataDir)
+  const log = forwardedLog(hasLog ? flags.logLevel : undefined, report)
+  for (const warning of warnings) log.warn(warning)
+  const ending = await superviseMember(
+    {
+      settings: new LiveSettingValue(checked),
+      log,
+      hostProgram: {
+        serve: (member, api) => {
+          if (flags.listenPeerUrls.length === 0 && member.members().length > 1) {
+            const text = 'holds a member of a cluster, so it needs the option cluster or peerUrl'
+            throw new UsageError(`${flags.dataDir} ${text}`)
+          }
+          return connections.serve(api)
+        },
+      },
+      onReady: () => report({ type: 'ready', clientUrls: connections.clientUrls }),
+    },
+    stopping,
+  )
+  if ('error' in ending) throw ending.error
+}
+
+function report(message: MemberThreadReport): void {
+  parentPort?.postMessage(message, [])
+}
