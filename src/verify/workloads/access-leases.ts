@@ -7,6 +7,7 @@ import { OPERATION_TIMEOUT_MS } from './limits.ts'
 import { AREAS } from './permission-load.ts'
 import { recorded } from './workload.ts'
 
+const grantMethod = method('etcdserverpb.Lease', 'LeaseGrant')
 const revokeMethod = method('etcdserverpb.Lease', 'LeaseRevoke')
 
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
@@ -35,16 +36,18 @@ export async function leaveOpenLease(
   // No other operation uses this key.
   const key = `${area}-${id}`
   const invoked = clock.now() - zero
-  const lease = await ignoreFaults(client.lease.grant(TTL, OPTIONS))
+  // `lease.grant` would repeat the request. A delayed copy can bring a revoked lease back without
+  // its key, and any user may revoke a lease that has no keys.
+  const lease = await ignoreFaults(client.call(grantMethod, { TTL }, OPTIONS))
   if (lease === undefined) return
   const operation = { type: 'put', key, value: `v${id}` } as const
-  const put = await recorded(number, id, client, operation, { lease: lease.id }, context)
+  const put = await recorded(number, id, client, operation, { lease: lease.ID }, context)
   // Record the delete that the end of the lease will cause.
   const outcome = { type: 'unknown', error: 'deleted when the lease ends' } as const
   const returned = clock.now() - zero
   const end = { type: 'delete', key } as const
   recorder({ client: number, id: nextId(), operation: end, invoked, returned, outcome })
-  if (isOk(put)) leases.push({ id: lease.id, key, revision: put.outcome.revision })
+  if (isOk(put)) leases.push({ id: lease.ID, key, revision: put.outcome.revision })
 }
 
 /** Revokes, renews or inspects a random lease of any user. */
