@@ -1,13 +1,35 @@
-// Generates docs/cluster/reference/findings.md from the catalogues of codes.
+// Generates the findings' page of each book from the catalogues of codes.
 import { CODES_BY_TOPIC, type CodeEntry } from '../../src/kube/health/codes.ts'
 
-const INTRODUCTION = `# Findings
+const STORE_TOPICS: readonly string[] = [
+  'Any check',
+  'The members',
+  'The load of the store',
+  'Backups of the store',
+  'A move from etcd',
+] satisfies (keyof typeof CODES_BY_TOPIC)[]
+
+const STORE_INTRODUCTION = `# The store's findings
+
+<!-- REWRITE=1 node test/run.mjs docs/findings generates this page. -->
+
+A finding is the result of one check. This page lists the codes that [\`keelson status\`](commands.md#status) and
+\`keelson move check\` report about the store. Add \`--output json\` to a command to see its codes. Scripts should test the
+field \`code\`, because messages can change between releases.
+
+A *precaution* points out a risk in a store that works now.
+A *total* counts problems that other findings describe individually.
+`
+
+const CLUSTER_INTRODUCTION = `# The cluster's findings
 
 <!-- REWRITE=1 node test/run.mjs docs/findings generates this page. -->
 
 A finding is the result of one check. This page lists the codes of the findings of \`keelson status\`, \`keelson doctor\`,
-\`keelson move check\`, \`keelson takeover\` and \`keelson why\`. Add \`--output json\` to a command to see its codes.
+\`keelson takeover\` and \`keelson why\`. Add \`--output json\` to a command to see its codes.
 [Health checks](health-checks.md) describes the other JSON fields and the exit status.
+[The store's findings](../../store/reference/findings.md) and the general codes
+have their own page.
 
 Two kinds of finding appear in \`status\` but not in \`why -A\`. A *precaution* points out a risk in a cluster that works
 now. A *total* counts problems that other findings describe individually.
@@ -24,9 +46,20 @@ function tableOf(codes: Readonly<Record<string, CodeEntry>>): string {
   return `| code | meaning | what to do |\n| --- | --- | --- |\n${rows.join('')}`
 }
 
-export function findingsPage(): string {
-  return [
-    INTRODUCTION,
-    ...Object.entries(CODES_BY_TOPIC).map(([topic, codes]) => `## ${topic}\n\n${tableOf(codes)}`),
-  ].join('\n')
+function pageOf(introduction: string, hasTopic: (topic: string) => boolean): string {
+  const sections = Object.entries(CODES_BY_TOPIC)
+    .filter(([topic]) => hasTopic(topic))
+    .map(([topic, codes]) => `## ${topic}\n\n${tableOf(codes)}`)
+  return [introduction, ...sections].join('\n')
+}
+
+/** The text of each page, by its path. */
+export const FINDINGS_PAGES = {
+  'docs/store/reference/findings.md': pageOf(STORE_INTRODUCTION, (topic) =>
+    STORE_TOPICS.includes(topic),
+  ),
+  'docs/cluster/reference/findings.md': pageOf(
+    CLUSTER_INTRODUCTION,
+    (topic) => !STORE_TOPICS.includes(topic),
+  ),
 }

@@ -1,9 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'tap'
 import { CODES_BY_TOPIC, FINDING_CODES } from '../../src/kube/health/codes.ts'
-import { findingsPage } from './findings-page.ts'
+import { FINDINGS_PAGES } from './findings-page.ts'
 
-const PAGE = 'docs/cluster/reference/findings.md'
 /** These files define codes that are also the type of a condition or the reason of an Event. */
 const SHARED_NAMES = [
   'kube/api/objects/pod-network.ts',
@@ -13,12 +12,13 @@ const SHARED_NAMES = [
 /** `why` builds these from the kind of a missing object. */
 const OF_KINDS = ['ConfigMapMissing', 'SecretMissing']
 
-test('docs/cluster/reference/findings.md matches its generator', (t) => {
-  const page = findingsPage()
-  if (process.env['REWRITE'] === '1') writeFileSync(PAGE, page)
-  t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 regenerates it')
-  t.end()
-})
+for (const [path, page] of Object.entries(FINDINGS_PAGES)) {
+  test(`${path} matches its generator`, (t) => {
+    if (process.env['REWRITE'] === '1') writeFileSync(path, page)
+    t.equal(readFileSync(path, 'utf8'), page, 'REWRITE=1 regenerates it')
+    t.end()
+  })
+}
 
 test('each finding code is listed once and used by a check', (t) => {
   const codes = Object.values(CODES_BY_TOPIC).flatMap((entries) => Object.keys(entries))

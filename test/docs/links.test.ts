@@ -47,6 +47,38 @@ test('every docs page is linked from the README, a table of contents or ARCHITEC
   t.end()
 })
 
+/** The store's only links into the second book. Each sends a user of the cluster to its page. */
+const SEE_ALSO = [
+  'docs/store/README.md -> docs/cluster/README.md',
+  'docs/store/key-history.md -> docs/cluster/rewind.md',
+  'docs/store/members.md -> docs/cluster/add-and-remove-machines.md',
+  'docs/store/reference/moving-from-etcd.md -> docs/cluster/moving-from-k3s.md',
+]
+
+test("the store's book links into the cluster's only from the listed places", (t) => {
+  const crossings = links
+    .filter(
+      ({ page, target }) => page.startsWith('docs/store/') && target.startsWith('docs/cluster'),
+    )
+    .map(({ page, target }) => `${page} -> ${target}`)
+  t.strictSame(crossings.toSorted(), SEE_ALSO, "put what the store's users need into their book")
+  t.end()
+})
+
+test("each page of a book is in that book's table of contents", (t) => {
+  for (const book of ['docs/store/', 'docs/cluster/']) {
+    const contents = `${book}README.md`
+    const listed = links.filter(({ page }) => page === contents).map(({ target }) => target)
+    const others = inDocs.filter((page) => page.startsWith(book) && page !== contents)
+    t.strictSame(
+      others.filter((page) => !listed.includes(page)),
+      [],
+      book,
+    )
+  }
+  t.end()
+})
+
 test('docs/testing.md links to the page of each suite', (t) => {
   const listed = links.filter(({ page }) => page === 'docs/testing.md').map(({ target }) => target)
   t.strictSame(

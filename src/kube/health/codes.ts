@@ -1,4 +1,4 @@
-// The catalogue of the codes of findings. docs/cluster/reference/findings.md is generated from it.
+// The catalogue of the codes of findings. Each book's reference/findings.md is generated from it.
 import { OBJECT_CODES } from './object-codes.ts'
 import { TAKEOVER_CODES } from './takeover-codes.ts'
 
@@ -14,7 +14,7 @@ export interface CodeEntry {
   readonly mark?: 'precaution' | 'total' | 'retired'
 }
 
-/** The entries, under the headings of the reference page. */
+/** The entries, under the headings of the reference pages. */
 export const CODES_BY_TOPIC = {
   'Any check': {
     Ok: {
@@ -31,7 +31,7 @@ export const CODES_BY_TOPIC = {
       mark: 'total',
     },
   },
-  'The store and the API servers': {
+  'The API servers and the clocks': {
     ApiAddressSilent: {
       meaning: 'No API server answers at the shared address in the kubeconfigs.',
       advice: 'The leader holds that address, so read `journalctl -u keelson` on the leader.',
@@ -48,6 +48,8 @@ export const CODES_BY_TOPIC = {
       meaning: 'The clocks of two members differ by more than 30 seconds.',
       advice: 'Run `sudo timedatectl set-ntp true` on both machines.',
     },
+  },
+  'The members': {
     MemberAlarm: {
       meaning:
         'A member reports an alarm, such as NOSPACE or CORRUPT, so the store refuses writes.',
@@ -246,7 +248,7 @@ export const CODES_BY_TOPIC = {
         '`keelson volume dismiss CLAIM`.',
     },
   },
-  Backups: {
+  'Backups of the store': {
     BackupDamaged: {
       meaning: 'A verification found damaged files among the backups.',
       advice: 'Run `keelson backup`, and then `keelson backup verify`.',
@@ -294,6 +296,8 @@ export const CODES_BY_TOPIC = {
       advice: 'Wait for the schedule, or run `keelson backup`.',
       mark: 'precaution',
     },
+  },
+  'Backups of volumes': {
     VolumeBackupDamaged: {
       meaning: 'The newest backup of a volume is damaged.',
       advice: 'Run `keelson backup`, and then `keelson backup verify`.',

@@ -67,9 +67,10 @@ void test('each alert has a test case, a summary, an action and a row in the doc
   for (const { alert = '', annotations } of ALERTS) {
     t.ok(tested.has(alert) && annotations?.summary && annotations.action, alert)
   }
-  const rows = readFileSync('docs/store/reference/metrics.md', 'utf8').matchAll(
-    /^\| `(Keelson\w+)` \| (.*?) \| (.*?) \|/gm,
-  )
+  const rows = ['store', 'cluster']
+    .map((book) => readFileSync(`docs/${book}/reference/metrics.md`, 'utf8'))
+    .join('')
+    .matchAll(/^\| `(Keelson\w+)` \| (.*?) \| (.*?) \|/gm)
   t.strictSame(
     [...rows].map((row) => row.slice(1)),
     ALERTS.map((rule) => [rule.alert, rule.labels?.severity, rule.for ?? 'at once']),

@@ -17,7 +17,7 @@ import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { startStore } from '../../harness/store/test-store.ts'
 
-// What docs/cluster/concepts/security.md promises of a member that runs, tried on one.
+// What docs/store/security.md promises of a member that runs, tried on one.
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8)
 

@@ -12,6 +12,7 @@ void test(
     const fault = tour.findIndex(({ command }) => command.includes('kill-leader'))
     await type(tour.slice(0, fault))
     await type(examplesOf('docs/store/keys.md'))
+    await type(examplesOf('docs/store/monitor.md'))
     for (const task of ['plan', 'rewind', 'access', 'monitor']) {
       await type(examplesOf(`docs/cluster/${task}.md`))
     }

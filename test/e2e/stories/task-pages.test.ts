@@ -7,6 +7,8 @@ import { needing, openTerminal } from '../manual/terminal.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const PROGRAMS_OF_TASKS = {
+  'store/first-store': [],
+  'store/backups': [],
   'store/key-history': [],
   'store/space': ['jq'],
   'store/load': [],
