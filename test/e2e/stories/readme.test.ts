@@ -1,5 +1,5 @@
 // The README's first commands print what it shows.
-import { readFileSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
@@ -27,13 +27,25 @@ void test(
     t.equal(first?.command, 'npm run up')
     t.ok(isShownBy(up.stdout, `${first?.shown}...`), 'npm run up', { printed: up.stdout })
 
-    const setUp = /^export PATH.*/m.exec(README)?.[0]
+    const setUp = /`(export PATH.*?)`/.exec(README)?.[1]
     const type = readerOf(t, async (script) => {
       const program = startProgram(t, 'sh', ['-c', `${setUp}\n${script}`], options)
       const { code } = await program.exited
       return { code, stdout: program.stdout }
     })
     await type(examplesOf('README.md', 'Try it'))
-    await type(examplesOf('README.md', 'See before, ask why, go back'))
+    await type(examplesOf('README.md', 'Objects and pods'))
   },
 )
+
+void test("the README's program embeds a member, writes a key and exits", async (t) => {
+  const cwd = temporaryDir(t)
+  mkdirSync(join(cwd, 'node_modules'))
+  symlinkSync(resolve('.'), join(cwd, 'node_modules/keelson'))
+  const example = /^```js\n([^]*?)^```/m.exec(README)?.[1]
+  const check = "console.log((await store.get('greeting'))?.valueText)"
+  writeFileSync(join(cwd, 'app.mjs'), `${example}${check}\n`)
+  const program = startProgram(t, process.execPath, ['app.mjs'], { cwd })
+  const { code } = await program.exited
+  t.strictSame([code, program.stdout, program.stderr], [0, 'hello\n', ''])
+})
