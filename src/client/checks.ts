@@ -18,3 +18,26 @@ export function checkedId(id: bigint, owner: 'lease' | 'member'): bigint {
   if (isDigits || Number.isSafeInteger(given)) return BigInt(given as string | number)
   throw wrongType(`the id of a ${owner}`, 'a bigint', id)
 }
+
+/** Returns the string, or throws TypeError. */
+export function checkedText(given: string, name: string): string {
+  if (typeof given !== 'string') throw wrongType(name, 'a string', given)
+  return given
+}
+
+/** Throws TypeError. */
+export function checkFunction(given: unknown, name: string): void {
+  if (typeof given !== 'function') throw wrongType(name, 'a function', given)
+}
+
+/** Returns the TTL of a lease, or throws RangeError. */
+export function checkedTtl(ttl: number): number {
+  if (Number.isSafeInteger(ttl) && ttl >= 1) return ttl
+  throw new RangeError('ttl must be a whole number of seconds, and at least 1')
+}
+
+/** Returns the milliseconds, which may be Infinity, or throws RangeError. */
+export function checkedDuration(milliseconds: number, name: string, least = 0): number {
+  if (typeof milliseconds === 'number' && milliseconds >= least) return milliseconds
+  throw new RangeError(`${name} must be a number of milliseconds, and at least ${least}`)
+}

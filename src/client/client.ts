@@ -1,6 +1,7 @@
 import type { Random } from '../base/index.ts'
-import type { Encodable, Method, WatchResponse } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
+import type { Encodable, Method } from '../proto/index.ts'
+import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import { AuthClient } from './cluster/auth.ts'
 import {
   callCompact,
   callMembers,
@@ -8,43 +9,34 @@ import {
   callStatus,
   type MemberInfo,
   type MemberStatus,
-} from './cluster.ts'
-import { callDelete, type DeleteOptions, type DeleteResult } from './delete.ts'
-import type { KeyValue } from './key-value.ts'
-import { prefix, type Bytes, type Keys } from './keys.ts'
-import { LeaseClient } from './lease.ts'
-import { Membership } from './membership.ts'
+} from './cluster/cluster.ts'
+import type { Keys } from './keys.ts'
+import { KeyNamespace } from './namespace.ts'
+import { Membership } from './cluster/membership.ts'
 import { callGetAt, type GetAtOptions, type GetAtResult } from './past/get-at.ts'
 import { callHistory, type HistoryEntry, type HistoryOptions } from './past/history.ts'
 import type { PastTime } from './past/point.ts'
 import { callPlanRewind, type KeyRewind, type RewindOptions } from './past/rewind.ts'
-import { callPut, type PutOptions, type PutResult } from './put.ts'
-import { callRange, type RangeCallOptions, type RangeOptions, type RangeResult } from './range.ts'
-import { RevisionBatcher } from './revision-batches.ts'
-import { callSnapshot, type SnapshotPiece } from './snapshot.ts'
-import { Txn } from './txn.ts'
-import { RawWatchReader } from './watch-reader.ts'
-import { Watch, type WatchOptions } from './watch.ts'
-import { callWire, streamWire, type WireCallOptions } from './wire-call.ts'
-
-/** Options for reading one key. */
-export type GetOptions = RequestOptions & Pick<RangeOptions, 'revision' | 'serializable'>
+import { callSnapshot, type SnapshotPiece } from './cluster/snapshot.ts'
+import { callWire, streamWire, type WireCallOptions } from './calls/wire-call.ts'
 
 /**
  * A client of an etcd v3 cluster. Calls fail over to other endpoints and are retried where that is
  * safe. They reject only with a ClientError, with a TypeError for a key, value or id of a wrong
  * type, or with an EncodeError for a number out of range. Those that read the past also reject
- * with a PastError, and with the errors of an archive.
+ * with a PastError, and with the errors of an archive. Recipes name their further errors.
  */
-export class Client {
-  readonly lease: LeaseClient
+export class Client extends KeyNamespace implements Disposable, AsyncDisposable {
+  /** Manages users and roles. */
+  readonly auth: AuthClient
   /** Adds, removes, updates and promotes members. */
   readonly membership: Membership
   readonly #caller: RetryingCaller
 
   constructor(caller: RetryingCaller, random: Random) {
+    super(caller, random)
     this.#caller = caller
-    this.lease = new LeaseClient(caller, random)
+    this.auth = new AuthClient(caller)
     this.membership = new Membership(caller)
   }
 
@@ -53,51 +45,12 @@ export class Client {
     return this.#caller.endpoints.all.map(({ url }) => url)
   }
 
-  /** Reads one key. Resolves with undefined if it does not exist. */
-  async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
-    const { kvs } = await callRange(this.#caller, key, options)
-    return kvs[0]
-  }
-
-  /** Reads all keys that begin with `start`. */
-  async getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
-    return callRange(this.#caller, prefix(start), options)
-  }
-
-  /** Reads a key or a span of keys. */
-  range(keys: Keys, options: RangeCallOptions = {}): Promise<RangeResult> {
-    return callRange(this.#caller, keys, options)
-  }
-
-  put(key: Bytes, value: Bytes, options: PutOptions & RequestOptions = {}): Promise<PutResult> {
-    return callPut(this.#caller, key, value, options)
-  }
-
-  delete(keys: Keys, options: DeleteOptions & RequestOptions = {}): Promise<DeleteResult> {
-    return callDelete(this.#caller, keys, options)
-  }
-
-  /** Starts building a transaction. Its `commit` sends it. */
-  txn(): Txn {
-    return new Txn(this.#caller)
-  }
-
   /** Discards the history before `revision`. With `physical`, waits until the space is freed. */
   compact(
     revision: number,
     options: RequestOptions & { readonly physical?: boolean | undefined } = {},
   ): Promise<void> {
     return callCompact(this.#caller, revision, options)
-  }
-
-  /** Starts watching keys. */
-  watch(keys: Keys, options: WatchOptions = {}): Watch {
-    return new Watch(this.#caller, keys, options, new RevisionBatcher(options.startRevision ?? 0))
-  }
-
-  /** Like `watch`, but yields etcd's raw responses, without repeated events. */
-  watchResponses(keys: Keys, options: WatchOptions = {}): Watch<WatchResponse> {
-    return new Watch(this.#caller, keys, options, new RawWatchReader(options.startRevision ?? 0))
   }
 
   /** Yields the changes of keys with their times and users, the oldest first, and ends. */
@@ -155,8 +108,19 @@ export class Client {
     return callMoveLeader(this.#caller, endpoint, target, options)
   }
 
-  /** Ends watches and lease renewals and closes all connections. Running calls may fail. */
+  /**
+   * Ends watches, live copies and lease renewals, and closes all connections. Running calls may
+   * fail. Locks and registrations that are still open remain in the store until their TTL is over.
+   */
   close(): void {
     this.#caller.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close()
   }
 }

@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import { errorText, SILENT_LOG, type Clock, type Log, type Random } from '../base/index.ts'
-import { realClock, realRandom } from '../os/index.ts'
-import { http2Engine } from '../rpc/http2/index.ts'
-import type { RpcClientTls } from '../rpc/index.ts'
-import { RetryingCaller } from './caller.ts'
+import { realClock, realRandom } from '../os/real/index.ts'
+import { Http2Channel } from '../rpc/http2/client/index.ts'
+import type { RpcClientTls } from '../rpc/calls/index.ts'
+import { RetryingCaller } from './calls/caller.ts'
 import { Client } from './client.ts'
-import { Credentials, type Login } from './credentials.ts'
-import { EndpointSelector, type OpenChannel } from './endpoints.ts'
+import { Credentials, type Login } from './calls/credentials.ts'
+import { EndpointSelector, type OpenChannel } from './calls/endpoints.ts'
 import { ATTEMPT_TIMEOUT_MS, TIMEOUT_MS } from './limits.ts'
 import { toText, type Bytes } from './keys.ts'
 
@@ -34,6 +34,8 @@ export interface ClientOptions {
   readonly timeoutMs?: number
   /** Time after which a retriable call moves to another endpoint. Default: 3 s. */
   readonly attemptTimeoutMs?: number
+  /** Closes the client. */
+  readonly signal?: AbortSignal | undefined
   readonly log?: Log
   /** Replaces the built-in HTTP/2 transport, and so excludes `tls`. */
   readonly openChannel?: OpenChannel
@@ -62,7 +64,11 @@ export function connect(options: ClientOptions): Client {
     attemptTimeoutMs: options.attemptTimeoutMs ?? ATTEMPT_TIMEOUT_MS,
   }
   const credentials = login === undefined ? undefined : new Credentials(login)
-  return new Client(new RetryingCaller(endpoints, clock, defaults, credentials), random)
+  const caller = new RetryingCaller(endpoints, clock, defaults, credentials)
+  const client = new Client(caller, random)
+  if (options.signal?.aborted === true) client.close()
+  options.signal?.addEventListener('abort', () => client.close(), { signal: caller.closing })
+  return client
 }
 
 function checkOptions({ endpoints, tls, openChannel }: ClientOptions): void {
@@ -76,7 +82,7 @@ function checkOptions({ endpoints, tls, openChannel }: ClientOptions): void {
 
 function http2Channels(tls: TlsOptions | undefined): OpenChannel {
   const options = tls === undefined ? {} : { tls: clientTls(tls) }
-  return (url) => http2Engine.connect(url, options)
+  return (url) => new Http2Channel(url, options)
 }
 
 /** Validates the settings now. Later, a bad one would look like an unreachable cluster. */

@@ -1,5 +1,5 @@
 import { KeelsonError } from '../base/index.ts'
-import type { RpcStatusName } from '../rpc/index.ts'
+import type { RpcStatusName } from '../rpc/calls/index.ts'
 
 /**
  * What is known about a failed call.
@@ -60,4 +60,20 @@ export function isTooLarge(error: unknown): boolean {
     error instanceof ClientError &&
     /request is too large|message larger than max/.test(error.message)
   )
+}
+
+/**
+ * Whether a recipe's step may succeed if the recipe starts it again. That holds after an outage, an
+ * overload or an interruption, and after the end of a lease, which is all that can be `NotFound`.
+ */
+export function isTransient(error: unknown): error is ClientError {
+  if (!(error instanceof ClientError)) return false
+  // A full store has the same status as an overloaded one, so only the text tells the two apart.
+  const isOverload = error.message.includes('too many requests')
+  return error.code !== 'refused' || error.status === 'NotFound' || isOverload
+}
+
+/** A handler for a step that may fail at the cluster. It rethrows all other errors. */
+export function ignoreClientError(error: unknown): undefined {
+  if (!(error instanceof ClientError)) throw error
 }

@@ -1,32 +1,51 @@
 /**
  * client: a typed etcd v3 client, and the entry point of `import ... from 'keelson'`.
  *
- * It selects endpoints, retries where that is safe, resumes watches after faults and keeps leases
- * alive. `past/` reads the history of keys and rewinds them. `migrate/` builds on the client to
- * copy a live cluster into another.
+ * The files at the top are etcd's calls on keys and leases. `namespace.ts` adds the recipes,
+ * and `client.ts` the calls on the cluster.
+ *
+ * - calls/: selects endpoints, logs in, and retries where that is safe.
+ * - cluster/: members, snapshots, users and roles.
+ * - values/: typed values, and transactions that retry themselves.
+ * - locks/: locks and elections.
+ * - live/: live copies of a prefix, and service discovery.
+ * - past/: reads the history of keys and rewinds them.
+ * - migrate/: builds on the client to copy a live cluster into another.
  *
  * Invariants: a write is retried only if it provably was not sent or is idempotent; otherwise its
  * outcome is reported as unknown. A watch delivers every event once, in order and in whole
  * revisions, or reports a compaction. Only `connect.ts` knows the real clock, randomness and
- * network, so the simulator runs the same code.
+ * network, so the simulator runs the same code. The client loads no part of the server.
  */
 /// <reference types="node" preserve="true" />
-export type { RequestOptions } from './caller.ts'
-export { claim, observe, release, type Claim, type WonClaim } from './claim.ts'
-export { Client, type GetOptions } from './client.ts'
-export type { MemberInfo, MemberStatus } from './cluster.ts'
+export type { RequestOptions } from './calls/caller.ts'
+export { Credentials, type Login } from './calls/credentials.ts'
+export type { OpenChannel } from './calls/endpoints.ts'
+export { UNHEALTHY } from './calls/verdict.ts'
+export type { WireCallOptions } from './calls/wire-call.ts'
+export { Client } from './client.ts'
+export type { AuthClient, KeyAccess, KeyPermission } from './cluster/auth.ts'
+export type { MemberInfo, MemberStatus } from './cluster/cluster.ts'
+export type { MemberAddition, MembersChange, Membership } from './cluster/membership.ts'
+export type { SnapshotPiece } from './cluster/snapshot.ts'
 export { compare, type Comparison, type Condition } from './compare.ts'
 export { connect, type ClientOptions, type TlsOptions } from './connect.ts'
-export { Credentials, type Login } from './credentials.ts'
 export type { DeleteOptions, DeleteResult } from './delete.ts'
-export type { OpenChannel } from './endpoints.ts'
 export { ClientError, CompactedError, isCompacted, type ClientErrorCode } from './error.ts'
 export { unlessUnimplemented } from './error.ts'
 export type { KeepAlive, KeepAliveEnd, KeepAliveOptions } from './keep-alive.ts'
+export type { GetOptions } from './key-calls.ts'
 export { KeyValue } from './key-value.ts'
 export { between, fromKey, isInSpan, prefix, type Bytes, type KeySpan, type Keys } from './keys.ts'
 export type { GrantedLease, LeaseClient, LeaseState } from './lease.ts'
-export type { MemberAddition, MembersChange, Membership } from './membership.ts'
+export type { LiveChange, LiveCopy, LiveCopyOptions } from './live/live-copy.ts'
+export type { RegisterOptions, Registration } from './live/registration.ts'
+export type { ServiceEndpoint } from './live/service-endpoint.ts'
+export { claim, observe, release, type Claim, type WonClaim } from './locks/claim.ts'
+export type { ElectOptions, Leadership } from './locks/election.ts'
+export { LockError, type LockErrorCode } from './locks/lock-error.ts'
+export type { HeldLock, LockOptions } from './locks/lock.ts'
+export type { KeyNamespace } from './namespace.ts'
 export { op, type Op, type OpResult } from './op.ts'
 export { pages, type PagesOptions } from './pages.ts'
 export * from './past/index.ts'
@@ -39,8 +58,9 @@ export type {
   RangeSortBy,
 } from './range.ts'
 export type { RevisionBatch, WatchEvent, WatchMessage } from './revision-batches.ts'
-export type { SnapshotPiece } from './snapshot.ts'
 export type { Txn, TxnResult } from './txn.ts'
-export { UNHEALTHY } from './verdict.ts'
+export { ValueError, values, type ValueFormat } from './values/formats.ts'
+export { ConflictError, type Transaction } from './values/transaction.ts'
+export type { TypedKeys } from './values/typed-keys.ts'
+export type { StandardSchema, Validator } from './values/validator.ts'
 export type { Watch, WatchOptions } from './watch.ts'
-export type { WireCallOptions } from './wire-call.ts'

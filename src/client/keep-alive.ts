@@ -1,5 +1,5 @@
 import type { LeaseKeepAliveResponse } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
 import { ClientError } from './error.ts'
 import { RENEWALS_PER_TTL } from './limits.ts'
 
@@ -33,7 +33,7 @@ interface KeepAliveLeaseRenewer {
 }
 
 /** The automatic renewal of one lease. */
-export class KeepAlive {
+export class KeepAlive implements Disposable, AsyncDisposable {
   readonly id: bigint
   /** Resolves when the renewal ends, for any reason. */
   readonly ended: Promise<KeepAliveEnd>
@@ -64,6 +64,19 @@ export class KeepAlive {
   /** Stops renewing. The lease remains until its TTL runs out. */
   stop(): void {
     this.#stopping.abort()
+  }
+
+  /** The same as `stop`. */
+  close(): void {
+    this.stop()
+  }
+
+  [Symbol.dispose](): void {
+    this.stop()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop()
   }
 
   async #run(): Promise<KeepAliveEnd> {

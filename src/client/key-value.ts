@@ -1,5 +1,9 @@
+import type { InspectOptions } from 'node:util'
 import type { KeyValue as WireKeyValue } from '../proto/index.ts'
 import { toText } from './keys.ts'
+import { INSPECT, jsonFields, readableFields, type Inspect } from './text-form.ts'
+import { decodeValue, values } from './values/formats.ts'
+import type { Validator } from './values/validator.ts'
 
 /** One version of a key, as bytes and as text. */
 export class KeyValue {
@@ -29,6 +33,24 @@ export class KeyValue {
 
   get valueText(): string {
     return toText(this.value)
+  }
+
+  /** The value as JSON, checked by the validator if there is one. Throws ValueError. */
+  json<Value = unknown>(validator?: Validator<Value>): Value {
+    return decodeValue(values.json(validator), this)
+  }
+
+  /** The value as a decimal number. Throws ValueError. */
+  number(): number {
+    return decodeValue(values.number, this)
+  }
+
+  toJSON(): object {
+    return jsonFields(this)
+  }
+
+  [INSPECT](_depth: number, options: InspectOptions, inspect: Inspect): string {
+    return `KeyValue ${inspect(readableFields(this), options)}`
   }
 }
 

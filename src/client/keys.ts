@@ -74,5 +74,10 @@ export function toSpan(keys: Keys): KeySpan {
 export function isInSpan(key: Uint8Array, { key: start, rangeEnd }: KeySpan): boolean {
   if (rangeEnd.length === 0) return equalBytes(key, start)
   if (compareBytes(key, start) < 0) return false
-  return equalBytes(rangeEnd, ZERO) || compareBytes(key, rangeEnd) < 0
+  return isUnbounded(rangeEnd) || compareBytes(key, rangeEnd) < 0
+}
+
+/** Whether the end of a span means that the span has no upper bound. */
+export function isUnbounded(rangeEnd: Uint8Array): boolean {
+  return equalBytes(rangeEnd, ZERO)
 }

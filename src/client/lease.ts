@@ -1,10 +1,13 @@
 import { method, type LeaseKeepAliveResponse } from '../proto/index.ts'
-import { RpcError } from '../rpc/index.ts'
+import { RpcError } from '../rpc/calls/index.ts'
 import type { Random } from '../base/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
 import { checkedId } from './checks.ts'
+import { withDisposal } from './disposal.ts'
+import { ClientError } from './error.ts'
 import { KeepAlive, type KeepAliveOptions, type LeaseRenewOptions } from './keep-alive.ts'
 import { toText } from './keys.ts'
+import { withTextForm } from './text-form.ts'
 
 const grantMethod = method('etcdserverpb.Lease', 'LeaseGrant')
 const revokeMethod = method('etcdserverpb.Lease', 'LeaseRevoke')
@@ -44,22 +47,23 @@ export class LeaseClient {
   /**
    * Grants a lease of `ttl` seconds. Without an `id`, the client draws a random one. That makes the
    * grant safe to retry: if the lease exists by then, an earlier attempt created it.
+   * `await using` revokes the lease.
    */
   async grant(
     ttl: number,
     options: RequestOptions & { readonly id?: bigint | undefined } = {},
-  ): Promise<GrantedLease> {
+  ): Promise<GrantedLease & AsyncDisposable> {
     const { id, ...rest } = options
     const ID = checkedId(id ?? BigInt.asUintN(63, this.#random.next64() | 1n), 'lease')
     const kind = id === undefined ? 'repeatable' : 'write'
     return this.#caller.run({ ...rest, name: 'the grant', kind }, async (channel, call, again) => {
       try {
         const reply = await channel.unary(grantMethod, { ID, TTL: ttl }, call)
-        return { id: reply.ID, ttl: reply.TTL }
+        return this.#granted(reply.ID, reply.TTL)
       } catch (error) {
         if (!again || !has(error, 'FailedPrecondition')) throw error
         const reply = await channel.unary(timeToLiveMethod, { ID }, call)
-        return { id: ID, ttl: reply.grantedTTL }
+        return this.#granted(ID, reply.grantedTTL)
       }
     })
   }
@@ -88,7 +92,8 @@ export class LeaseClient {
     return this.#caller.run(plan, async (channel, call) => {
       const reply = await channel.unary(timeToLiveMethod, { ID: id, keys }, call)
       const { TTL: ttl, grantedTTL: grantedTtl } = reply
-      return { id, ttl, grantedTtl, keys: reply.keys, keyTexts: reply.keys.map(toText) }
+      const keyTexts = reply.keys.map(toText)
+      return withTextForm({ id, ttl, grantedTtl, keys: reply.keys, keyTexts })
     })
   }
 
@@ -97,7 +102,7 @@ export class LeaseClient {
     const plan = { ...options, name: 'the list of leases', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
       const { leases } = await channel.unary(leasesMethod, {}, call)
-      return leases.map(({ ID }) => ID)
+      return withTextForm(leases.map(({ ID }) => ID))
     })
   }
 
@@ -124,6 +129,15 @@ export class LeaseClient {
    */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
     return new KeepAlive(this, this.#caller, checkedId(id, 'lease'), options)
+  }
+
+  #granted(id: bigint, ttl: number): GrantedLease & AsyncDisposable {
+    return withDisposal(withTextForm({ id, ttl }), () =>
+      this.revoke(id).catch((error: unknown) => {
+        // The lease has already ended.
+        if (!(error instanceof ClientError && error.status === 'NotFound')) throw error
+      }),
+    )
   }
 }
 

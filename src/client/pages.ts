@@ -1,5 +1,5 @@
-import type { RequestOptions } from './caller.ts'
-import { ClientError } from './error.ts'
+import type { RequestOptions } from './calls/caller.ts'
+import { ClientError, isCompacted } from './error.ts'
 import type { KeyValue } from './key-value.ts'
 import type { KeySpan } from './keys.ts'
 import type { RangeCallOptions, RangeResult } from './range.ts'
@@ -15,6 +15,15 @@ const REPLY_BYTES_MAX = 2 * PAGE_BYTES
 
 const ZERO = Uint8Array.of(0)
 
+/** The store counts all remaining keys for each page, so a read of a whole span takes long ones. */
+const WHOLE_SPAN_PAGE_KEYS_MAX = 10_000
+/** Attempts to read a whole span before a compaction removes its revision. */
+const WHOLE_SPAN_ATTEMPTS = 3
+
+interface RangeReader {
+  range(keys: KeySpan, options: RangeCallOptions): Promise<RangeResult>
+}
+
 /** Options of {@link pages}. */
 export interface PagesOptions extends RequestOptions {
   readonly keysOnly?: boolean
@@ -27,7 +36,7 @@ export interface PagesOptions extends RequestOptions {
  * it is a single key-value. After a timeout, the read is tried again with a smaller page.
  */
 export async function* pages(
-  client: { range(keys: KeySpan, options: RangeCallOptions): Promise<RangeResult> },
+  client: RangeReader,
   { key, rangeEnd }: KeySpan,
   revision: number,
   { pageKeysMax = PAGE_KEYS_MAX, ...options }: PagesOptions = {},
@@ -45,6 +54,26 @@ export async function* pages(
     if (!page.more) return
     start = Buffer.concat([last.key, ZERO])
     size.adapt(page.kvs)
+  }
+}
+
+/** Reads all keys of a span at the store's present revision, in pages. */
+export async function readSpan(
+  client: RangeReader,
+  span: KeySpan,
+  options: RequestOptions = {},
+): Promise<Pick<RangeResult, 'revision' | 'kvs'>> {
+  for (let attempt = 1; ; attempt++) {
+    const { revision, kvs, more } = await client.range(span, { ...options, limit: 1 })
+    if (!more) return { revision, kvs }
+    try {
+      const paging = { ...options, pageKeysMax: WHOLE_SPAN_PAGE_KEYS_MAX }
+      const all: KeyValue[] = []
+      for await (const page of pages(client, span, revision, paging)) all.push(...page)
+      return { revision, kvs: all }
+    } catch (error) {
+      if (!isCompacted(error) || attempt === WHOLE_SPAN_ATTEMPTS) throw error
+    }
   }
 }
 

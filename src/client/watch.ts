@@ -6,14 +6,14 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from '../proto/index.ts'
-import { RpcError, type ClientStream } from '../rpc/index.ts'
-import type { RetryingCaller } from './caller.ts'
-import { isOvertaken } from './credentials.ts'
-import type { ClientEndpoint } from './endpoints.ts'
+import { RpcError, type ClientStream } from '../rpc/calls/index.ts'
+import type { RetryingCaller } from './calls/caller.ts'
+import { isOvertaken } from './calls/credentials.ts'
+import type { ClientEndpoint } from './calls/endpoints.ts'
 import { ClientError, CompactedError } from './error.ts'
 import { toSpan, type Keys } from './keys.ts'
 import type { WatchMessage } from './revision-batches.ts'
-import { judge } from './verdict.ts'
+import { judge } from './calls/verdict.ts'
 import type { WatchReader } from './watch-reader.ts'
 
 const watchMethod = method('etcdserverpb.Watch', 'Watch')
@@ -42,7 +42,9 @@ export interface WatchOptions {
  * The watch starts immediately and can be iterated once. Iteration ends after `close`. It throws
  * {@link CompactedError} if needed history is gone, or ClientError `refused`.
  */
-export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
+export class Watch<Message = WatchMessage>
+  implements AsyncIterable<Message>, Disposable, AsyncDisposable
+{
   /** Resolves with the first revision to be delivered, once a member has accepted the watch. */
   readonly started: Promise<number>
   readonly #caller: RetryingCaller
@@ -87,6 +89,14 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
     this.#closed = true
     this.#closing.abort()
     this.#stream?.cancel()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close()
   }
 
   /** Requests a progress message. As in etcd, a member sends none while the watch is behind. */
@@ -142,7 +152,7 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
     endpoint: ClientEndpoint,
     metadata: ReadonlyMap<string, string>,
   ): AsyncGenerator<Message, void, void> {
-    const stream = endpoint.channel.stream(watchMethod, { metadata })
+    const stream = this.#caller.channelOf(endpoint).stream(watchMethod, { metadata })
     this.#stream = stream
     this.#reader.restart()
     const { clock, defaults } = this.#caller

@@ -1,9 +1,10 @@
 import { bytesToLatin1, concatBytes, errorText } from '../../base/index.ts'
 import { method, type TxnResponse } from '../../proto/index.ts'
+import { callWire } from '../calls/wire-call.ts'
 import { ClientError, isTooLarge } from '../error.ts'
 import { between } from '../keys.ts'
 import type { LeaseClient } from '../lease.ts'
-import { callWire } from '../wire-call.ts'
+import { withTextForm } from '../text-form.ts'
 import { EndedLeases } from './ended-leases.ts'
 import { PastError } from './past-error.ts'
 import { BatchCounter, batchRequest, guardedWrite, type GuardedWrite } from './rewind-batch.ts'
@@ -152,7 +153,7 @@ export class RewindWriter {
   }
 
   #skip(writes: readonly GuardedWrite[], reason: SkippedKey['reason']): void {
-    for (const { key } of writes) this.#skipped.push({ key, reason })
+    for (const { key } of writes) this.#skipped.push(withTextForm({ key, reason }))
   }
 }
 

@@ -1,4 +1,4 @@
-import type { RequestOptions } from '../caller.ts'
+import type { RequestOptions } from '../calls/caller.ts'
 import type { LeaseClient } from '../lease.ts'
 
 /** The lookups that run at the same time. */

@@ -1,4 +1,4 @@
-import type { RetryingCaller } from '../caller.ts'
+import type { RetryingCaller } from '../calls/caller.ts'
 import { toSpan, type Keys } from '../keys.ts'
 import { archiveOf, pointOf } from './locate.ts'
 import { selectorOf, type HistoryPoint, type PastTime } from './point.ts'

@@ -1,6 +1,7 @@
-import type { RetryingCaller } from '../caller.ts'
+import type { RetryingCaller } from '../calls/caller.ts'
 import { toSpan, type Keys } from '../keys.ts'
 import type { LeaseClient } from '../lease.ts'
+import { withTextForm } from '../text-form.ts'
 import { alignPages } from './align-pages.ts'
 import { RewindWriter, type RewindOutcome } from './apply-rewind.ts'
 import { EndedLeases } from './ended-leases.ts'
@@ -24,7 +25,7 @@ export interface RewindOptions extends PastOptions {
  * The plan of a rewind: the difference between two revisions. It holds no keys, and reads them
  * again for each method, so it fails once the store compacts a revision that it reads there.
  */
-export interface KeyRewind {
+export interface KeyRewind extends AsyncDisposable {
   /** The point to go back to. */
   readonly to: HistoryPoint
   /** Whether the keys of that point come from the archive. */
@@ -76,10 +77,11 @@ export async function callPlanRewind(
       plannedAt,
       ...(await countSteps(pagesOfSteps())),
       async *steps() {
-        for await (const steps of pagesOfSteps()) yield* steps
+        for await (const steps of pagesOfSteps()) for (const step of steps) yield withTextForm(step)
       },
       apply: () => new RewindWriter(reader, leases).run(pagesOfSteps()),
       close,
+      [Symbol.asyncDispose]: close,
     }
   } catch (error) {
     await close()

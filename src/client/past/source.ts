@@ -1,5 +1,5 @@
 import type { BackupPlace } from '../../proto/index.ts'
-import type { RequestOptions } from '../caller.ts'
+import type { RequestOptions } from '../calls/caller.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { KeySpan } from '../keys.ts'
 import type { RevisionBatch } from '../revision-batches.ts'

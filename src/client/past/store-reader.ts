@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, type PastTimeSelector } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import type { KeyWrite, RevisionAtResponse, Stamp } from '../../proto/index.ts'
-import type { RequestOptions, RetryingCaller } from '../caller.ts'
+import type { RequestOptions, RetryingCaller } from '../calls/caller.ts'
 import { ClientError, CompactedError, isCompacted, unlessUnimplemented } from '../error.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { Keys, KeySpan } from '../keys.ts'
@@ -9,7 +9,7 @@ import { pages } from '../pages.ts'
 import { callRange, type RangeCallOptions, type RangeResult } from '../range.ts'
 import { RevisionBatcher } from '../revision-batches.ts'
 import { Watch } from '../watch.ts'
-import { callWire } from '../wire-call.ts'
+import { callWire } from '../calls/wire-call.ts'
 
 const revisionAtMethod = method('keelson.past.Past', 'RevisionAt')
 const stampsMethod = method('keelson.past.Past', 'Stamps')

@@ -23,7 +23,7 @@ import {
   type GrpcStreamReadState,
 } from '../../../src/rpc/http2/message-reader.ts'
 import { ConnectionReceiveBudget } from '../../../src/rpc/http2/receive-budget.ts'
-import { TokenBucket } from '../../../src/rpc/http2/server/token-bucket.ts'
+import { TokenBucket } from '../../../src/rpc/http2/token-bucket.ts'
 import { freshSeed } from '../../harness/seeds.ts'
 import { becomesTrue } from '../../harness/until.ts'
 import { frame, message, parseFrames, type Frame } from './raw-peer.ts'

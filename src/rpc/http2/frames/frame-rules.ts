@@ -1,6 +1,6 @@
 import { ConnectionError, StreamError } from '../errors.ts'
 import { FrameType } from './frames.ts'
-import { TokenBucket } from '../server/token-bucket.ts'
+import { TokenBucket } from '../token-bucket.ts'
 
 /** Per-connection rate limits for frames that cost work and carry no data. */
 export interface OverheadFrameRateLimits {

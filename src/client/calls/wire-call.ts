@@ -1,5 +1,5 @@
-import type { Encodable, Method } from '../proto/index.ts'
-import type { RpcCallOptions, RpcChannel } from '../rpc/index.ts'
+import type { Encodable, Method } from '../../proto/index.ts'
+import type { RpcCallOptions, RpcChannel } from '../../rpc/calls/index.ts'
 import type { RetryingCaller, CallRetryKind, RequestOptions } from './caller.ts'
 
 /** Options of a raw call. */

@@ -1,5 +1,5 @@
-import { method } from '../proto/index.ts'
-import { RpcError, type RpcCallOptions, type RpcChannel } from '../rpc/index.ts'
+import { method } from '../../proto/index.ts'
+import { RpcError, type RpcCallOptions, type RpcChannel } from '../../rpc/calls/index.ts'
 
 const authenticateMethod = method('etcdserverpb.Auth', 'Authenticate')
 

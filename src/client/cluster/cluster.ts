@@ -1,8 +1,9 @@
-import { method, type Member, type StatusResponse } from '../proto/index.ts'
-import { RpcError } from '../rpc/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
-import { checkedId } from './checks.ts'
-import { ClientError } from './error.ts'
+import { method, type Member, type StatusResponse } from '../../proto/index.ts'
+import { RpcError } from '../../rpc/calls/index.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import { checkedId } from '../checks.ts'
+import { ClientError } from '../error.ts'
+import { withTextForm } from '../text-form.ts'
 
 const memberListMethod = method('etcdserverpb.Cluster', 'MemberList')
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
@@ -57,7 +58,7 @@ export function callMembers(
 
 /** Converts a member from its protobuf form. */
 export function memberInfo({ ID, name, peerURLs, clientURLs, isLearner }: Member): MemberInfo {
-  return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner }
+  return withTextForm({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner })
 }
 
 /** Asks the member at `endpoint` for its status, without retry or failover. */
@@ -111,7 +112,7 @@ export function callCompact(
 
 function readStatus(reply: StatusResponse): MemberStatus {
   const memberId = reply.header?.memberId ?? 0n
-  return {
+  return withTextForm({
     memberId,
     clusterId: reply.header?.clusterId ?? 0n,
     leader: reply.leader,
@@ -125,5 +126,5 @@ function readStatus(reply: StatusResponse): MemberStatus {
     raftIndex: reply.raftIndex,
     raftAppliedIndex: reply.raftAppliedIndex,
     errors: reply.errors,
-  }
+  })
 }

@@ -1,4 +1,4 @@
-import type { RpcError, RpcStatusName } from '../rpc/index.ts'
+import type { RpcError, RpcStatusName } from '../../rpc/calls/index.ts'
 
 /**
  * What a failed attempt means for its request.

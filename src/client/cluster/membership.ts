@@ -1,7 +1,8 @@
-import { method, type MemberListResponse } from '../proto/index.ts'
-import type { RpcCallOptions, RpcChannel } from '../rpc/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
-import { checkedId } from './checks.ts'
+import { method, type MemberListResponse } from '../../proto/index.ts'
+import type { RpcCallOptions, RpcChannel } from '../../rpc/calls/index.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import { checkedId } from '../checks.ts'
+import { withTextForm } from '../text-form.ts'
 import { memberInfo, type MemberInfo } from './cluster.ts'
 
 const addMethod = method('etcdserverpb.Cluster', 'MemberAdd')
@@ -37,7 +38,7 @@ export class Membership {
     const { learner: isLearner, ...rest } = options
     return this.#run('the addition', rest, async (channel, call) => {
       const reply = await channel.unary(addMethod, { peerURLs: peerUrls, isLearner }, call)
-      return { ...changeIn(reply), addedId: reply.member?.ID ?? 0n }
+      return withTextForm({ ...changeIn(reply), addedId: reply.member?.ID ?? 0n })
     })
   }
 
@@ -79,5 +80,5 @@ export class Membership {
 }
 
 function changeIn({ header, members }: MemberListResponse): MembersChange {
-  return { clusterId: header?.clusterId ?? 0n, members: members.map(memberInfo) }
+  return withTextForm({ clusterId: header?.clusterId ?? 0n, members: members.map(memberInfo) })
 }

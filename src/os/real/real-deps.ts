@@ -1,5 +1,5 @@
 import { createHash, randomFillSync } from 'node:crypto'
-import { randomFrom, TIMER_MS_MAX, type Clock, type Random } from '../base/index.ts'
+import { randomFrom, TIMER_MS_MAX, type Clock, type Random } from '../../base/index.ts'
 import { onClockStep } from './clock-steps.ts'
 
 /** The clock of Node's timers. */

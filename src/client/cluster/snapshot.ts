@@ -1,9 +1,9 @@
-import { errorText } from '../base/index.ts'
-import { method, type SnapshotResponse } from '../proto/index.ts'
-import { RpcError, type RpcCallOptions } from '../rpc/index.ts'
-import type { RetryingCaller, RequestOptions } from './caller.ts'
-import { ClientError } from './error.ts'
-import { judge } from './verdict.ts'
+import { errorText } from '../../base/index.ts'
+import { method, type SnapshotResponse } from '../../proto/index.ts'
+import { RpcError, type RpcCallOptions } from '../../rpc/calls/index.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import { ClientError } from '../error.ts'
+import { judge } from '../calls/verdict.ts'
 
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 const snapshotMethod = method('etcdserverpb.Maintenance', 'Snapshot')

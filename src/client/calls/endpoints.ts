@@ -1,7 +1,14 @@
-import { assert, backoffMs, errorText, type Clock, type Log, type Random } from '../base/index.ts'
-import { parseEndpoint, type RpcChannel } from '../rpc/index.ts'
-import { ClientError } from './error.ts'
-import { REST_FIRST_MS, REST_LONGEST_MS } from './limits.ts'
+import {
+  assert,
+  backoffMs,
+  errorText,
+  type Clock,
+  type Log,
+  type Random,
+} from '../../base/index.ts'
+import { parseEndpoint, type RpcChannel } from '../../rpc/calls/index.ts'
+import { ClientError } from '../error.ts'
+import { REST_FIRST_MS, REST_LONGEST_MS } from '../limits.ts'
 
 const REST = { firstMs: REST_FIRST_MS, maxMs: REST_LONGEST_MS }
 
@@ -27,6 +34,8 @@ export class ClientEndpoint {
   proven = false
   /** The clock time at which the endpoint's backoff ends. */
   restUntil = -Infinity
+  /** The failure that began the backoff. */
+  lastError: unknown
   readonly #open: OpenChannel
   #channel: RpcChannel | undefined
 
@@ -104,6 +113,7 @@ export class EndpointSelector {
     if (endpoint.restUntil > now) return
     endpoint.failures += 1
     endpoint.proven = false
+    endpoint.lastError = error
     endpoint.restUntil = now + backoffMs(REST, endpoint.failures, random)
     log.debug('endpoint failed', { endpoint: endpoint.url, error: errorText(error) })
   }

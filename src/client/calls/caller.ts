@@ -1,11 +1,12 @@
 import { setMaxListeners } from 'node:events'
-import { errorText, sleep, type Clock } from '../base/index.ts'
-import { method } from '../proto/index.ts'
-import { RpcError, type RpcCallOptions, type RpcChannel } from '../rpc/index.ts'
+import { concatBytes, EMPTY_BYTES, errorText, sleep, type Clock } from '../../base/index.ts'
+import { method } from '../../proto/index.ts'
+import { RpcError, type RpcCallOptions, type RpcChannel } from '../../rpc/calls/index.ts'
 import { isOvertaken, type Credentials } from './credentials.ts'
 import type { ClientEndpoint, EndpointSelector } from './endpoints.ts'
-import { ClientError } from './error.ts'
-import { TOKENS_PER_CALL } from './limits.ts'
+import { ClientError } from '../error.ts'
+import { TOKENS_PER_CALL } from '../limits.ts'
+import { prefixedChannel } from './prefixed-channel.ts'
 import { judge } from './verdict.ts'
 
 const checkMethod = method('grpc.health.v1.Health', 'Check')
@@ -55,7 +56,9 @@ export class RetryingCaller {
   readonly defaults: ClientTimeoutDefaults
   /** Undefined for a client without a login. */
   readonly credentials: Credentials | undefined
-  readonly #closing = new AbortController()
+  #closing = new AbortController()
+  /** The namespace of all keys. */
+  #prefix = EMPTY_BYTES
 
   constructor(
     endpoints: EndpointSelector,
@@ -76,6 +79,26 @@ export class RetryingCaller {
     return this.#closing.signal
   }
 
+  /** Aborts with any of the signals, or when the client is closed. */
+  untilClosed(...signals: readonly (AbortSignal | undefined)[]): AbortSignal {
+    const any = AbortSignal.any([this.closing, ...signals.filter((each) => each !== undefined)])
+    setMaxListeners(0, any)
+    return any
+  }
+
+  /** A caller for the keys under `prefix`, which shares the endpoints, the login and the end. */
+  within(prefix: Uint8Array): RetryingCaller {
+    const inner = new RetryingCaller(this.endpoints, this.clock, this.defaults, this.credentials)
+    inner.#closing = this.#closing
+    inner.#prefix = concatBytes([this.#prefix, prefix])
+    return inner
+  }
+
+  /** The endpoint's channel, within the namespace. */
+  channelOf({ channel }: ClientEndpoint): RpcChannel {
+    return this.#prefix.length === 0 ? channel : prefixedChannel(channel, this.#prefix)
+  }
+
   /** Resolves with the first reply. Rejects only with a {@link ClientError}. */
   async run<T>(plan: ClientCallRetrySpec, attempt: ClientCallAttempt<T>): Promise<T> {
     const end = this.clock.now() + (plan.timeoutMs ?? this.defaults.timeoutMs)
@@ -83,7 +106,12 @@ export class RetryingCaller {
     for (;;) {
       const { endpoint, waitMs } = this.endpoints.choose()
       const left = end - this.clock.now()
-      if (waitMs >= left) throw call.ended('no endpoint answers')
+      if (waitMs >= left) {
+        // A call that begins during a backoff has no failure of its own to name.
+        const { lastError } = endpoint
+        if (!call.hasFailed && lastError instanceof RpcError) call.unreached(endpoint, lastError)
+        throw call.ended('no endpoint answers')
+      }
       if (waitMs > 0) await this.pause(waitMs, plan.signal).catch(() => undefined)
       this.#check(call)
       if (getsAllTime(plan) && !(await this.#answers(call, endpoint, end))) continue
@@ -91,7 +119,7 @@ export class RetryingCaller {
       try {
         const signed =
           this.credentials === undefined ? options : await this.#sign(endpoint, options)
-        const result = await attempt(endpoint.channel, signed, call.perhapsDone)
+        const result = await attempt(this.channelOf(endpoint), signed, call.perhapsDone)
         this.endpoints.worked(endpoint)
         return result
       } catch (error) {
@@ -115,7 +143,7 @@ export class RetryingCaller {
     try {
       for (;;) {
         try {
-          return await attempt(endpoint.channel, await this.#sign(endpoint, options), false)
+          return await attempt(this.channelOf(endpoint), await this.#sign(endpoint, options), false)
         } catch (error) {
           if (this.#renews(call, error)) continue
           call.failedAt(endpoint, error)
@@ -246,6 +274,10 @@ class ClientCallRetryState {
 
   constructor(plan: ClientCallRetrySpec) {
     this.plan = plan
+  }
+
+  get hasFailed(): boolean {
+    return this.#last !== undefined
   }
 
   /**

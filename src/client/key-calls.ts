@@ -1,0 +1,73 @@
+import type { Random } from '../base/index.ts'
+import type { WatchResponse } from '../proto/index.ts'
+import type { RequestOptions, RetryingCaller } from './calls/caller.ts'
+import { callDelete, type DeleteOptions, type DeleteResult } from './delete.ts'
+import type { KeyValue } from './key-value.ts'
+import { prefix, type Bytes, type Keys } from './keys.ts'
+import { LeaseClient } from './lease.ts'
+import { callPut, type PutOptions, type PutResult } from './put.ts'
+import { callRange, type RangeCallOptions, type RangeOptions, type RangeResult } from './range.ts'
+import { RevisionBatcher } from './revision-batches.ts'
+import { Txn } from './txn.ts'
+import { RawWatchReader } from './watch-reader.ts'
+import { Watch, type WatchOptions } from './watch.ts'
+
+/** Options for reading one key. */
+export type GetOptions = RequestOptions & Pick<RangeOptions, 'revision' | 'serializable'>
+
+/** What locks, live copies and the other recipes are built from. */
+export interface RecipeDeps {
+  readonly keys: KeyCalls
+  readonly caller: RetryingCaller
+  readonly random: Random
+}
+
+/** etcd's calls on keys and leases. */
+export class KeyCalls {
+  readonly lease: LeaseClient
+  readonly #caller: RetryingCaller
+
+  constructor(caller: RetryingCaller, random: Random) {
+    this.#caller = caller
+    this.lease = new LeaseClient(caller, random)
+  }
+
+  /** Reads one key. Resolves with undefined if it does not exist. */
+  async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
+    const { kvs } = await callRange(this.#caller, key, options)
+    return kvs[0]
+  }
+
+  /** Reads all keys that begin with `start`. */
+  async getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
+    return callRange(this.#caller, prefix(start), options)
+  }
+
+  /** Reads a key or a span of keys. */
+  range(keys: Keys, options: RangeCallOptions = {}): Promise<RangeResult> {
+    return callRange(this.#caller, keys, options)
+  }
+
+  put(key: Bytes, value: Bytes, options: PutOptions & RequestOptions = {}): Promise<PutResult> {
+    return callPut(this.#caller, key, value, options)
+  }
+
+  delete(keys: Keys, options: DeleteOptions & RequestOptions = {}): Promise<DeleteResult> {
+    return callDelete(this.#caller, keys, options)
+  }
+
+  /** Starts building a transaction. Its `commit` sends it. */
+  txn(): Txn {
+    return new Txn(this.#caller)
+  }
+
+  /** Starts watching keys. */
+  watch(keys: Keys, options: WatchOptions = {}): Watch {
+    return new Watch(this.#caller, keys, options, new RevisionBatcher(options.startRevision ?? 0))
+  }
+
+  /** Like `watch`, but yields etcd's raw responses, without repeated events. */
+  watchResponses(keys: Keys, options: WatchOptions = {}): Watch<WatchResponse> {
+    return new Watch(this.#caller, keys, options, new RawWatchReader(options.startRevision ?? 0))
+  }
+}
