@@ -16,6 +16,7 @@ import { Etcdctl, etcdctlMissing } from '../../harness/etcdctl.ts'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { byLink, ConsoleClient } from '../../console/server/console-client.ts'
+import { checkClientExamples, checkEmbeddedExample } from '../client/examples.ts'
 import { checkNodeExample } from '../testing/node-example.ts'
 import { recordOf, type UpRecord } from '../../harness/up.ts'
 
@@ -178,6 +179,22 @@ test('the npm package has no tests or sources, and declares all that it imports'
 test('keelson/testing, keelson/kube and keelson run work from the npm package', async (t) => {
   await checkNodeExample(t, project)
   t.equal(await run(t, dir, keelson, 'run', '--', keelson, 'put', 'a', 'b'), 'OK\n')
+})
+
+test('the examples of the store compile in a strict project, and run', async (t) => {
+  cpSync('examples/store', join(project, 'examples'), { recursive: true })
+  const compilerOptions = {
+    module: 'nodenext',
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    noUncheckedIndexedAccess: true,
+  }
+  writeFileSync(join(project, 'examples/tsconfig.json'), JSON.stringify({ compilerOptions }))
+  const tsc = resolve('node_modules/typescript/bin/tsc')
+  t.equal(await run(t, project, 'node', tsc, '--project', 'examples'), '')
+  const pathOfExample = (name: string): string => join(project, `examples/${name}.js`)
+  await checkClientExamples(t, pathOfExample)
+  await checkEmbeddedExample(t, pathOfExample)
 })
 
 test('the installed CLI runs from its bundle, even without a code cache', async (t) => {

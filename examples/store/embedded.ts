@@ -1,0 +1,40 @@
+// Three copies of one program hold the store themselves, and elect the one that does the work.
+// Start each in a terminal of its own, and then end the leader. The data goes to ./data.
+//
+//   node examples/store/embedded.ts a|b|c [PORT PORT PORT]
+import { setTimeout as sleep } from 'node:timers/promises'
+import { values } from 'keelson'
+import { embed } from 'keelson/embed'
+
+const [name = 'a', a = '7101', b = '7102', c = '7103'] = process.argv.slice(2)
+const cluster = {
+  a: `http://127.0.0.1:${a}`,
+  b: `http://127.0.0.1:${b}`,
+  c: `http://127.0.0.1:${c}`,
+}
+
+console.log(`${name} starts, and waits until two of the three copies run`)
+await using store = await embed({ name, cluster, dataDir: `data/${name}` })
+const counters = store.typed('counters/', values.number)
+const stop = new AbortController()
+process.once('SIGINT', () => stop.abort())
+
+console.log(`${name} campaigns`)
+await store.elect(
+  'leader',
+  name,
+  async ({ signal }) => {
+    console.log(`${name} leads`)
+    while (!signal.aborted) {
+      // While the store elects a leader of its own, a write can fail.
+      await counters
+        .update('rounds', (rounds = 0) => rounds + 1, { signal })
+        .then(
+          (rounds) => console.log(`${name} has finished round ${rounds}`),
+          (error: Error) => console.log(error.message),
+        )
+      await sleep(1000, undefined, { signal })
+    }
+  },
+  { ttl: 5, signal: stop.signal },
+)
