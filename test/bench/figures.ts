@@ -25,6 +25,7 @@ export const METRICS = {
   deviceMb: { title: 'MB that the device took', digits: 0, moreIsBetter: false },
   disk: { title: 'disk MB', digits: 0, moreIsBetter: false },
   serving: { title: 'start to serving, ms', digits: 0, moreIsBetter: false },
+  wholeRun: { title: 'start to exit, ms', digits: 0, moreIsBetter: false },
   gap: { title: 'gap ms', digits: 0, moreIsBetter: false },
   stall: { title: 'longest put, ms', digits: 1, moreIsBetter: false },
   sync: { title: "the disk's longest sync, ms", digits: 1, moreIsBetter: false },

@@ -22,6 +22,10 @@ const PAIRABLE = ['cluster', 'idle', 'plan']
 
 /** The benchmarks that run only as a whole, and the further flags that each does not take. */
 const WHOLE: Readonly<Record<string, { help: string; refuses?: readonly string[] }>> = {
+  client: {
+    help: "measure the TypeScript client instead, beside npm's etcd3, in paired rounds",
+    refuses: ['peerBin'],
+  },
   cluster: { help: 'benchmark the control plane instead, beside the Kubernetes on PATH' },
   pods: { help: 'benchmark real pods instead, beside the Kubernetes on PATH; needs root' },
   idle: { help: 'measure an idle machine instead, beside the Kubernetes on PATH; needs root' },
@@ -79,6 +83,7 @@ export interface Flags {
   readonly againstNode?: readonly string[]
   readonly layers?: true
   readonly changes?: true
+  readonly client?: true
   readonly cluster?: true
   readonly pods?: true
   readonly idle?: true

@@ -8,6 +8,7 @@ import { API_METHOD, compareApis } from './api/compare.ts'
 import { title, type BenchTimes, type Titled } from './case.ts'
 import { CASES } from './cases.ts'
 import { chart, type Charted } from './chart.ts'
+import { compareClients, etcd3 } from './client/compare.ts'
 import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
 import { upstreamVersion } from '../harness/control-plane/commands.ts'
 import {
@@ -99,6 +100,11 @@ async function main(): Promise<void> {
   if (flags.changes === true) {
     const cases = CASES.filter(({ name, members }) => name === BUSY_PUT && members === 3)
     return benchPaired(other, NO_ETCD, (sides, tell) => compare(sides, cases, CHANGES_TURNS, tell))
+  }
+  if (flags.client === true) {
+    return benchPaired(etcd3(), NO_PEER, (sides, tell) =>
+      compareClients(sides, times.measureMs, tell),
+    )
   }
   if (flags.restore === true) return benchAlone(RESTORE, WHOLE.rounds)
   if (flags.api === true) return benchApi(other)

@@ -85,9 +85,9 @@ export async function compareInRounds(
   return soFar()
 }
 
-/** Whether a side is etcd or Kubernetes, and not another build of Keelson. */
+/** Whether a side is another project's, and not another build of Keelson. */
 export function isPeer({ name }: Contender): boolean {
-  return name === 'etcd' || name === 'kubernetes'
+  return ['etcd', 'etcd3', 'kubernetes'].includes(name)
 }
 
 /** How a pair names its other side. */
