@@ -36,8 +36,21 @@ import { tokenCommand } from './commands/token.ts'
 import { upCommand } from './commands/up.ts'
 
 /** Runs one command. Resolves with the exit status: 0 success, 1 failure, 2 usage error. */
-export function runProgram(args: readonly string[]): Promise<number> {
-  return runCommand(buildProgram(), args, explain)
+export async function runProgram(args: readonly string[]): Promise<number> {
+  const program = buildProgram()
+  const misspelt = await commandAfterStoreFlags(program, args)
+  return runCommand(program, misspelt === undefined ? args : [misspelt], explain)
+}
+
+/** In `--endpoints=URL gett KEY` the unknown word is the command, but commander blames the flag. */
+async function commandAfterStoreFlags(
+  program: Command,
+  args: readonly string[],
+): Promise<string | undefined> {
+  if (!/^--(endpoints|user|cacert|cert|key)(=|$)/.test(args[0] ?? '')) return undefined
+  const word = (await import('./ctl/load-program.ts')).firstWord(args)
+  const isKnown = program.commands.some((one) => [one.name(), ...one.aliases()].includes(word))
+  return word === '' || isKnown ? undefined : word
 }
 
 /** Builds the parser of all commands except ctl's, which only appear in its help. */

@@ -33,6 +33,10 @@ export interface CtlCommand {
   readonly group?: string
   /** Omits the command from help and completion. */
   readonly hidden?: boolean
+  /** The action ignores further arguments, as etcdctl's does, and the user gets a warning. */
+  readonly argumentsMax?: number
+  /** What that warning advises. */
+  readonly ignoredWordsHint?: string
   readonly flags: CtlFlagSpecs
   readonly children: readonly CtlCommand[]
   /** The action, absent for a group of subcommands. Rejects with CtlError. */
@@ -46,9 +50,11 @@ interface CtlCommandHelp {
   readonly about: string
   readonly details?: string
   readonly hidden?: boolean
+  readonly argumentsMax?: number
+  readonly ignoredWordsHint?: string
 }
 
-/** Defines a command with an action. */
+/** Defines a command with an action. One without a `usage` takes no arguments. */
 export function command<const F extends CtlFlagSpecs>(
   name: string,
   spec: CtlCommandHelp & {
@@ -57,7 +63,16 @@ export function command<const F extends CtlFlagSpecs>(
   },
 ): CtlCommand {
   const { flags = {}, run, ...described } = spec
-  return { name, usage: '', ...described, flags, children: [], run: run as CtlCommandAction }
+  const withoutUsage = spec.usage === undefined && { argumentsMax: 0 }
+  return {
+    name,
+    usage: '',
+    ...withoutUsage,
+    ...described,
+    flags,
+    children: [],
+    run: run as CtlCommandAction,
+  }
 }
 
 /** Defines a group of subcommands, which inherit its flags. */

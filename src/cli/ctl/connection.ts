@@ -28,6 +28,16 @@ export interface CtlConnectionSettings {
   readonly keepaliveTimeout: number
   /** Timeout in milliseconds for a call, retries included. */
   readonly commandTimeout: number
+  /** The start of the names of these flags, if it is not `--`. */
+  readonly flagPrefix?: string
+}
+
+/** An endpoint that a command has tried, with what a probe needs to try it in the same way. */
+export interface CtlDialedEndpoint {
+  readonly url: string
+  readonly tls: RpcClientTls | undefined
+  readonly timeoutMs: number
+  readonly flagPrefix: string
 }
 
 type CtlTlsFlags = Pick<
@@ -40,6 +50,7 @@ export interface CtlDeps {
   readonly clock: Clock
   readonly random: Random
   readonly log?: Log
+  readonly onDial?: (endpoint: CtlDialedEndpoint) => void
 }
 
 /** A connected client, with a function that turns an endpoint as typed into a URL. */
@@ -53,7 +64,7 @@ export interface CtlConnection {
 export async function openConnection(
   target: CtlConnectionSettings,
   login: Login | undefined,
-  { clock, random, log = SILENT_LOG }: CtlDeps,
+  { clock, random, log = SILENT_LOG, onDial }: CtlDeps,
 ): Promise<CtlConnection> {
   const tls = await readTls(target)
   const urlOf = (endpoint: string): string => toUrl(endpoint, tls !== undefined)
@@ -72,7 +83,10 @@ export async function openConnection(
     endpoints: target.endpoints.map(urlOf),
     // Leaves time for a second endpoint, where there is one.
     attemptTimeoutMs: target.endpoints.length > 1 ? timeoutMs / 2 : timeoutMs,
-    openChannel: (url) => http2Engine.connect(url, options),
+    openChannel: (url) => {
+      onDial?.({ url, tls, timeoutMs, flagPrefix: target.flagPrefix ?? '--' })
+      return http2Engine.connect(url, options)
+    },
   })
   return { client, urlOf, tls }
 }
@@ -91,7 +105,9 @@ export async function readTls(target: CtlTlsFlags): Promise<RpcClientTls | undef
     const read = await readClientFiles(files)
     return { ...read, ...(insecureSkipTlsVerify && { trustsAnybody: true }) }
   } catch (error) {
-    throw new CtlError('badArguments', faultText(error), { cause: error })
+    const paths = named.map(([, path]) => path).join(', ')
+    const hint = `The TLS flags take PEM files: a CA, a certificate and its key. Check ${paths}.`
+    throw new CtlError('badArguments', faultText(error), { cause: error, hint })
   }
 }
 

@@ -15,23 +15,28 @@ export const EXIT_CODES = {
 /** One of {@link EXIT_CODES}. */
 export type CtlExitCodeName = keyof typeof EXIT_CODES
 
+interface CtlErrorOptions {
+  readonly cause?: unknown
+  readonly exitCode?: number
+  readonly hint?: string | undefined
+}
+
 /** Ends a command. The message goes to stderr; it is empty if the failure is already reported. */
 export class CtlError extends KeelsonError<CtlExitCodeName> {
   readonly exitCode: number
+  /** The way out, where the message is etcdctl's and does not name it. */
+  readonly hint: string | undefined
 
-  constructor(
-    failure: CtlExitCodeName,
-    message: string,
-    options?: { readonly cause?: unknown; readonly exitCode?: number },
-  ) {
+  constructor(failure: CtlExitCodeName, message: string, options?: CtlErrorOptions) {
     super(failure, message, options)
     this.exitCode = options?.exitCode ?? EXIT_CODES[failure]
+    this.hint = options?.hint
   }
 }
 
 /** An error for invalid arguments. */
-export function badArguments(message: string): CtlError {
-  return new CtlError('badArguments', message)
+export function badArguments(message: string, hint?: string): CtlError {
+  return new CtlError('badArguments', message, { hint })
 }
 
 /** An error with the shell's exit code for a signal. The abort reason is the signal's number. */

@@ -6,12 +6,13 @@ import type { CtlCommandContext } from './session.ts'
  * warning if the call takes longer than `--command-timeout`.
  */
 export async function withoutDeadline<T>(
-  { globals, io, deps }: CtlCommandContext,
+  ctl: CtlCommandContext,
   call: (options: RequestOptions) => Promise<T>,
 ): Promise<T> {
-  const late = deps.clock.after(globals.commandTimeout, () =>
-    io.warn('no member has responded yet; still waiting\n'),
-  )
+  const late = ctl.deps.clock.after(ctl.globals.commandTimeout, () => {
+    ctl.io.warn('no member has responded yet; still waiting\n')
+    void ctl.explainSilence()
+  })
   try {
     return await call({ timeoutMs: Infinity })
   } finally {

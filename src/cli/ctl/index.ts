@@ -6,6 +6,7 @@
  *
  * - `args/`: flag and argument parsing, help and completion.
  * - `commands/`: the commands, including Keelson's own (`status`, `top`, `shell`, `migrate`).
+ * - `hints/`: the cause of an error and the way out, which follow it on stderr.
  * - `past/`: `history`, `rewind` and `get --at`, which escape the keys and values that they show.
  * - `load/`: `limit`, and the tables of `top --clients` and `top --prefixes`.
  * - `output/`: views, tables, and Go's text and JSON formats.

@@ -24,7 +24,7 @@ export async function loadProgram(args: readonly string[]): Promise<CtlCommand> 
 }
 
 /** The first argument that is neither a flag nor a flag's value, or an empty string. */
-function firstWord(args: readonly string[]): string {
+export function firstWord(args: readonly string[]): string {
   const [word = '', ...rest] = args
   if (!word.startsWith('-')) return word
   const [, long, letter] = /^(?:--(.+)|-(.))$/s.exec(word) ?? []

@@ -32,6 +32,7 @@ export async function openOther(
     cacert: flags.destCacert,
     insecureTransport: flags.destInsecureTransport,
     insecureSkipTlsVerify: false,
+    flagPrefix: '--dest-',
   }
   return (await openConnection(target, login, ctl.deps)).client
 }

@@ -1,14 +1,22 @@
-import type { Client, Login, WireCallOptions } from '../../client/index.ts'
+import { ClientError, type Client, type Login, type WireCallOptions } from '../../client/index.ts'
 import type { Log } from '../../base/index.ts'
 import type { Encodable, Method } from '../../proto/index.ts'
 import { RpcError } from '../../rpc/index.ts'
 import { askPassword } from './ask-password.ts'
 import { clientLog } from './client-log.ts'
-import { discover, openConnection, type CtlConnection, type CtlDeps } from './connection.ts'
+import {
+  discover,
+  openConnection,
+  type CtlConnection,
+  type CtlDeps,
+  type CtlDialedEndpoint,
+} from './connection.ts'
 import { CtlError, type CtlExitCodeName } from './ctl-error.ts'
 import { callFailure, statusText } from './failure.ts'
 import { globalsText, type CtlGlobalFlags } from './args/globals.ts'
+import { choiceHint } from './args/word-hints.ts'
 import type { CtlIo } from './io.ts'
+import { printHints } from './hints/print-hints.ts'
 import { joinLines, type CtlOutputLine } from './output/line.ts'
 import { FORMS, render, type CtlOutputFormat, type CtlResponseView } from './output/view.ts'
 
@@ -28,6 +36,8 @@ export class CtlCommandContext {
   readonly deps: CtlDeps
   readonly #log: Log
   readonly #readGlobals: () => CtlGlobalFlags
+  /** By URL. */
+  readonly #dialed = new Map<string, CtlDialedEndpoint>()
   #globals: CtlGlobalFlags | undefined
   #connection: Promise<CtlConnection> | undefined
   #login: Promise<Login | undefined> | undefined
@@ -36,7 +46,7 @@ export class CtlCommandContext {
     this.io = io
     this.#log = clientLog(io, deps.clock)
     this.#readGlobals = () => readGlobals(this.#log)
-    this.deps = deps
+    this.deps = { ...deps, onDial: (endpoint) => this.#dialed.set(endpoint.url, endpoint) }
   }
 
   /** The global flags. Read lazily, so that offline commands do not warn of bad variables. */
@@ -111,6 +121,16 @@ export class CtlCommandContext {
     await this.io.write(joinLines(lines))
   }
 
+  /** Prints the cause of an error, and the way out. */
+  explain(error: unknown): Promise<void> {
+    return printHints(this.io, error, [...this.#dialed.values()])
+  }
+
+  /** Prints why the endpoints do not answer a call that goes on trying. */
+  async explainSilence(): Promise<void> {
+    await this.explain(new ClientError('unavailable', 'no endpoint has answered yet'))
+  }
+
   async close(): Promise<void> {
     const connection = await this.#connection?.catch(() => undefined)
     connection?.client.close()
@@ -119,8 +139,9 @@ export class CtlCommandContext {
 
 function readForm({ writeOut }: CtlGlobalFlags): CtlOutputFormat {
   const form = FORMS.find((each) => each === writeOut)
-  if (form === undefined) throw new CtlError('badFeature', 'unsupported output format')
-  return form
+  if (form !== undefined) return form
+  const hint = choiceHint('--write-out', writeOut, FORMS)
+  throw new CtlError('badFeature', 'unsupported output format', { hint })
 }
 
 function checkSize(what: string, size: number, most: number): void {

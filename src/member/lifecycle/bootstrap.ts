@@ -37,7 +37,7 @@ export async function bootstrapCluster(
   options: MemberOptions,
   raftLog: DurableRaftLog,
 ): Promise<NewMemberIdentity> {
-  const initial = parseInitialCluster(options.initialCluster)
+  const initial = parseInitialCluster(options.initialCluster, options.name)
   const own = await resolveOwnMember(deps, initial, options)
   const others = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const { initialClusterToken: token } = options

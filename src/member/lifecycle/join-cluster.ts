@@ -22,7 +22,7 @@ export async function joinCluster(
   options: MemberOptions,
   raftLog: DurableRaftLog,
 ): Promise<{ readonly identity: DataDirIdentity }> {
-  const initial = parseInitialCluster(options.initialCluster)
+  const initial = parseInitialCluster(options.initialCluster, options.name)
   const own = await resolveOwnMember(deps, initial, options)
   const peerUrls = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const found = await findCluster(deps, peerUrls, true, JOIN_MS)

@@ -35,7 +35,7 @@ export async function restoreMember<Result>(
   dns?: PeerUrlResolveDeps,
 ): Promise<Result> {
   const { initialClusterToken: token, name } = options
-  const initial = parseInitialCluster(options.initialCluster)
+  const initial = parseInitialCluster(options.initialCluster, options.name)
   if (dns === undefined) checkOwnMember(initial, name, options.initialAdvertisePeerUrls)
   else await resolveOwnMember(dns, initial, options)
   const { members } = newCluster(initial, token, sha1)

@@ -11,6 +11,7 @@
  * bounded. A call ends once, with grpc-go's texts. The engine must not interpret messages, or
  * allocate for a call what the call may not need.
  */
+export { tracedChannel, type DialTrace } from './client/traced-channel.ts'
 export { http2Engine } from './engine.ts'
 export { messagePortChannel, serveMessagePort } from './message-port.ts'
 export type { PlainCall } from './plain/plain-call.ts'

@@ -109,7 +109,7 @@ async function checkInitialCluster(flags: ServerSettings): Promise<readonly Heal
     const options = memberOptions(flags)
     await resolveOwnMember(
       { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf },
-      parseInitialCluster(options.initialCluster),
+      parseInitialCluster(options.initialCluster, options.name),
       options,
     )
     return []

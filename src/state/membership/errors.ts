@@ -28,6 +28,7 @@ export class MembershipError extends KeelsonError<MembershipErrorCode> {}
 
 /**
  * What is wrong with the configured initial cluster:
+ * - `badName`: this member's name contains a separator of the list.
  * - `nameMissing`: this member is not in it.
  * - `urlMismatch`: this member advertises other peer URLs than it lists.
  * - `unreachable`: no member of the existing cluster answers.
@@ -37,6 +38,7 @@ export class MembershipError extends KeelsonError<MembershipErrorCode> {}
 export type InitialClusterErrorCode =
   | 'empty'
   | 'nameEmpty'
+  | 'badName'
   | 'urlEmpty'
   | 'badUrl'
   | 'duplicateUrl'

@@ -21,9 +21,18 @@ export interface InitialClusterMembership {
 
 /**
  * Reads `--initial-cluster`: `name=url,name2=url`; a name given several times has several URLs.
- * Throws `empty`, `urlEmpty`, `badUrl` and, for a URL given twice, `duplicateUrl`.
+ * Throws `empty`, `urlEmpty`, `badUrl`, `duplicateUrl` for a URL given twice, and `badName` if the
+ * list cannot hold `ownName`.
  */
-export function parseInitialCluster(text: string): readonly InitialMember[] {
+export function parseInitialCluster(text: string, ownName = ''): readonly InitialMember[] {
+  const separator = /[,=]/.exec(ownName)?.[0]
+  if (separator !== undefined) {
+    throw new InitialClusterError(
+      'badName',
+      `the member's name "${ownName}" contains "${separator}", which is a separator in ` +
+        '--initial-cluster: choose a --name without commas and equals signs',
+    )
+  }
   const urlsByName = new Map<string, string[]>()
   const owners = new Map<string, string>()
   for (const part of text.split(',')) {
@@ -48,7 +57,10 @@ function parsePair(part: string): { name: string; url: string } {
   const name = (at < 0 ? part : part.slice(0, at)).trim()
   const url = at < 0 ? '' : part.slice(at + 1).trim()
   if (url === '') {
-    throw new InitialClusterError('urlEmpty', `"${part}" lacks a URL: name=http://host:port`)
+    const isBareName = !/[=:]/.test(part)
+    const comma = isBareName ? '; a comma separates members, so a name cannot contain one' : ''
+    const text = `"${part}" lacks a URL: name=http://host:port${comma}`
+    throw new InitialClusterError('urlEmpty', text)
   }
   return { name, url: parsePeerUrl(url) }
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import { errorText } from '../../base/index.ts'
+import { closestWord, errorText } from '../../base/index.ts'
 import type { MemberLaunchOverrides } from '../../run/local-cluster/index.ts'
 import { CLIENTS_MAX, MACHINES_MAX, MACHINE_MINUTES_MAX } from './limits.ts'
 import { machineSummary, type MachineChaosResult } from './machines/result.ts'
@@ -200,7 +200,9 @@ function kinds(text: string): readonly string[] {
   const known: readonly string[] = [...FAULT_KINDS, ...MACHINE_FAULT_KINDS]
   const unknown = names.find((name) => !known.includes(name))
   if (unknown === undefined) return names
-  throw new InvalidArgumentError(`unknown fault ${unknown}; see --help`)
+  const meant = closestWord(unknown, known)
+  const advice = meant === undefined ? 'see --help for the faults' : `did you mean ${meant}?`
+  throw new InvalidArgumentError(`unknown fault ${unknown}; ${advice}`)
 }
 
 function summary(result: ChaosResult | SoakResult | MachineChaosResult): string {

@@ -299,5 +299,6 @@ test('the chaos judge command rechecks a saved run, and rejects bad input', asyn
     text: /cannot read the evidence in .*: ENOENT/,
   })
   t.match(run('--seconds', '0'), { status: 2, text: /expected a positive integer/ })
+  t.match(run('--faults', 'kill-leader'), { status: 2, text: /did you mean killLeader\?/ })
   t.match(run('--faults', 'killLeader,flood'), { status: 2, text: /unknown fault flood/ })
 })

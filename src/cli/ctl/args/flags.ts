@@ -98,9 +98,19 @@ export function readFlag(name: string, flag: CtlFlagSpec, given: string, before:
   }
 }
 
-function refuse(name: string, { short }: CtlFlagSpec, given: string, why: string): never {
+const VALUE_FORMS: Readonly<Record<CtlFlagKind, string>> = {
+  bool: 'no value, or true or false',
+  text: 'any text',
+  int: 'a whole number',
+  uint: 'a whole number that is not negative',
+  duration: 'a number with a unit, such as 500ms, 5s or 2m',
+  list: 'values that commas separate',
+}
+
+function refuse(name: string, { short, kind }: CtlFlagSpec, given: string, why: string): never {
   const shown = short === undefined ? `--${name}` : `-${short}, --${name}`
-  throw new CtlError('failed', `invalid argument "${given}" for "${shown}" flag: ${why}`)
+  const message = `invalid argument "${given}" for "${shown}" flag: ${why}`
+  throw new CtlError('failed', message, { hint: `--${name} takes ${VALUE_FORMS[kind]}.` })
 }
 
 function notBool(given: string): string {

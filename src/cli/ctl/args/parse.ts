@@ -2,6 +2,7 @@ import type { CtlCommand } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import { readFlag, typedName, type CtlFlagSpec, type CtlFlagSpecs } from './flags.ts'
 import { flagHint } from './flag-hint.ts'
+import { spellingHint } from './word-hints.ts'
 
 /** A parsed command line. */
 export interface ParsedCtlArguments {
@@ -129,12 +130,13 @@ function readWord(
   const [, long, letter = '', text] = /^(?:--([^=]*)|-(.))=?(.*)$/s.exec(word) ?? []
   const found = findFlag(path, long, letter)
   if (found === undefined) {
-    throw new CtlError(
-      'failed',
+    const elsewhere = flagHint(long ?? letter)
+    const message =
       long === undefined
-        ? `unknown shorthand flag: '${letter}' in ${word}${flagHint(letter)}`
-        : `unknown flag: --${long}${flagHint(long)}`,
-    )
+        ? `unknown shorthand flag: '${letter}' in ${word}`
+        : `unknown flag: --${long}`
+    const hint = elsewhere === '' ? unknownFlagHint(path, word) : undefined
+    throw new CtlError('failed', message + elsewhere, { hint })
   }
   const [declared, flag] = found
   const { shadows } = flag
@@ -151,6 +153,17 @@ function readWord(
     value = next.value
   }
   values.set(name, readFlag(typedName(name, flag), flag, value, values.get(name) ?? flag.fallback))
+}
+
+/** The word may be a misspelt flag, a long flag with one dash, or a value such as -5. */
+function unknownFlagHint(path: readonly CtlCommand[], word: string): string {
+  const known = path.flatMap(({ flags }) => Object.entries(flags))
+  const names = known.map(([name, flag]) => typedName(name, flag))
+  const [given = ''] = word.split('=')
+  return (
+    spellingHint(given, names, '--') ??
+    '--help lists the flags. If this is a key or a value, put -- before it, after all flags.'
+  )
 }
 
 /** Finds a flag by name or shorthand in the last command of `path` or its ancestors. */

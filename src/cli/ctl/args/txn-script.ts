@@ -14,6 +14,7 @@ import { parseCount } from './go-number.ts'
 import { bytesOf, quote, textOf, unquote } from '../output/go-text.ts'
 import { parse } from './parse.ts'
 import { putCommand, readPut, type PUT_FLAGS } from '../commands/put.ts'
+import { ignoredWordsWarning } from './ignored-words.ts'
 import { splitWords } from './words.ts'
 
 type TxnCompareValueParser = (text: string) => Partial<Init<Compare>> | undefined
@@ -48,10 +49,18 @@ const RESULTS: Readonly<Record<string, number>> = {
 /** Matches the longest valid prefix of the text after the first parenthesis. */
 const COMPARISON = /^("(?:[^"\\]|\\.)*")?(?:\)\s*(\S+)(?:\s+("(?:[^"\\]|\\.)*"))?)?/
 
+const COMPARISON_HINT =
+  'The first section holds comparisons, such as mod("key") > "0", with quotes on both sides. ' +
+  'A transaction without any begins with an empty line.'
+const REQUEST_HINT =
+  'The second and third sections hold requests: put KEY VALUE, get KEY or del KEY.'
+
 /** A condition such as `mod("key") > "0"`. Throws CtlError with etcdctl's texts. */
 export function readCompare(line: string): Init<Compare> {
   const malformed = (why: string): CtlError => {
-    return new CtlError('badInput', `malformed comparison: ${line}${why}`)
+    return new CtlError('badInput', `malformed comparison: ${line}${why}`, {
+      hint: COMPARISON_HINT,
+    })
   }
   const [, name, rest] = /^([^(]*)\((.*)$/s.exec(line) ?? []
   if (name === undefined || rest === undefined) throw malformed('')
@@ -76,12 +85,20 @@ const GET = { ...getCommand, flags: GET_FLAGS }
 const REQUESTS = commandGroup('txn', '', [putCommand, GET, delCommand])
 
 /** A request such as `put key "value"`, with the flags that the command has. Throws CtlError. */
-export async function readRequest(line: string): Promise<Init<RequestOp>> {
+export async function readRequest(
+  line: string,
+  warn: (text: string) => void,
+): Promise<Init<RequestOp>> {
   const words = splitWords(line)
-  if (words.length < 2) throw new CtlError('badInput', `invalid txn compare request: ${line}`)
+  if (words.length < 2) {
+    throw new CtlError('badInput', `invalid txn compare request: ${line}`, { hint: REQUEST_HINT })
+  }
   const { path, args, flags } = parseRequest(line, words)
+  const request = path.at(-1) ?? REQUESTS
+  const warning = ignoredWordsWarning(request, args)
+  if (warning !== undefined) warn(warning)
   // `flags` belongs to the matched command, which makes the casts safe.
-  switch (path.at(-1)) {
+  switch (request) {
     case putCommand: {
       const read = flags as CtlFlagValues<typeof PUT_FLAGS>
       return { requestPut: await readPut(args, read, () => Promise.resolve(Buffer.of())) }
@@ -91,7 +108,7 @@ export async function readRequest(line: string): Promise<Init<RequestOp>> {
     case delCommand:
       return { requestDeleteRange: readDel(args, flags as CtlFlagValues<typeof DEL_FLAGS>) }
     default:
-      throw new CtlError('badInput', `invalid txn request: ${line}`)
+      throw new CtlError('badInput', `invalid txn request: ${line}`, { hint: REQUEST_HINT })
   }
 }
 

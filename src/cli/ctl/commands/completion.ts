@@ -86,6 +86,7 @@ const completionCommand = command('completion', {
 const completeCommand = command('__complete', {
   about: 'Prints completion candidates for a command line',
   hidden: true,
+  usage: '<words>',
   run: async ({ args, ctl, program }) => {
     // These commands work both as `keelson ctl get` and as `keelson get`.
     const words = args[0] === 'ctl' && args.length > 1 ? args.slice(1) : args

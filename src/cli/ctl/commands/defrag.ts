@@ -21,7 +21,7 @@ export const defragCommand = command('defrag', {
       await defragmentData(flags.dataDir)
       return ctl.say(`finished defragmenting directory ${flags.dataDir}`)
     }
-    let failures = 0
+    const failures: CtlError[] = []
     for (const endpoint of await clusterEndpoints(ctl, flags.cluster)) {
       const begin = clock.now()
       const took = (): string => durationText(clock.now() - begin)
@@ -30,11 +30,13 @@ export const defragCommand = command('defrag', {
         await ctl.say(`Finished defragmenting etcd member[${endpoint}]. took ${took()}`)
       } catch (error) {
         if (!(error instanceof CtlError)) throw error
-        failures += 1
+        failures.push(error)
         const failure = `Failed to defragment etcd member[${endpoint}]. took ${took()}. `
         ctl.io.warn(`${failure}(${error.message})\n`)
       }
     }
-    if (failures > 0) throw new CtlError('failed', '')
+    if (failures.length > 0) {
+      throw new CtlError('failed', '', { cause: new AggregateError(failures) })
+    }
   },
 })

@@ -28,7 +28,10 @@ const healthCommand = command('health', {
   flags: CLUSTER,
   run: async ({ flags, ctl }) => {
     const endpoints = await clusterEndpoints(ctl, flags.cluster)
-    const reports = await Promise.all(endpoints.map((endpoint) => checkHealth(ctl, endpoint)))
+    const failures: CtlError[] = []
+    const reports = await Promise.all(
+      endpoints.map((endpoint) => checkHealth(ctl, endpoint, failures)),
+    )
     const ill = reports.filter(({ error }) => error !== undefined)
     if (ctl.globals.writeOut === 'simple') {
       for (const { endpoint, error } of ill) {
@@ -36,12 +39,21 @@ const healthCommand = command('health', {
       }
     }
     await ctl.show(healthView(reports))
-    if (ill.length > 0) throw new CtlError('failed', 'unhealthy cluster')
+    if (ill.length > 0) {
+      throw new CtlError('failed', 'unhealthy cluster', { cause: new AggregateError(failures) })
+    }
   },
 })
 
-/** An endpoint is healthy if it answers a linearizable read and no alarm is active. */
-async function checkHealth(ctl: CtlCommandContext, endpoint: string): Promise<EndpointHealth> {
+/**
+ * An endpoint is healthy if it answers a linearizable read and no alarm is active. The error of a
+ * failed read is added to `failures`.
+ */
+async function checkHealth(
+  ctl: CtlCommandContext,
+  endpoint: string,
+  failures: CtlError[],
+): Promise<EndpointHealth> {
   const { clock } = ctl.deps
   const begin = clock.now()
   const took = (): string => durationText(clock.now() - begin)
@@ -51,7 +63,10 @@ async function checkHealth(ctl: CtlCommandContext, endpoint: string): Promise<En
     if (!(error instanceof CtlError)) throw error
     // A permission error still proves that the member serves requests.
     const denied = error.message === 'etcdserver: permission denied'
-    if (!denied) return { endpoint, took: took(), error: error.message }
+    if (!denied) {
+      failures.push(error)
+      return { endpoint, took: took(), error: error.message }
+    }
   }
   const answered = { endpoint, took: took() }
   try {
@@ -78,7 +93,7 @@ const statusCommand = command('status', {
       ctl.call(statusMethod, {}, { endpoint, kind: 'read' }),
     )
     await ctl.show(statusView(answers, ctl.globals.hex))
-    if (failed !== undefined) throw new CtlError('failed', '')
+    if (failed !== undefined) throw new CtlError('failed', '', { cause: failed })
   },
 })
 

@@ -9,6 +9,7 @@ import {
 import { command } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
 import { bool, flagName, int, text, type CtlFlagValues } from '../args/flags.ts'
+import { choiceHint } from '../args/word-hints.ts'
 import { keyValueFields, keyValueLines } from '../output/key-value.ts'
 import { checkedTime, FROM_BACKUP_FLAGS, TIME_FORMS } from '../past/flags.ts'
 import { joinRange } from '../range-stream.ts'
@@ -63,6 +64,8 @@ type CtlGetFlags = CtlFlagValues<typeof GET_FLAGS>
 /** `get`: reads keys. */
 export const getCommand = command('get', {
   usage: '[options] <key> [range_end]',
+  argumentsMax: 2,
+  ignoredWordsHint: 'It reads one key, a range from KEY to RANGE_END, or the keys with a --prefix.',
   about: 'Gets the key or a range of keys',
   flags: {
     ...GET_FLAGS,
@@ -110,9 +113,15 @@ export function readGet(args: readonly string[], flags: CtlGetFlags): Init<Range
   const serializable = isSerializable(flags.consistency)
   const span = readSpan(args, flags)
   const sortOrder = ORDERS[flags.order.toUpperCase()]
-  if (sortOrder === undefined) throw new CtlError('badFeature', `bad sort order ${flags.order}`)
+  if (sortOrder === undefined) {
+    const hint = choiceHint('--order', flags.order, GET_FLAGS.order.choices ?? [])
+    throw new CtlError('badFeature', `bad sort order ${flags.order}`, { hint })
+  }
   const sortTarget = TARGETS[flags.sortBy.toUpperCase()]
-  if (sortTarget === undefined) throw new CtlError('badFeature', `bad sort target ${flags.sortBy}`)
+  if (sortTarget === undefined) {
+    const hint = choiceHint('--sort-by', flags.sortBy, GET_FLAGS.sortBy.choices ?? [])
+    throw new CtlError('badFeature', `bad sort target ${flags.sortBy}`, { hint })
+  }
   const { keysOnly, countOnly } = flags
   return {
     ...span,
@@ -139,7 +148,8 @@ function readRevisions(word: string, field: string, least: number, most: number)
 export function isSerializable(consistency: string): boolean {
   if (consistency === 's') return true
   if (consistency === 'l') return false
-  throw new CtlError('badFeature', `unknown consistency flag "${consistency}"`)
+  const hint = '--consistency takes l for linearizable, or s for serializable.'
+  throw new CtlError('badFeature', `unknown consistency flag "${consistency}"`, { hint })
 }
 
 /** The view of a range response. */

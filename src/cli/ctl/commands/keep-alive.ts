@@ -33,9 +33,14 @@ export const keepAliveCommand = command('keep-alive', {
       })
     }
     const keeper = lease.keepAlive(id, { onRenewed, signal })
-    const { type } = await keeper.ended
+    const { type, error } = await keeper.ended
     if (unshown !== undefined) throw unshown as Error
     if (type === 'stopped') throw interrupted(signal)
+    if (error !== undefined) {
+      // etcdctl reports the lease as expired, and exits with 0, even if it has reached no member.
+      ctl.io.warn(`Warning: the lease is no longer renewed: ${failureText(error)}\n`)
+      await ctl.explain(error)
+    }
     if (ctl.globals.writeOut !== 'simple') return
     await ctl.say(`lease ${leaseText(id)} expired or revoked.`)
   },

@@ -23,7 +23,12 @@ const grantCommand = command('grant', {
   run: async ({ args, ctl }) => {
     const given = onlyArgument(args, 'lease grant command needs TTL argument')
     const TTL = parseCount(given, 10)
-    if (typeof TTL === 'string') throw badArguments(`bad TTL (${TTL})`)
+    if (typeof TTL === 'string') {
+      throw badArguments(
+        `bad TTL (${TTL})`,
+        'The TTL is a number of seconds without a unit, such as 60.',
+      )
+    }
     const says = (text: string): string => `failed to grant lease (${text})`
     const reply = await ctl.call(grantMethod, { TTL }, { says })
     const { hex } = ctl.globals

@@ -34,6 +34,11 @@ const ANSWER_MS = 2_000
 const STEADYING_MS = 10_000
 const AGAIN_MS = 500
 
+/** The store learns a name only when the member starts, so the addition itself is valid. */
+const UNUSABLE_NAME =
+  'Warning: a member whose name has a comma or an equals sign cannot start. ' +
+  'Choose another name in ETCD_NAME and ETCD_INITIAL_CLUSTER.\n'
+
 const addCommand = command('add', {
   usage: '<memberName> [options]',
   about: 'Adds a member into the cluster',
@@ -51,6 +56,7 @@ const addCommand = command('add', {
     }
     if (flags.peerUrls === '') throw badArguments('member peer urls not provided')
     const request = { peerURLs: readPeerUrls(flags.peerUrls), isLearner: flags.learner }
+    if (/[,=]/.test(name)) ctl.io.warn(UNUSABLE_NAME)
     const reply = await ctl.call(addMethod, request)
     await showMembers(
       ctl,

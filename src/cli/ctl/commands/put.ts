@@ -23,6 +23,8 @@ export const putCommand = command('put', {
   usage: '[options] <key> <value> (<value> can also be given from stdin)',
   about: 'Puts the given key into the store',
   details: "If the value begins with '-', put '--' before it: put <key> -- <value>",
+  argumentsMax: 2,
+  ignoredWordsHint: 'Quote a value that has spaces: put KEY "two words"',
   flags: PUT_FLAGS,
   run: async ({ args, flags, ctl }) => {
     const request = await readPut(args, flags, () => readStdin(ctl.io))

@@ -3,6 +3,7 @@ import { method, PermissionType } from '../../../proto/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments, onlyArgument } from '../ctl-error.ts'
 import { bool, type CtlFlagValues } from '../args/flags.ts'
+import { choiceHint } from '../args/word-hints.ts'
 import { bytesOf, quote } from '../output/go-text.ts'
 import { lineOf } from '../output/line.ts'
 import { roleView } from '../output/role-view.ts'
@@ -109,7 +110,10 @@ const grantCommand = command('grant-permission', {
       )
     }
     const permType = new Map(Object.entries(PermissionType)).get(type.toUpperCase())
-    if (permType === undefined) throw badArguments(`invalid permission type: ${type}`)
+    if (permType === undefined) {
+      const hint = choiceHint('The permission type', type, ['read', 'write', 'readwrite'])
+      throw badArguments(`invalid permission type: ${type}`, hint)
+    }
     const request = { name, perm: { permType, ...readSpan(keys, flags) } }
     const reply = await ctl.call(grantMethod, request)
     const message = 'etcdserverpb.AuthRoleGrantPermissionResponse'

@@ -51,7 +51,12 @@ const saveCommand = command('save', {
       const { syscall, path: place } = error as NodeJS.ErrnoException
       const text = faultText(error)
       const said = syscall === 'open' ? `could not open ${place} (${text})` : text
-      throw new CtlError('interrupted', said, { cause: error })
+      // The client takes the signal of `--command-timeout` for a cancellation by the user.
+      const cause =
+        signal?.aborted === true
+          ? new ClientError('unavailable', text, { cause: error, status: 'DeadlineExceeded' })
+          : error
+      throw new CtlError('interrupted', said, { cause })
     }
   },
 })

@@ -18,6 +18,7 @@ export interface EndpointStatusReport {
   readonly endpoint: string
   readonly status?: MemberStatus
   readonly error?: string
+  readonly cause?: unknown
 }
 
 /** What the backups of a store lack. */
@@ -75,7 +76,8 @@ export const statusCommand = command('status', {
     const silent = reports.filter(({ status }) => status === undefined)
     if (silent.length === 0) return
     const names = silent.map(({ endpoint }) => endpoint).join(', ')
-    throw new CtlError('failed', `${names} did not answer: is the member up?`)
+    const cause = new AggregateError(silent.map((report) => report.cause))
+    throw new CtlError('failed', `${names} did not answer: is the member up?`, { cause })
   },
 })
 
@@ -89,7 +91,7 @@ export async function askStatus(
     const { client, urlOf } = await ctl.connection()
     return { endpoint, status: await client.status(urlOf(endpoint), options) }
   } catch (error) {
-    return { endpoint, error: errorText(error) }
+    return { endpoint, error: errorText(error), cause: error }
   }
 }
 

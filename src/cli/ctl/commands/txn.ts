@@ -1,4 +1,10 @@
-import { method, type ResponseOp, type TxnResponse } from '../../../proto/index.ts'
+import {
+  method,
+  type Init,
+  type RequestOp,
+  type ResponseOp,
+  type TxnResponse,
+} from '../../../proto/index.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import type { CtlOutputLine } from '../output/line.ts'
@@ -24,6 +30,22 @@ the requests to run if all hold, and the requests to run otherwise. For example:
   put key2 "some extra key"
 `
 
+interface TxnSection {
+  readonly prompt: string
+  /** What an input lacks that ends in this section. */
+  readonly lacking: string
+}
+
+const COMPARES: TxnSection = { prompt: 'compares:', lacking: 'three empty lines' }
+const SUCCESS: TxnSection = {
+  prompt: 'success requests (get, put, del):',
+  lacking: 'two empty lines',
+}
+const FAILURE: TxnSection = {
+  prompt: 'failure requests (get, put, del):',
+  lacking: 'one empty line',
+}
+
 /** `txn`: reads a transaction from stdin and commits it. */
 export const txnCommand = command('txn', {
   usage: '[options]',
@@ -36,16 +58,19 @@ export const txnCommand = command('txn', {
     await ctl.connection()
     const lines = openLines(ctl.io)
     const part = async <T>(
-      prompt: string,
+      section: TxnSection,
       read: (line: string) => T | Promise<T>,
     ): Promise<T[]> => {
-      if (flags.interactive) await ctl.say(prompt)
-      return readPart(lines, read)
+      if (flags.interactive) await ctl.say(section.prompt)
+      return readPart(lines, section, read)
+    }
+    const request = (line: string): Promise<Init<RequestOp>> => {
+      return readRequest(line, (text) => ctl.io.warn(text))
     }
     try {
-      const compare = await part('compares:', readCompare)
-      const success = await part('success requests (get, put, del):', readRequest)
-      const failure = await part('failure requests (get, put, del):', readRequest)
+      const compare = await part(COMPARES, readCompare)
+      const success = await part(SUCCESS, request)
+      const failure = await part(FAILURE, request)
       const reads = [...success, ...failure].every(({ requestRange }) => requestRange !== undefined)
       const ways = { kind: reads ? 'read' : 'write' } as const
       const reply = await ctl.call(txnMethod, { compare, success, failure }, ways)
@@ -59,12 +84,18 @@ export const txnCommand = command('txn', {
 /** Parses lines with `read` up to the next empty line. */
 async function readPart<T>(
   lines: StdinLineReader,
+  { lacking }: TxnSection,
   read: (line: string) => T | Promise<T>,
 ): Promise<T[]> {
   const found: T[] = []
   for (;;) {
     const line = (await lines.next())?.trim()
-    if (line === undefined) throw new CtlError('badInput', 'EOF')
+    if (line === undefined) {
+      const hint =
+        `The input ended early, and nothing was changed. Add ${lacking} at its end: an empty ` +
+        'line ends each of the comparisons, the success requests and the failure requests.'
+      throw new CtlError('badInput', 'EOF', { hint })
+    }
     if (line === '') return found
     found.push(await read(line))
   }

@@ -140,16 +140,15 @@ async function follow(
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     if (!canceled) tellEnd(failureText(error))
+    await ctl.explain(error)
   }
 }
 
 /** Warns if the watch has not started in time, because it otherwise retries silently forever. */
-function warnIfNotStarted(
-  { io, deps, globals }: CtlCommandContext,
-  watch: Watch<WatchResponse>,
-): void {
-  const timer = deps.clock.after(globals.commandTimeout, () => {
-    io.warn('no endpoint has responded yet; still waiting\n')
+function warnIfNotStarted(ctl: CtlCommandContext, watch: Watch<WatchResponse>): void {
+  const timer = ctl.deps.clock.after(ctl.globals.commandTimeout, () => {
+    ctl.io.warn('no endpoint has responded yet; still waiting\n')
+    void ctl.explainSilence()
   })
   const known = (): void => timer.cancel()
   watch.started.then(known, known)

@@ -10,10 +10,11 @@ test('the lock command waits until a member responds, then runs its program', as
   const endpoints = `--endpoints=${place.url},`
   const args = ['--command-timeout=300ms', 'lock', 'l', '--', 'true']
   const ctl = startKeelson(t, [endpoints, ...args])
-  await ctl.says('still waiting')
+  await ctl.says('Nothing listens')
   await startLoneMember(t, 'keelson', temporaryDir(t), place)
   t.equal((await ctl.exited).code, 0)
-  t.same([ctl.stdout, ctl.stderr], ['', 'no member has responded yet; still waiting\n'])
+  t.equal(ctl.stdout, '')
+  t.match(ctl.stderr, /^no member has responded yet; still waiting\nHint: Nothing listens .*\n$/)
 })
 
 test('the lock command can be interrupted while it waits for a member', async (t) => {

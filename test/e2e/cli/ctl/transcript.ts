@@ -72,9 +72,9 @@ function marked(mark: string, text: string): string[] {
   return lines.map((line) => `${mark} ${line}`.trimEnd())
 }
 
-/** Without what clients write beside what they say: lines of JSON, stty's, and pages of help. */
+/** Without what etcdctl and ctl need not agree on: log lines, stty's, help, hints and warnings. */
 function withoutLog(text: string): string {
-  return text.replaceAll(/^(\{.*\}|stty: .*)\n/gm, '').replace(/^Usage:\n[^]*/m, '')
+  return text.replaceAll(/^(\{.*\}|(stty|Hint|Warning): .*)\n/gm, '').replace(/^Usage:\n[^]*/m, '')
 }
 
 /** What is another in each run is named instead. */

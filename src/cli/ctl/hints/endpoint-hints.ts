@@ -1,0 +1,81 @@
+import type { CtlDialedEndpoint } from '../connection.ts'
+import { probeEndpoint, withOtherScheme, type EndpointState } from './probe.ts'
+
+/** A probe delays the exit of a command that has already failed. */
+const PROBE_MS_MAX = 1000
+/** A handshake needs about this long on a busy host, whatever the command's own limit is. */
+const PROBE_MS_MIN = 500
+
+const TOO_SLOW =
+  'The store answers now, so the request may need more time than --command-timeout allows. ' +
+  'Raise that, or see keelson status for why the store is slow.'
+
+/** One hint for each endpoint that does not serve. `hasTimedOut`: a call has run out of time. */
+export async function endpointHints(
+  dialed: readonly CtlDialedEndpoint[],
+  hasTimedOut: boolean,
+): Promise<readonly string[]> {
+  const sorted = dialed.toSorted((a, b) => a.url.localeCompare(b.url))
+  const hints = await Promise.all(
+    sorted.map(async (endpoint) => {
+      const { url, tls, timeoutMs } = endpoint
+      const probeMs = Math.min(Math.max(timeoutMs, PROBE_MS_MIN), PROBE_MS_MAX)
+      return stateHint(endpoint, await probeEndpoint(url, tls, probeMs))
+    }),
+  )
+  const found = hints.filter((hint) => hint !== undefined)
+  return found.length === 0 && hints.length > 0 && hasTimedOut ? [TOO_SLOW] : found
+}
+
+function stateHint(
+  { url, tls, flagPrefix }: CtlDialedEndpoint,
+  { code, detail }: EndpointState,
+): string | undefined {
+  const cacert = `${flagPrefix}cacert`
+  const cert = `${flagPrefix}cert`
+  switch (code) {
+    case 'serves':
+      return undefined
+    case 'noLeader':
+      return (
+        `The member at ${url} has no leader, so it has no quorum: more than half of the ` +
+        'members must run and reach each other. keelson member list --consistency s lists them.'
+      )
+    case 'unknownHost':
+      return `The host name in ${url} does not resolve. Check its spelling, and the DNS.`
+    case 'notListening':
+      return `Nothing listens at ${url}. Start the member, or correct the endpoint.`
+    case 'unreachable':
+      return `No connection to ${url} opens (${detail}). Check the address, and any firewall.`
+    case 'silent':
+      return (
+        `${url} accepts connections, but does not answer. The member may be starting, paused ` +
+        'or overloaded: see its log.'
+      )
+    case 'wantsTls':
+      return `${url} expects TLS. Use ${withOtherScheme(url)}, with its CA in ${cacert} FILE.`
+    case 'wantsPlain':
+      return `${url} does not speak TLS. Use ${withOtherScheme(url)}.`
+    case 'unknownCa':
+      return tls?.ca === undefined
+        ? `The TLS certificate of ${url} is from an unknown CA. Pass that CA with ${cacert} FILE.`
+        : `The TLS certificate of ${url} is not from the CA in ${cacert}. Pass the CA that ` +
+            "signed the member's --cert-file."
+    case 'wrongName':
+      return `At ${url}, ${detail}. Use one of these names in the endpoint.`
+    case 'badServerCertificate':
+      return `At ${url}, ${detail}. Check the member's --cert-file, and this host's clock.`
+    case 'wantsCertificate':
+      return `${url} requires a client certificate. Pass ${cert} FILE and ${flagPrefix}key FILE.`
+    case 'refusesCertificate':
+      return (
+        `${url} refuses the client certificate in ${cert}. It must be valid now, and be from ` +
+        "the member's --trusted-ca-file. The member's log has the reason."
+      )
+    case 'otherService':
+      return (
+        `${url} is not the client port of a member: it may be a peer or metrics port, or ` +
+        "another program's. Use one of the member's --listen-client-urls."
+      )
+  }
+}
