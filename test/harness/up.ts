@@ -12,6 +12,7 @@ const START_MS = 120_000
 export interface UpRecord extends UpClusterFile, ConsoleLink {
   readonly kubeconfig: string
   readonly nodes: readonly string[]
+  readonly runtime: string
 }
 
 /** A running `keelson up`, and what it has printed. */

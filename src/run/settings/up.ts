@@ -29,7 +29,7 @@ export const UP_SETTINGS = {
     'auto',
     'containerd',
     'simulated',
-  )('auto', 'what runs the pods; auto is containerd if installed'),
+  )('auto', 'what runs the pods; auto is containerd if this user can run it'),
   offline: toggle(
     'false',
     "block the pods' traffic to outside networks, and pull no images from outside registries",

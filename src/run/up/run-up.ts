@@ -132,7 +132,7 @@ async function planCluster(
 
 async function planKube(settings: UpSettings, warn: (text: string) => void): Promise<UpKube> {
   const nodes = await planNodes(settings.runtime, settings.nodes, settings.dataDir)
-  if (nodes.obstacle !== undefined) warn(`pods are simulated: ${nodes.obstacle}`)
+  if (nodes.warning !== undefined) warn(nodes.warning)
   const { UpKube } = await import('./up-kube.ts')
   const ranges = upRanges(settings)
   const given = { ...settings.given, ...rangesGiven(ranges) }

@@ -2,11 +2,12 @@
 import { chmodSync, chownSync, existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { Pod } from '../../../src/kube/api/generated/core.ts'
+import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../src/kube/api/generated/networking.ts'
 import { runProgram } from '../../../src/os/index.ts'
 import { MAIN, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
+import { recordOf } from '../../harness/up.ts'
 import { answerAt, LocalNodes } from './local-nodes.ts'
 import { hostState, moveToStandInHost } from './stand-in-host.ts'
 
@@ -129,3 +130,42 @@ for (const [ids, subordinate, runAsUser] of [
     },
   )
 }
+
+test(
+  'keelson up chooses nodes that work for its user, and says so at once',
+  { skip },
+  async (t) => {
+    const scratch = temporaryDir(t)
+    chownSync(scratch, NOBODY, NOBODY)
+    chmodSync(scratch, 0o755)
+    const dir = join(scratch, 'data')
+    const nodes = new LocalNodes(t, dir, AS_NOBODY)
+    const grantIds = (rows: string): void => {
+      for (const file of ['/etc/subuid', '/etc/subgid']) writeFileSync(file, rows)
+    }
+    /** Starts and stops `up` without a use of the API, so all that it says comes before any pod. */
+    const start = async (): Promise<readonly [runtime: string, stderr: string]> => {
+      const up = nodes.start('up', '--json', '--members=1', '--offline')
+      const { runtime } = await recordOf(up)
+      await nodes.run('down')
+      await up.exited
+      return [runtime, up.stderr]
+    }
+
+    grantIds('nobody:500000:65536\n')
+    t.strictSame(await start(), ['containerd', ''])
+    grantIds('')
+    t.match(await start(), [
+      'simulated',
+      /pods are simulated: this user has no subordinate ids.* --runtime containerd.* keeps your/,
+    ])
+
+    const asked = await nodes.up('--offline')
+    t.match(asked.stderr, /can belong only to root.* --runtime simulated.* keeps your objects/)
+    await until('the real node is listed', () => nodes.client.get(Node, { name: 'node-1' }))
+    await nodes.run('down')
+    await asked.exited
+    t.match(await start(), ['containerd', /can belong only to root/], 'real nodes are kept')
+    await nodes.run('cluster wipe')
+  },
+)

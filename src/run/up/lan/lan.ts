@@ -17,12 +17,7 @@ import {
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { LanMachine, type LanMachineEnvironment, type LanMachineSpec } from './machine.ts'
-import {
-  openNamespaces,
-  runIp,
-  type UserNamespaceIdMapping,
-  type IsolationNamespaces,
-} from '../../isolation/namespaces.ts'
+import { openNamespaces, runIp, type IsolationNamespaces } from '../../isolation/namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
@@ -62,7 +57,6 @@ export interface LanOptions {
 export class NamespaceLan {
   /** A unix socket that connects to addresses of the LAN by HTTP CONNECT. */
   readonly egressSocket: string
-  readonly ids: UserNamespaceIdMapping
   /** Whether containers get cgroups, and so limits. */
   readonly hasCgroups: boolean
   /** The start of a command line that runs a program in the LAN's network. */
@@ -80,7 +74,6 @@ export class NamespaceLan {
     outside: ScriptProcess | undefined,
   ) {
     this.egressSocket = join(dir, EGRESS_SOCKET)
-    this.ids = host.namespaces.ids
     this.hasCgroups = host.cgroups.obstacle === undefined
     this.enter = host.namespaces.enter
     this.#dir = dir

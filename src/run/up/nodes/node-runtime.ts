@@ -11,12 +11,23 @@ import {
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16
 
+const GET_IDS = 'install newuidmap, and give this user a range in /etc/subuid and /etc/subgid'
+/** A user who restarts would otherwise create the objects again, and get `already exists`. */
+const OBJECTS_STAY = 'A restart keeps your objects, so do not create them again'
+const NO_IDS =
+  'pods are simulated: this user has no subordinate ids, without which most images, such as ' +
+  `nginx, fail. For real containers, ${GET_IDS}; for images that run only as root, pass ` +
+  `--runtime containerd. ${OBJECTS_STAY}`
+const ONLY_ROOT =
+  'containers and the files of their images can belong only to root, so most images, such as ' +
+  `nginx, fail: ${GET_IDS}, or pass --runtime simulated. ${OBJECTS_STAY}`
+
 /** The nodes of `keelson up`, and what runs their pods. */
 export interface UpNodeRuntimeChoice {
   readonly runtime: 'containerd' | 'simulated'
   readonly names: readonly string[]
-  /** Why `auto` chose simulated nodes. */
-  readonly obstacle?: string
+  /** Why `auto` chose simulated nodes, or what real nodes cannot do. */
+  readonly warning?: string
 }
 
 /**
@@ -39,12 +50,17 @@ export async function planNodes(
   const tooMany = `at most ${REAL_NODES_MAX} nodes can run containers; lower --nodes`
   const obstacle = count > REAL_NODES_MAX ? tooMany : await findObstacle()
   if (obstacle === undefined) {
-    return { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) }
+    const real = { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) } as const
+    const { lacksSubordinateIds } = await import('../../host-checks/rootless.ts')
+    if (!(await lacksSubordinateIds())) return real
+    // Nodes of an earlier run may have pods and volumes, which simulated ones would replace.
+    const isChosen = asked === 'containerd' || earlier > 0
+    return isChosen ? { ...real, warning: ONLY_ROOT } : { ...simulated, warning: NO_IDS }
   }
   if (asked === 'containerd') throw new Error(`cannot use --runtime containerd: ${obstacle}`)
   if (earlier > 0) {
     const advice = 'To delete them and their pods, pass --runtime simulated'
     throw new Error(`cannot start this cluster's real nodes: ${obstacle}. ${advice}`)
   }
-  return { ...simulated, obstacle }
+  return { ...simulated, warning: `pods are simulated: ${obstacle}` }
 }

@@ -87,10 +87,6 @@ export class UpContainerNodes {
       keptDirs: [CODE_DIR, options.keysDir],
       onWarning: warn,
     })
-    if (lan.ids === 'single') {
-      const needs = 'other users need newuidmap and a range in /etc/subuid and /etc/subgid'
-      warn(`containers and the files of their images can belong only to root: ${needs}`)
-    }
     const nodes = new UpContainerNodes(options, lan)
     const inside = [...Object.values(LAN_CIDRS), ranges.pods, ranges.services]
     const proxy = isOffline
