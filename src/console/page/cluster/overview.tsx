@@ -3,6 +3,7 @@ import { useRef } from 'preact/hooks'
 import { NodeMetrics } from '../../../kube/api/autoscaling/resource-metrics.ts'
 import { Event, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
+import { session } from '../connection/session.ts'
 import { SurveyCard } from '../insight/survey.tsx'
 import { SurvivalCard } from '../insight/survival-card.tsx'
 import { countText } from '../kit/format.ts'
@@ -10,6 +11,7 @@ import { Card, Heading } from '../kit/layout.tsx'
 import { Await, Empty } from '../kit/states.tsx'
 import { moment, namespace } from '../kube/scope.ts'
 import { linkTo } from '../shell/router.ts'
+import { useMemberHealth } from '../store/members/use-member-health.ts'
 import {
   allItemsOf,
   itemsOf,
@@ -69,12 +71,22 @@ function Health({ rollouts }: { rollouts: ConsoleWorkloadOverviews }): VNode {
   )
   return (
     <div class="health">
+      {session.value?.hasStore === true && moment.value === undefined && <StoreTile />}
       <HealthTile title="Nodes" icon="node" statuses={nodes} />
       <HealthTile title="Workloads" icon="workload" statuses={rollouts.data} />
       <HealthTile title="Pods" icon="pod" statuses={pods} />
       <HealthTile title="Services" icon="service" statuses={services} />
     </div>
   )
+}
+
+function StoreTile(): VNode {
+  const members = useMemberHealth()
+  const statuses =
+    members.state === 'ready'
+      ? { ...members, value: { items: members.value, isComplete: true } }
+      : members
+  return <HealthTile title="Store" view="members" icon="member" statuses={statuses} />
 }
 
 function NodesCard(): VNode {

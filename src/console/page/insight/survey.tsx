@@ -19,22 +19,20 @@ import { CauseSteps } from './cause.tsx'
 import { useSurvey, type ConsoleDiagnosisState } from './use-survey.ts'
 
 const SHOWN = { onOverview: 5, inView: 50, objects: 6 }
+const STORE_CHECKS = ['members', 'quorum']
 const TONES: Readonly<Record<string, ColorTone>> = { failure: 'bad', ok: 'info' }
 
 /** The worst findings of `keelson why`, one line each. */
 export function SurveyCard(): VNode {
   const surveyed = useSurvey()
+  const early = findingsWithoutSurvey(surveyed)
   const draw = (survey: ConsoleWhyAllReport): VNode => {
     const { findings } = survey
     const more = findings.length - SHOWN.onOverview
     return (
       <>
         {findings.length > 0 && [
-          <ul class="troubles">
-            {findings.slice(0, SHOWN.onOverview).map((one) => (
-              <FindingRow key={one.message} {...one} />
-            ))}
-          </ul>,
+          <FindingRows findings={findings.slice(0, SHOWN.onOverview)} />,
           <a href={linkTo('why')}>
             {more > 0 ? `and ${countText(more)} more` : 'Details and fixes'}
           </a>,
@@ -45,6 +43,7 @@ export function SurveyCard(): VNode {
   }
   return (
     <Card title="What is wrong" actions={<Freshness {...surveyed} />}>
+      {early.length > 0 && <FindingRows findings={early} />}
       <Await data={surveyed.data}>{draw}</Await>
     </Card>
   )
@@ -64,6 +63,9 @@ function Present({ query }: { query: string }): VNode {
       <Heading title="What is wrong" actions={[<Freshness {...surveyed} />, search]}>
         <code>keelson why {namespace.value === '' ? '-A' : `-n ${namespace.value}`}</code>
       </Heading>
+      {findingsWithoutSurvey(surveyed).map((one) => (
+        <FindingCard key={one.message} {...one} />
+      ))}
       <Await data={surveyed.data}>{(survey) => <Findings survey={survey} query={query} />}</Await>
     </>
   )
@@ -106,11 +108,35 @@ function Freshness({ data, time, isOutdated, isRunning, repeat }: ConsoleDiagnos
   )
 }
 
-function FindingRow({ level, message, objects: [first, ...others] }: ConsoleWhyFinding): VNode {
+/** A member that is down may be the reason why no survey has succeeded yet. */
+function findingsWithoutSurvey({
+  data,
+  ofMembers,
+}: ConsoleDiagnosisState): readonly ConsoleWhyFinding[] {
+  return data.state === 'ready' ? [] : ofMembers
+}
+
+function FindingRows({ findings }: { findings: readonly ConsoleWhyFinding[] }): VNode {
+  return (
+    <ul class="troubles">
+      {findings.map((one) => (
+        <FindingRow key={one.message} {...one} />
+      ))}
+    </ul>
+  )
+}
+
+function FindingRow({
+  check,
+  level,
+  message,
+  objects: [first, ...others],
+}: ConsoleWhyFinding): VNode {
   return (
     <li>
       <Level name={level} />
       <span>
+        {STORE_CHECKS.includes(check) && <a href={linkTo('members')}>Store</a>}
         {first && <Subject {...first} />}{' '}
         {others.length > 0 && (
           <a href={linkTo('why', { q: message })}>

@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
-import type { ConsoleWhyAllReport } from '../../protocol/index.ts'
+import type { ConsoleWhyAllReport, ConsoleWhyFinding } from '../../protocol/index.ts'
 import {
   allItemsOf,
   itemsOf,
@@ -12,18 +12,24 @@ import {
 import { nodeStatus } from '../cluster/model/node-status.ts'
 import { podStatus } from '../cluster/model/pod-status.ts'
 import { failureOf } from '../connection/failure.ts'
-import { LOADING, type Loadable } from '../connection/loadable.ts'
+import { LOADING, valueOf, type Loadable } from '../connection/loadable.ts'
 import { session } from '../connection/session.ts'
 import { call } from '../connection/socket.ts'
 import { namespace } from '../kube/scope.ts'
+import type { MemberHealth } from '../store/members/member-health.ts'
+import { useMemberHealth } from '../store/members/use-member-health.ts'
+import { useMemberFindings, withMemberFindings } from './member-findings.ts'
 import { nextSurveyAt } from './survey-pace.ts'
 
 /** How often the page asks itself whether a survey is due. A view that is only passed has none. */
 const TICK_MS = 700
+const NOT_SERVING: readonly MemberHealth['text'][] = ['Unreachable', 'Without a leader']
 
 /** The latest survey of the chosen namespace. */
 export interface ConsoleDiagnosisState {
   readonly data: Loadable<ConsoleWhyAllReport>
+  /** The findings about the store's members. They are in `data` too, if that is ready. */
+  readonly ofMembers: readonly ConsoleWhyFinding[]
   /** In Unix milliseconds. */
   readonly time: number | undefined
   /** Other nodes, workloads or pods are failing than when it began. */
@@ -56,7 +62,9 @@ effect(() => {
 /** Runs `keelson why` on the chosen namespace whenever it is due, while the tab is visible. */
 export function useSurvey(): ConsoleDiagnosisState {
   const symptoms = useRef<string | undefined>(undefined)
-  symptoms.current = useSymptoms() ?? latest.value?.symptoms
+  const members = valueOf(useMemberHealth())
+  const ofMembers = useMemberFindings(members)
+  symptoms.current = useSymptoms(members ?? []) ?? latest.value?.symptoms
   const repeat = (): void => void run(symptoms.current ?? '')
   useEffect(() => {
     const timer = setInterval(() => {
@@ -66,8 +74,13 @@ export function useSurvey(): ConsoleDiagnosisState {
     return () => clearInterval(timer)
   }, [])
   const result = latest.value
+  const data = result?.data ?? LOADING
   return {
-    data: result?.data ?? LOADING,
+    data:
+      data.state === 'ready' && ofMembers !== undefined
+        ? { ...data, value: withMemberFindings(data.value, ofMembers) }
+        : data,
+    ofMembers: ofMembers ?? [],
     time: result?.began,
     isOutdated: result !== undefined && result.symptoms !== symptoms.current,
     isRunning: running.value !== undefined,
@@ -76,7 +89,7 @@ export function useSurvey(): ConsoleDiagnosisState {
 }
 
 /** Names what is failing, by the lists that the overview watches anyway, once they have loaded. */
-function useSymptoms(): string | undefined {
+function useSymptoms(members: readonly MemberHealth[]): string | undefined {
   const lists = { nodes: useScoped(Node), rollouts: useRollouts().data, pods: useScoped(Pod) }
   const isLoading = (list: LiveListItems<unknown>): boolean =>
     list.state !== 'failed' && !allItemsOf(list)
@@ -87,7 +100,10 @@ function useSymptoms(): string | undefined {
     (pod) => !pod.metadata.ownerReferences?.length && podStatus(pod).problem !== undefined,
   )
   const states = rollouts.map(({ workload, tone }) => `${workload.metadata.uid} ${tone}`)
-  return [...[...nodes, ...pods].map(({ metadata }) => metadata.uid), ...states].join()
+  // A survey without a quorum has read no object, so it is due again when the quorum is back.
+  const hasNoQuorum = members.length > 0 && members.every(({ text }) => NOT_SERVING.includes(text))
+  const uids = [...nodes, ...pods].map(({ metadata }) => metadata.uid)
+  return [...uids, ...states, hasNoQuorum].join()
 }
 
 function isDue(last: ConsoleDiagnosisResult | undefined, symptoms: string): boolean {

@@ -10,7 +10,7 @@ const PATIENCE_MS = 250
 /** The pauses between readings of `/metrics` and the member list. The last one repeats. */
 const METRICS_MS = [2000, 4000, 8000, 15_000]
 /** The pauses once no call has started for `afterMs`. A page starts one when its user acts. */
-const IDLE = { afterMs: 60_000, sampleMs: 10_000, metricsMs: 60_000 }
+const IDLE = { afterMs: 60_000, sampleMs: 5000, metricsMs: 60_000 }
 
 const samplers = new WeakMap<Client, ConsoleStoreMemberSampler>()
 

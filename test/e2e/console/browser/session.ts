@@ -49,6 +49,8 @@ export const SESSION_SCENARIOS: Scenarios = {
     })
     await signInWithToken(await newToken('nobody'))
     t.equal(await page.getByRole('navigation', { name: 'Store' }).count(), 0, 'no store pages')
+    await page.locator('.health-tile', { hasText: 'Nodes' }).waitFor()
+    t.equal(await page.locator('.health-tile', { hasText: 'Store' }).count(), 0, 'nor a tile')
 
     const links = await page.getByRole('navigation').getByRole('link').all()
     const routes = await Promise.all(links.map((link) => link.getAttribute('href')))

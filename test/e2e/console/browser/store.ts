@@ -1,6 +1,7 @@
 import type { Locator, Page } from 'playwright-core'
 import { prefix } from '../../../../src/client/index.ts'
-import type { Scenarios } from './run-scenario.ts'
+import { keelson } from '../../../harness/run-keelson.ts'
+import { card, enter, type Scenarios } from './run-scenario.ts'
 
 const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true })
@@ -212,23 +213,56 @@ export const STORE_SCENARIOS: Scenarios = {
     await store.delete(prefix(name))
   },
 
+  // With a namespace chosen, no survey looks at the members, however often it is repeated.
+  'the overview names a killed leader, and forgets it when the member is back': async (rig) => {
+    const { t, page, dir } = rig
+    await enter(rig, 'leaderless', '/overview')
+    const tile = page.locator('.health-tile', { hasText: 'Store' })
+    const wrong = card(page, 'What is wrong')
+    await tile.getByText('3 healthy').waitFor()
+    await wrong.getByText('No finding').waitFor()
+    const { out } = await keelson(t, ['cluster', 'kill-leader', `--data-dir=${dir}`])
+    const name = /killed the leader (\w+)/.exec(out)?.[1]
+    const named = `The member ${name} does not answer`
+    try {
+      await wrong.getByText(named).waitFor()
+      await tile.getByText('1 unreachable').waitFor()
+      await tile.getByText('2 healthy').waitFor()
+      t.notMatch(await wrong.innerText(), 'No finding')
+
+      await page.getByRole('combobox', { name: 'Namespace' }).selectOption('')
+      await wrong.getByRole('link', { name: /Details and fixes|more$/ }).click()
+      await page.getByText('Not checked:').waitFor()
+      const finding = page.locator('.finding', { hasText: named })
+      t.equal(await finding.count(), 1, "the survey's own finding is not a second one")
+      t.match(await finding.innerText(), 'start the member')
+      await rig.open('/overview')
+    } finally {
+      await keelson(t, ['cluster', 'start', `--data-dir=${dir}`])
+    }
+    await tile.getByText('3 healthy').waitFor()
+    await wrong.getByText(named).waitFor({ state: 'hidden' })
+    await tile.click()
+    await page.getByText('3 of 3 members answering').waitFor()
+  },
+
   "the console shows a new leader after a kill, and the member's recovery, without a reload":
     async (rig) => {
       const { t, page, signIn } = rig
       await signIn('/members')
       const leader = page.locator('.member[data-role=Leader] h2')
       const name = await leader.innerText()
-      const card = page.getByRole('region', { name: `Member ${name}` })
+      const member = page.getByRole('region', { name: `Member ${name}` })
       let loads = 0
       page.on('load', () => loads++)
-      await button(card, `Kill ${name}`).click()
+      await button(member, `Kill ${name}`).click()
       try {
-        await card.getByText('Unreachable').waitFor()
+        await member.getByText('Unreachable').waitFor()
         t.not(await leader.innerText(), name)
       } finally {
-        await button(card, `Start ${name}`).click()
+        await button(member, `Start ${name}`).click()
       }
-      await card.getByText('Follower').waitFor()
+      await member.getByText('Follower').waitFor()
       await page.getByText('3 of 3 members answering').waitFor()
       t.equal(await page.getByRole('figure').locator('canvas').count(), 4, 'the charts are drawn')
       t.equal(loads, 0)

@@ -6,19 +6,20 @@ import { allItemsOf, itemsOf, type LiveListItems } from '../lists.ts'
 import { tally, type DisplayStatus } from '../model/status.ts'
 
 interface HealthTileProps {
-  /** The title of the view that the tile leads to. */
   readonly title: string
+  /** The path of the view that the tile leads to, if that is not the title. */
+  readonly view?: string
   readonly icon: IconName
   readonly statuses: LiveListItems<DisplayStatus>
 }
 
 /** The number of objects of one sort, and how many of them have each status. */
-export function HealthTile({ title, icon, statuses }: HealthTileProps): VNode {
+export function HealthTile({ title, view, icon, statuses }: HealthTileProps): VNode {
   const tallies = tally(itemsOf(statuses))
   const failure = statuses.state === 'failed' ? statuses.failure : undefined
   const count = statuses.state === 'ready' ? countText(itemsOf(statuses).length) : ''
   return (
-    <a class="card health-tile" href={linkTo(title.toLowerCase())} title={failure?.message}>
+    <a class="card health-tile" href={linkTo(view ?? title.toLowerCase())} title={failure?.message}>
       <header>
         <h2>
           <Icon name={icon} />
