@@ -7,6 +7,7 @@ import { call } from '../connection/socket.ts'
 import { whileVisible } from '../connection/while-visible.ts'
 import { Card } from '../kit/layout.tsx'
 import { useFirst } from '../kit/show-more.tsx'
+import { useMemberHealth } from '../store/members/use-member-health.ts'
 
 const SHOWN = 5
 /** The answer depends on all namespaces and on the members, which this page does not watch. */
@@ -39,8 +40,11 @@ const verdicts: LiveDataSource<MachineLossCardData> = async (publish, signal) =>
 export function SurvivalCard(): VNode | null {
   const verdict = useFollow(whileVisible(verdicts), [])
   const [shown, more] = useFirst(valueOf(verdict)?.needed ?? [], SHOWN)
+  const members = valueOf(useMemberHealth()) ?? []
   if (verdict.state !== 'ready' || verdict.staleBy) return null
   const { needed, knowsStore } = verdict.value
+  // The verdict may be older than a member's failure, and must not contradict "What is wrong".
+  if (needed.length === 0 && members.some(({ tone }) => tone !== 'good')) return null
   return (
     <Card title="What the cluster would survive" actions={more}>
       {needed.length === 0 && <p>The cluster would survive the loss of any one machine.</p>}

@@ -221,6 +221,7 @@ export const STORE_SCENARIOS: Scenarios = {
     const wrong = card(page, 'What is wrong')
     await tile.getByText('3 healthy').waitFor()
     await wrong.getByText('No finding').waitFor()
+    await card(page, 'What the cluster would survive').waitFor()
     const { out } = await keelson(t, ['cluster', 'kill-leader', `--data-dir=${dir}`])
     const name = /killed the leader (\w+)/.exec(out)?.[1]
     const named = `The member ${name} does not answer`
@@ -229,6 +230,7 @@ export const STORE_SCENARIOS: Scenarios = {
       await tile.getByText('1 unreachable').waitFor()
       await tile.getByText('2 healthy').waitFor()
       t.notMatch(await wrong.innerText(), 'No finding')
+    t.equal(await page.getByText('would survive the loss of any').count(), 0)
 
       await page.getByRole('combobox', { name: 'Namespace' }).selectOption('')
       await wrong.getByRole('link', { name: /Details and fixes|more$/ }).click()
