@@ -452,7 +452,8 @@ export const CODES_BY_TOPIC = {
       advice: `Follow the printed advice, which depends on whether a sysctl, AppArmor or a container forbids them.`,
     },
     NoSubordinateIds: {
-      meaning: 'Under `keelson up` without root, containers can run only as root.',
+      meaning:
+        'Without root, containers can run only as root, so `keelson up` simulates pods by default.',
       advice: 'Install `newuidmap`, and give your user a range in `/etc/subuid` and `/etc/subgid`.',
     },
     NoTunDevice: {

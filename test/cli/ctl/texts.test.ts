@@ -212,13 +212,16 @@ test("ctl's shell completion suggests commands, flags and flag values", (t) => {
 test('ctl txn parses comparison and request lines', async (t) => {
   t.match(readCompare('lease("k") = "1f"'), { target: 4, result: 0, lease: 31n })
   t.match(readCompare('c("a b") < "9"'), { key: Buffer.from('a b'), createRevision: 9, result: 2 })
-  t.match(await readRequest(`put 'a b' "c" --lease=1f`, t.fail), {
+  t.match(await readRequest(`put 'a b' "c" --lease=1f`, (text) => t.fail(text)), {
     requestPut: { key: Buffer.from('a b'), value: Buffer.from('c'), lease: 31n },
   })
-  t.match(await readRequest('get a --prefix', t.fail), {
+  t.match(await readRequest('get a --prefix', (text) => t.fail(text)), {
     requestRange: { rangeEnd: Buffer.from('b') },
   })
-  await t.rejects(readRequest('put a', t.fail), { message: /put command needs/ })
+  await t.rejects(
+    readRequest('put a', (text) => t.fail(text)),
+    { message: /put command needs/ },
+  )
 })
 
 const METRICS = (count: number): string => `# TYPE x counter

@@ -230,7 +230,7 @@ export const STORE_SCENARIOS: Scenarios = {
       await tile.getByText('1 unreachable').waitFor()
       await tile.getByText('2 healthy').waitFor()
       t.notMatch(await wrong.innerText(), 'No finding')
-    t.equal(await page.getByText('would survive the loss of any').count(), 0)
+      t.equal(await page.getByText('would survive the loss of any').count(), 0)
 
       await page.getByRole('combobox', { name: 'Namespace' }).selectOption('')
       await wrong.getByRole('link', { name: /Details and fixes|more$/ }).click()
