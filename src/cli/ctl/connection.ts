@@ -36,7 +36,6 @@ export interface CtlConnectionSettings {
 export interface CtlDialedEndpoint {
   readonly url: string
   readonly tls: RpcClientTls | undefined
-  readonly timeoutMs: number
   readonly flagPrefix: string
 }
 
@@ -84,7 +83,7 @@ export async function openConnection(
     // Leaves time for a second endpoint, where there is one.
     attemptTimeoutMs: target.endpoints.length > 1 ? timeoutMs / 2 : timeoutMs,
     openChannel: (url) => {
-      onDial?.({ url, tls, timeoutMs, flagPrefix: target.flagPrefix ?? '--' })
+      onDial?.({ url, tls, flagPrefix: target.flagPrefix ?? '--' })
       return http2Engine.connect(url, options)
     },
   })

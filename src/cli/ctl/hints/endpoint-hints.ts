@@ -1,10 +1,8 @@
 import type { CtlDialedEndpoint } from '../connection.ts'
 import { probeEndpoint, withOtherScheme, type EndpointState } from './probe.ts'
 
-/** A probe delays the exit of a command that has already failed. */
-const PROBE_MS_MAX = 1000
-/** A handshake needs about this long on a busy host, whatever the command's own limit is. */
-const PROBE_MS_MIN = 500
+/** Long enough for a handshake on a busy host. A silent endpoint delays the exit by this much. */
+const PROBE_MS = 1000
 
 const TOO_SLOW =
   'The store answers now, so the request may need more time than --command-timeout allows. ' +
@@ -18,9 +16,7 @@ export async function endpointHints(
   const sorted = dialed.toSorted((a, b) => a.url.localeCompare(b.url))
   const hints = await Promise.all(
     sorted.map(async (endpoint) => {
-      const { url, tls, timeoutMs } = endpoint
-      const probeMs = Math.min(Math.max(timeoutMs, PROBE_MS_MIN), PROBE_MS_MAX)
-      return stateHint(endpoint, await probeEndpoint(url, tls, probeMs))
+      return stateHint(endpoint, await probeEndpoint(endpoint.url, endpoint.tls, PROBE_MS))
     }),
   )
   const found = hints.filter((hint) => hint !== undefined)

@@ -79,10 +79,11 @@ void test('each command that reaches a plain port over https names TLS', async (
     ['status', 1],
     ['defrag', 1],
     ['history --prefix k', 1],
-    [`snapshot save ${temporaryDir(t)}/s.db`, 5],
+    // Its time limit runs while it loads its code, which a busy host must not use up.
+    [`snapshot save ${temporaryDir(t)}/s.db --command-timeout=8s`, 5],
   ]
   for (const [line, code] of commands) {
-    const ran = await ctl(secure, [...line.split(' '), SOON])
+    const ran = await ctl(secure, [SOON, ...line.split(' ')])
     t.same([ran.code, hintsOf(ran).split('\n').at(-1)], [code, hint], line)
   }
   for (const waiting of ['watch', 'lock']) {
