@@ -129,9 +129,20 @@ export async function clearUnfinished(disk: MemberDataDisk): Promise<void> {
 /** Like {@link clearUnfinished}, but leaves the folders of other programs where they are. */
 export async function removeUnfinished(disk: MemberDataDisk): Promise<void> {
   const names = (await disk.list('')).filter((name) => OWN_FOLDER.test(name))
+  if (names.includes('log')) await refuseLockedLog(disk)
   // The vote file is written only after the identity.
   if (names.length > 0 && (await disk.exists(VOTE_FILE))) throw damaged()
   for (const name of names) await disk.remove(name)
+}
+
+/** A member that waits for the other initial members has no identity yet, but holds its log. */
+async function refuseLockedLog(disk: MemberDataDisk): Promise<void> {
+  try {
+    await (await disk.open('log')).close()
+  } catch (error) {
+    // An unfinished log need not be readable.
+    if (error instanceof DiskError && error.code === 'locked') throw error
+  }
 }
 
 async function readLine(disk: MemberDataDisk): Promise<string | undefined> {
