@@ -1,10 +1,10 @@
-import { connect, type Client } from '../client/index.ts'
-import { http2Engine, messagePortChannel } from '../rpc/http2/index.ts'
+import { errorText } from '../base/index.ts'
+import type { Client } from '../client/index.ts'
 import { checkOptions } from './check-options.ts'
 import { EmbedError } from './error.ts'
 import { MemberThread } from './member-thread.ts'
 import type { EmbedOptions } from './options.ts'
-import { ownEndpointOf, serverFlagsOf } from './server-flags.ts'
+import { serverFlagsOf } from './server-flags.ts'
 
 /** What the client of an embedded member has besides a client's methods. */
 export interface EmbeddedMember extends AsyncDisposable {
@@ -32,9 +32,33 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedStore> {
   const given = serverFlagsOf(options)
   if (signal?.aborted === true) throw startCanceled(signal)
   const thread = new MemberThread(given, log)
-  const clientUrls = await untilReady(thread, signal)
+  const stop = (): void => thread.stop()
+  signal?.addEventListener('abort', stop)
+  try {
+    // Imported only now, so that both threads load their code at the same time.
+    const { connectTo } = await import('./own-client.ts')
+    const clientUrls = await Promise.race([thread.ready, thread.ended.then(() => undefined)])
+    if (clientUrls === undefined || thread.isStopping) {
+      throw (await thread.ended) ?? startCanceled(signal)
+    }
+    return withMember(connectTo(thread, options), thread, clientUrls)
+  } catch (error) {
+    stop()
+    await thread.ended
+    if (error instanceof EmbedError) throw error
+    throw new EmbedError('failed', `cannot create the client: ${errorText(error)}`, {
+      cause: error,
+    })
+  } finally {
+    signal?.removeEventListener('abort', stop)
+  }
+}
 
-  const client = connectTo(thread, options)
+function withMember(
+  client: Client,
+  thread: MemberThread,
+  clientUrls: readonly string[],
+): EmbeddedStore {
   const closeClient = client.close.bind(client)
   const stopped = thread.ended.finally(closeClient)
   const close = async (): Promise<void> => {
@@ -46,33 +70,7 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedStore> {
   return Object.assign(client, member)
 }
 
-/** Resolves with the URLs of the client ports. Rejects only after the thread has ended. */
-async function untilReady(
-  thread: MemberThread,
-  signal: AbortSignal | undefined,
-): Promise<readonly string[]> {
-  const stop = (): void => thread.stop()
-  signal?.addEventListener('abort', stop)
-  const clientUrls = await Promise.race([thread.ready, thread.ended.then(() => undefined)])
-  signal?.removeEventListener('abort', stop)
-  if (clientUrls !== undefined && signal?.aborted !== true) return clientUrls
-  throw (await thread.ended) ?? startCanceled(signal)
-}
-
 function startCanceled(signal: AbortSignal | undefined): EmbedError {
   const text = 'the start was canceled before the member had reached a majority of its cluster'
   return new EmbedError('canceled', text, { cause: signal?.reason })
-}
-
-function connectTo(thread: MemberThread, options: EmbedOptions): Client {
-  const { login, timeoutMs } = options
-  const own = ownEndpointOf(options)
-  return connect({
-    endpoints: [own],
-    // `status` and `moveLeader` may name the client port of another member.
-    openChannel: (url) =>
-      url === own ? messagePortChannel((port) => thread.connect(port)) : http2Engine.connect(url),
-    login,
-    ...(timeoutMs !== undefined && { timeoutMs }),
-  })
 }

@@ -30,7 +30,7 @@ export class MemberThread {
     this.#worker.on('message', (report: MemberThreadReport) => {
       if (report.type === 'ready') ready.resolve(report.clientUrls)
       else if (report.type === 'log') log?.[report.level](report.message, report.fields)
-      else fault = new EmbedError(report.code, report.cause.message, { cause: report.cause })
+      else fault = new EmbedError(report.code, report.message, report.options)
     })
     this.#worker.on('error', (cause) => {
       fault ??= new EmbedError('failed', `the member has crashed: ${errorText(cause)}`, { cause })
@@ -44,6 +44,11 @@ export class MemberThread {
     for (const output of [this.#worker.stdout, this.#worker.stderr]) {
       output.setEncoding('utf8').on('data', (text: string) => log?.warn(text.trimEnd(), {}))
     }
+  }
+
+  /** Whether `stop` has been called. */
+  get isStopping(): boolean {
+    return this.#isStopping
   }
 
   /** Gives the member one end of a new connection. */

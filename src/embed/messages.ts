@@ -23,4 +23,9 @@ export type MemberThreadReport =
       readonly message: string
       readonly fields: LogFields
     }
-  | { readonly type: 'failed'; readonly code: EmbedErrorCode; readonly cause: Error }
+  | {
+      readonly type: 'failed'
+      readonly code: EmbedErrorCode
+      readonly message: string
+      readonly options: ErrorOptions
+    }

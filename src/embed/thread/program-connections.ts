@@ -1,5 +1,6 @@
 import type { MessagePort } from 'node:worker_threads'
-import { serveMessagePort } from '../../rpc/http2/index.ts'
+import { serveSocketPair } from '../../rpc/http2/index.ts'
+import { byteStreamOf } from '../../rpc/http2/threads/index.ts'
 import type { ServedClientApi } from '../../run/member/components.ts'
 
 /**
@@ -20,7 +21,7 @@ export class ProgramConnections {
     const { services, receiveBytesMax } = this.#api
     this.#open.add(port)
     port.once('close', () => this.#open.delete(port))
-    serveMessagePort(port, services, { receiveBytesMax, isTrusted: false })
+    serveSocketPair(byteStreamOf(port), services, { receiveBytesMax, isTrusted: false })
   }
 
   /** Accepts connections until the result is closed. */

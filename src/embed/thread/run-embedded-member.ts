@@ -21,8 +21,10 @@ export async function runEmbeddedMember(): Promise<never> {
   try {
     await runUntil(stopping.promise, workerData as MemberThreadSetup, connections)
   } catch (error) {
-    const cause = error instanceof Error ? error : new Error(errorText(error))
-    report({ type: 'failed', code: embedCodeOf(error), cause })
+    const code = embedCodeOf(error)
+    // The causes of the other codes would only repeat the message.
+    const options = code === 'failed' ? { cause: error } : {}
+    report({ type: 'failed', code, message: errorText(error), options })
   }
   // In a worker this ends only the thread, with whatever an unfinished start has left open.
   return process.exit()
@@ -35,7 +37,7 @@ async function runUntil(
 ): Promise<void> {
   const { checked, warnings } = await checkedSettingsOf(given)
   const { flags } = checked
-  await lockDataDir(flags.dataDir)
+  const endStartLock = await lockDataDir(flags.dataDir)
   const log = forwardedLog(hasLog ? flags.logLevel : undefined, report)
   for (const warning of warnings) log.warn(warning)
   const ending = await superviseMember(
@@ -44,6 +46,7 @@ async function runUntil(
       log,
       hostProgram: {
         serve: (member, api) => {
+          endStartLock()
           if (flags.listenPeerUrls.length === 0 && member.members().length > 1) {
             const text = 'holds a member of a cluster, so it needs the option cluster or peerUrl'
             throw new UsageError(`${flags.dataDir} ${text}`)

@@ -4,6 +4,7 @@
  * - frames/: reading, checking and writing frames.
  * - hpack/: header compression.
  * - server/ and client/: the two ends of a connection.
+ * - threads/: a connection between two threads.
  * - plain/: a server and a client for plain HTTP requests, which the Kubernetes API uses.
  *
  * Whatever a peer sends, the process survives, and the stream or connection ends with the code of
@@ -13,7 +14,6 @@
  */
 export { tracedChannel, type DialTrace } from './client/traced-channel.ts'
 export { http2Engine } from './engine.ts'
-export { messagePortChannel, serveMessagePort } from './message-port.ts'
 export type { PlainCall } from './plain/plain-call.ts'
 export { PlainClient } from './plain/plain-client.ts'
 export { PlainConnection } from './plain/plain-connection.ts'

@@ -9,7 +9,7 @@ import { Http2Channel } from './client/channel.ts'
 import { Http2ServerConnection } from './server/server-connection.ts'
 
 /** The kernel reports the death of the other process, and a slow one must not be disconnected. */
-export const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
+const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
 
 /** Options of {@link serveSocketPair}. */
 export interface SocketPairOptions extends Pick<RpcServerOptions, 'receiveBytesMax'> {

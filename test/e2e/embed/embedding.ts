@@ -8,10 +8,15 @@ import { embed, type EmbeddedStore, type EmbedOptions } from '../../../src/embed
 export const NEEDS_PROC = { skip: !existsSync('/proc/self/fd') && 'needs /proc' }
 
 /** Embeds a member in the test's process, until the test ends. */
-export async function embedIn(t: Test, options: EmbedOptions): Promise<EmbeddedStore> {
-  const store = await embed(options)
-  t.teardown(() => store.close())
-  return store
+export function embedIn(t: Test, options: EmbedOptions): Promise<EmbeddedStore> {
+  const ending = new AbortController()
+  const starting = embed({ signal: ending.signal, ...options })
+  t.teardown(async () => {
+    // After a failed test, the member may still wait for a majority.
+    ending.abort()
+    await (await starting.catch(() => undefined))?.close()
+  })
+  return starting
 }
 
 /** The ids of a process's threads that run a member. */

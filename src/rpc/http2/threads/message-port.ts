@@ -1,22 +1,14 @@
 import { Duplex } from 'node:stream'
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
-import type { RpcChannel } from '../engine.ts'
-import type { RpcServiceTable } from '../handler.ts'
-import { Http2Channel } from './client/channel.ts'
-import { NO_PINGS, serveSocketPair, type SocketPairOptions } from './socket-pair.ts'
+import type { RpcChannel } from '../../engine.ts'
+import { Http2Channel } from '../client/channel.ts'
 
-/** Serves gRPC to another thread, on a port of {@link messagePortChannel}, until that closes. */
-export function serveMessagePort(
-  port: MessagePort,
-  services: RpcServiceTable,
-  options: SocketPairOptions,
-): void {
-  serveSocketPair(byteStreamOf(port), services, options)
-}
+/** A port closes with its thread, and a busy thread must not be disconnected. */
+const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
 
 /**
  * A channel to a server in another thread. For each connection it calls `offer` with a port, which
- * must be passed to {@link serveMessagePort} or be closed.
+ * that thread must serve or close.
  */
 export function messagePortChannel(offer: (port: MessagePort) => void): RpcChannel {
   return new Http2Channel('unix:thread', NO_PINGS, (ready) => {
@@ -27,8 +19,11 @@ export function messagePortChannel(offer: (port: MessagePort) => void): RpcChann
   })
 }
 
-/** A port has no backpressure. HTTP/2's flow control limits what waits in it for a busy thread. */
-function byteStreamOf(port: MessagePort): Duplex {
+/**
+ * One end of a connection between threads. A port has no backpressure, so only HTTP/2's flow
+ * control limits what waits in it for a busy thread.
+ */
+export function byteStreamOf(port: MessagePort): Duplex {
   const stream = new Duplex({
     read: () => {},
     write: (chunk: Buffer, _encoding, done) => {
