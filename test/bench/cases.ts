@@ -1,4 +1,5 @@
 import type { Case } from './case.ts'
+import { embeddedStart } from './embedded-start.ts'
 import { failoverGap } from './failover-gap.ts'
 import { GO_CASES } from './go/cases.ts'
 import { growth } from './growth.ts'
@@ -26,6 +27,11 @@ type Place = Pick<Case, 'members' | 'keys' | 'quick' | 'rounds'>
 export const CASES: readonly Case[] = [
   line({ members: 1, keys: 0, quick: false }, 'empty, after a start', startUp(), {
     rss: atMost(100),
+  }),
+  ...(['new', 'used'] as const).map((directory) => {
+    const at = { members: 1, keys: 0, quick: false }
+    const name = `embedded start, ${directory} directory`
+    return line(at, name, embeddedStart(directory), { serving: atMost(500) })
   }),
   ...[1, 3].flatMap((members) => [
     ...calls(members),
