@@ -20,19 +20,15 @@ const stop = new AbortController()
 process.once('SIGINT', () => stop.abort())
 
 console.log(`${name} campaigns`)
+// If a failover interrupts the callback, `elect` campaigns again.
 await store.elect(
   'leader',
   name,
   async ({ signal }) => {
     console.log(`${name} leads`)
     while (!signal.aborted) {
-      // While the store elects a leader of its own, a write can fail.
-      await counters
-        .update('rounds', (rounds = 0) => rounds + 1, { signal })
-        .then(
-          (rounds) => console.log(`${name} has finished round ${rounds}`),
-          (error: Error) => console.log(error.message),
-        )
+      const rounds = await counters.update('rounds', (before = 0) => before + 1, { signal })
+      console.log(`${name} has finished round ${rounds}`)
       await sleep(1000, undefined, { signal })
     }
   },

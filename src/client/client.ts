@@ -109,8 +109,8 @@ export class Client extends KeyNamespace implements Disposable, AsyncDisposable 
   }
 
   /**
-   * Ends watches, live copies and lease renewals, and closes all connections. Running calls may
-   * fail. Locks and registrations that are still open remain in the store until their TTL is over.
+   * Ends watches, live copies and lease renewals, and closes all connections, at once. Running
+   * calls may fail. Open locks and registrations remain in the store until their TTL is over.
    */
   close(): void {
     this.#caller.close()
@@ -120,7 +120,17 @@ export class Client extends KeyNamespace implements Disposable, AsyncDisposable 
     this.close()
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.close()
+  /**
+   * Removes the registered endpoints, aborts the callbacks of locks and elections, and releases
+   * them. Closes the client when that is done, or after the client's `timeoutMs`.
+   */
+  async end(): Promise<void> {
+    const { lifetime, clock, defaults } = this.#caller
+    await lifetime.stopRecipes(clock, defaults.timeoutMs)
+    this.#caller.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.end()
   }
 }

@@ -34,7 +34,7 @@ export interface ClientOptions {
   readonly timeoutMs?: number
   /** Time after which a retriable call moves to another endpoint. Default: 3 s. */
   readonly attemptTimeoutMs?: number
-  /** Closes the client. */
+  /** Ends the client, as `client.end()` does. */
   readonly signal?: AbortSignal | undefined
   readonly log?: Log
   /** Replaces the built-in HTTP/2 transport, and so excludes `tls`. */
@@ -67,7 +67,7 @@ export function connect(options: ClientOptions): Client {
   const caller = new RetryingCaller(endpoints, clock, defaults, credentials)
   const client = new Client(caller, random)
   if (options.signal?.aborted === true) client.close()
-  options.signal?.addEventListener('abort', () => client.close(), { signal: caller.closing })
+  options.signal?.addEventListener('abort', () => void client.end(), { signal: caller.closing })
   return client
 }
 

@@ -62,15 +62,21 @@ export function isTooLarge(error: unknown): boolean {
   )
 }
 
+/** Whether a call failed because the cluster did not answer, or was overloaded. */
+export function isOutage(error: unknown): boolean {
+  if (!(error instanceof ClientError)) return false
+  // A full store has the same status as an overloaded one, so only the text tells the two apart.
+  if (error.code === 'refused') return error.message.includes('too many requests')
+  return error.code === 'unavailable' || error.code === 'unknownOutcome'
+}
+
 /**
- * Whether a recipe's step may succeed if the recipe starts it again. That holds after an outage, an
- * overload or an interruption, and after the end of a lease, which is all that can be `NotFound`.
+ * Whether a recipe's step may succeed if the recipe starts it again. That holds after an outage or
+ * an interruption, and after the end of a lease, which is all that can be `NotFound`.
  */
 export function isTransient(error: unknown): error is ClientError {
   if (!(error instanceof ClientError)) return false
-  // A full store has the same status as an overloaded one, so only the text tells the two apart.
-  const isOverload = error.message.includes('too many requests')
-  return error.code !== 'refused' || error.status === 'NotFound' || isOverload
+  return error.code !== 'refused' || error.status === 'NotFound' || isOutage(error)
 }
 
 /** A handler for a step that may fail at the cluster. It rethrows all other errors. */

@@ -7,7 +7,7 @@ import { LiveCopy, type LiveCopyOptions } from './live/live-copy.ts'
 import { Registration, type RegisterOptions } from './live/registration.ts'
 import { endpointFormat, servicePrefix, type ServiceEndpoint } from './live/service-endpoint.ts'
 import { holderOf } from './locks/claim.ts'
-import { runElected, type ElectOptions, type Leadership } from './locks/election.ts'
+import { observeLeader, runElected, type ElectOptions, type Leadership } from './locks/election.ts'
 import { runLocked, type HeldLock, type LockOptions } from './locks/lock.ts'
 import { values, type ValueFormat } from './values/formats.ts'
 import { transact, type Transaction } from './values/transaction.ts'
@@ -57,7 +57,7 @@ export class KeyNamespace extends KeyCalls {
     work: (lock: HeldLock) => Result | Promise<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    return runLocked(this.#deps, name, work, options)
+    return this.#deps.caller.lifetime.track(runLocked(this.#deps, name, work, options))
   }
 
   /**
@@ -71,12 +71,23 @@ export class KeyNamespace extends KeyCalls {
     lead: (leadership: Leadership) => unknown,
     options: ElectOptions = {},
   ): Promise<void> {
-    return runElected(this.#deps, name, value, lead, options)
+    return this.#deps.caller.lifetime.track(runElected(this.#deps, name, value, lead, options))
   }
 
   /** The key and value of the election's leader or the lock's holder, if there is one. */
   async leader(name: string, options: RequestOptions = {}): Promise<KeyValue | undefined> {
     return (await holderOf(this, name, options)).kv
+  }
+
+  /**
+   * Yields the leader of an election, or undefined while it has none: first now, and then at each
+   * change of the leader or its value, until `options.signal` aborts.
+   */
+  observe(
+    name: string,
+    options: Pick<RequestOptions, 'signal'> = {},
+  ): AsyncGenerator<KeyValue | undefined, void, void> {
+    return observeLeader(this.#deps, name, options.signal)
   }
 
   /** Loads the keys under `prefix`, as text by default, and keeps them current until `close`. */

@@ -58,6 +58,11 @@ export class Watch<Message = WatchMessage>
   #rejectStarted: (error: unknown) => void = () => {}
   #stream: ClientStream<WatchRequest, WatchResponse> | undefined
   #closed = false
+  /**
+   * A login is slow, so the first stream tries the client's token. All later ones log in again,
+   * because some versions of etcd answer an expired token with "permission denied".
+   */
+  #mayUseOldToken: boolean
   readonly #closing = new AbortController()
 
   /** `reader` must start at `options.startRevision`. */
@@ -71,6 +76,7 @@ export class Watch<Message = WatchMessage>
     this.#options = options
     this.#request = { ...createRequest(keys, options), fragment: reader.fragments }
     this.#reader = reader
+    this.#mayUseOldToken = caller.credentials?.hasOwnToken === true
     this.started = new Promise((resolve, reject) => {
       this.#resolveStarted = resolve
       this.#rejectStarted = reject
@@ -126,14 +132,17 @@ export class Watch<Message = WatchMessage>
         if (waitMs > 0)
           await this.#caller.pause(waitMs, this.#closing.signal).catch(() => undefined)
         if (this.#closed) break
+        const usesOldToken = this.#mayUseOldToken
+        this.#mayUseOldToken = false
         try {
           const anyone = this.#caller.credentials === undefined
-          const metadata = anyone ? METADATA : await this.#sign(endpoint)
+          const metadata = anyone ? METADATA : await this.#sign(endpoint, usesOldToken)
           if (this.#closed) break
-          yield* this.#attend(endpoint, metadata)
+          yield* this.#attend(endpoint, metadata, usesOldToken)
           endpoints.failed(endpoint, new RpcError('Unavailable', 'the member ended the watch'))
         } catch (error) {
           if (this.#closed) break
+          if (usesOldToken && error instanceof RpcError && judge(error) === 'refused') continue
           this.#check(error)
           endpoints.failed(endpoint, error)
         }
@@ -151,6 +160,7 @@ export class Watch<Message = WatchMessage>
   async *#attend(
     endpoint: ClientEndpoint,
     metadata: ReadonlyMap<string, string>,
+    usesOldToken: boolean,
   ): AsyncGenerator<Message, void, void> {
     const stream = this.#caller.channelOf(endpoint).stream(watchMethod, { metadata })
     this.#stream = stream
@@ -164,6 +174,9 @@ export class Watch<Message = WatchMessage>
         if (response.canceled) {
           // Users or roles changed since the stream opened. The next stream gets a new token.
           const { cancelReason } = response
+          if (usesOldToken && response.compactRevision === 0) {
+            throw new RpcError('Unauthenticated', cancelReason)
+          }
           const outdated = this.#caller.credentials?.mayRenew(cancelReason) === true
           if (outdated || isOvertaken(cancelReason)) {
             throw new RpcError('Unavailable', cancelReason)
@@ -181,10 +194,12 @@ export class Watch<Message = WatchMessage>
     }
   }
 
-  /** Logs in again, because the cached token may be about to expire. */
-  async #sign({ channel }: ClientEndpoint): Promise<ReadonlyMap<string, string>> {
+  async #sign(
+    { channel }: ClientEndpoint,
+    usesOldToken: boolean,
+  ): Promise<ReadonlyMap<string, string>> {
     const { credentials, defaults } = this.#caller
-    credentials?.forget()
+    if (!usesOldToken) credentials?.forget()
     const token = await credentials?.metadata(channel, { deadlineMs: defaults.attemptTimeoutMs })
     return new Map([...METADATA, ...(token ?? [])])
   }

@@ -62,7 +62,7 @@ function withMember(
   const closeClient = client.close.bind(client)
   const stopped = thread.ended.finally(closeClient)
   const close = async (): Promise<void> => {
-    closeClient()
+    await client.end()
     thread.stop()
     await stopped
   }

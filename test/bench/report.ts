@@ -71,7 +71,10 @@ export function resultJson(contenders: readonly Contender[], result: BenchResult
 export function heading(contenders: readonly Contender[]): string {
   const names = contenders.map(({ name, version }) => `${name} ${version}`).join(', ')
   const { cores, node } = machine()
-  return `${names}; ${cores} cores, Node ${node}. CPU, memory and disk cover all server processes.`
+  const scope = contenders.some(({ name }) => name === 'etcd3')
+    ? "CPU covers the client's process."
+    : 'CPU, memory and disk cover all server processes.'
+  return `${names}; ${cores} cores, Node ${node}. ${scope}`
 }
 
 /** What the figures were measured on. */

@@ -96,5 +96,7 @@ void test("a type guard's answer does not become the value", async (t) => {
     ),
     true,
   )
+  const isFlag = (json: unknown) => typeof json === 'boolean'
+  t.throws(() => read(values.json(isFlag), 'false'), /returned true/)
   t.throws(() => values.json('schema' as never), TypeError)
 })

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events'
 import { concatBytes, EMPTY_BYTES, errorText, sleep, type Clock } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, type RpcCallOptions, type RpcChannel } from '../../rpc/calls/index.ts'
@@ -6,6 +5,7 @@ import { isOvertaken, type Credentials } from './credentials.ts'
 import type { ClientEndpoint, EndpointSelector } from './endpoints.ts'
 import { ClientError } from '../error.ts'
 import { TOKENS_PER_CALL } from '../limits.ts'
+import { ClientLifetime } from './lifetime.ts'
 import { prefixedChannel } from './prefixed-channel.ts'
 import { judge } from './verdict.ts'
 
@@ -56,7 +56,7 @@ export class RetryingCaller {
   readonly defaults: ClientTimeoutDefaults
   /** Undefined for a client without a login. */
   readonly credentials: Credentials | undefined
-  #closing = new AbortController()
+  readonly lifetime: ClientLifetime
   /** The namespace of all keys. */
   #prefix = EMPTY_BYTES
 
@@ -65,31 +65,24 @@ export class RetryingCaller {
     clock: Clock,
     defaults: ClientTimeoutDefaults,
     credentials?: Credentials,
+    lifetime: ClientLifetime = new ClientLifetime(),
   ) {
     this.endpoints = endpoints
     this.clock = clock
     this.defaults = defaults
     this.credentials = credentials
-    // Every call that waits for a retry adds a listener.
-    setMaxListeners(0, this.closing)
+    this.lifetime = lifetime
   }
 
   /** Aborts when the client is closed. */
   get closing(): AbortSignal {
-    return this.#closing.signal
-  }
-
-  /** Aborts with any of the signals, or when the client is closed. */
-  untilClosed(...signals: readonly (AbortSignal | undefined)[]): AbortSignal {
-    const any = AbortSignal.any([this.closing, ...signals.filter((each) => each !== undefined)])
-    setMaxListeners(0, any)
-    return any
+    return this.lifetime.closing
   }
 
   /** A caller for the keys under `prefix`, which shares the endpoints, the login and the end. */
   within(prefix: Uint8Array): RetryingCaller {
-    const inner = new RetryingCaller(this.endpoints, this.clock, this.defaults, this.credentials)
-    inner.#closing = this.#closing
+    const { endpoints, clock, defaults, credentials, lifetime } = this
+    const inner = new RetryingCaller(endpoints, clock, defaults, credentials, lifetime)
     inner.#prefix = concatBytes([this.#prefix, prefix])
     return inner
   }
@@ -172,14 +165,20 @@ export class RetryingCaller {
   }
 
   close(): void {
-    this.#closing.abort()
+    this.lifetime.close()
     this.endpoints.close()
   }
 
   /** Adds the auth token to `options`. */
   async #sign({ channel }: ClientEndpoint, options: RpcCallOptions): Promise<RpcCallOptions> {
     if (this.credentials === undefined) return options
-    return { ...options, metadata: await this.credentials.metadata(channel, options) }
+    try {
+      return { ...options, metadata: await this.credentials.metadata(channel, options) }
+    } catch (error) {
+      if (!(error instanceof RpcError) || judge(error) !== 'unanswered') throw error
+      // Whatever became of the login, the call itself has not been sent.
+      throw new RpcError(error.code, error.message, { cause: error, neverSent: true })
+    }
   }
 
   /** Whether to retry because the token, or the auth revision it was checked at, is outdated. */

@@ -1,3 +1,4 @@
+import { unlessAborted } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, type RpcCallOptions, type RpcChannel } from '../../rpc/calls/index.ts'
 
@@ -32,16 +33,28 @@ export class Credentials {
     this.#login = login
   }
 
+  /** Whether the client has logged in, or is doing so, and can do so again. */
+  get hasOwnToken(): boolean {
+    return this.#metadata !== undefined && !('token' in this.#login)
+  }
+
   /** Resolves with the call metadata. Rejects with an RpcError if the login fails. */
-  metadata(channel: RpcChannel, options: RpcCallOptions): Promise<AuthTokenMetadata> {
+  metadata(
+    channel: RpcChannel,
+    { signal, ...options }: RpcCallOptions,
+  ): Promise<AuthTokenMetadata> {
     if (this.#metadata === undefined) {
+      // Other calls wait for the same login, so this call's signal must not end it.
       const asked = this.#authenticate(channel, options)
       this.#metadata = asked
       asked.catch(() => {
         if (this.#metadata === asked) this.#metadata = undefined
       })
     }
-    return this.#metadata
+    if (signal === undefined) return this.#metadata
+    return unlessAborted(this.#metadata, signal).catch((error: unknown) => {
+      throw signal.aborted ? new RpcError('Canceled', 'context canceled') : error
+    })
   }
 
   /** Whether the call may be retried with a new token. If so, drops the cached token. */

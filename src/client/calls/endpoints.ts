@@ -70,6 +70,7 @@ export class EndpointSelector {
   readonly #deps: EndpointSelectorDeps
   readonly #scheme: EndpointScheme
   #current: number
+  #failure: AbortController | undefined
 
   /** Throws ClientError `badEndpoint`. */
   constructor(urls: readonly string[], deps: EndpointSelectorDeps, scheme: EndpointScheme) {
@@ -90,6 +91,14 @@ export class EndpointSelector {
 
   get several(): boolean {
     return this.all.length > 1
+  }
+
+  /**
+   * Aborts when an endpoint next fails. A watch on a member that hangs is only silent, so a wait
+   * that must be prompt starts again when another call has noticed a failure.
+   */
+  get nextFailure(): AbortSignal {
+    return (this.#failure ??= new AbortController()).signal
   }
 
   /** The best endpoint now. If all are backing off, the one whose backoff ends first. */
@@ -116,6 +125,9 @@ export class EndpointSelector {
     endpoint.lastError = error
     endpoint.restUntil = now + backoffMs(REST, endpoint.failures, random)
     log.debug('endpoint failed', { endpoint: endpoint.url, error: errorText(error) })
+    const failure = this.#failure
+    this.#failure = undefined
+    failure?.abort()
   }
 
   /** Records a call that got a reply. */

@@ -77,7 +77,7 @@ export class LiveCopy<Value> implements Iterable<[string, Value]>, Disposable, A
     this.#copy = new CopiedValues(checkedText(start, 'a prefix'), format)
     this.#clock = deps.caller.clock
     this.#staleAfterMs = checkedDuration(staleAfterMs, 'staleAfterMs', STALE_AFTER_MS_MIN)
-    this.#closed = deps.caller.untilClosed(this.#closing.signal, signal)
+    this.#closed = deps.caller.lifetime.until(this.#closing.signal, signal)
     const onClosed = (): void => {
       this.#staleTimer?.cancel()
       this.#announce([])

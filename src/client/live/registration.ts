@@ -40,7 +40,7 @@ export class Registration implements AsyncDisposable {
     options: RegisterOptions,
   ): Promise<Registration> {
     const registration = new Registration(deps, service, address, options)
-    await registration.#start()
+    await deps.caller.lifetime.track(registration.#start())
     return registration
   }
 
@@ -54,7 +54,7 @@ export class Registration implements AsyncDisposable {
     this.#deps = deps
     this.#value = encodeValue(endpointFormat, this.key, { address, metadata })
     this.#ttl = checkedTtl(ttl)
-    this.#closed = deps.caller.untilClosed(this.#closing.signal, signal)
+    this.#closed = deps.caller.lifetime.until(this.#closing.signal, signal)
   }
 
   /** False while the key is lost or its lease cannot be renewed, and after `close`. */
@@ -73,7 +73,7 @@ export class Registration implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const { clock, defaults } = this.#deps.caller
+    const { clock, defaults, lifetime } = this.#deps.caller
     const end = clock.now() + defaults.timeoutMs
     // The put can be repeated, so a failover need not fail the program's start.
     const retriesOn = (error: unknown): boolean =>
@@ -81,7 +81,7 @@ export class Registration implements AsyncDisposable {
     try {
       const step = { attempt: () => this.#write(), pause: RECIPE_BACKOFF, retriesOn }
       const written = await retry({ clock }, step)
-      this.#running = this.#maintain(written)
+      this.#running = lifetime.track(this.#maintain(written))
     } catch (error) {
       await this.#revoke()
       throw error
@@ -117,11 +117,11 @@ export class Registration implements AsyncDisposable {
     }
   }
 
-  /** Renews the lease, and resolves when the key may be gone. */
+  /** Renews the lease, and resolves when the key may be gone, or an endpoint has failed. */
   async #keep({ lease, revision }: WrittenEndpoint): Promise<void> {
-    const { keys } = this.#deps
+    const { keys, caller } = this.#deps
     const over = new AbortController()
-    const signal = AbortSignal.any([this.#closed, over.signal])
+    const signal = AbortSignal.any([this.#closed, over.signal, caller.endpoints.nextFailure])
     this.#isListed = true
     try {
       const renewal = keys.lease.keepAlive(lease, { signal })

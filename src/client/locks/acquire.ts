@@ -5,7 +5,7 @@ import type { KeyValue } from '../key-value.ts'
 import type { Bytes } from '../keys.ts'
 import { RECIPE_BACKOFF } from '../limits.ts'
 import { waitForDelete } from '../wait-for-delete.ts'
-import { claimAhead, enqueue, heldAt, type WonClaim } from './claim.ts'
+import { claimAhead, enqueue, heldAt, isClaim, type WonClaim } from './claim.ts'
 import { LockError } from './lock-error.ts'
 import { LockSession } from './session.ts'
 
@@ -15,7 +15,8 @@ export interface LockRequest {
   readonly value: Bytes
   readonly ttl: number
   readonly waitMs: number
-  readonly signal: AbortSignal | undefined
+  /** Aborts with the caller's signal, and when the client ends. */
+  readonly signal: AbortSignal
   /** Whether the cluster has answered before, so that silence is no sign of a wrong endpoint. */
   readonly isClusterKnown: boolean
 }
@@ -42,16 +43,16 @@ export async function acquire(deps: RecipeDeps, request: LockRequest): Promise<A
       session = await LockSession.open(deps, name, ttl, signal)
       isClusterKnown = true
       const claim = await waitForTurn(deps, request, session, start + waitMs)
-      if (claim !== undefined && signal?.aborted !== true) return { session, claim }
+      if (claim !== undefined && !signal.aborted) return { session, claim }
       await session.close()
     } catch (error) {
       await session?.close()
       if (!isTransient(error)) throw error
       const isOver = !isClusterKnown || caller.clock.now() >= retryUntil
-      if (isOver && signal?.aborted !== true) throw notTaken(name, error)
+      if (isOver && !signal.aborted) throw notTaken(name, error)
     }
     await caller.pause(backoffMs(RECIPE_BACKOFF, failures, random), signal).catch(() => {
-      const code = caller.closing.aborted ? 'closed' : 'canceled'
+      const code = caller.lifetime.ending.aborted ? 'closed' : 'canceled'
       const why = code === 'closed' ? 'the client is closed' : 'it was canceled'
       throw new ClientError(code, `the wait for ${JSON.stringify(name)} failed: ${why}`)
     })
@@ -66,19 +67,18 @@ async function waitForTurn(
   waitUntil: number,
 ): Promise<WonClaim | undefined> {
   const { name, value } = request
-  const signal = AbortSignal.any([session.ended, ...(request.signal ? [request.signal] : [])])
+  const signal = AbortSignal.any([session.ended, request.signal])
   const { place } = await enqueue(keys, name, session.lease, value, signal)
   for (;;) {
     const { kv, revision } = await claimAhead(keys, name, place, signal)
     if (kv === undefined) break
-    if (kv.lease === 0n) throw notALock(name, kv)
+    if (!isClaim(kv)) throw notALock(name, kv)
     const leftMs = waitUntil - caller.clock.now()
     if (leftMs <= 0) throw new LockError('busy', `the lock ${JSON.stringify(name)} is held`)
     const timeout = new AbortController()
     const timer = leftMs < Infinity ? caller.clock.after(leftMs, () => timeout.abort()) : undefined
-    await waitForDelete(keys, kv.key, revision, AbortSignal.any([signal, timeout.signal])).finally(
-      () => timer?.cancel(),
-    )
+    const interrupted = AbortSignal.any([signal, timeout.signal, caller.endpoints.nextFailure])
+    await waitForDelete(keys, kv.key, revision, interrupted).finally(() => timer?.cancel())
   }
   const wonAt = await heldAt(keys, place, { signal })
   return wonAt !== undefined && session.check() ? { ...place, wonAt } : undefined
@@ -88,7 +88,7 @@ function notALock(name: string, { keyText }: KeyValue): LockError {
   return new LockError(
     'notALock',
     `the lock ${JSON.stringify(name)} would wait forever for the key ${JSON.stringify(keyText)}, ` +
-      'which has no lease; choose a name under which no other keys lie',
+      'which is not a lock; choose a name under which no other keys lie',
   )
 }
 

@@ -76,11 +76,20 @@ export async function release(client: KeyCalls, { key, revision }: Claim): Promi
 export async function* observe(
   client: KeyCalls,
   name: string,
-  signal: AbortSignal = new AbortController().signal,
+  signal: AbortSignal,
 ): AsyncGenerator<KeyValue, void, void> {
+  for await (const kv of followHolder(client, name, signal)) if (kv !== undefined) yield kv
+}
+
+/** Like {@link observe}, and also yields undefined when it finds no holder. */
+export async function* followHolder(
+  client: KeyCalls,
+  name: string,
+  signal: AbortSignal,
+): AsyncGenerator<KeyValue | undefined, void, void> {
   while (!signal.aborted) {
     const { kv, revision } = await holderOf(client, name, { signal })
-    if (kv !== undefined) yield kv
+    yield kv
     const keys = kv === undefined ? prefix(queueOf(name)) : kv.key
     const watch = client.watch(keys, { startRevision: revision + 1, signal })
     try {
@@ -101,6 +110,12 @@ export async function* observe(
 /** Throws TypeError. */
 export function checkClaimName(name: string): void {
   checkedText(name, 'the name of a claim')
+}
+
+/** Whether a key is named after its lease, as every claim is. npm's `etcd3` uses decimal. */
+export function isClaim({ keyText, lease }: KeyValue): boolean {
+  const ids = [BigInt.asUintN(64, lease).toString(16), lease.toString(16), lease.toString()]
+  return lease !== 0n && ids.some((id) => keyText.endsWith(`/${id}`))
 }
 
 /** Creates the key of a lease in the queue for `name`, unless it exists. */

@@ -1,12 +1,13 @@
 import type { RequestOptions } from '../calls/caller.ts'
 import { checkedTtl, checkFunction } from '../checks.ts'
-import { ClientError, isTransient } from '../error.ts'
+import { ClientError, isOutage, isTransient } from '../error.ts'
 import type { RecipeDeps } from '../key-calls.ts'
+import type { KeyValue } from '../key-value.ts'
 import { toBytes, type Bytes } from '../keys.ts'
-import { RECIPE_TTL } from '../limits.ts'
+import { RECIPE_BACKOFF, RECIPE_TTL } from '../limits.ts'
 import { op } from '../op.ts'
 import { acquire, type AcquiredLock } from './acquire.ts'
-import { checkClaimName } from './claim.ts'
+import { checkClaimName, followHolder } from './claim.ts'
 import { LockError } from './lock-error.ts'
 import { hold, type HeldLock } from './lock.ts'
 
@@ -30,28 +31,53 @@ export async function runElected(
   name: string,
   value: Bytes,
   lead: (leadership: Leadership) => unknown,
-  { ttl = RECIPE_TTL, signal }: ElectOptions,
+  { ttl = RECIPE_TTL, signal: given }: ElectOptions,
 ): Promise<void> {
   checkClaimName(name)
   checkFunction(lead, 'the work of a leader')
+  const signal = deps.caller.lifetime.until(given)
   const request = { name, value: toBytes(value, 'value'), ttl: checkedTtl(ttl), signal }
-  const isStopped = (): boolean => signal?.aborted === true || deps.caller.closing.aborted
-  for (let isClusterKnown = false; !isStopped(); isClusterKnown = true) {
+  for (let isClusterKnown = false; !signal.aborted; isClusterKnown = true) {
     let lock: AcquiredLock
     try {
       lock = await acquire(deps, { ...request, waitMs: Infinity, isClusterKnown })
     } catch (error) {
-      if (isStopped() && error instanceof ClientError) return
+      if (signal.aborted && error instanceof ClientError) return
       throw error
     }
     const work = (held: HeldLock): unknown => lead(leadership(deps, lock, held))
     const { outcome, loss } = await hold(deps, lock, work, signal)
+    if (outcome.status === 'fulfilled' && loss === undefined) return
     if (outcome.status === 'rejected') {
       const error: unknown = outcome.reason
-      const wasInterrupted = loss !== undefined || isStopped()
-      if (!wasInterrupted || !isInterruption(error, signal)) throw error
+      const wasAborted = loss !== undefined || signal.aborted
+      if (!isOutage(error) && !(wasAborted && isAbort(error, signal))) throw error
+      await deps.caller.pause(RECIPE_BACKOFF.firstMs, signal).catch(() => undefined)
     }
-    if (loss === undefined) return
+  }
+}
+
+/** Follows the leader through outages, once the cluster has answered. */
+export async function* observeLeader(
+  { keys, caller }: RecipeDeps,
+  name: string,
+  given: AbortSignal | undefined,
+): AsyncGenerator<KeyValue | undefined, void, void> {
+  const signal = caller.lifetime.until(given)
+  /** The revision of the last write of the last leader that was yielded, or 0 for none. */
+  let seen: number | undefined
+  while (!signal.aborted) {
+    try {
+      for await (const leader of followHolder(keys, name, signal)) {
+        const revision = leader?.modRevision ?? 0
+        if (revision !== seen) yield leader
+        seen = revision
+      }
+    } catch (error) {
+      if (signal.aborted && error instanceof ClientError) return
+      if (seen === undefined || !isOutage(error)) throw error
+      await caller.pause(RECIPE_BACKOFF.maxMs, signal).catch(() => undefined)
+    }
   }
 }
 
@@ -65,9 +91,9 @@ function leadership({ keys }: RecipeDeps, { session }: AcquiredLock, lock: HeldL
   return { ...lock, proclaim }
 }
 
-/** Whether an error comes from an aborted signal or an outage, and not from the leader's code. */
-function isInterruption(error: unknown, signal: AbortSignal | undefined): boolean {
-  if (signal?.aborted === true && error === signal.reason) return true
+/** Whether an error is what the abort of the callback's signal causes. */
+function isAbort(error: unknown, callerSignal: AbortSignal): boolean {
+  if (callerSignal.aborted && error === callerSignal.reason) return true
   if (error instanceof LockError) return error.code === 'lost'
   return isTransient(error) || (error instanceof Error && error.name === 'AbortError')
 }

@@ -22,9 +22,9 @@ export interface LockOptions {
 export interface HeldLock {
   /** A fencing token: higher than that of any earlier holder. */
   readonly token: number
-  /** Aborts before the store can give the lock to another holder. */
+  /** Aborts before the store can give the lock to another holder, so also at the release. */
   readonly signal: AbortSignal
-  /** A condition for `txn().if()`, which holds only as long as this callback has the lock. */
+  /** A condition for `txn().if()`, in the lock's namespace. It holds while the lock is held. */
   readonly held: Condition
   /** The holder's key. */
   readonly key: string
@@ -37,10 +37,11 @@ export async function runLocked<Result>(
   deps: RecipeDeps,
   name: string,
   work: (lock: HeldLock) => Result | Promise<Result>,
-  { ttl = RECIPE_TTL, waitMs = Infinity, signal }: LockOptions,
+  { ttl = RECIPE_TTL, waitMs = Infinity, signal: given }: LockOptions,
 ): Promise<Result> {
   checkClaimName(name)
   checkFunction(work, 'the work of a lock')
+  const signal = deps.caller.lifetime.until(given)
   const limits = { ttl: checkedTtl(ttl), waitMs: checkedDuration(waitMs, 'waitMs') }
   const lock = await acquire(deps, { name, value: '', ...limits, signal, isClusterKnown: false })
   const { outcome, loss } = await hold(deps, lock, work, signal)
@@ -63,11 +64,11 @@ export async function hold<Result>(
   deps: RecipeDeps,
   lock: AcquiredLock,
   work: (lock: HeldLock) => Result | Promise<Result>,
-  callerSignal: AbortSignal | undefined,
+  callerSignal: AbortSignal,
 ): Promise<HoldResult<Result>> {
   const { session, claim } = lock
   const { key, revision, wonAt: token } = claim
-  const signal = callerSignal ? AbortSignal.any([session.ended, callerSignal]) : session.ended
+  const signal = AbortSignal.any([session.ended, callerSignal])
   const held = compare.createRevision(key).equals(revision)
   void guardKey(deps, lock)
   try {
@@ -88,7 +89,8 @@ async function guardKey(
   for (let pauseMs = LOCK_WATCH_DELAY_MS; !signal.aborted; pauseMs = RECIPE_BACKOFF.maxMs) {
     try {
       await caller.pause(pauseMs, signal)
-      const isDeleted = await waitForDelete(keys, claim.key, seenAt, signal)
+      const interrupted = AbortSignal.any([signal, caller.endpoints.nextFailure])
+      const isDeleted = await waitForDelete(keys, claim.key, seenAt, interrupted)
       const revision = isDeleted ? undefined : await heldAt(keys, claim, { signal })
       if (revision === undefined) session.lose(KEY_DELETED)
       else seenAt = revision

@@ -1,10 +1,11 @@
 import type { RequestOptions } from '../calls/caller.ts'
 import { checkedText } from '../checks.ts'
 import type { GetOptions, RecipeDeps } from '../key-calls.ts'
-import { prefix } from '../keys.ts'
+import { prefix, toBytes } from '../keys.ts'
 import { readSpan } from '../pages.ts'
 import type { PutOptions } from '../put.ts'
-import { checkFormat, decodeValue, encodeValue, type ValueFormat } from './formats.ts'
+import { checkFormat, decodeValue, encodeValue, values, type ValueFormat } from './formats.ts'
+import { checkRewrite } from './rewrite-check.ts'
 import { transact } from './transaction.ts'
 
 /**
@@ -53,7 +54,8 @@ export class TypedKeys<Value> {
 
   /**
    * Replaces a value by what `change` makes of it, and resolves with the new value. If another
-   * writer comes between, `change` runs again. The key keeps its lease.
+   * writer comes between, `change` runs again. The key keeps its lease. A value that the format
+   * would not write back whole is refused.
    */
   async update(
     name: string,
@@ -64,9 +66,11 @@ export class TypedKeys<Value> {
     return transact(
       this.#deps,
       async (transaction) => {
-        const before = await transaction.get(key, this.#format)
+        const stored = await transaction.get(key, values.bytes)
+        const before = stored && decodeValue(this.#format, { key: toBytes(key), value: stored })
+        if (stored !== undefined) checkRewrite(key, stored, this.#format.encode(before as Value))
         const after = await change(before)
-        transaction.put(key, this.#encode(key, after), { ignoreLease: before !== undefined })
+        transaction.put(key, this.#encode(key, after), { ignoreLease: stored !== undefined })
         return after
       },
       options,

@@ -41,7 +41,7 @@ export function validate<Value>(validator: Validator<Value>, json: unknown): Val
   }
   const value = synchronous(validator(json))
   // The answer of a type guard or an assertion would otherwise take the place of the value.
-  if (value === undefined || (typeof value === 'boolean' && typeof json !== 'boolean')) {
+  if (value === undefined || (typeof value === 'boolean' && value !== json)) {
     throw new TypeError(
       `the validator returned ${String(value)}; it must return the value or throw`,
     )

@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
-import { observe, op, prefix, type Client } from '../../../src/client/index.ts'
-import { freePort } from '../../../src/os/index.ts'
+import { ClientError, op, prefix, type Client } from '../../../src/client/index.ts'
+import { freePort, realRandom } from '../../../src/os/index.ts'
+import { connect as patientChannel } from '../../harness/store/connect.ts'
 import { startStore } from '../../harness/store/test-store.ts'
 import { until } from '../../harness/until.ts'
 import { clientOf, neverRuns, onBothStores } from './stores.ts'
@@ -117,6 +118,8 @@ void test('locks and elections', (t) =>
         code: 'notALock',
         message: /config\/colour/,
       })
+      await using _ = await client.register('api', 'a:1')
+      await t.rejects(client.elect('api', '', neverRuns), { code: 'notALock' })
       await t.rejects(client.lock(5 as never, neverRuns), TypeError)
       await t.rejects(client.lock('a', { ttl: 5 } as never), TypeError)
       await t.rejects(client.lock('a', neverRuns, { ttl: 0.5 }), RangeError)
@@ -125,12 +128,40 @@ void test('locks and elections', (t) =>
       t.equal(await queueLength(client, 'config'), 1)
     },
 
+    'a leader whose call meets an outage campaigns again': async (t, client) => {
+      let terms = 0
+      await client.elect('outage', '', () => {
+        if (++terms === 1) throw new ClientError('unknownOutcome', 'no reply arrived')
+      })
+      t.equal(terms, 2)
+    },
+
+    "a client's orderly end takes its locks and endpoints with it": async (t, client, url) => {
+      const stop = new AbortController()
+      const own = clientOf(t, { endpoints: [url], signal: stop.signal }).namespace('ending/')
+      await own.register('api', 'a:1', LONG)
+      const leading = own.elect('vote', '', ({ signal }) => wait(600_000, 0, { signal }), LONG)
+      await until('it leads', () => own.leader('vote'))
+      const waiting = t.rejects(own.lock('vote', neverRuns, LONG), { code: 'closed' })
+      await until('both queue', async () => (await queueLength(client, 'ending/vote')) === 2)
+      stop.abort()
+      await Promise.all([leading, waiting])
+      await until(
+        'all is gone before its TTL',
+        async () => (await queueLength(client, 'ending')) === 0,
+        30_000,
+      )
+    },
+
     'a leader proclaims, leads again after a loss, and resigns': async (t, client) => {
       const stop = new AbortController()
       const seen: string[] = []
       const observing = (async () => {
-        for await (const leader of observe(client, 'vote', stop.signal)) seen.push(leader.valueText)
+        for await (const leader of client.observe('vote', { signal: stop.signal })) {
+          seen.push(leader?.valueText ?? 'nobody')
+        }
       })()
+      await until('nobody leads', () => seen[0] === 'nobody')
       const tokens: number[] = []
       const first = client.elect(
         'vote',
@@ -173,16 +204,12 @@ void test('a lock outlasts a killed leader, and is given up without a majority',
   const store = await startStore(t, 3)
   const client = clientOf(t, { endpoints: store.processes.members.map(({ url }) => url) })
   let waiter: Promise<string> | undefined
-  await client.lock(
-    'job',
-    async ({ signal }) => {
-      waiter = client.lock('job', () => 'next', { ttl: 15 })
-      await store.member(await store.leader()).end('SIGKILL')
-      // Longer than the trusted time, so that the new leader must have renewed the lease.
-      await wait(11_000, undefined, { signal })
-    },
-    { ttl: 15 },
-  )
+  await client.lock('job', async ({ signal }) => {
+    waiter = client.lock('job', () => 'next')
+    await store.member(await store.leader()).end('SIGKILL')
+    // Longer than the trusted time, so that the new leader must have renewed the lease.
+    await wait(8000, undefined, { signal })
+  })
   t.equal(await waiter, 'next')
 
   const cutOff = client.lock(
@@ -195,4 +222,27 @@ void test('a lock outlasts a killed leader, and is given up without a majority',
     { ttl: 3 },
   )
   await t.rejects(cutOff, { code: 'lost', message: /not renewed in time/ })
+})
+
+void test('a waiter whose member hangs moves its watch with its renewals', async (t) => {
+  const store = await startStore(t, 3)
+  const leader = await store.leader()
+  const hanging = store.member((leader + 1) % 3)
+  const holder = clientOf(t, { endpoints: [store.member(leader).url] })
+  // The waiter begins at the first endpoint, and without pings its watch would stay there forever.
+  const waiter = clientOf(t, {
+    endpoints: [hanging.url, store.member(leader).url],
+    random: { ...realRandom(), below: () => 0 },
+    openChannel: (url) => patientChannel(url),
+  })
+  const { turn } = await holder.lock('job', async () => {
+    const waiting = waiter.lock('job', () => 'mine', { waitMs: 60_000 })
+    await until('it queues', async () => (await queueLength(holder, 'job')) === 2)
+    await wait(500)
+    process.kill(hanging.pid, 'SIGSTOP')
+    return { turn: waiting }
+  })
+  const outcome = await Promise.race([turn, wait(40_000, 'too late', { ref: false })])
+  process.kill(hanging.pid, 'SIGCONT')
+  t.equal(outcome, 'mine')
 })

@@ -22,18 +22,28 @@ export async function startMember(t: Test, kind = 'keelson', ...flags: string[])
   return (await startLoneMember(t, kind, temporaryDir(t), await freeAddress(), flags)).url
 }
 
-/** Runs the same subtests against Keelson and against etcd, since the client serves both. */
-export async function onBothStores(
+/** Runs a test against a member of Keelson and one of etcd, since the client serves both. */
+export async function onEachStore(
   t: Test,
-  tests: Readonly<Record<string, (t: Test, client: Client, url: string) => Promise<void>>>,
+  flags: readonly string[],
+  run: (t: Test, url: string) => Promise<void>,
 ): Promise<void> {
   for (const kind of ['keelson', 'etcd-3.7']) {
     const isMissing = kind !== 'keelson' && etcd(kind) === undefined
     await t.test(kind, { skip: isMissing && 'etcd-3.7 is not on PATH' }, async (t) => {
-      const url = await startMember(t, kind)
-      for (const [name, run] of Object.entries(tests)) {
-        await t.test(name, (t) => run(t, clientOf(t, { endpoints: [url] }), url))
-      }
+      await run(t, await startMember(t, kind, ...flags))
     })
   }
+}
+
+/** Runs these subtests on each store, each with a client of its own. */
+export function onBothStores(
+  t: Test,
+  tests: Readonly<Record<string, (t: Test, client: Client, url: string) => Promise<void>>>,
+): Promise<void> {
+  return onEachStore(t, [], async (t, url) => {
+    for (const [name, run] of Object.entries(tests)) {
+      await t.test(name, (t) => run(t, clientOf(t, { endpoints: [url] }), url))
+    }
+  })
 }

@@ -1,5 +1,7 @@
 import { inspect } from 'node:util'
+import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
+import { z } from 'zod'
 import {
   between,
   claim,
@@ -11,8 +13,10 @@ import {
   prefix,
   values,
 } from '../../../src/client/index.ts'
+import { http2Engine } from '../../../src/rpc/http2/index.ts'
+import type { RpcChannel } from '../../../src/rpc/index.ts'
 import { until } from '../../harness/until.ts'
-import { clientOf, neverRuns, onBothStores, startMember } from './stores.ts'
+import { clientOf, neverRuns, onBothStores, onEachStore, startMember } from './stores.ts'
 
 function parseUser(json: unknown): { name: string } {
   const { name } = json as { name?: unknown }
@@ -57,6 +61,24 @@ void test('typed values, namespaces and transactions', (t) =>
       const names = Array.from({ length: 30 }, (_, at) => `u${10 + at}`)
       await Promise.all(names.map((name) => users.put(name, { name })))
       t.strictSame([...(await users.getAll()).keys()], ['ada', ...names], 'over several pages')
+    },
+
+    'an update does not lose what its validator does not know': async (t, client) => {
+      const stored = '{"n":1,"added":{"email":"a@b"}}'
+      await client.put('old/a', stored)
+      const update = (schema: z.ZodType<{ n: number }>) =>
+        client.typed('old/', values.json(schema)).update('a', (value) => ({ ...value, n: 2 }))
+      await t.rejects(
+        update(z.object({ n: z.number() })),
+        /"old\/a".*drops or changes the field "added"/,
+      )
+      await t.rejects(
+        update(z.looseObject({ n: z.number().transform((n) => n * 1000) })),
+        /field "n"/,
+      )
+      t.equal((await client.get('old/a'))?.valueText, stored)
+      await update(z.looseObject({ n: z.number(), size: z.number().default(3) }))
+      t.strictSame((await client.get('old/a'))?.json(), { n: 2, size: 3, added: { email: 'a@b' } })
     },
 
     'concurrent updates are all counted, and keep the lease': async (t, client) => {
@@ -138,7 +160,9 @@ void test('typed values, namespaces and transactions', (t) =>
           kvs.map((kv) => kv.keyText),
           ['a', 'sub/b'],
         )
-        for await (const page of pages(app, span, revision)) t.equal(page.length, 2)
+        const paged = []
+        for await (const page of pages(app, span, revision)) paged.push(...page)
+        t.equal(paged.length, 2)
       }
       t.strictSame((await app.lease.timeToLive(id, { keys: true })).keyTexts, ['a'])
 
@@ -229,3 +253,36 @@ void test('users and roles are managed, and a user of one prefix has every recip
   t.strictSame([await auth.users(), await auth.roles()], [['app', 'root'], ['root']])
   await until('the copy recovers', () => !all.isStale)
 })
+
+void test('a login is shared, outlives an aborted call, and is renewed for a watch', (t) =>
+  onEachStore(t, ['--bcrypt-cost=4', '--auth-token-ttl=2'], async (t, url) => {
+    const login = { user: 'root', password: 'secret' }
+    const { auth } = clientOf(t, { endpoints: [url] })
+    await auth.addUser(login.user, login.password)
+    await auth.addRole('root')
+    await auth.grantRole('root', 'root')
+    await auth.enable()
+
+    const stop = new AbortController()
+    let logins = 0
+    const openChannel = (): RpcChannel => {
+      const channel = http2Engine.connect(url)
+      return {
+        unary: (method, request, options) => {
+          if (method.name === 'Authenticate' && ++logins === 1) setImmediate(() => stop.abort())
+          return channel.unary(method, request, options)
+        },
+        stream: (method, options) => channel.stream(method, options),
+        close: () => channel.close(),
+      }
+    }
+    const client = clientOf(t, { endpoints: [url], login, openChannel })
+    const aborted = t.rejects(client.put('a', '', { signal: stop.signal }), { code: 'canceled' })
+    await Promise.all([aborted, client.put('b', '')])
+    await Promise.all(Array.from({ length: 12 }, () => client.lock('job', () => {}, { ttl: 60 })))
+    t.ok(logins < 4, `twelve locks need no login each: ${logins} in all`)
+
+    await wait(4000)
+    using watch = client.watch('b')
+    t.ok(await watch.started, 'a watch starts although the token has expired')
+  }))

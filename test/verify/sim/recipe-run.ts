@@ -161,6 +161,8 @@ export class RecipeRun {
       const isInterrupted = this.#stop.signal.aborted
       this.#expect(isInterrupted || !wasOverlapped, 'a call that succeeds had the lock to itself')
     } catch (error) {
+      const gaveUp = error instanceof ClientError && error.code === 'unavailable'
+      this.#expect(!gaveUp || /the grant/.test(error.message), 'a waiter outlasts outages')
       if (!(error instanceof LockError && error.code === 'lost')) throw error
       this.reached.losses += 1
     }
@@ -196,15 +198,16 @@ export class RecipeRun {
     const first = random.below(ACCOUNTS.length)
     const from = `bank/${ACCOUNTS[first]}`
     const to = `bank/${ACCOUNTS[(first + 1) % ACCOUNTS.length]}`
-    await client.transact(async (tx) => {
+    const hasMoved = await client.transact(async (tx) => {
       const [has = 0, gets = 0] = await Promise.all([from, to].map((k) => tx.get(k, values.number)))
-      if (has === 0) return
+      if (has === 0) return false
       const amount = 1 + random.below(has)
       if (amount === has) tx.delete(from)
       else tx.put(from, String(has - amount))
       tx.put(to, String(gets + amount))
-      this.reached.transfers += 1
+      return true
     })
+    if (hasMoved) this.reached.transfers += 1
     const { revision } = await client.range('bank/', { countOnly: true })
     this.#acknowledged.push({ time: this.#clock.now(), revision })
   }
