@@ -140,6 +140,8 @@ export interface Member {
   ): Promise<Encodable<LeaseTimeToLiveResponse>>
   /** All members, sorted by id. */
   members(): readonly MemberRecord[]
+  /** Whether the cluster has never had another member. */
+  hasAlwaysBeenAlone(): boolean
   /**
    * Changes the membership through the leader, and resolves once this member shows the change.
    * Fails with a MembershipError, or a NetworkError that carries its code.

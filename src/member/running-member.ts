@@ -216,6 +216,11 @@ export class RunningMember implements Member {
     return this.#storage.machine.cluster.members()
   }
 
+  hasAlwaysBeenAlone(): boolean {
+    const { cluster } = this.#storage.machine
+    return cluster.members().length === 1 && cluster.removed().length === 0
+  }
+
   changeMembers(request: MembershipRequest, signal: AbortSignal): Promise<MembersChanged> {
     return this.membership.change(request, signal)
   }

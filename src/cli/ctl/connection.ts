@@ -104,8 +104,8 @@ export async function readTls(target: CtlTlsFlags): Promise<RpcClientTls | undef
     const read = await readClientFiles(files)
     return { ...read, ...(insecureSkipTlsVerify && { trustsAnybody: true }) }
   } catch (error) {
-    const paths = named.map(([, path]) => path).join(', ')
-    const hint = `The TLS flags take PEM files: a CA, a certificate and its key. Check ${paths}.`
+    // The hint does not repeat the values: one of them may be the text of a key.
+    const hint = 'The TLS flags take the paths of PEM files: a CA, a certificate and its key.'
     throw new CtlError('badArguments', faultText(error), { cause: error, hint })
   }
 }

@@ -89,6 +89,10 @@ export class EndpointSelector {
     return known ?? new ClientEndpoint(full, this.#deps.openChannel)
   }
 
+  get log(): Log {
+    return this.#deps.log
+  }
+
   get several(): boolean {
     return this.all.length > 1
   }

@@ -93,7 +93,7 @@ export class Registration implements AsyncDisposable {
     let written: WrittenEndpoint | undefined = first
     for (let failures = 0; !this.#closed.aborted; written = undefined) {
       try {
-        await this.#keep(written ?? (await this.#write()))
+        await this.#keep(written ?? (await this.#find()) ?? (await this.#write()))
         failures = 0
       } catch (error) {
         ignoreClientError(error)
@@ -117,20 +117,37 @@ export class Registration implements AsyncDisposable {
     }
   }
 
-  /** Renews the lease, and resolves when the key may be gone, or an endpoint has failed. */
+  /** The key, if it still has the lease. A full store would refuse to write it again. */
+  async #find(): Promise<WrittenEndpoint | undefined> {
+    const reading = this.#deps.keys.range(this.key, { signal: this.#closed })
+    const { kvs: [kv] = [], revision = 0 } = (await reading.catch(ignoreClientError)) ?? {}
+    return kv !== undefined && kv.lease === this.#lease ? { lease: kv.lease, revision } : undefined
+  }
+
+  /** Renews the lease, and resolves when the key may be gone. */
   async #keep({ lease, revision }: WrittenEndpoint): Promise<void> {
-    const { keys, caller } = this.#deps
+    const { keys } = this.#deps
     const over = new AbortController()
-    const signal = AbortSignal.any([this.#closed, over.signal, caller.endpoints.nextFailure])
+    const signal = AbortSignal.any([this.#closed, over.signal])
     this.#isListed = true
     try {
       const renewal = keys.lease.keepAlive(lease, { signal })
       // A user who may only write is refused the watch, and relies on the renewals.
-      const deletion = waitForDelete(keys, this.key, revision, signal).catch(() => renewal.ended)
+      const deletion = this.#untilDeleted(revision, signal).catch(() => renewal.ended)
       await Promise.race([renewal.ended, deletion])
     } finally {
       this.#isListed = false
       over.abort()
+    }
+  }
+
+  /** Also resolves if a compaction hides whether the key was deleted. */
+  async #untilDeleted(revision: number, signal: AbortSignal): Promise<void> {
+    const { keys, caller } = this.#deps
+    while (!signal.aborted) {
+      const interrupted = AbortSignal.any([signal, caller.endpoints.nextFailure])
+      if ((await waitForDelete(keys, this.key, revision, interrupted)) || !interrupted.aborted)
+        return
     }
   }
 

@@ -1,3 +1,4 @@
+import { backoffMs, errorText } from '../../base/index.ts'
 import type { RequestOptions } from '../calls/caller.ts'
 import { checkedTtl, checkFunction } from '../checks.ts'
 import { ClientError, isOutage, isTransient } from '../error.ts'
@@ -37,7 +38,8 @@ export async function runElected(
   checkFunction(lead, 'the work of a leader')
   const signal = deps.caller.lifetime.until(given)
   const request = { name, value: toBytes(value, 'value'), ttl: checkedTtl(ttl), signal }
-  for (let isClusterKnown = false; !signal.aborted; isClusterKnown = true) {
+  for (let campaigns = 1; !signal.aborted; campaigns++) {
+    const isClusterKnown = campaigns > 1
     let lock: AcquiredLock
     try {
       lock = await acquire(deps, { ...request, waitMs: Infinity, isClusterKnown })
@@ -52,7 +54,10 @@ export async function runElected(
       const error: unknown = outcome.reason
       const wasAborted = loss !== undefined || signal.aborted
       if (!isOutage(error) && !(wasAborted && isAbort(error, signal))) throw error
-      await deps.caller.pause(RECIPE_BACKOFF.firstMs, signal).catch(() => undefined)
+      if (signal.aborted) return
+      deps.caller.endpoints.log.warn('a leader was interrupted', { name, error: errorText(error) })
+      const pauseMs = backoffMs(RECIPE_BACKOFF, campaigns, deps.random)
+      await deps.caller.pause(pauseMs, signal).catch(() => undefined)
     }
   }
 }

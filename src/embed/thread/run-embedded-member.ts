@@ -51,6 +51,14 @@ async function runUntil(
             const text = 'holds a member of a cluster, so it needs the option cluster or peerUrl'
             throw new UsageError(`${flags.dataDir} ${text}`)
           }
+          // The other copies would form a second store, and each store would grant the same locks.
+          if (namesSeveral(flags.initialCluster) && member.hasAlwaysBeenAlone()) {
+            throw new UsageError(
+              `${flags.dataDir} holds a store of one member, and cluster cannot add others to it: ` +
+                'start it with peerUrl instead, call membership.add, and start each new copy ' +
+                'with join and an empty directory',
+            )
+          }
           return connections.serve(api)
         },
       },
@@ -59,6 +67,11 @@ async function runUntil(
     stopping,
   )
   if ('error' in ending) throw ending.error
+}
+
+/** Whether a value of `--initial-cluster` has several names. One name may have several URLs. */
+function namesSeveral(initialCluster: string): boolean {
+  return new Set(initialCluster.split(',').map((member) => member.split('=')[0])).size > 1
 }
 
 function report(message: MemberThreadReport): void {

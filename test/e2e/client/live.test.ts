@@ -1,6 +1,7 @@
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { setTimeout as wait } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { test, type Test } from 'tap'
 import { op, prefix, values, type LiveChange } from '../../../src/client/index.ts'
@@ -129,3 +130,23 @@ void test('a copy and an endpoint survive a restore', (t) => checkRestore(t))
 
 void test('they also survive a restore that takes the revision back', (t) =>
   checkRestore(t, '--bump-revision=0'))
+
+void test('an endpoint outlasts a restart of a store that is full', async (t) => {
+  const dir = temporaryDir(t)
+  const address = await freeAddress()
+  const start = () => startLoneMember(t, 'keelson', dir, address, ['--quota-backend-bytes=2000000'])
+  const { url, program } = await start()
+  const client = clientOf(t, { endpoints: [url] })
+  await using registration = await client.register('api', 'a:1', { ttl: 8 })
+  await until('the store is full', () =>
+    client.put('big', new Uint8Array(600_000)).then(
+      () => false,
+      () => true,
+    ),
+  )
+  await program.end('SIGKILL')
+  await start()
+  await wait(12_000)
+  await t.rejects(client.put('small', ''), /space exceeded/)
+  t.strictSame([(await client.getPrefix('api/')).count, registration.isListed], [1, true])
+})

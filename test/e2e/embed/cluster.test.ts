@@ -154,10 +154,18 @@ void test('a lone member gets a peer URL, and grows into a cluster', async (t) =
   const lone = await embedIn(t, { dataDir: a.dataDir })
   await lone.put('key', 'value')
   await lone.close()
+  const refused = { code: 'badOption', message: /store of one member.*membership\.add/ }
+  await t.rejects(embed(a), refused, 'the option cluster alone would make two stores')
 
   const first = await embedIn(t, { dataDir: a.dataDir, peerUrl: urlOfA })
   for (const { id } of await first.members()) await first.membership.update(id, [urlOfA])
   await first.membership.add([urlOfB])
   const second = await embedIn(t, { ...b, cluster: { default: urlOfA, b: urlOfB }, join: true })
   t.equal((await second.get('key'))?.valueText, 'value')
+
+  const { memberId } = await second.status(second.endpoints.join())
+  await eventually('the second member is removed', () => first.membership.remove(memberId))
+  await first.close()
+  const shrunk = await embedIn(t, { dataDir: a.dataDir, cluster: { default: urlOfA, b: urlOfB } })
+  t.equal((await shrunk.members()).length, 1, 'a cluster that has shrunk keeps its options')
 })

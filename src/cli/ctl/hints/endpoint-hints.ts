@@ -62,11 +62,15 @@ function stateHint(
     case 'badServerCertificate':
       return `At ${url}, ${detail}. Check the member's --cert-file, and this host's clock.`
     case 'wantsCertificate':
-      return `${url} requires a client certificate. Pass ${cert} FILE and ${flagPrefix}key FILE.`
+      return (
+        `${url} closes the connection after TLS has begun. A member does so if it requires a ` +
+        `client certificate: pass ${cert} FILE and ${flagPrefix}key FILE.`
+      )
     case 'refusesCertificate':
       return (
-        `${url} refuses the client certificate in ${cert}. It must be valid now, and be from ` +
-        "the member's --trusted-ca-file. The member's log has the reason."
+        `${url} closes the connection after TLS has begun. A member does so if it refuses the ` +
+        `client certificate in ${cert}, which must be valid now, and be from the member's ` +
+        "--trusted-ca-file. The member's log has the reason."
       )
     case 'otherService':
       return (

@@ -21,8 +21,8 @@ const HINTS: ReadonlyMap<string, string> = new Map(
       '--from-backup in keelson get --help.',
     'mvcc: required revision is a future revision': 'keelson status shows the current revision.',
     'mvcc: database space exceeded':
-      'The store has reached its --quota-backend-bytes. Delete keys, and then run keelson ' +
-      'compaction REVISION, keelson defrag --cluster and keelson alarm disarm.',
+      'The store has reached its --quota-backend-bytes, a prefix its --prefix-quota, or a disk ' +
+      'is nearly full. Before you delete anything, see keelson status and keelson alarm list.',
     'request is too large':
       "The request exceeds the members' --max-request-bytes. Split it, or raise that flag.",
     'too many operations in txn request':

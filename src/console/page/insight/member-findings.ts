@@ -28,11 +28,16 @@ export function useMemberFindings(
   return shown.current
 }
 
-/** The survey with the current findings about the members first, in place of its own. */
+/**
+ * The survey with the current findings about the members first, in place of its own. Members can
+ * look healthy and still fail a read, so a survey since their last change keeps what it has found.
+ */
 export function withMemberFindings(
   survey: ConsoleWhyAllReport,
   current: readonly ConsoleWhyFinding[],
+  isSurveyCurrent: boolean,
 ): ConsoleWhyAllReport {
+  if (isSurveyCurrent && current.length === 0) return survey
   const others = survey.findings.filter(({ code }) => !CODES.has(code))
   return { ...survey, findings: [...current, ...others] }
 }

@@ -1,5 +1,5 @@
 import { effect, signal } from '@preact/signals'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import type { ConsoleWhyAllReport, ConsoleWhyFinding } from '../../protocol/index.ts'
 import {
@@ -64,6 +64,7 @@ export function useSurvey(): ConsoleDiagnosisState {
   const symptoms = useRef<string | undefined>(undefined)
   const members = valueOf(useMemberHealth())
   const ofMembers = useMemberFindings(members)
+  const membersChangedAt = useMemo(() => Date.now(), [members])
   symptoms.current = useSymptoms(members ?? []) ?? latest.value?.symptoms
   const repeat = (): void => void run(symptoms.current ?? '')
   useEffect(() => {
@@ -75,10 +76,11 @@ export function useSurvey(): ConsoleDiagnosisState {
   }, [])
   const result = latest.value
   const data = result?.data ?? LOADING
+  const isCurrent = (result?.began ?? 0) >= membersChangedAt
   return {
     data:
       data.state === 'ready' && ofMembers !== undefined
-        ? { ...data, value: withMemberFindings(data.value, ofMembers) }
+        ? { ...data, value: withMemberFindings(data.value, ofMembers, isCurrent) }
         : data,
     ofMembers: ofMembers ?? [],
     time: result?.began,

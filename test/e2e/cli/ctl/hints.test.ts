@@ -120,7 +120,7 @@ void test('ctl names the side of TLS that is wrong', async (t) => {
   await expectHint(t, url.replace('https:', 'http:'), [], new RegExp(`expects TLS. Use ${url}`))
   await expectHint(t, url, [], /from an unknown CA. Pass that CA with --cacert/)
   await expectHint(t, url, [`--cacert=${other.caFile}`], /is not from the CA in --cacert/)
-  await expectHint(t, url, [ca], /requires a client certificate. Pass --cert FILE and --key/)
+  await expectHint(t, url, [ca], /requires a client certificate: pass --cert FILE and --key/)
   await expectHint(t, url, [ca, ...as(other.client)], /refuses the client certificate/)
   const misnamed = await serve(await own.sign({ hosts: ['other.test'] }))
   await expectHint(t, misnamed, [ca], /not valid for 127.0.0.1 .*other.test.* Use one of these/)
