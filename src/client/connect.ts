@@ -5,6 +5,7 @@ import { realClock, realRandom } from '../os/real/index.ts'
 import { Http2Channel } from '../rpc/http2/client/index.ts'
 import type { RpcClientTls } from '../rpc/calls/index.ts'
 import { RetryingCaller } from './calls/caller.ts'
+import { checkedText, refuseOption } from './checks.ts'
 import { Client } from './client.ts'
 import { Credentials, type Login } from './calls/credentials.ts'
 import { EndpointSelector, type OpenChannel } from './calls/endpoints.ts'
@@ -71,7 +72,14 @@ export function connect(options: ClientOptions): Client {
   return client
 }
 
-function checkOptions({ endpoints, tls, openChannel }: ClientOptions): void {
+function checkOptions(options: ClientOptions): void {
+  const { endpoints, tls, openChannel, login } = options
+  refuseOption(options, 'auth', 'pass login: { user, password }')
+  refuseOption(options, 'credentials', 'pass tls: { ca, cert, key }')
+  if (login !== undefined && !('token' in login)) {
+    checkedText(login.user, 'login.user')
+    checkedText(login.password, 'login.password')
+  }
   if (!Array.isArray(endpoints)) {
     throw new TypeError("endpoints must be an array, such as ['127.0.0.1:2379']")
   }

@@ -3,7 +3,7 @@ import type { WatchResponse } from '../proto/index.ts'
 import type { RequestOptions, RetryingCaller } from './calls/caller.ts'
 import { callDelete, type DeleteOptions, type DeleteResult } from './delete.ts'
 import type { KeyValue } from './key-value.ts'
-import { prefix, type Bytes, type Keys } from './keys.ts'
+import { prefix, toBytes, type Bytes, type Keys } from './keys.ts'
 import { LeaseClient } from './lease.ts'
 import { callPut, type PutOptions, type PutResult } from './put.ts'
 import { callRange, type RangeCallOptions, type RangeOptions, type RangeResult } from './range.ts'
@@ -34,7 +34,7 @@ export class KeyCalls {
 
   /** Reads one key. Resolves with undefined if it does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
-    const { kvs } = await callRange(this.#caller, key, options)
+    const { kvs } = await callRange(this.#caller, toBytes(key), options)
     return kvs[0]
   }
 

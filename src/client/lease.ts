@@ -69,8 +69,8 @@ export class LeaseClient {
   }
 
   /** Revokes a lease. Its keys are deleted in one revision. */
-  async revoke(id: bigint, options: RequestOptions = {}): Promise<void> {
-    checkedId(id, 'lease')
+  async revoke(given: bigint, options: RequestOptions = {}): Promise<void> {
+    const id = checkedId(given, 'lease')
     const plan = { ...options, name: 'the revoke', kind: 'repeatable' } as const
     await this.#caller.run(plan, async (channel, call, again) => {
       try {
@@ -83,10 +83,10 @@ export class LeaseClient {
   }
 
   async timeToLive(
-    id: bigint,
+    given: bigint,
     options: RequestOptions & { readonly keys?: boolean | undefined } = {},
   ): Promise<LeaseState> {
-    checkedId(id, 'lease')
+    const id = checkedId(given, 'lease')
     const { keys, ...rest } = options
     const plan = { ...rest, name: 'the lease lookup', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
@@ -112,8 +112,8 @@ export class LeaseClient {
   }
 
   /** Like `renew`, but resolves with the raw response. */
-  async renewal(id: bigint, options: LeaseRenewOptions = {}): Promise<LeaseKeepAliveResponse> {
-    checkedId(id, 'lease')
+  async renewal(given: bigint, options: LeaseRenewOptions = {}): Promise<LeaseKeepAliveResponse> {
+    const id = checkedId(given, 'lease')
     // A renewal is retried like a read: repeating it is harmless.
     const plan = { ...options, name: 'the renewal', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {

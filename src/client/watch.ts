@@ -1,3 +1,4 @@
+import { errorText, type Timer } from '../base/index.ts'
 import {
   FilterType,
   method,
@@ -10,6 +11,7 @@ import { RpcError, type ClientStream } from '../rpc/calls/index.ts'
 import type { RetryingCaller } from './calls/caller.ts'
 import { isOvertaken } from './calls/credentials.ts'
 import type { ClientEndpoint } from './calls/endpoints.ts'
+import { refuseOption } from './checks.ts'
 import { ClientError, CompactedError } from './error.ts'
 import { toSpan, type Keys } from './keys.ts'
 import type { WatchMessage } from './revision-batches.ts'
@@ -31,6 +33,8 @@ export interface WatchOptions {
   readonly withoutDeletes?: boolean | undefined
   /** Also deliver periodic progress messages while there are no events. */
   readonly progress?: boolean | undefined
+  /** The watch fails with `unavailable` unless a member accepts it in this time. Default: never. */
+  readonly timeoutMs?: number | undefined
   /** Closes the watch. */
   readonly signal?: AbortSignal | undefined
 }
@@ -57,6 +61,7 @@ export class Watch<Message = WatchMessage>
   #resolveStarted: (revision: number) => void = () => {}
   #rejectStarted: (error: unknown) => void = () => {}
   #stream: ClientStream<WatchRequest, WatchResponse> | undefined
+  #startLimit: Timer | undefined
   #closed = false
   /**
    * A login is slow, so the first stream tries the client's token. All later ones log in again,
@@ -125,7 +130,15 @@ export class Watch<Message = WatchMessage>
   }
 
   async *#run(): AsyncGenerator<Message, void, void> {
-    const { endpoints } = this.#caller
+    const { endpoints, clock } = this.#caller
+    const { timeoutMs } = this.#options
+    let lastFailure = ''
+    let isLate = false
+    const giveUp = (): void => {
+      isLate = !this.#closed
+      this.close()
+    }
+    if (timeoutMs !== undefined) this.#startLimit = clock.after(timeoutMs, giveUp)
     try {
       while (!this.#closed) {
         const { endpoint, waitMs } = endpoints.choose()
@@ -144,14 +157,18 @@ export class Watch<Message = WatchMessage>
           if (this.#closed) break
           if (usesOldToken && error instanceof RpcError && judge(error) === 'refused') continue
           this.#check(error)
+          lastFailure = ` (${endpoint.url}: ${errorText(error)})`
           endpoints.failed(endpoint, error)
         }
       }
+      if (isLate)
+        throw new ClientError('unavailable', `no endpoint accepts the watch${lastFailure}`)
       this.#rejectStarted(new ClientError('closed', 'the watch is closed'))
     } catch (error) {
       this.#rejectStarted(error)
       throw error
     } finally {
+      this.#startLimit?.cancel()
       for (const signal of this.#signals()) signal.removeEventListener('abort', this.#onAbort)
     }
   }
@@ -205,6 +222,7 @@ export class Watch<Message = WatchMessage>
   }
 
   #created(endpoint: ClientEndpoint, response: WatchResponse): void {
+    this.#startLimit?.cancel()
     this.#caller.endpoints.worked(endpoint)
     if (this.#reader.next === 0) this.#reader.next = (response.header?.revision ?? 0) + 1
     this.#resolveStarted(this.#reader.next)
@@ -223,6 +241,7 @@ export class Watch<Message = WatchMessage>
 }
 
 function createRequest(keys: Keys, options: WatchOptions): Init<WatchCreateRequest> {
+  refuseOption(options, 'prefix', "pass prefix('a/') as the key")
   const filters = [
     ...(options.withoutPuts === true ? [FilterType.NOPUT] : []),
     ...(options.withoutDeletes === true ? [FilterType.NODELETE] : []),

@@ -54,7 +54,12 @@ async function targetFlags(args: readonly string[]): Promise<readonly string[]> 
   if (endpoints.length + ofMachine.length === 0) noteStoppedUp()
   if (endpoints.length === 0) return ofMachine
   const ofUp = `--endpoints=${PER_ENDPOINT.includes(command) ? endpoints[0] : endpoints.join()}`
-  if (ofMachine.length === 0) return [ofUp]
+  if (ofMachine.length === 0) {
+    if (command === 'endpoint' && !rest.some((arg) => arg.startsWith('--cluster'))) {
+      console.error(`Hint: This asks only ${endpoints[0]}. Add --cluster to ask every member.`)
+    }
+    return [ofUp]
+  }
   const { ambiguity } = await import('../../admin/target/choice.ts')
   throw ambiguity([
     [[ofUp], 'the cluster of keelson up'],

@@ -95,6 +95,8 @@ export class RetryingCaller {
   /** Resolves with the first reply. Rejects only with a {@link ClientError}. */
   async run<T>(plan: ClientCallRetrySpec, attempt: ClientCallAttempt<T>): Promise<T> {
     const end = this.clock.now() + (plan.timeoutMs ?? this.defaults.timeoutMs)
+    // No comparison with NaN holds, so such a call would be retried forever.
+    if (Number.isNaN(end)) throw new TypeError('timeoutMs must be a number')
     const call = new ClientCallRetryState(plan)
     for (;;) {
       const { endpoint, waitMs } = this.endpoints.choose()
@@ -261,6 +263,13 @@ interface FailedCallAttempt {
   readonly error: RpcError
 }
 
+/** A member with TLS closes a plain connection before its first frame, and gives no reason. */
+function mayWantTls({ endpoint, error }: FailedCallAttempt): boolean {
+  const isClosedAtOnce =
+    error.neverSent && /closed by the other side|ECONNRESET/.test(error.message)
+  return isClosedAtOnce && endpoint.url.startsWith('http:')
+}
+
 /** What the attempts so far have revealed about a call. */
 class ClientCallRetryState {
   readonly plan: ClientCallRetrySpec
@@ -305,7 +314,11 @@ class ClientCallRetryState {
     const texts = [...new Set([this.#lastWithCause, last])]
       .filter((attempt) => attempt !== undefined)
       .map(({ endpoint, error }) => `${endpoint.url}: ${errorText(error)}`)
-    const detail = texts.length === 0 ? '' : ` (${texts.join('; then ')})`
+    const hint =
+      last !== undefined && mayWantTls(last)
+        ? '; if it expects TLS, pass the option tls and use https'
+        : ''
+    const detail = texts.length === 0 ? '' : ` (${texts.join('; then ')}${hint})`
     const options = last === undefined ? {} : { cause: last.error, status: last.error.code }
     if (kind !== 'read' && this.perhapsDone) {
       const text = `the outcome of ${name} is unknown: ${why}${detail}`

@@ -80,10 +80,10 @@ export async function callMoveLeader(
   target: bigint,
   options: RequestOptions,
 ): Promise<void> {
-  checkedId(target, 'member')
+  const targetID = checkedId(target, 'member')
   const plan = { ...options, name: 'the leadership transfer', kind: 'write' } as const
   return caller.runAt(endpoint, plan, async (channel, call) => {
-    await channel.unary(moveLeaderMethod, { targetID: target }, call)
+    await channel.unary(moveLeaderMethod, { targetID }, call)
   })
 }
 

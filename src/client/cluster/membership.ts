@@ -44,9 +44,9 @@ export class Membership {
 
   /** Removes a member permanently. Its process exits. */
   async remove(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
-    checkedId(id, 'member')
+    const ID = checkedId(id, 'member')
     return this.#run('the removal', options, async (channel, call) =>
-      changeIn(await channel.unary(removeMethod, { ID: id }, call)),
+      changeIn(await channel.unary(removeMethod, { ID }, call)),
     )
   }
 
@@ -56,17 +56,17 @@ export class Membership {
     peerUrls: readonly string[],
     options: RequestOptions = {},
   ): Promise<MembersChange> {
-    checkedId(id, 'member')
+    const ID = checkedId(id, 'member')
     return this.#run('the update', options, async (channel, call) =>
-      changeIn(await channel.unary(updateMethod, { ID: id, peerURLs: peerUrls }, call)),
+      changeIn(await channel.unary(updateMethod, { ID, peerURLs: peerUrls }, call)),
     )
   }
 
   /** Promotes a learner that has caught up to a voting member. */
   async promote(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
-    checkedId(id, 'member')
+    const ID = checkedId(id, 'member')
     return this.#run('the promotion', options, async (channel, call) =>
-      changeIn(await channel.unary(promoteMethod, { ID: id }, call)),
+      changeIn(await channel.unary(promoteMethod, { ID }, call)),
     )
   }
 

@@ -219,6 +219,14 @@ async function recordedMembers(root: string): Promise<readonly UpClusterFileMemb
     const missing = error instanceof ClusterRecordError && error.code === 'missing'
     if (!missing) throw error
   }
+  // New members beside that one would look like a store that has lost its keys.
+  if (existsSync(join(root, 'member'))) {
+    throw new ClusterRecordError(
+      'orphaned',
+      `${root} holds one member of keelson server: run keelson server --data-dir ${root}, or ` +
+        'choose another --data-dir',
+    )
+  }
   const orphans = (await readdir(root)).filter((name) => existsSync(join(root, name, 'member')))
   if (orphans.length === 0) return undefined
   throw new ClusterRecordError(

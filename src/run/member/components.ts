@@ -24,6 +24,7 @@ import {
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, CallWorkHistograms } from '../../server/index.ts'
+import { UP_MARK } from '../layout/installed-dir.ts'
 import type { RunningBackupSchedule } from '../backups/member-backups.ts'
 import { MOVE_CALL } from '../move/protocol.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
@@ -297,6 +298,17 @@ async function prepareFolder(flags: ServerSettings, log: Log): Promise<string> {
     throw new DataDirError(
       'unfitForMove',
       `${dataDir} holds etcd's data, and --move-from needs a new --data-dir`,
+    )
+  }
+  // A new member beside those would look like a store that has lost its keys.
+  if (
+    !existsSync(folder) &&
+    [UP_MARK, 'm1/member'].every((name) => existsSync(join(dataDir, name)))
+  ) {
+    throw new DataDirError(
+      'foreign',
+      `${dataDir} holds the members of keelson up: run keelson up --data-dir ${dataDir}, or ` +
+        'choose another directory',
     )
   }
   await makeFolder(folder)

@@ -22,6 +22,7 @@ import {
   roleOf,
   storeClusterStatus,
 } from '../../../src/console/page/store/members/cluster-status.ts'
+import { memberHealth } from '../../../src/console/page/store/members/member-health.ts'
 import { extend, pointsOf } from '../../../src/console/page/store/members/timeline.ts'
 import type {
   KeyFolderPage,
@@ -143,6 +144,16 @@ function member(id: string, report?: Partial<ConsoleMemberStatus>): ConsoleMembe
   const usual = { term: 2, version: '', revision: 1, appliedIndex: 1, sizeBytes: 0 }
   return { id, name: id, isLearner: id === 'learner', report: report && { ...usual, ...report } }
 }
+
+test('an alarm counts for its member, and for all if it names none', async (t) => {
+  const members = ['a', 'b'].map((id) => member(id, { leader: 'a' }))
+  const tonesWith = (id: string) =>
+    memberHealth({ time: 0, ratesTime: 0, members, alarms: [{ member: id, type: 'CORRUPT' }] }).map(
+      ({ tone }) => tone,
+    )
+  t.strictSame(tonesWith('b'), ['good', 'bad'])
+  t.strictSame(tonesWith('0'), ['bad', 'bad'])
+})
 
 test('the console shows the leader of the highest term that has a leader', async (t) => {
   const members = [

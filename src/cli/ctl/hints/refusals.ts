@@ -15,7 +15,8 @@ const HINTS: ReadonlyMap<string, string> = new Map(
     'role name not found': 'keelson role list shows the roles, and keelson role add creates one.',
     'requested lease not found':
       'The lease has expired or was revoked, or its ID is not in hexadecimal: JSON output has ' +
-      'it in decimal. keelson lease list shows the leases that exist.',
+      'it in decimal. keelson lease list shows the leases that exist, and keelson lease ' +
+      'grant SECONDS makes one.',
     'mvcc: required revision has been compacted':
       'The store no longer keeps that revision. A backup may have it: see --at and ' +
       '--from-backup in keelson get --help.',
