@@ -516,17 +516,13 @@ const LEASES: readonly Mutant[] = [
 const CLIENT: readonly Mutant[] = [
   {
     name: 'sends a write again whose answer was lost (client)',
-    patch: patch('client/verdict', "'refused' : 'unanswered'", "'refused' : 'neverSent'"),
+    patch: patch('client/calls/verdict', "'refused' : 'unanswered'", "'refused' : 'neverSent'"),
     world: RUSH,
     seedsMax: 5,
   },
   {
     name: 'takes a lock before those who came first have left (client)',
-    patch: patch(
-      'client/claim',
-      'await waitForOlder(client, name, place.revision, signal)',
-      'void 0',
-    ),
+    patch: patch('client/locks/claim', 'await claimAhead(client, name, place, signal)', '{}'),
     world: members(['locks']),
     seedsMax: 5,
   },
