@@ -63,11 +63,6 @@ export class Watch<Message = WatchMessage>
   #stream: ClientStream<WatchRequest, WatchResponse> | undefined
   #startLimit: Timer | undefined
   #closed = false
-  /**
-   * A login is slow, so the first stream tries the client's token. All later ones log in again,
-   * because some versions of etcd answer an expired token with "permission denied".
-   */
-  #mayUseOldToken: boolean
   readonly #closing = new AbortController()
 
   /** `reader` must start at `options.startRevision`. */
@@ -81,7 +76,6 @@ export class Watch<Message = WatchMessage>
     this.#options = options
     this.#request = { ...createRequest(keys, options), fragment: reader.fragments }
     this.#reader = reader
-    this.#mayUseOldToken = caller.credentials?.hasOwnToken === true
     this.started = new Promise((resolve, reject) => {
       this.#resolveStarted = resolve
       this.#rejectStarted = reject
@@ -140,13 +134,14 @@ export class Watch<Message = WatchMessage>
     }
     if (timeoutMs !== undefined) this.#startLimit = clock.after(timeoutMs, giveUp)
     try {
-      while (!this.#closed) {
+      // A login is slow, so the first stream tries the client's token. All later ones log in again,
+      // because some versions of etcd answer an expired token with "permission denied".
+      let usesOldToken = this.#caller.credentials?.hasOwnToken === true
+      for (; !this.#closed; usesOldToken = false) {
         const { endpoint, waitMs } = endpoints.choose()
         if (waitMs > 0)
           await this.#caller.pause(waitMs, this.#closing.signal).catch(() => undefined)
         if (this.#closed) break
-        const usesOldToken = this.#mayUseOldToken
-        this.#mayUseOldToken = false
         try {
           const anyone = this.#caller.credentials === undefined
           const metadata = anyone ? METADATA : await this.#sign(endpoint, usesOldToken)

@@ -2,6 +2,7 @@ import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../../base/
 import type { MemberDataDisk } from '../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
 import { copiesOf, readMirrored, writeMirrored } from './checksummed-file.ts'
+import { lockErrorOf } from './log-lock.ts'
 import { VOTE_FILE } from './vote-file.ts'
 
 /**
@@ -137,12 +138,8 @@ export async function removeUnfinished(disk: MemberDataDisk): Promise<void> {
 
 /** A member that waits for the other initial members has no identity yet, but holds its log. */
 async function refuseLockedLog(disk: MemberDataDisk): Promise<void> {
-  try {
-    await (await disk.open('log')).close()
-  } catch (error) {
-    // An unfinished log need not be readable.
-    if (error instanceof DiskError && error.code === 'locked') throw error
-  }
+  const error = await lockErrorOf(disk)
+  if (error !== undefined) throw error
 }
 
 async function readLine(disk: MemberDataDisk): Promise<string | undefined> {
