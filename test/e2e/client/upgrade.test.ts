@@ -1,0 +1,52 @@
+import { test } from 'tap'
+import { values } from '../../../src/client/index.ts'
+import { embed } from '../../../src/embed/index.ts'
+import { temporaryDir } from '../../harness/processes.ts'
+import { freeAddress } from '../../harness/store/address.ts'
+import { startLoneMember } from '../../harness/store/lone-member.ts'
+import { until } from '../../harness/until.ts'
+import { mainOf, needsRelease } from '../promises/releases.ts'
+import { clientOf, neverRuns } from './stores.ts'
+
+const RELEASE = '0.5.0'
+
+void test(
+  'a lock, a copy and an endpoint outlast an upgrade of the store',
+  needsRelease(RELEASE),
+  async (t) => {
+    const dir = temporaryDir(t)
+    const address = await freeAddress()
+    const old = await startLoneMember(t, mainOf(RELEASE), dir, address)
+    const client = clientOf(t, { endpoints: [old.url] })
+    const counters = client.typed('counters/', values.number)
+    await counters.put('a', 1)
+    using copy = await client.live('counters/', values.number)
+    await using registration = await client.register('api', 'a:1', { ttl: 60 })
+    const before = await client.lock(
+      'job',
+      async ({ token }) => {
+        await old.program.end('SIGTERM')
+        await startLoneMember(t, 'keelson', dir, address)
+        await t.rejects(client.lock('job', neverRuns, { waitMs: 0 }), { code: 'busy' })
+        return token
+      },
+      { ttl: 120 },
+    )
+    t.ok((await client.lock('job', ({ token }) => token)) > before, 'the next token is higher')
+    t.equal(await counters.update('a', (count = 0) => count + 1), 2)
+    await until('the copy follows', () => copy.get('a') === 2 && !copy.isStale)
+    await until('the endpoint knows that it is listed', () => registration.isListed)
+    t.ok(await client.get(registration.key))
+  },
+)
+
+void test('embed opens the directory of a release', needsRelease(RELEASE), async (t) => {
+  const dataDir = temporaryDir(t)
+  const address = await freeAddress()
+  const old = await startLoneMember(t, mainOf(RELEASE), dataDir, address)
+  await clientOf(t, { endpoints: [old.url] }).put('greeting', 'hello')
+  await old.program.end('SIGTERM')
+  await using store = await embed({ dataDir, name: address.name })
+  await store.lock('job', () => store.put('later', ''))
+  t.equal((await store.get('greeting'))?.valueText, 'hello')
+})
