@@ -107,7 +107,8 @@ export function handleAppendReply(
     noteRejected(progress, message.index, hint)
     return
   }
-  if (message.index > lastIndex(node.log)) return
+  // Index 0 answers a message of our earlier term. Streaming from there would need a snapshot.
+  if (message.index === 0 || message.index > lastIndex(node.log)) return
   handleAccepted(node, progress, message.index)
 }
 

@@ -61,7 +61,11 @@ const ELECTIONS: readonly Scope[] = [
     setUp: ['cluster 2', 'disk all slow'],
     actions: [timeouts(3, [1, 2]), crashes(1, [1, 2])],
     interchangeable: [1, 2],
-    subjects: ['a leader commits', 'a leader steps down'],
+    subjects: [
+      'a leader commits',
+      'a leader steps down',
+      'a leader keeps probing after a reply that only tells the term',
+    ],
   },
   {
     name: 'timers',

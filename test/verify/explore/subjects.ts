@@ -77,6 +77,15 @@ export const DIFFERENCES = {
     received?.type === 'preVoteReply' &&
     received.reject &&
     received.term > after.node.term,
+  'a leader keeps probing after a reply that only tells the term': ({
+    after: { node },
+    received,
+  }) =>
+    node.role === 'leader' &&
+    received?.type === 'appendReply' &&
+    received.term === node.term &&
+    received.index === 0 &&
+    node.progress.get(received.from)?.state === 'probe',
 } satisfies Record<string, Subject>
 
 export const SUBJECTS = {
