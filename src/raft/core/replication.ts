@@ -107,7 +107,8 @@ export function handleAppendReply(
     noteRejected(progress, message.index, hint)
     return
   }
-  // Index 0 answers a message of our earlier term. Streaming from there would need a snapshot.
+  // A reply of index 0 answers a message of our earlier term, and acknowledges nothing. If it ended
+  // the probing, we would replicate from the first entry, and so send a needless snapshot.
   if (message.index === 0 || message.index > lastIndex(node.log)) return
   handleAccepted(node, progress, message.index)
 }
