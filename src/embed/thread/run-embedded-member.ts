@@ -37,7 +37,7 @@ async function runUntil(
 ): Promise<void> {
   const { checked, warnings } = await checkedSettingsOf(given)
   const { flags } = checked
-  const endStartLock = await lockDataDir(flags.dataDir)
+  await lockDataDir(flags.dataDir)
   const log = forwardedLog(hasLog ? flags.logLevel : undefined, report)
   for (const warning of warnings) log.warn(warning)
   const ending = await superviseMember(
@@ -46,7 +46,6 @@ async function runUntil(
       log,
       hostProgram: {
         serve: (member, api) => {
-          endStartLock()
           if (flags.listenPeerUrls.length === 0 && member.members().length > 1) {
             const text = 'holds a member of a cluster, so it needs the option cluster or peerUrl'
             throw new UsageError(`${flags.dataDir} ${text}`)

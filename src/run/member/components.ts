@@ -49,6 +49,7 @@ import {
   serverOptions,
 } from '../member-options/member-options.ts'
 import { isStoreAsOpenAsMetrics } from '../member-options/open-store.ts'
+import { lockAgainstStarts } from './start-lock.ts'
 import { startMove } from './start-move.ts'
 import { peerNetwork } from './peer-network.ts'
 
@@ -105,7 +106,15 @@ export async function startComponents(
   const keysDir = keysDirOf(flags)
   await refuseHalfRestored(dataDir)
   const auth = await authOptions(flags, log)
-  const folder = await prepareFolder(flags, log)
+  const folder = await makeMemberFolder(flags, log)
+  const startLock = await supervisor.start({
+    name: 'the lock against other starts',
+    start: () => lockAgainstStarts(dataDir),
+    stop: close,
+  })
+  const { walDir, forceNewCluster } = flags
+  await adoptEtcdData({ dataDir, walDir, forceNewCluster }, log)
+  if (walDir !== '') await placeLog(folder, walDir)
   log.info('starting', {
     name: flags.name,
     'data-dir': dataDir,
@@ -138,6 +147,7 @@ export async function startComponents(
     ready: async (started): Promise<boolean> => (await published) && started.membership.joined(),
     stop: (started) => started.stop(),
   })
+  startLock.close()
   if (hostProgram === undefined) {
     // Nearly all of the state loaded at startup is long-lived.
     collectYoungAtOnce()
@@ -289,9 +299,8 @@ export async function startComponents(
   }
 }
 
-/** Makes the member's folder, from etcd's data if the directory has that. */
-async function prepareFolder(flags: ServerSettings, log: Log): Promise<string> {
-  const { walDir, forceNewCluster } = flags
+/** Makes the member's folder, unless the directory has data that the flags exclude. */
+async function makeMemberFolder(flags: ServerSettings, log: Log): Promise<string> {
   const dataDir = dataDirOf(flags)
   const folder = join(dataDir, 'member')
   if (flags.moveFrom.length > 0 && existsSync(join(folder, 'snap'))) {
@@ -316,8 +325,6 @@ async function prepareFolder(flags: ServerSettings, log: Log): Promise<string> {
   if (process.platform === 'darwin') {
     log.warn('on macOS a power cut can lose acknowledged writes; use it for development only')
   }
-  await adoptEtcdData({ dataDir, walDir, forceNewCluster }, log)
-  if (walDir !== '') await placeLog(folder, walDir)
   return folder
 }
 

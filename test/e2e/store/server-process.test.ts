@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test, type Test } from 'tap'
 import { method, type PutResponse, type RangeResponse } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
+import { lockAgainstStarts } from '../../../src/run/member/start-lock.ts'
 import { countOf, errorsIn, parseLog, readLog } from './log-lines.ts'
 import { occupy, startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'
 import type { Program } from '../../harness/program.ts'
@@ -261,6 +262,37 @@ test('a member keeps all acknowledged writes after SIGKILL and a restart', async
   t.equal(await valueOf(place.client, 'k7'), 'v7', 'the member that runs there goes on')
   t.equal(existsSync(join(place.dir, 'member', 'debug.sock')), true, 'with its socket')
 })
+
+test('of servers that start together on a new directory, one gets it', async (t) => {
+  const place = await newPlace(t)
+  const servers = Array.from({ length: 4 }, () => startLone(t, place))
+  const running = (): Program[] => servers.filter(({ ending }) => ending === undefined)
+  await until('all but one have ended', () => running().length <= 1)
+  const [winner] = running()
+  for (const server of servers.filter((each) => each !== winner)) {
+    t.match(await reasonOf(t, server), /in use by another process/)
+  }
+  await winner?.says(READY)
+  await put(place.client, 'kept', 'safe')
+  await winner?.end('SIGKILL')
+  await startLone(t, place).says(READY)
+  t.equal(await valueOf(place.client, 'kept'), 'safe')
+})
+
+test(
+  'the server leaves the new log of another start alone, although that log is closed',
+  { skip: process.platform !== 'linux' && 'needs Linux' },
+  async (t) => {
+    const place = await newPlace(t)
+    const written = join(place.dir, 'member', 'log', 'written')
+    mkdirSync(dirname(written), { recursive: true })
+    writeFileSync(written, '')
+    const otherStart = await lockAgainstStarts(place.dir)
+    t.teardown(() => otherStart.close())
+    t.match(await reasonOf(t, startLone(t, place)), `${place.dir} is in use by another process`)
+    t.ok(existsSync(written))
+  },
+)
 
 test('the server exits with status 1 and names the address if a port is in use', async (t) => {
   const place = await newPlace(t)
