@@ -4,7 +4,7 @@ import { open, realpath, type FileHandle } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { equalBytes, SILENT_LOG } from '../base/index.ts'
 import { createLevelDisk, isInitialised } from '../member/index.ts'
-import type { BoltSource } from './bolt/index.ts'
+import { beginsAsBolt, type BoltSource } from './bolt/index.ts'
 import { BackupError } from './errors.ts'
 
 /**
@@ -69,8 +69,11 @@ export class SnapshotDbFileReader implements BoltSource {
    */
   async sum(check: boolean, onProgress: BackupProgressCallback): Promise<Uint8Array> {
     if (check && !this.hasSum) {
-      const text = "has no checksum, so it is truncated or a copy of etcd's snap/db"
-      throw new BackupError('noSum', `${this.#path} ${text}; for a copy, add --skip-hash-check`)
+      const text = beginsAsBolt(this)
+        ? "has no checksum, so it is truncated or a copy of etcd's snap/db; for a copy, add " +
+          '--skip-hash-check'
+        : 'is not a snapshot: it has no checksum, and does not begin like an etcd database'
+      throw new BackupError('noSum', `${this.#path} ${text}`)
     }
     const sum = createHash('sha256')
     const chunk = new Uint8Array(CHUNK_BYTES)

@@ -10,5 +10,5 @@
  */
 export { BoltError } from './errors.ts'
 export { PAGE_BYTES } from './page.ts'
-export { BoltReader, type BoltItem, type BoltSource } from './reader.ts'
+export { beginsAsBolt, BoltReader, type BoltItem, type BoltSource } from './reader.ts'
 export { BoltWriter } from './writer.ts'

@@ -122,16 +122,22 @@ export class BoltReader {
   }
 }
 
-/** The first page gives the page size. If it is corrupt, every size is tried to find the second. */
+/** Whether the source begins like a bbolt database. The rest may be missing or damaged. */
+export function beginsAsBolt(source: BoltSource): boolean {
+  return validMetas(source).length > 0
+}
+
 function newestMeta(source: BoltSource): BoltMeta {
-  const first = metaAt(source, 0)
-  const places = first === undefined ? possiblePages() : [first.pageBytes]
-  const found = [first, ...places.map((at) => metaAt(source, at))].filter(
-    (meta) => meta !== undefined,
-  )
-  const [newest] = found.toSorted((a, b) => b.transaction - a.transaction)
+  const [newest] = validMetas(source).toSorted((a, b) => b.transaction - a.transaction)
   if (newest !== undefined) return newest
   throw new BoltError('notBolt', 'it is not an etcd database: neither of its meta pages is valid')
+}
+
+/** The first page gives the page size. If it is corrupt, every size is tried to find the second. */
+function validMetas(source: BoltSource): readonly BoltMeta[] {
+  const first = metaAt(source, 0)
+  const places = first === undefined ? possiblePages() : [first.pageBytes]
+  return [first, ...places.map((at) => metaAt(source, at))].filter((meta) => meta !== undefined)
 }
 
 function possiblePages(): readonly number[] {

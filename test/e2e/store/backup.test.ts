@@ -219,8 +219,8 @@ test('snapshot restore rejects a damaged or truncated file with a clear error', 
   damaged[20_000] = (damaged[20_000] ?? 0) ^ 1
   for (const [name, content, error] of [
     ['damaged', damaged, /^Error: expected sha256 \w{64}, got \w{64}: .* is damaged/],
-    ['cut', bytes.subarray(0, -32), /has no checksum/],
-    ['text', Buffer.from('hello'), /has no checksum/],
+    ['cut', bytes.subarray(0, -32), /has no checksum, so it is truncated/],
+    ['text', Buffer.from('hello'), /text is not a snapshot/],
   ] as const) {
     const path = join(dir, name)
     writeFileSync(path, content)
