@@ -6,6 +6,7 @@ import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from 
 import { checkedSettingsOf } from './checked-settings.ts'
 import { lockDataDir } from './data-dir-lock.ts'
 import { embedCodeOf } from './error-code.ts'
+import { untilNoFileRequests } from './file-requests.ts'
 import { forwardedLog } from './forwarded-log.ts'
 import { ProgramConnections } from './program-connections.ts'
 
@@ -26,6 +27,7 @@ export async function runEmbeddedMember(): Promise<never> {
     const options = code === 'failed' ? { cause: error } : {}
     report({ type: 'failed', code, message: errorText(error), options })
   }
+  await untilNoFileRequests()
   // In a worker this ends only the thread, with whatever an unfinished start has left open.
   return process.exit()
 }

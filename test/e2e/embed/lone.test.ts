@@ -200,3 +200,23 @@ void test(
     t.ok(canceled > 0)
   },
 )
+
+void test(
+  'a start that is canceled while it opens files leaves none open',
+  NEEDS_PROC,
+  async (t) => {
+    const dir = temporaryDir(t)
+    for (let delayMs = 0; delayMs < 40; delayMs++) {
+      const canceling = new AbortController()
+      const info = (message: string): void => {
+        if (message === 'starting') setTimeout(() => canceling.abort(), delayMs)
+      }
+      const log = { debug: () => {}, info, warn: () => {}, error: () => {} }
+      await embed({ dataDir: join(dir, String(delayMs)), signal: canceling.signal, log }).then(
+        (store) => store.close(),
+        (error: EmbedError) => t.equal(error.code, 'canceled'),
+      )
+    }
+    t.strictSame(openFilesIn(dir), [])
+  },
+)
