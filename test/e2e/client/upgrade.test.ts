@@ -1,9 +1,11 @@
+import { join } from 'node:path'
 import { test } from 'tap'
 import { values } from '../../../src/client/index.ts'
 import { embed } from '../../../src/embed/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { freeAddress } from '../../harness/store/address.ts'
-import { startLoneMember } from '../../harness/store/lone-member.ts'
+import { freeAddress, freeAddresses } from '../../harness/store/address.ts'
+import { launchLoneMember, startLoneMember } from '../../harness/store/lone-member.ts'
+import { READY } from '../../harness/store/member.ts'
 import { until } from '../../harness/until.ts'
 import { mainOf, needsRelease } from '../promises/releases.ts'
 import { clientOf, neverRuns } from './stores.ts'
@@ -36,6 +38,40 @@ void test(
     t.equal(await counters.update('a', (count = 0) => count + 1), 2)
     await until('the copy follows', () => copy.get('a') === 2 && !copy.isStale)
     await until('the endpoint knows that it is listed', () => registration.isListed)
+    t.ok(await client.get(registration.key))
+  },
+)
+
+void test(
+  'a lock, a copy and an endpoint outlast a rolling upgrade of three members',
+  needsRelease(RELEASE),
+  async (t) => {
+    const dir = temporaryDir(t)
+    const addresses = await freeAddresses(['m1', 'm2', 'm3'])
+    const members = addresses.map((address) => {
+      const launch = (kind: string) => launchLoneMember(t, kind, join(dir, address.name), address)
+      return { old: launch(mainOf(RELEASE)), launch }
+    })
+    await Promise.all(members.map(({ old }) => old.says(READY)))
+    const client = clientOf(t, { endpoints: addresses.map(({ url }) => url) })
+    using copy = await client.live('counters/', values.number)
+    await using registration = await client.register('api', 'a:1', { ttl: 60 })
+    const before = await client.lock(
+      'job',
+      async ({ token, signal }) => {
+        for (const [at, { old, launch }] of members.entries()) {
+          await old.end('SIGTERM')
+          await launch('keelson').says(READY)
+          await t.rejects(client.lock('job', neverRuns, { waitMs: 0 }), { code: 'busy' })
+          await client.typed('counters/', values.number).put('a', at)
+          await until('the copy follows', () => copy.get('a') === at && !copy.isStale)
+        }
+        t.notOk(signal.aborted)
+        return token
+      },
+      { ttl: 120 },
+    )
+    t.ok((await client.lock('job', ({ token }) => token)) > before, 'the next token is higher')
     t.ok(await client.get(registration.key))
   },
 )
