@@ -1,5 +1,5 @@
 /**
- * os: Node's clock and randomness, files, mounts, addresses, ports, programs and signals.
+ * os: Node's clock and randomness, files, mounts, addresses, ports, locks, programs and signals.
  *
  * It knows nothing of members or Kubernetes. Code that the simulator runs must not import it, and
  * gets time, randomness and disks through the interfaces of `base`.
@@ -10,6 +10,7 @@ export * from './durable-files.ts'
 export { hasCode, ifExists, textOrEmpty } from './files.ts'
 export { freePort, freePorts } from './free-port.ts'
 export { isWithin, parseMountTable, readMountTable, type MountEntry } from './mounts.ts'
+export { tryNamedLock, type ReleaseLock } from './named-lock.ts'
 export { adjustOomScore, dropOomProtection, oomScoreAdjustment } from './oom-score.ts'
 export { serveParent, tellParent } from './parent.ts'
 export { fileDescriptors } from './file-descriptors.ts'

@@ -1,11 +1,9 @@
 import { createHash, X509Certificate } from 'node:crypto'
-import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import type { PemCertAndKey } from '../../kube/pki/authority.ts'
-import { hasCode, ifExists, replaceFile } from '../../os/index.ts'
+import { ifExists, replaceFile, tryNamedLock, type ReleaseLock } from '../../os/index.ts'
 import { anchorsIn } from '../../rpc/index.ts'
 import { ISSUED_USERS_FILE } from './issued-users.ts'
 import type { NodeSettings } from '../settings/node.ts'
@@ -58,24 +56,19 @@ export interface MachineNodeRecord extends Pick<
 }
 
 /**
- * Rejects if another process runs a machine in one of these directories. A lock is a socket without
- * a file, so the kernel releases it when this process ends. Resolves with a function that does so
- * sooner.
+ * Rejects if another process runs a machine in one of these directories. The locks last until this
+ * process ends. Resolves with a function that releases them sooner.
  */
 export async function lockMachine(...dirs: readonly string[]): Promise<() => Promise<unknown>> {
-  const unlocks: (() => Promise<unknown>)[] = []
+  const unlocks: ReleaseLock[] = []
   for (const dir of new Set(dirs)) unlocks.push(await lockDir(dir))
   return () => Promise.all(unlocks.map((unlock) => unlock()))
 }
 
-async function lockDir(dir: string): Promise<() => Promise<unknown>> {
-  const address = `\0keelson-${createHash('sha256').update(dir).digest('hex')}`
-  const lock = createServer((socket) => socket.destroy()).unref()
-  await once(lock.listen(address), 'listening').catch((cause: unknown) => {
-    if (!hasCode(cause, 'EADDRINUSE')) throw cause
-    throw new Error(`keelson init or join already runs in ${dir}; stop it first`)
-  })
-  return () => once(lock.close(), 'close')
+async function lockDir(dir: string): Promise<ReleaseLock> {
+  const unlock = await tryNamedLock(`keelson-${createHash('sha256').update(dir).digest('hex')}`)
+  if (unlock !== undefined) return unlock
+  throw new Error(`keelson init or join already runs in ${dir}; stop it first`)
 }
 
 /** Undefined if the machine is no member. */

@@ -107,10 +107,10 @@ export async function startComponents(
   await refuseHalfRestored(dataDir)
   const auth = await authOptions(flags, log)
   const folder = await makeMemberFolder(flags, log)
-  const startLock = await supervisor.start({
+  const endStartLock = await supervisor.start({
     name: 'the lock against other starts',
     start: () => lockAgainstStarts(dataDir),
-    stop: close,
+    stop: (unlock) => unlock(),
   })
   const { walDir, forceNewCluster } = flags
   await adoptEtcdData({ dataDir, walDir, forceNewCluster }, log)
@@ -147,7 +147,8 @@ export async function startComponents(
     ready: async (started): Promise<boolean> => (await published) && started.membership.joined(),
     stop: (started) => started.stop(),
   })
-  startLock.close()
+  // From here on, the open log holds LevelDB's lock.
+  await endStartLock()
   if (hostProgram === undefined) {
     // Nearly all of the state loaded at startup is long-lived.
     collectYoungAtOnce()

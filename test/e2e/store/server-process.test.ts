@@ -287,8 +287,7 @@ test(
     const written = join(place.dir, 'member', 'log', 'written')
     mkdirSync(dirname(written), { recursive: true })
     writeFileSync(written, '')
-    const otherStart = await lockAgainstStarts(place.dir)
-    t.teardown(() => otherStart.close())
+    t.teardown(await lockAgainstStarts(place.dir))
     t.match(await reasonOf(t, startLone(t, place)), `${place.dir} is in use by another process`)
     t.ok(existsSync(written))
   },
