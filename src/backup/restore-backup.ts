@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { SILENT_LOG } from '../base/index.ts'
+import { descendFrom, SILENT_LOG } from '../base/index.ts'
 import {
   createLevelDisk,
   isMemberLocked,
@@ -62,7 +62,8 @@ export async function restoreBackup(
       await syncFolder(dataDir)
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
-      const content = contentId(sum, bumpRevision)
+      const lineage = descendFrom('restored', { revision: backup.revision() })
+      const content = { hash: contentId(sum, bumpRevision), lineage }
       const dns = { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
       const restored = await restoreMember(
         disk,

@@ -1,6 +1,7 @@
 import type { ApplyReply, EtcdMoveApplier, RecordJournal } from '../state/apply/index.ts'
 import type { AuthStore, RequestAuthor } from '../state/auth/index.ts'
 import { KeelsonError, type DiskStoreReadView, type SyncListenerPromise } from '../base/index.ts'
+import type { StoreIdentity } from '../base/index.ts'
 import type {
   Encodable,
   Init,
@@ -92,6 +93,11 @@ export interface MemberMaintenance {
 /** One running member, as the services of `server/` see it. */
 export interface Member {
   readonly identity: MemberIdentity
+  /**
+   * Which store this is. It is undefined until the founding members have agreed on it, and in a
+   * store that is not upgraded yet. Once it is set, its id never changes.
+   */
+  readonly storeIdentity: StoreIdentity | undefined
   /** The replicated store. It is read-only here, and consistent within one synchronous run. */
   readonly store: MvccStore
   readonly watchHub: WatchHub

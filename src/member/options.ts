@@ -14,6 +14,11 @@ export interface MemberDeps {
   readonly log: Log
   /** Called whenever the member finds damage on its disk, whether or not it can repair it. */
   readonly onDamage?: (() => void) | undefined
+  /**
+   * Describes the backups that a store with this cluster id has left in the member's backup place,
+   * and how to restore them; undefined if there are none. A new store is not founded beside them.
+   */
+  readonly findOlderBackups?: ((clusterId: bigint) => Promise<string | undefined>) | undefined
   /** SHA-1, which etcd derives member and cluster ids with. */
   readonly sha1: (bytes: Uint8Array) => Uint8Array
 }

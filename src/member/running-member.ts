@@ -112,6 +112,10 @@ export class RunningMember implements Member {
     })
   }
 
+  get storeIdentity(): Member['storeIdentity'] {
+    return undefined
+  }
+
   get watchHub(): WatchHub {
     return this.#watches.hub
   }

@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.ts'
+import { assert, type StoreLineage } from '../../base/index.ts'
 import {
   checkOwnMember,
   clusterIdOf,
@@ -18,6 +18,13 @@ export type RestoredCluster = Pick<
   'name' | 'initialCluster' | 'initialClusterToken' | 'initialAdvertisePeerUrls'
 >
 
+/** What is restored. It must be the same on all members of the new cluster. */
+export interface RestoredContent {
+  /** A hash of the data. */
+  readonly hash: bigint
+  readonly lineage: StoreLineage
+}
+
 /**
  * Founds a member of a new cluster on an empty disk, with the state that `populate` brings. Its log
  * begins after that state, so a member that joins later gets a snapshot. On success, all is
@@ -30,7 +37,7 @@ export async function restoreMember<Result>(
   disk: MemberDeps['disk'],
   sha1: MemberDeps['sha1'],
   options: RestoredCluster,
-  content: bigint,
+  content: RestoredContent,
   populate: (state: EmptyState) => Promise<Result>,
   dns?: PeerUrlResolveDeps,
 ): Promise<Result> {
@@ -41,7 +48,7 @@ export async function restoreMember<Result>(
   const { members } = newCluster(initial, token, sha1)
   const self = members.find((member) => member.name === name)
   assert(self !== undefined, 'a member is in its own cluster')
-  const clusterId = clusterIdOf([...members.map(({ ID }) => ID), content], sha1)
+  const clusterId = clusterIdOf([...members.map(({ ID }) => ID), content.hash], sha1)
   const seed = {
     identity: { memberId: self.ID, clusterId },
     // As if one entry had added each member, like the log of any new cluster.

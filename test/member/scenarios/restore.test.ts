@@ -130,7 +130,8 @@ function restore({ cluster }: SimulatedStore, name: string, file: Uint8Array, bu
     initialClusterToken: 'restored',
     initialAdvertisePeerUrls: [cluster.peerUrl(name)],
   }
-  return restoreMember(disk, sha1, options, 1n, (state) =>
+  const lineage = { origin: 'restored', ancestors: [] } as const
+  return restoreMember(disk, sha1, options, { hash: 1n, lineage }, (state) =>
     restoreState(openBackup(file), state, bump),
   )
 }
