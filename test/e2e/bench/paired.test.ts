@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { test } from 'tap'
 import { keelson } from '../../harness/index.ts'
-import { needsRelease } from '../promises/releases.ts'
+import { commitOf, LAST_RELEASE, needsRelease } from '../promises/releases.ts'
 import { chart } from '../../bench/chart.ts'
 import { KEYS } from '../../bench/load/loads.ts'
 import { NEIGHBOUR_CASES } from '../../bench/neighbours.ts'
@@ -96,15 +96,16 @@ test('a paired flood has its target for latency against etcd, and for its rate a
 
 test(
   'bench --against measures a commit and this checkout in alternation',
-  needsRelease('0.4.0'),
+  needsRelease(LAST_RELEASE),
   (t) => {
     const json = join(t.testdir(), 'paired.json')
     const only = '--only=^get, 100 in flight, 1 member$'
     const flags = ['--quick', '--rounds=2', '--side=keelson', only, `--json=${json}`]
-    const { status, stderr, stdout } = bench(...flags, '--against', '242210b0')
+    const commit = commitOf(LAST_RELEASE)
+    const { status, stderr, stdout } = bench(...flags, '--against', commit)
     t.equal(status, 0, stderr)
-    t.match(stderr, /round 2 of 2: .*: commit 242210b0, turn 2 of 2/)
-    t.match(stdout, /CPU µs\/call +│ commit 242210b0 .* [\d.]+ to /)
+    t.match(stderr, new RegExp(`round 2 of 2: .*: commit ${commit}, turn 2 of 2`))
+    t.match(stdout, new RegExp(`CPU µs/call +│ commit ${commit} .* [\\d.]+ to `))
     const { pairs } = JSON.parse(readFileSync(json, 'utf8')) as PairedResult
     t.same(
       pairs.map(({ metric, rounds }) => `${metric} ${rounds.length}`),

@@ -7,18 +7,16 @@ import { freeAddress, freeAddresses } from '../../harness/store/address.ts'
 import { launchLoneMember, startLoneMember } from '../../harness/store/lone-member.ts'
 import { READY } from '../../harness/store/member.ts'
 import { until } from '../../harness/until.ts'
-import { mainOf, needsRelease } from '../promises/releases.ts'
+import { LAST_RELEASE, mainOf, needsRelease } from '../promises/releases.ts'
 import { clientOf, neverRuns } from './stores.ts'
-
-const RELEASE = '0.5.0'
 
 void test(
   'a lock, a copy and an endpoint outlast an upgrade of the store',
-  needsRelease(RELEASE),
+  needsRelease(LAST_RELEASE),
   async (t) => {
     const dir = temporaryDir(t)
     const address = await freeAddress()
-    const old = await startLoneMember(t, mainOf(RELEASE), dir, address)
+    const old = await startLoneMember(t, mainOf(LAST_RELEASE), dir, address)
     const client = clientOf(t, { endpoints: [old.url] })
     const counters = client.typed('counters/', values.number)
     await counters.put('a', 1)
@@ -44,13 +42,13 @@ void test(
 
 void test(
   'a lock, a copy and an endpoint outlast a rolling upgrade of three members',
-  needsRelease(RELEASE),
+  needsRelease(LAST_RELEASE),
   async (t) => {
     const dir = temporaryDir(t)
     const addresses = await freeAddresses(['m1', 'm2', 'm3'])
     const members = addresses.map((address) => {
       const launch = (kind: string) => launchLoneMember(t, kind, join(dir, address.name), address)
-      return { old: launch(mainOf(RELEASE)), launch }
+      return { old: launch(mainOf(LAST_RELEASE)), launch }
     })
     await Promise.all(members.map(({ old }) => old.says(READY)))
     const client = clientOf(t, { endpoints: addresses.map(({ url }) => url) })
@@ -76,10 +74,10 @@ void test(
   },
 )
 
-void test('embed opens the directory of a release', needsRelease(RELEASE), async (t) => {
+void test('embed opens the directory of a release', needsRelease(LAST_RELEASE), async (t) => {
   const dataDir = temporaryDir(t)
   const address = await freeAddress()
-  const old = await startLoneMember(t, mainOf(RELEASE), dataDir, address)
+  const old = await startLoneMember(t, mainOf(LAST_RELEASE), dataDir, address)
   await clientOf(t, { endpoints: [old.url] }).put('greeting', 'hello')
   await old.program.end('SIGTERM')
   await using store = await embed({ dataDir, name: address.name })

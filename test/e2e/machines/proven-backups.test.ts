@@ -1,10 +1,10 @@
-// Volumes are saved to an S3 server that only the member can reach, also by an agent of 0.4.0.
-// Damage there is found, reaches `status`, and is mended by the next backup.
+// Volumes are saved to an S3 server that only the member can reach, also by the last release's
+// agent. Damage there is found, reaches `status`, and is mended by the next backup.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { IMAGE, writeImage } from '../../harness/contents.ts'
-import { mainOf, needsRelease } from '../promises/releases.ts'
+import { LAST_RELEASE, mainOf, needsRelease } from '../promises/releases.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
@@ -52,7 +52,7 @@ spec:
   volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
   containers: [{ name: main, image: '${IMAGE}', volumeMounts: [{ name: data, mountPath: /data }] }]`
 
-const skip = needsRelease('0.4.0').skip || (await needsNodes('restic', 'rclone', 'rsync')).skip
+const skip = needsRelease(LAST_RELEASE).skip || (await needsNodes('restic', 'rclone', 'rsync')).skip
 
 void test(
   'volume backups are verified and repaired, and nodes get no S3 credentials',
@@ -84,8 +84,8 @@ void test(
     await first.keelson('init', '--install', ...NODE_FLAGS, ...backups)
     await first.keelson('image', 'load', image)
     const [, ...line] = (await first.keelson('token', 'create')).split(' ')
-    await worker.keelsonOf(mainOf('0.4.0'), ...line, '--install', ...NODE_FLAGS)
-    await worker.keelsonOf(mainOf('0.4.0'), 'image', 'load', image)
+    await worker.keelsonOf(mainOf(LAST_RELEASE), ...line, '--install', ...NODE_FLAGS)
+    await worker.keelsonOf(mainOf(LAST_RELEASE), 'image', 'load', image)
     await kubectl('create namespace shop')
     await eventually('the objects are accepted', () => kubectl('apply -f -', OBJECTS))
     await inPod('head -c 30000000 /dev/urandom >/data/table')
@@ -97,7 +97,7 @@ void test(
     const guard = `#!/bin/sh\n! env | grep -q ${SECRET} && exec $(command -v restic) "\\$@"`
     await worker.shell(`cat >${worker.bin}/guard <<END\n${guard}\nEND`)
     await worker.shell(`cd ${worker.bin}; chmod +x guard; mv guard restic`)
-    t.match(await backUp(), { volumes: [{ outcome: 'saved' }] }, 'by the agent of 0.4.0')
+    t.match(await backUp(), { volumes: [{ outcome: 'saved' }] }, 'by the old agent')
     await worker.keelson('upgrade')
     await inPod('head -c 30000000 /dev/urandom >/data/index')
     const { name, volumes, unsaved } = await backUp()

@@ -1,5 +1,3 @@
-import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { equalBytes } from '../../../src/base/index.ts'
 import { method } from '../../../src/proto/index.ts'
@@ -10,11 +8,11 @@ import { freeAddresses, type MemberAddress } from '../../harness/store/address.t
 import { launchLoneMember } from '../../harness/store/lone-member.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import type { Program } from '../../harness/program.ts'
-import { until, eventually } from '../../harness/until.ts'
+import { eventually } from '../../harness/until.ts'
 import { bytes } from '../../harness/values.ts'
+import { LAST_RELEASE, mainOf, needsRelease } from '../promises/releases.ts'
 
-const OLD = '.cache/bin/keelson-030991b'
-const skip = existsSync(OLD) ? false : `${OLD} is needed: .ci/tools releases builds it`
+const OLD = mainOf(LAST_RELEASE)
 /** A member that misses one round of puts needs a snapshot. */
 const SHORT_LOG = ['--snapshot-count=10', '--snapshot-catchup-entries=2']
 const ROUND = 40
@@ -51,63 +49,61 @@ class Member {
   }
 }
 
-test('a cluster of commit 030991b is upgraded one member at a time', { skip }, async (t) => {
-  const places = await freeAddresses(['a', 'b', 'c'])
-  const members = places.map((place) => new Member(t, place))
-  const [a, b, c] = members as [Member, Member, Member]
-  const written: Uint8Array[] = []
-  const write = async (through: Member): Promise<void> => {
-    for (let count = 0; count < ROUND; count++) {
-      const at = written.length
-      const value = SOURCE.subarray(at, at + (SIZES[at % SIZES.length] ?? 0))
-      const put = { key: bytes(`k${at}`), value }
-      await eventually('a member answers', () =>
-        through.channel.unary(method('etcdserverpb.KV', 'Put'), put),
-      )
-      written.push(value)
+test(
+  `members of ${LAST_RELEASE} and new ones exchange snapshots`,
+  needsRelease(LAST_RELEASE),
+  async (t) => {
+    const places = await freeAddresses(['a', 'b', 'c'])
+    const members = places.map((place) => new Member(t, place))
+    const [a, b, c] = members as [Member, Member, Member]
+    const written: Uint8Array[] = []
+    const write = async (through: Member): Promise<void> => {
+      for (let count = 0; count < ROUND; count++) {
+        const at = written.length
+        const value = SOURCE.subarray(at, at + (SIZES[at % SIZES.length] ?? 0))
+        const put = { key: bytes(`k${at}`), value }
+        await eventually('a member answers', () =>
+          through.channel.unary(method('etcdserverpb.KV', 'Put'), put),
+        )
+        written.push(value)
+      }
     }
-  }
-  const check = async (when: string): Promise<void> => {
-    const found = await Promise.all(members.map((member) => contentOf(member, written)))
-    t.match(
-      found,
-      members.map(() => ({ wrong: 0, hash: found[0]?.hash })),
-      when,
-    )
-  }
-  await Promise.all(members.map((member) => member.start(OLD)))
-  await write(a)
+    const check = async (when: string): Promise<void> => {
+      const found = await Promise.all(members.map((member) => contentOf(member, written)))
+      t.match(
+        found,
+        members.map(() => ({ wrong: 0, hash: found[0]?.hash })),
+        when,
+      )
+    }
+    await Promise.all(members.map((member) => member.start(OLD)))
+    await write(a)
 
-  await a.kill()
-  await write(b)
-  await a.start('keelson')
-  await a.program?.says('applied snapshot')
-  await check('a new member has taken the snapshot of an old one')
+    await a.kill()
+    await write(b)
+    await a.start('keelson')
+    await a.program?.says('applied snapshot')
+    await check('a new member has taken the snapshot of an old one')
 
-  await b.kill()
-  await b.start('keelson')
-  await write(c)
-  await check('a new member continues the data of the old version')
+    await b.kill()
+    await b.start('keelson')
+    await write(c)
+    await check('a new member continues the data of the old version')
 
-  await c.kill()
-  await write(a)
-  await c.start(OLD)
-  await c.program?.says('applied snapshot')
-  await check('an old member has taken the snapshot of a new one')
+    await c.kill()
+    await write(a)
+    await c.start(OLD)
+    await c.program?.says('applied snapshot')
+    await check('an old member has taken the snapshot of a new one')
 
-  await c.kill()
-  await c.start('keelson')
-  await write(c)
-  await Promise.all(members.map((member) => member.kill()))
-  const refusing = c.launch(OLD)
-  await refusing.says('the data directory has format 5, this Keelson reads up to 4')
-  await until('the old version has ended', () => refusing.ending !== undefined)
-  await Promise.all(members.map((member) => member.start('keelson')))
-  await check('all are upgraded, and have survived a crash')
-  for (const { dataDir } of members) {
-    t.ok(readdirSync(join(dataDir, 'member', 'log')).some((name) => name.endsWith('.val')))
-  }
-})
+    await c.kill()
+    await c.start('keelson')
+    await write(c)
+    await Promise.all(members.map((member) => member.kill()))
+    await Promise.all(members.map((member) => member.start('keelson')))
+    await check('all are upgraded, and have survived a crash')
+  },
+)
 
 /** How many values a member reads wrongly, and the hash of its history. */
 async function contentOf(

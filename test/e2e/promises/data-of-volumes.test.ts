@@ -1,5 +1,5 @@
-// Two machines of 0.4.0 are upgraded one after the other. Their replicated volume keeps its copy
-// and fails over, and the volume that 0.4.0 has saved restores.
+// Two machines of the last release are upgraded one after the other. Their replicated volume keeps
+// its copy and fails over, and the volume that the release has saved restores.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
@@ -18,7 +18,7 @@ import {
   writeObjects,
   writeVolume,
 } from '../../harness/contents.ts'
-import { mainOf, needsRelease } from './releases.ts'
+import { LAST_RELEASE, mainOf, needsRelease } from './releases.ts'
 
 const DATABASE = `
 apiVersion: apps/v1
@@ -38,19 +38,20 @@ spec:
         resources: {requests: {storage: 32Mi}}`
 
 const skip =
-  needsRelease('0.4.0').skip ||
+  needsRelease(LAST_RELEASE).skip ||
   (await siteObstacle(false, true)) ||
   (await needsNodes('restic')).skip
 
 void test(
-  'two 0.4.0 machines upgrade with their replicated volume and backup intact',
+  `two ${LAST_RELEASE} machines upgrade with their replicated volume and backup intact`,
   { skip },
   async (t) => {
     const addHost = await startHosts(t)
     const first = await addHost('first')
     const worker = await addHost('worker')
     const { kubectl } = first
-    const old = (host: Host, ...args: readonly string[]) => host.keelsonOf(mainOf('0.4.0'), ...args)
+    const old = (host: Host, ...args: readonly string[]) =>
+      host.keelsonOf(mainOf(LAST_RELEASE), ...args)
     const dir = temporaryDir(t)
     const place = join(dir, 'backups')
     const password = join(dir, 'password')
@@ -91,18 +92,21 @@ void test(
     await kubectl('uncordon first')
     await replicate('old')
 
-    await t.test('a volume keeps replicating during a rolling upgrade from 0.4.0', async (t) => {
-      await first.keelson('upgrade')
-      await t.resolves(replicate('mixed'))
-      await worker.keelson('upgrade')
-      await t.resolves(replicate('new'))
-      await checkObjects(t, kubectl, written)
-      await checkToken(t, kubectl, written)
-      t.equal(await kubectl('exec old -- cat /data/file'), 'old', 'the pod has kept running')
-      await eventually('status reports the backup that 0.4.0 has taken', async () => {
-        return (await first.keelsonOutput('status')).includes('The claim shop/data was backed up')
-      })
-    })
+    await t.test(
+      `a volume keeps replicating during a rolling upgrade from ${LAST_RELEASE}`,
+      async (t) => {
+        await first.keelson('upgrade')
+        await t.resolves(replicate('mixed'))
+        await worker.keelson('upgrade')
+        await t.resolves(replicate('new'))
+        await checkObjects(t, kubectl, written)
+        await checkToken(t, kubectl, written)
+        t.equal(await kubectl('exec old -- cat /data/file'), 'old', 'the pod has kept running')
+        await eventually(`status reports the backup that ${LAST_RELEASE} has taken`, async () => {
+          return (await first.keelsonOutput('status')).includes('The claim shop/data was backed up')
+        })
+      },
+    )
 
     await t.test(
       'a volume fails over to its replica with writes from before and after upgrade',
@@ -114,15 +118,18 @@ void test(
       },
     )
 
-    await t.test('a backup taken by 0.4.0 restores the machine and its volumes', async (t) => {
-      const from = [oldPlace, `--password-file=${password}`]
-      await first.keelson('reset', '--yes')
-      await first.keelson('restore', 'machine', ...from, '--install', ...NODE_FLAGS)
-      await first.keelson('image', 'load', image)
-      await first.keelson('restore', 'volumes', ...from)
-      await checkObjects(t, kubectl, written)
-      await checkToken(t, kubectl, written)
-      await checkVolume(t, kubectl)
-    })
+    await t.test(
+      `a backup taken by ${LAST_RELEASE} restores the machine and its volumes`,
+      async (t) => {
+        const from = [oldPlace, `--password-file=${password}`]
+        await first.keelson('reset', '--yes')
+        await first.keelson('restore', 'machine', ...from, '--install', ...NODE_FLAGS)
+        await first.keelson('image', 'load', image)
+        await first.keelson('restore', 'volumes', ...from)
+        await checkObjects(t, kubectl, written)
+        await checkToken(t, kubectl, written)
+        await checkVolume(t, kubectl)
+      },
+    )
   },
 )

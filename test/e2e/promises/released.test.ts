@@ -1,4 +1,4 @@
-// Every command, flag, script and export of a release still exists.
+// Every command, flag, script and export of the last release still exists.
 import { accessSync, constants, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'

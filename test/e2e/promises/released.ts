@@ -10,7 +10,7 @@ export interface Exported {
   readonly all: readonly string[]
 }
 
-/** All that any release has offered to programs and scripts. */
+/** All that the last release offers to programs and scripts. */
 export interface Released {
   readonly commands: Commands
   readonly npmScripts: readonly string[]

@@ -3,18 +3,24 @@ import { join, resolve } from 'node:path'
 import type { Test } from 'tap'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 
-/** The commit of each release, the oldest first. `.ci/tools` has the same list. */
+/** The commit of each release that a test runs. `.ci/tools` has the same list. */
 const COMMITS = {
   '0.1.0': '030991b',
   '0.2.0': '0b232e7e',
   '0.3.0': '6e506e56',
-  '0.4.0': '242210b0',
   '0.5.0': 'e76d650e',
+  '0.6.0': '0fff30d4',
 }
 
 export type Release = keyof typeof COMMITS
 
-export const RELEASES = Object.keys(COMMITS) as readonly Release[]
+/** Only this release's programs, and a rolling upgrade from it, are promised to work. */
+export const LAST_RELEASE: Release = '0.6.0'
+
+/** The commit of a release. */
+export function commitOf(release: Release): string {
+  return COMMITS[release]
+}
 
 /** The checkout of a release, which `.ci/tools releases` builds. */
 export function rootOf(release: Release): string {

@@ -6,8 +6,8 @@ import { method, type Stamp } from '../../../src/proto/index.ts'
 import { Etcdctl } from '../../harness/etcdctl.ts'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 import { keelson } from '../../harness/run-keelson.ts'
-import { freeAddress, freeAddresses } from '../../harness/store/address.ts'
-import { launchLoneMember, startLoneMember } from '../../harness/store/lone-member.ts'
+import { freeAddress } from '../../harness/store/address.ts'
+import { startLoneMember } from '../../harness/store/lone-member.ts'
 import { until } from '../../harness/until.ts'
 import { bytes, present } from '../../harness/values.ts'
 import { ETCDUTL, NEEDS_ETCD, NEW_ETCD } from '../move/test-move.ts'
@@ -16,7 +16,6 @@ import { restoreFlags } from './store-story.ts'
 
 const STAMPS = method('keelson.past.Past', 'Stamps')
 const REVISION_AT = method('keelson.past.Past', 'RevisionAt')
-const HASH_KV = method('etcdserverpb.Maintenance', 'HashKV')
 
 function clientOf(t: Test, url: string, login?: Login): Client {
   const client = connect({ endpoints: [url], login, timeoutMs: 60_000 })
@@ -143,72 +142,17 @@ void test(
 )
 
 void test(
-  'members of 0.5.0 work beside those that keep times, also after a rollback',
+  'revisions that 0.5.0 wrote have no time, and later ones have',
   needsRelease('0.5.0'),
   async (t) => {
     const dir = temporaryDir(t)
-    const addresses = await freeAddresses(['m0', 'm1', 'm2'])
-    const clients = addresses.map(({ url }) => clientOf(t, url))
-    const client = present(clients[0])
-    const old = mainOf('0.5.0')
-    const flags = ['--snapshot-count=100', '--snapshot-catchup-entries=10']
-    const launch = (kind: string, at: number) =>
-      launchLoneMember(t, kind, join(dir, `m${at}`), present(addresses[at]), flags)
-    const members = [0, 1, 2].map((at) => launch(old, at))
-    const replace = async (at: number, kind: string, meanwhile = async () => {}): Promise<void> => {
-      await members[at]?.end('SIGTERM')
-      await meanwhile()
-      await (members[at] = launch(kind, at)).says('ready to serve')
-    }
-    const lead = (at: number) =>
-      until(`m${at} leads`, async () => {
-        const all = await client.members()
-        const wanted = present(all.find(({ name }) => name === `m${at}`))
-        const { leader } = await client.status(present(wanted.clientUrls[0]))
-        const url = all.find(({ id }) => id === leader)?.clientUrls[0]
-        if (url !== undefined) await client.moveLeader(url, wanted.id).catch(() => {})
-        return leader === wanted.id
-      })
-    const checkHashes = async (title: string): Promise<void> => {
-      for (const one of clients) await one.get('k/0')
-      const hashes = await Promise.all(clients.map((one) => one.call(HASH_KV, {})))
-      t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1, title)
-    }
-    for (const member of members) await member.says('ready to serve')
-    const early = [...(await putMany(client, 5))]
-
-    await replace(0, 'keelson')
-    await lead(1)
-    early.push(...(await putMany(client, 5)))
-    await lead(0)
-    const forwarded = await putMany(present(clients[1]), 5)
-    const late: number[] = []
-    await replace(2, old, async () => void late.push(...(await putMany(client))))
-    await members[2]?.says('applied snapshot')
-    t.strictSame(
-      new Set(await timesOf(client, early)),
-      new Set([0]),
-      'an old leader gives no times',
-    )
-    const times = await timesOf(client, [...forwarded, ...late])
-    t.notOk(times.includes(0), 'a new one does, also to what an old member forwards')
-    await checkHashes('the hashes of a mixed cluster are equal')
-
-    await replace(0, old)
-    await lead(0)
-    const rolledBack = await putMany(client, 5)
-    await client.compact(present(forwarded[0]), { physical: true })
-    await checkHashes('and after a rollback')
-    const file = join(dir, 'old.db')
-    const { url } = present(addresses[0])
-    t.match(await keelson(t, ['snapshot', 'save', file, '--endpoints', url]), { code: 0 })
-
-    for (const at of [0, 1, 2]) await replace(at, 'keelson')
-    const again = await putMany(client, 5)
-    t.strictSame(await timesOf(client, [...forwarded, ...late]), times, 'the times have survived')
-    t.strictSame(new Set(await timesOf(client, rolledBack)), new Set([0]))
-    t.notOk((await timesOf(present(clients[2]), again)).includes(0))
-    await checkHashes('and after the second upgrade')
-    for (const member of members) t.notMatch(member.stderr, /differ|damage/)
+    const address = await freeAddress()
+    const old = await startLoneMember(t, mainOf('0.5.0'), dir, address)
+    const early = await putMany(clientOf(t, old.url), 5)
+    await old.program.end('SIGTERM')
+    const client = clientOf(t, (await startLoneMember(t, 'keelson', dir, address)).url)
+    const late = await putMany(client, 5)
+    t.strictSame(await timesOf(client, early), [0, 0, 0, 0, 0])
+    t.notOk((await timesOf(client, late)).includes(0))
   },
 )
