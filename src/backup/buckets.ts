@@ -14,15 +14,18 @@ export const Bucket = {
   meta: 'meta',
   /** Keelson's pages of times and authors, which etcd ignores. It is absent without any. */
   stamps: 'revision_stamps',
+  /** The store that Keelson has saved, which etcd ignores too. */
+  owner: 'store_identity',
 } as const
 
-/** Keys of the buckets `auth`, `cluster` and `meta`. */
+/** Keys of the buckets `auth`, `cluster`, `meta` and `store_identity`. */
 export const MetaKey = {
   authEnabled: latin1ToBytes('authEnabled'),
   authRevision: latin1ToBytes('authRevision'),
   clusterVersion: latin1ToBytes('clusterVersion'),
   confState: latin1ToBytes('confState'),
   index: latin1ToBytes('consistent_index'),
+  owner: latin1ToBytes('store'),
   finishedCompaction: latin1ToBytes('finishedCompactRev'),
   scheduledCompaction: latin1ToBytes('scheduledCompactRev'),
   storageVersion: latin1ToBytes('storageVersion'),

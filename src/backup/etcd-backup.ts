@@ -1,10 +1,11 @@
-import { bytesToLatin1, EMPTY_BYTES, equalBytes } from '../base/index.ts'
+import { bytesToLatin1, decodeJson, EMPTY_BYTES, equalBytes } from '../base/index.ts'
 import { BoltReader, type BoltItem, type BoltSource } from './bolt/index.ts'
 import type { AlarmMember, KeyValue, Lease, Role, User } from '../proto/generated/messages.ts'
 import type { StampRun } from '../state/mvcc/index.ts'
 import { Bucket, MetaKey, parseRevision, readNumber } from './buckets.ts'
 import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'
+import { parseOwner, type BackupOwner } from './owner.ts'
 import { stampRunsIn } from './stamp-items.ts'
 
 /** One write of a key in a backup. A delete has only the key. */
@@ -124,6 +125,15 @@ export class EtcdDatabaseReader {
   /** The times and the authors of revisions, in order. Only Keelson's backups have any. */
   stampRuns(): Iterable<StampRun> {
     return stampRunsIn(this.#database.items(Bucket.stamps))
+  }
+
+  /** The store that the file was saved from. Undefined for a file of etcd, or of Keelson 0.6. */
+  owner(): BackupOwner | undefined {
+    const [item] = this.#database.items(Bucket.owner)
+    if (item === undefined) return undefined
+    const record = decodeJson(item.value)
+    // An etcd that was restored from such a file keeps the bucket, and passes it on in its own.
+    return record?.['revision'] === this.revision() ? parseOwner(record) : undefined
   }
 
   #meta(wanted: Uint8Array): Uint8Array | undefined {

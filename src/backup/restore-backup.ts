@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { descendFrom, SILENT_LOG } from '../base/index.ts'
+import { descendFrom, SILENT_LOG, type StoreLineage } from '../base/index.ts'
 import {
   createLevelDisk,
   isMemberLocked,
@@ -62,8 +62,7 @@ export async function restoreBackup(
       await syncFolder(dataDir)
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
-      const lineage = descendFrom('restored', { revision: backup.revision() })
-      const content = { hash: contentId(sum, bumpRevision), lineage }
+      const content = { hash: contentId(sum, bumpRevision), lineage: lineageAfter(backup) }
       const dns = { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
       const restored = await restoreMember(
         disk,
@@ -96,6 +95,13 @@ export async function refuseHalfRestored(dataDir: string): Promise<void> {
   if (!unfinished || names.includes('member')) return
   const text = `a restore into ${dataDir} was interrupted: run it again`
   throw new BackupError('unfinished', `${text}, or remove the directory`)
+}
+
+/** It follows from the file's bytes alone, so all members that restore the file agree on it. */
+function lineageAfter(backup: EtcdDatabaseReader): StoreLineage {
+  const { clusterId, identity } = backup.owner() ?? {}
+  const parent = { id: identity?.id, clusterId, revision: backup.revision() }
+  return descendFrom('restored', parent, identity?.ancestors)
 }
 
 /** Includes the bump, so that members restored with different flags reject each other too. */

@@ -2,6 +2,7 @@ import { createStateMachine, type StateMachine } from '../state/apply/index.ts'
 import {
   compareBytes,
   EMPTY_BYTES,
+  encodeJson,
   latin1ToBytes,
   varintBytes,
   writeVarint,
@@ -15,6 +16,7 @@ import { codec } from '../proto/index.ts'
 import { addAuth } from './auth-items.ts'
 import { Bucket, MetaKey, numberBytes, RevisionKeyEncoder } from './buckets.ts'
 import { confStateJson, memberJson } from './go-json.ts'
+import type { BackupOwner } from './owner.ts'
 import { rangeOf, storedPages } from './stored-pages.ts'
 
 const alarmCodec = codec('etcdserverpb.AlarmMember')
@@ -37,6 +39,7 @@ const NO_BACKEND: StateMachineBackend = {
 export async function* addState(
   file: BoltWriter,
   pinned: DiskStoreReadView,
+  owner: BackupOwner,
   storageVersion: string,
 ): AsyncGenerator<undefined, void, void> {
   const state = await readSmallRecords(pinned)
@@ -46,12 +49,23 @@ export async function* addState(
   const { version } = state.cluster
   if (version !== undefined) file.add(MetaKey.clusterVersion, latin1ToBytes(version))
   file.bucket(Bucket.key)
-  yield* addHistory(file, pinned, state.store.restoredRevision)
+  const written = yield* addHistory(file, pinned, state.store.restoredRevision)
   file.bucket(Bucket.lease)
   yield* addLeases(file, pinned)
   addMembers(file, state)
   addMeta(file, state, storageVersion)
   yield* addStamps(file, pinned)
+  addOwner(file, owner, Math.max(written, state.store.compactRevision, 1))
+}
+
+/** Adds the last bucket. `revision` is that of the file. */
+export function addOwner(
+  file: BoltWriter,
+  { clusterId, identity }: BackupOwner,
+  revision: number,
+): void {
+  file.bucket(Bucket.owner)
+  file.add(MetaKey.owner, encodeJson({ clusterId, identity, revision }))
 }
 
 async function* addStamps(
@@ -89,11 +103,12 @@ async function readSmallRecords(pinned: DiskStoreReadView): Promise<StateMachine
   return machine
 }
 
+/** Returns the revision of the last write. */
 async function* addHistory(
   file: BoltWriter,
   pinned: DiskStoreReadView,
   restoredRevision: number,
-): AsyncGenerator<undefined, void, void> {
+): AsyncGenerator<undefined, number, void> {
   const key = new RevisionKeyEncoder()
   let last = 0
   const add = (
@@ -115,6 +130,7 @@ async function* addHistory(
   }
   // An empty write keeps etcd at the revision; etcdutl does the same.
   if (last < restoredRevision) file.add(key.of(restoredRevision, 0), EMPTY_BYTES)
+  return Math.max(last, restoredRevision)
 }
 
 /** A `KeyValue` with only its key, which is how etcd stores a delete. */

@@ -1,8 +1,8 @@
 // Snapshot files of members that do not run.
 import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { SILENT_LOG } from '../base/index.ts'
-import { createLevelDisk, isInitialised, openStateStore, readCurrent } from '../member/index.ts'
+import { showId, SILENT_LOG } from '../base/index.ts'
+import { createLevelDisk, openStateStore, readCurrent, readIdentity } from '../member/index.ts'
 import { realClock } from '../os/index.ts'
 import { adoptEtcdData } from './adopt/index.ts'
 import { BackupError } from './errors.ts'
@@ -15,11 +15,13 @@ import { writeBackup, type BackupPiece } from './write-backup.ts'
  */
 export async function saveStoppedMember(dataDir: string, file: string): Promise<void> {
   const disk = createLevelDisk(join(dataDir, 'member'), SILENT_LOG)
-  if (!(await isInitialised(disk))) throw new BackupError('noMember', `${dataDir} holds no member`)
+  const ids = await readIdentity(disk)
+  if (ids === undefined) throw new BackupError('noMember', `${dataDir} holds no member`)
+  const owner = { clusterId: showId(ids.clusterId), identity: undefined }
   const state = await openStateStore(disk, (await readCurrent(disk)).path)
   const pinned = state.snapshot()
   try {
-    await receiveBackup(withoutVersion(writeBackup(pinned, realClock, '')), file, () => {})
+    await receiveBackup(withoutVersion(writeBackup(pinned, owner, realClock, '')), file, () => {})
   } finally {
     await pinned.close()
     await state.close()

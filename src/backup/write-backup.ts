@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { TimeSliceScheduler, type Clock, type DiskStoreReadView } from '../base/index.ts'
 import { BoltWriter, PAGE_BYTES } from './bolt/index.ts'
+import type { BackupOwner } from './owner.ts'
 import { addState } from './state-items.ts'
 
 /** The size of one message to the client, as in etcd. */
@@ -19,11 +20,12 @@ export type BoltItemSource = (file: BoltWriter) => AsyncIterable<unknown>
 /** Streams a pinned state as an etcd snapshot file. */
 export function writeBackup(
   pinned: DiskStoreReadView,
+  owner: BackupOwner,
   clock: Clock,
   storageVersion: string,
   signal?: AbortSignal,
 ): AsyncGenerator<BackupPiece, void, void> {
-  return writeSnapshot((file) => addState(file, pinned, storageVersion), clock, signal)
+  return writeSnapshot((file) => addState(file, pinned, owner, storageVersion), clock, signal)
 }
 
 /**

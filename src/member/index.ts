@@ -43,6 +43,7 @@ export {
   isInitialised,
   isMarkedMoved,
   markMoved,
+  readIdentity,
   removeUnfinished,
   type DataDirErrorCode,
 } from './disk/data-dir.ts'

@@ -184,7 +184,12 @@ void test("status estimates a claim's possible data loss from its replica and ba
 void test('status names the backup of a trial restore, and warns if that store was empty', async (t) => {
   const bare = { place: '', time: NOW, storeProvenAt: NOW, damaged: 0, examples: [] }
   const proof = (place: string, hours: number, revision: number) => {
-    const origin = { clusterId: 'a'.repeat(16), time: NOW - hours * HOUR, revision }
+    const origin = {
+      clusterId: 'a'.repeat(16),
+      identity: undefined,
+      time: NOW - hours * HOUR,
+      revision,
+    }
     return { ...bare, place, storeBackup: backupName(origin) }
   }
   const judge = (...proofs: (typeof bare)[]) => judgeProofs(proofs, true, NOW).map(said).join()

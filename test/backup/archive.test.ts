@@ -6,6 +6,7 @@ import { checksumOf } from '../../src/backup/archive/checksum.ts'
 import {
   chooseBackup,
   findBackups,
+  listBackups,
   openPlace,
   readKeysBeside,
   type BackupLocationConfig,
@@ -14,7 +15,7 @@ import {
   takeBackup,
   unpackKeys,
   type BackupWriteAndPruneOptions,
-  type ScheduledBackupNameParts,
+  type StoreMoment,
 } from '../../src/backup/archive/index.ts'
 import type { BackupFileChunks } from '../../src/backup/archive/place.ts'
 import { s3Address } from '../../src/backup/archive/s3-address.ts'
@@ -26,7 +27,8 @@ import { runProgram } from '../../src/os/index.ts'
 const FILE = summed(4096)
 
 async function choose(location: BackupLocationConfig) {
-  return chooseBackup(await findBackups(location, {}, NEVER))
+  const found = await findBackups(location, {}, NEVER)
+  return chooseBackup(found, await listBackups(found.place))
 }
 
 async function newestKeys(location: BackupLocationConfig) {
@@ -39,18 +41,17 @@ function folder(t: Test) {
   const location = { url: dir, s3Endpoint: '', s3Region: '' }
   const place = openPlace(location, {})
   const take = (
-    origin: ScheduledBackupNameParts,
+    origin: StoreMoment,
     more: Partial<BackupWriteAndPruneOptions> = {},
     pieces: BackupFileChunks = [FILE],
   ) => takeBackup(place, order(origin, more), pieces, NEVER)
-  const damage = (origin: ScheduledBackupNameParts): void => {
+  const damage = (origin: StoreMoment): void => {
     writeFileSync(join(dir, backupName(origin)), Buffer.from(FILE).fill('x', 100, 101))
   }
   return { dir, location, place, take, damage, names: () => readdirSync(dir).toSorted() }
 }
 
-const namesOf = (...origins: readonly ScheduledBackupNameParts[]): string[] =>
-  origins.map(backupName).toSorted()
+const namesOf = (...origins: readonly StoreMoment[]): string[] => origins.map(backupName).toSorted()
 
 test("a backup's checksum is verified however the file is split into chunks", async (t) => {
   for (const size of [1, 7, 31, 32, 33, 4096, 4100, 9999]) {
@@ -62,9 +63,9 @@ test("a backup's checksum is verified however the file is split into chunks", as
   }
 })
 
-test("retention deletes only the cluster's own oldest backups and leftovers", async (t) => {
+test("retention deletes only the store's own oldest backups and leftovers", async (t) => {
   const { dir, take, names } = folder(t)
-  t.equal(backupName(at(4)), 'keelson-00000000000000aa-20260102T030400Z-r5.db')
+  t.equal(backupName(at(4)), 'keelson-00000000000000aa-0000000000000001-20260102T030400Z-r5.db')
   const other = at(0, { clusterId: '00000000000000bb' })
   const foreign = ['mine.db', 'mine.db.part', `${backupName(other)}.part`]
   const killed = backupName(at(-600, { revision: 1 }))
@@ -96,8 +97,7 @@ test('finishing a backup does not delete another that is still being written', a
 
 test('a wrong clock neither makes retention delete good backups nor stops retention', async (t) => {
   const { take, names } = folder(t)
-  const numbered = (minute: number, revision: number): ScheduledBackupNameParts =>
-    at(minute, { revision })
+  const numbered = (minute: number, revision: number): StoreMoment => at(minute, { revision })
   const good = [numbered(1, 1), numbered(2, 2)]
   const behind = [3, 4, 5].map((revision) => numbered(revision - 2_000_000, revision))
   for (const origin of [...good, ...behind]) await take(origin)

@@ -12,6 +12,7 @@ import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 import { allKeys, kvText, putOf } from '../state/mvcc/requests.ts'
 import { seedsOf } from '../harness/seeds.ts'
 import { fileOf, openBackup, restore, SUM_BYTES } from './memory-backup.ts'
+import { STORE } from './snapshot-files.ts'
 
 const alarmCodec = codec('etcdserverpb.AlarmMember')
 
@@ -60,6 +61,7 @@ test("restoring a backup reproduces the store's keys and history exactly", async
     const file = await fileOf(backend)
     const sum = createHash('sha256').update(file.subarray(0, -SUM_BYTES)).digest()
     t.ok(sum.equals(file.subarray(-SUM_BYTES)), 'the checksum is behind the database')
+    t.strictSame(openBackup(file).owner(), STORE, `seed ${seed}: it names its store`)
     const status = backupStatus(openBackup(file))
     t.match(status, { totalKey: machine.store.keyCount, version: '3.7.0' }, `seed ${seed}`)
     const { compactRevision, revision: newest } = machine.store

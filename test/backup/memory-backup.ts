@@ -6,6 +6,7 @@ import { realClock } from '../../src/os/index.ts'
 import { copyOf, restoredMachine } from '../state/apply/machine-world.ts'
 import { sourceOf } from './bolt/random-database.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
+import { STORE } from './snapshot-files.ts'
 
 /** Behind the database. */
 export const SUM_BYTES = 32
@@ -33,7 +34,7 @@ export async function fileOf(
 ): Promise<Uint8Array> {
   const blobs: Uint8Array[] = []
   let remaining = 0
-  for await (const piece of writeBackup(pinned(backend), clock, '3.7.0')) {
+  for await (const piece of writeBackup(pinned(backend), STORE, clock, '3.7.0')) {
     blobs.push(piece.blob)
     remaining = piece.remainingBytes
   }

@@ -11,6 +11,8 @@ import type { BackupVerificationLedger } from '../../src/run/backups/repository/
 import { expiredSnapshots, nextSaved } from '../../src/run/backups/repository/retention.ts'
 
 const clusterId = 'a'.repeat(16)
+const identity = { id: 'b'.repeat(16), origin: 'founded', ancestors: [] } as const
+const owner = { clusterId, identity }
 const DB = { claim: '', bound: 'db', volumes: new Map([['db', undefined]]) }
 
 /** One snapshot of the volume `db` for each version, in the order of time. */
@@ -19,7 +21,7 @@ function snapshots(...versions: readonly string[]): readonly ResticVolumeSnapsho
     id: `${time}`,
     volume: 'db',
     claim: '',
-    backup: `keelson-${clusterId}-20260102T03000${time}Z-r${time}.db`,
+    backup: `keelson-${clusterId}-${identity.id}-20260102T03000${time}Z-r${time}.db`,
     group: ['db'],
     time,
     version: parseVersion(text),
@@ -27,11 +29,17 @@ function snapshots(...versions: readonly string[]): readonly ResticVolumeSnapsho
 }
 
 function expired(saved: readonly ResticVolumeSnapshot[]): string {
-  const rules = { clusterId, backups: [], claims: [DB] }
+  const rules = { owner, backups: [], claims: [DB] }
   return expiredSnapshots(saved, rules)
     .map(({ id }) => id)
     .join()
 }
+
+void test("retention keeps the volumes of another store's backups", async (t) => {
+  const other = { clusterId, identity: { ...identity, id: 'c'.repeat(16) } }
+  t.equal(expiredSnapshots(snapshots('', ''), { owner, backups: [], claims: [] }).length, 2)
+  t.same(expiredSnapshots(snapshots('', ''), { owner: other, backups: [], claims: [] }), [])
+})
 
 void test('retention orders volume backups by version before timestamp', async (t) => {
   const wrongClock = snapshots('1:u/9:u/5', '7:u/5')
@@ -65,6 +73,6 @@ void test('after a failed trial restore, a volume relies only on backups verifie
   t.match(mark({ ...earlier, ...failed }), { time: 2, damage: 'torn' })
   const proofs = { ...failed, 0: { volume: 'db', time: 11 } }
   t.match(mark(proofs), { time: 0, provenAt: 11, newerDamage: 'torn' })
-  const rules = { clusterId, backups: [], claims: [DB], proofs }
+  const rules = { owner, backups: [], claims: [DB], proofs }
   t.match(expiredSnapshots(saved, rules), { length: 1, 0: { id: '1' } }, 'the intact one stays')
 })

@@ -25,17 +25,24 @@ type LiveKeys = Map<string, SpooledVersion>
 export class BackedUpKeys implements ArchivedKeys {
   readonly first: number
   readonly last: number
+  readonly sharedUntil: number
   readonly #history: BackupHistory
   readonly #span: KeySpan
   readonly #spool = new ValueSpool()
   /** A rewind reads the same revision several times. */
   #state: { readonly revision: number; readonly keys: LiveKeys } | undefined
 
-  constructor(history: BackupHistory, span: KeySpan) {
+  /** It ends at the revision `until`, if the backup has more. */
+  constructor(
+    history: BackupHistory & { readonly sharedUntil: number },
+    span: KeySpan,
+    until: number,
+  ) {
     this.#history = history
     this.#span = span
     this.first = Math.max(history.compactRevision, 1)
-    this.last = history.revision
+    this.last = Math.min(history.revision, until)
+    this.sharedUntil = history.sharedUntil
   }
 
   revisionAt(time: number): number | HistoryPoint | undefined {
@@ -48,7 +55,7 @@ export class BackedUpKeys implements ArchivedKeys {
   }
 
   async timeOf(revision: number): Promise<number | undefined> {
-    return this.#stampOf(revision).time
+    return revision > this.last ? undefined : this.#stampOf(revision).time
   }
 
   async *keysAt(revision: number): AsyncGenerator<readonly KeyValue[], void, void> {

@@ -4,7 +4,7 @@ import { addBackup, backupName, listBackups } from '../../backup/archive/index.t
 import {
   openPlace,
   type BackupLocationConfig,
-  type ScheduledBackupNameParts,
+  type StoreMoment,
   type BackupStorage,
 } from '../../backup/archive/index.ts'
 import { errorText, sleep, UsageError } from '../../base/index.ts'
@@ -117,7 +117,7 @@ export async function backUp(
     const hasApi = existsSync(cluster.keysDir)
     const hasKeys = hasApi && target.hasKeys
     tell(`saving the store${hasKeys ? ' and its keys' : ''} in ${location.url}`)
-    const checkPassword = repository && passwordGuard(repository, origin.clusterId, signal)
+    const checkPassword = repository && passwordGuard(repository, origin, signal)
     const order = {
       origin,
       passwordFile,
@@ -165,9 +165,9 @@ async function unusedOrigin(
   store: Client,
   endpoint: string,
   place: BackupStorage,
-): Promise<ScheduledBackupNameParts> {
+): Promise<StoreMoment> {
   for (; ; await sleep(realClock, 1000)) {
-    const origin = originNow(await store.status(endpoint))
+    const origin = await originNow(store, await store.status(endpoint))
     const others = await listBackups(place)
     if (!others.some(({ name }) => name === backupName(origin))) return origin
   }

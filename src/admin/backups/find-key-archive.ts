@@ -1,11 +1,13 @@
 // The backups in which `history`, `rewind` and `get --at` look for what the store has compacted.
 import { existsSync } from 'node:fs'
 import { isS3Url, listBackups, openPlace } from '../../backup/archive/index.ts'
-import type { BackupEnvironmentVariables } from '../../backup/archive/index.ts'
-import { openHistory, type BackupSource } from '../../backup/changes/index.ts'
-import { errorText, showId } from '../../base/index.ts'
-import type { KeyArchive, StoreBackups } from '../../client/index.ts'
+import type { BackupEnvironmentVariables, BackupOwner } from '../../backup/archive/index.ts'
+import { generationsOf, openHistory } from '../../backup/changes/index.ts'
+import type { BackupSource, HistoryReader } from '../../backup/changes/index.ts'
+import { errorText } from '../../base/index.ts'
+import type { Client, KeyArchive, StoreBackups } from '../../client/index.ts'
 import { locationOf } from '../../run/backups/backup-plan.ts'
+import { askOwner } from './ask-owner.ts'
 import { BackedUpKeys } from './backed-up-keys.ts'
 
 const S3_VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL']
@@ -28,8 +30,12 @@ export interface KeyArchiveSettings {
 export async function findKeyArchive(
   settings: KeyArchiveSettings,
   own: StoreBackups | undefined,
+  client: Client,
 ): Promise<KeyArchive | undefined> {
-  if (settings.fromBackup !== '') return archiveAt(sourceOf(settings.fromBackup, settings, own))
+  const store = await askOwner(client)
+  if (settings.fromBackup !== '') {
+    return archiveAt(sourceOf(settings.fromBackup, settings, own), { store, isNamed: true })
+  }
   if (own === undefined) return undefined
   const source = sourceOf(own.url, settings, own)
   const { s3Endpoint } = source.location
@@ -41,9 +47,8 @@ export async function findKeyArchive(
     )
     return undefined
   }
-  const clusterId = showId(own.clusterId)
-  const obstacle = await obstacleTo(source, clusterId)
-  if (obstacle === undefined) return archiveAt({ ...source, clusterId })
+  const obstacle = await obstacleTo(source, store)
+  if (obstacle === undefined) return archiveAt(source, { store, isNamed: false })
   settings.tell(
     `The backups in ${own.url} are not used: ${obstacle}. Name a place with --from-backup.`,
   )
@@ -66,22 +71,26 @@ function sourceOf(
   return { location, env, tell, signal, passwordFile: passwordFile || ofMember }
 }
 
-/** A path of the member may lead elsewhere on this machine, and two clusters may share a place. */
+/** A path of the member may lead elsewhere on this machine, and two stores may share a place. */
 async function obstacleTo(
   { location, env }: BackupSource,
-  clusterId: string,
+  store: BackupOwner,
 ): Promise<string | undefined> {
   try {
     const backups = await listBackups(openPlace(location, env))
-    if (backups.some(({ origin }) => origin?.clusterId === clusterId)) return undefined
-    return 'this machine finds no scheduled backup of this cluster there'
+    if (generationsOf(store, backups).length > 0) return undefined
+    return 'this machine finds no scheduled backup of this store there'
   } catch (error) {
     return errorText(error)
   }
 }
 
-function archiveAt(source: BackupSource): KeyArchive {
+function archiveAt(source: BackupSource, reader: HistoryReader): KeyArchive {
   return {
-    open: async (span, from, to) => new BackedUpKeys(await openHistory(source, from, to), span),
+    open: async (span, from, to) => {
+      const history = await openHistory(source, reader, from, to)
+      // What an ancestor wrote after the parting was never in this store.
+      return new BackedUpKeys(history, span, reader.isNamed ? Infinity : history.sharedUntil)
+    },
   }
 }

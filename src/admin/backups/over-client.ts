@@ -1,17 +1,17 @@
 // What a command needs to take a backup through a member's client port.
-import type { ScheduledBackupNameParts } from '../../backup/archive/index.ts'
-import { showId } from '../../base/index.ts'
+import type { BackupOwner, StoreMoment } from '../../backup/archive/index.ts'
 import type { Client, MemberStatus } from '../../client/index.ts'
 import { realClock } from '../../os/index.ts'
 import { method } from '../../proto/index.ts'
-import type { StoreHash } from '../../run/backups/verify/store.ts'
+import type { HistoryHash } from '../../state/mvcc/index.ts'
 import { storeAccess, withStore } from '../target/clients.ts'
 import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
+import { askOwner } from './ask-owner.ts'
 
 /** The origin of a backup that begins now, on the member with this status. */
-export function originNow({ clusterId, revision }: MemberStatus): ScheduledBackupNameParts {
+export async function originNow(store: Client, { revision }: MemberStatus): Promise<StoreMoment> {
   const time = Math.floor(realClock.wallTime() / 1000) * 1000
-  return { clusterId: showId(clusterId), time, revision }
+  return { ...(await askOwner(store)), time, revision }
 }
 
 /** The snapshot file of the member that the client reaches. */
@@ -19,13 +19,28 @@ export async function* bytesOf(store: Client, signal?: AbortSignal): AsyncGenera
   for await (const { blob } of store.snapshot({ signal })) yield blob
 }
 
-/** The store's hash at a revision, as a member on this host computes it. */
-export async function hashOfStore(
-  cluster: LocalKeelsonInstallation,
-  revision: number,
-): Promise<StoreHash> {
-  const { header, hash, compactRevision } = await withStore(await storeAccess(cluster), (store) => {
-    return store.call(method('etcdserverpb.Maintenance', 'HashKV'), { revision })
-  })
-  return { clusterId: showId(header?.clusterId ?? 0n), revision, compactRevision, hash }
+/** A running store, with which `keelson backup verify` compares its backups. */
+export interface RunningStore {
+  readonly owner: BackupOwner
+  hashAt(revision: number): Promise<HistoryHash | undefined>
+}
+
+/** Runs requests with a client that it closes afterwards. */
+export type StoreConnector = <Result>(use: (store: Client) => Promise<Result>) => Promise<Result>
+
+/** Reaches the members on this host. */
+export function connectorOf(cluster: LocalKeelsonInstallation): StoreConnector {
+  return async (use) => withStore(await storeAccess(cluster), use)
+}
+
+/** Undefined if the store does not answer. */
+export async function findRunningStore(connect: StoreConnector): Promise<RunningStore | undefined> {
+  const owner = await connect(askOwner).catch(() => undefined)
+  const hashAt = async (revision: number): Promise<HistoryHash> => {
+    const { hash, compactRevision } = await connect((store) => {
+      return store.call(method('etcdserverpb.Maintenance', 'HashKV'), { revision })
+    })
+    return { revision, compactRevision, hash }
+  }
+  return owner && { owner, hashAt: (revision) => hashAt(revision).catch(() => undefined) }
 }

@@ -1,10 +1,17 @@
 // `keelson backup verify`: restores the backups at a place, and tells the cluster what came of it.
-import { listBackups, openPlace, originOf, predatesWrites } from '../../backup/archive/index.ts'
+import {
+  listBackups,
+  openPlace,
+  originOf,
+  ownerText,
+  owns,
+  predatesWrites,
+} from '../../backup/archive/index.ts'
 import { hasChain } from '../../backup/changes/index.ts'
-import type { StoreHashSource } from '../../run/backups/verify/store.ts'
 import { durationText, errorText } from '../../base/index.ts'
 import { ifExists, realClock } from '../../os/index.ts'
-import { hashOfStore, originNow } from './over-client.ts'
+import { askOwner } from './ask-owner.ts'
+import { connectorOf, findRunningStore, type StoreConnector } from './over-client.ts'
 import type { BackupLocationAccess } from '../../run/backups/repository/files.ts'
 import { placeProofOf, publishPlaceProof } from '../../run/backups/verify/publish.ts'
 import { verifyPlace, type VerifyRoundReport } from '../../run/backups/verify/round.ts'
@@ -24,10 +31,16 @@ export interface BackupVerificationResult extends Pick<
   readonly place: string
 }
 
-/** It needs no cluster. Rejects if the place cannot be read, or the password is wrong. */
+/**
+ * It needs no cluster. `connect` reaches a store that is not this host's cluster. Rejects if the
+ * place cannot be read, or the password is wrong.
+ */
 export async function verifyBackups(
   cluster: LocalKeelsonInstallation | undefined,
-  choice: BackupCommandOptions & { readonly scratch?: string; readonly hashAt?: StoreHashSource },
+  choice: BackupCommandOptions & {
+    readonly scratch?: string
+    readonly connect?: StoreConnector | undefined
+  },
   { tell, signal }: BackupProgressReporter,
 ): Promise<BackupVerificationResult> {
   const { location, passwordFile } = await chooseTarget(cluster, choice)
@@ -39,11 +52,14 @@ export async function verifyBackups(
   tell(`checking the backups in ${location.url}`)
   if (choice.to === undefined)
     tell('scheduled backups go there; to check another location, run keelson backup verify PLACE')
-  const hashAt: StoreHashSource = async (revision) => {
-    const own = cluster && (await hashOfStore(cluster, revision).catch(() => undefined))
-    return own ?? choice.hashAt?.(revision)
+  const backups = await listBackups(place)
+  const connectors = [cluster && connectorOf(cluster), choice.connect].filter((one) => !!one)
+  const stores = (await Promise.all(connectors.map(findRunningStore))).filter((one) => !!one)
+  const running = stores.find(({ owner }) => backups.some(({ origin }) => owns(owner, origin)))
+  if (running === undefined && stores[0] && backups.some(({ origin }) => origin !== undefined)) {
+    tell(`warning: these are not the backups of ${ownerText(stores[0].owner)}, which runs here`)
   }
-  const order = { location, repository, passwordFile, scratch, hashAt }
+  const order = { location, repository, passwordFile, scratch, running }
   const report = await verifyPlace({ ...order, tell, signal })
   // The proof of a backup with changes says how far those reach.
   const proven = report.checks.find(({ subject }) => subject === 'store')?.backup ?? ''
@@ -88,11 +104,9 @@ async function tellCluster(
     const { saved, ledger } = report
     const held = repository && saved && { place: repository.url, saved, ...ledger }
     const hasVolumes = held && (await markVolumes(client, held, { repository, signal }))
-    const { clusterId } = originNow(await store.status(access.endpoints[0] ?? ''))
-    const hasStore = (await listBackups(place)).some(
-      ({ origin }) => origin?.clusterId === clusterId,
-    )
+    const owner = await askOwner(store)
+    const hasStore = (await listBackups(place)).some(({ origin }) => owns(owner, origin))
     // The backups of another cluster say nothing about this one.
-    if (hasStore || hasVolumes) await publishPlaceProof(client, placeProofOf(url, report))
+    if (hasStore || hasVolumes) await publishPlaceProof(client, placeProofOf(url, report, owner))
   })
 }

@@ -84,7 +84,7 @@ async function saveStore(dir: string, tell: (progress: string) => void): Promise
     const url = join(dir, FILES.upgrades)
     await makeFolder(url)
     tell(`saving the store and its keys in ${url}`)
-    const origin = originNow(status)
+    const origin = await originNow(store, status)
     const order = { origin, keep: KEPT_BACKUPS, keysDir: join(dir, FILES.keys), damaged: [] }
     const place = openPlace({ url, s3Endpoint: '', s3Region: '' }, {})
     const { newest } = await takeBackup(place, order, bytesOf(store), new AbortController().signal)

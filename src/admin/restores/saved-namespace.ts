@@ -1,5 +1,6 @@
 // Finds the backup from which a namespace comes back, and reads what it had then.
 import { listBackups, openPlace, originOf } from '../../backup/archive/index.ts'
+import { refuseUnrelated } from '../../backup/changes/index.ts'
 import { UsageError } from '../../base/index.ts'
 import type { ResticVolumeSnapshot } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { Namespace, PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'
@@ -38,6 +39,13 @@ export async function findNamespace(
 ): Promise<BackedUpNamespace> {
   const place = openPlace(location, process.env, signal)
   const all = await listBackups(place)
+  if (asked === undefined)
+    await refuseUnrelated(
+      place,
+      all,
+      time === Infinity ? undefined : { time },
+      ({ name: file }) => `pass --backup ${file}`,
+    )
   const fit = all.filter((one) => (asked === undefined ? one.time <= time : one.name === asked))
   const advice = `keelson backup list ${location.url} lists them`
   if (fit.length === 0) {

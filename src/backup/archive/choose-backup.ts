@@ -1,10 +1,11 @@
 import { stat } from 'node:fs/promises'
-import { keysName, lastLoss, listBackups, type BackupCatalogEntry } from './catalog.ts'
+import { anyLoss, keysName, type BackupCatalogEntry } from './catalog.ts'
 import { findFault } from './checksum.ts'
 import { isS3Url, openPlace, splitLocation, type BackupLocationConfig } from './open-place.ts'
 import { readStart } from './password.ts'
 import { ArchiveError, readIfPresent } from './place.ts'
 import type { BackupEnvironmentVariables, BackupStorage } from './place.ts'
+import { ownersAmong } from './stores.ts'
 
 const S3_KEY = /^s3:\/\/[^/]+\/.*[^/]$/
 
@@ -57,13 +58,14 @@ function isObject({ place, name }: { place: BackupStorage; name: string }): Prom
 }
 
 /**
- * The file that was named, or else the newest intact backup. Throws `noBackup`, also rather than
- * pass over a file that it cannot read.
+ * The newest intact one of a place's backups, which are of related stores. Throws `noBackup`, also
+ * rather than pass over a file that it cannot read.
  */
-export async function chooseBackup(found: NamedBackups): Promise<ChosenBackup> {
-  const { url, place } = found
-  if (found.name !== undefined) return { name: found.name, warnings: [] }
-  const { backups, ...candidates } = candidatesAmong(await listBackups(place), url)
+export async function chooseBackup(
+  { url, place }: NamedBackups,
+  all: readonly BackupCatalogEntry[],
+): Promise<ChosenBackup> {
+  const { backups, ...candidates } = candidatesAmong(all, url)
   const warnings = [...candidates.warnings]
   for (const { name } of backups.toReversed()) {
     const fault = await findFault(place, name)
@@ -84,7 +86,7 @@ export function candidatesAmong(
   url: string,
   allowsLoss = false,
 ): { readonly backups: readonly BackupCatalogEntry[]; readonly warnings: readonly string[] } {
-  const [before, after] = lastLoss(all) ?? []
+  const [before, after] = anyLoss(all) ?? []
   if (before !== undefined && after !== undefined && !allowsLoss) {
     const loss = `the revision fell between ${before.name} and ${after.name}`
     const cause = 'which can follow a wrong clock or a loss of data'
@@ -100,11 +102,9 @@ export function candidatesAmong(
       `only the scheduled backups in ${url} are considered; to restore a manual backup, ` +
         'name its file',
     )
-  const clusters = new Set(backups.flatMap(({ origin }) => origin?.clusterId ?? []))
-  if (clusters.size > 1) {
-    warnings.push(
-      `${url} holds backups of ${clusters.size} clusters; using the newest backup among them`,
-    )
+  const { length: stores } = ownersAmong(backups)
+  if (stores > 1) {
+    warnings.push(`${url} holds backups of ${stores} stores; using the newest backup among them`)
   }
   return { backups, warnings }
 }

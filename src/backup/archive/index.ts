@@ -3,23 +3,24 @@
  *
  * A separate entry point, which only a member with scheduled backups loads. Invariants: a
  * file gets its name only once it is complete; a backup counts as good only after it was read back;
- * nothing is deleted but the cluster's own files, and those only after a newer backup is good. The
- * names of the files are the only record. Credentials never come from a flag or from the network.
+ * nothing is deleted but the store's own files, and those only after a newer backup is good. The
+ * name of a file says whose it is. Credentials never come from a flag or from the network.
  */
 export { lowerPriority } from '../lower-priority.ts'
+export { idsOf, ownerKey, ownerText, owns, parseOwner, sharedRevision } from '../owner.ts'
+export type { BackupOwner } from '../owner.ts'
 export {
+  anyLoss,
   backupName,
   backupsAmong,
   chainKeyName,
   isOwn,
-  lastLoss,
   keysName,
-  listBackups,
   listEncryptable,
   originOf,
   predatesWrites,
   type BackupCatalogEntry,
-  type ScheduledBackupNameParts,
+  type StoreMoment,
 } from './catalog.ts'
 export { checksumOf, findFault } from './checksum.ts'
 export { candidatesAmong, chooseBackup, findBackups, readKeysBeside } from './choose-backup.ts'
@@ -61,3 +62,10 @@ export type {
 } from './place.ts'
 export { s3Address } from './s3-address.ts'
 export { readCredentials } from './s3-credentials.ts'
+export {
+  backupsOf,
+  describeOlderBackups,
+  familiesAmong,
+  listBackups,
+  ownersAmong,
+} from './stores.ts'

@@ -1,12 +1,14 @@
 import { ifExists } from '../../os/index.ts'
 import { assert, errorText } from '../../base/index.ts'
 import { BackupError } from '../errors.ts'
-import { backupName, expiredFiles, isLeftover, isOwn, keysName, listBackups } from './catalog.ts'
-import type { BackupCatalogEntry, ScheduledBackupNameParts } from './catalog.ts'
+import { ownerKey } from '../owner.ts'
+import { backupName, expiredFiles, isLeftover, isOwn, keysName } from './catalog.ts'
+import type { BackupCatalogEntry, StoreMoment } from './catalog.ts'
 import { SnapshotFileHasher, checksumOf, findFault } from './checksum.ts'
 import { packKeys } from './keys-archive.ts'
 import { encrypt, encryptSnapshot, readPassword } from './password.ts'
 import { readBackError, writeChecked, type BackupFileChunks, type BackupStorage } from './place.ts'
+import { listBackups, recordIdentity, sharedPlaceWarnings } from './stores.ts'
 
 /** The clocks of two members may differ by this much. */
 const SKEW_MS = 60_000
@@ -18,7 +20,7 @@ const HIDDEN_VERSIONS =
 /** A backup that was read back intact. */
 export type VerifiedBackup = Pick<BackupCatalogEntry, 'name' | 'time' | 'bytes'>
 
-/** What a place holds of one cluster. */
+/** What a place holds of one store. */
 export interface BackupLocationScanResult {
   readonly newest: VerifiedBackup | undefined
   /** The damaged backups that are newer. */
@@ -29,7 +31,7 @@ export interface BackupLocationScanResult {
 
 /** What a new backup is, and what goes with it. */
 export interface BackupWriteOptions {
-  readonly origin: ScheduledBackupNameParts
+  readonly origin: StoreMoment
   /** The folder of the Kubernetes API's keys, if they are kept too. */
   readonly keysDir: string | undefined
   /** The file with the password that encrypts them. Without one they are plain. */
@@ -51,17 +53,17 @@ export interface BackupWriteAndPruneOptions extends BackupWriteOptions {
 }
 
 /**
- * Finds the newest intact backup of the cluster at `now`. `verified` names one that need not be
+ * Finds the newest intact backup of the store at `now`. `verified` names one that need not be
  * read again. A backup from the future, by a wrong clock, does not count: it would delay the next.
  */
 export async function surveyBackups(
   place: BackupStorage,
-  now: ScheduledBackupNameParts,
+  now: StoreMoment,
   verified: string | undefined,
 ): Promise<BackupLocationScanResult> {
   const all = (await ifExists(listBackups(place))) ?? []
   const damaged: string[] = []
-  const warnings: string[] = []
+  const warnings = [...sharedPlaceWarnings(place, now, all)]
   for (const { name, time, bytes } of all.toReversed()) {
     if (!isOwn(name, { ...now, time: now.time + SKEW_MS })) continue
     const fault = name === verified ? undefined : await findFault(place, name)
@@ -109,6 +111,7 @@ export async function addBackup(
   assert(!encryptsSnapshot || password !== undefined, 'an encrypted snapshot has a password')
   if (password) await checkPassword?.(password)
   const keys = plain && password ? await encrypt(plain, password) : plain
+  await recordIdentity(place, order.origin)
   const sent = new SnapshotFileHasher()
   try {
     // The keys come first, so that no backup is ever seen without them.
@@ -149,7 +152,12 @@ async function deleteExpired(
   place: BackupStorage,
   { origin, keep, damaged, spared }: BackupWriteAndPruneOptions,
 ): Promise<void> {
-  const expired = expiredFiles(await place.list(), origin, keep, damaged)
+  // Of two upgraded stores with one cluster id, neither can tell whose the old backups are.
+  const disputed = (await listBackups(place))
+    .filter(({ owner }) => ownerKey(owner) !== ownerKey(origin))
+    .flatMap(({ name }) => [name, keysName(name)])
+  const files = (await place.list()).filter(({ name }) => !disputed.includes(name))
+  const expired = expiredFiles(files, origin, keep, damaged)
   const kept = spared === undefined ? [] : [spared, keysName(spared)]
   // Sorted, so that a backup goes before its keys.
   await removeAll(place, expired.filter((name) => !kept.includes(name)).toSorted())
@@ -159,10 +167,7 @@ async function removeAll(place: BackupStorage, names: readonly string[]): Promis
   for (const name of names) await place.remove(name)
 }
 
-async function discardUnfinished(
-  place: BackupStorage,
-  origin: ScheduledBackupNameParts,
-): Promise<void> {
+async function discardUnfinished(place: BackupStorage, origin: StoreMoment): Promise<void> {
   for (const write of await place.unfinished()) {
     if (isLeftover(write.name, origin)) await write.discard()
   }

@@ -1,7 +1,7 @@
 import { ifExists } from '../../os/index.ts'
 import { ArchiveError, backupsAmong, isOwn } from '../archive/index.ts'
 import { readIfPresent, readStart, writeChecked } from '../archive/index.ts'
-import type { BackupStorage, ScheduledBackupNameParts } from '../archive/index.ts'
+import type { BackupStorage, StoreMoment } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import { makeChainFile, openChainFile, type ChainExtension, type ChainTail } from './chain-file.ts'
 import { listChain } from './chain-list.ts'
@@ -10,8 +10,8 @@ import { chainFileText, chainFolderName, hasChain } from './names.ts'
 
 /** All I/O of a member that saves changes. Arguments and results can pass between processes. */
 export interface ChangeArchiveCalls {
-  /** The end of the cluster's newest chain; undefined if there is none that can be continued. */
-  findTail(now: ScheduledBackupNameParts): Promise<ChainTail | undefined>
+  /** The end of the store's newest chain; undefined if there is none that can be continued. */
+  findTail(now: StoreMoment): Promise<ChainTail | undefined>
   /** Begins the chain of a snapshot that is about to be written. */
   begin(origin: ChainOrigin): Promise<ChainTail>
   /** Adds a file and reads it back. Undefined if the chain's snapshot is gone. */
@@ -31,7 +31,7 @@ export class ChangeArchive implements ChangeArchiveCalls {
     this.#password = password
   }
 
-  async findTail(now: ScheduledBackupNameParts): Promise<ChainTail | undefined> {
+  async findTail(now: StoreMoment): Promise<ChainTail | undefined> {
     const files = (await ifExists(this.#place.list())) ?? []
     // By revision, because a wrong clock may have named a snapshot.
     const newest = backupsAmong(files)

@@ -1,10 +1,5 @@
 import { ifExists } from '../../os/index.ts'
-import {
-  chainKeyName,
-  isOwn,
-  type BackupStorage,
-  type ScheduledBackupNameParts,
-} from '../archive/index.ts'
+import { chainKeyName, isOwn, type BackupStorage, type StoreMoment } from '../archive/index.ts'
 import { readChainStart, withoutChanges, type ChainStart } from './chain-start.ts'
 import { chainedSnapshots, chainFolderName, chainStartName } from './names.ts'
 import { parseChainFile, type ChainFileName } from './names.ts'
@@ -76,13 +71,13 @@ export async function hasChanges(place: BackupStorage, snapshot: string): Promis
 }
 
 /**
- * Deletes the cluster's chains whose snapshot has expired or was never finished. `taken` is the
+ * Deletes the store's chains whose snapshot has expired or was never finished. `taken` is the
  * newest backup that cannot be in progress any more. Until a newer one is good, only chains without
  * changes may go, since an older snapshot can stand in for one that is missing.
  */
 export async function pruneChains(
   place: BackupStorage,
-  taken: ScheduledBackupNameParts,
+  taken: StoreMoment,
   which: 'all' | 'empty',
 ): Promise<void> {
   const files = await place.list()

@@ -3,14 +3,17 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { StampedHistory } from '../../state/mvcc/index.ts'
-import { findBackups } from '../archive/index.ts'
+import { ArchiveError, backupsOf, familiesAmong, findBackups, originOf } from '../archive/index.ts'
+import { ownersAmong, ownerText, sharedRevision } from '../archive/index.ts'
+import type { BackupCatalogEntry, BackupOwner, BackupStorage } from '../archive/index.ts'
 import { SnapshotDbFileReader } from '../backup-file.ts'
 import { BackupError } from '../errors.ts'
 import { EtcdDatabaseReader } from '../etcd-backup.ts'
 import { stampsOf } from '../stamp-items.ts'
-import { planHistory } from './plan.ts'
+import { generationAt, generationsOf, refuseUnrelated } from './choose-store.ts'
+import { planHistory, rivalDoubt } from './plan.ts'
 import type { BackupPoint } from './position.ts'
-import { backupsInOrder } from './reach.ts'
+import { backupsInOrder, lastBefore } from './reach.ts'
 import { stageSnapshot, writeReplayed, type BackupSource } from './stage.ts'
 
 /** The history in backups. The caller closes it. */
@@ -19,24 +22,80 @@ export interface BackupHistory extends StampedHistory {
   close(): Promise<void>
 }
 
+/** The store whose past is asked for. */
+export interface HistoryReader {
+  readonly store: BackupOwner
+  /** Whether the user has named the source, which may then be of another store. */
+  readonly isNamed: boolean
+}
+
 /**
  * Gives the history of keys from one point to another, with its times and authors. It may begin
  * later than `from`, where the backups begin, and may end before `to`, where they have a gap; a
- * call from that end on then gives what they have after it.
+ * call from that end on then gives what they have after it. For `sharedUntil`, see
+ * `sharedRevision`.
  */
 export async function openHistory(
   source: BackupSource,
+  reader: HistoryReader,
   from: BackupPoint,
   to?: BackupPoint,
-): Promise<BackupHistory> {
+): Promise<BackupHistory & { readonly sharedUntil: number }> {
   const { place, name } = await findBackups(source.location, source.env, source.signal)
-  const all = name === undefined ? await backupsInOrder(place) : []
-  const backups = all.filter(({ origin }) => {
-    return origin !== undefined && origin.clusterId === (source.clusterId ?? origin.clusterId)
+  const all = name === undefined || originOf(name) ? await backupsInOrder(place) : []
+  const scheduled = all.filter((one) => one.origin !== undefined && one.name === (name ?? one.name))
+  let history: BackupHistory
+  let owner: BackupOwner | undefined
+  if (reader.isNamed && scheduled.length === 0) {
+    history = await openNewest(source)
+    owner = history.backup.owner()
+  } else {
+    const backups = reader.isNamed
+      ? await namedBackups(source, place, scheduled, reader.store, [from, to])
+      : (await generationAt(place, generationsOf(reader.store, scheduled), from, to))?.backups
+    const plan = await planHistory(place, backups ?? [], from, to)
+    history = await openStaged((stage) => writeReplayed(source, place, plan, stage, 0))
+    owner = plan.base.owner
+  }
+  const sharedUntil = sharedRevision(reader.store, owner)
+  if (sharedUntil === 0 && owner !== undefined) {
+    source.tell(`the backup is of ${ownerText(owner)}, and not of the store that answers`)
+  }
+  return { ...history, sharedUntil }
+}
+
+/**
+ * The backups to read in a place that the user has named: those of the store and its ancestors,
+ * also after their parting, or else those of the only other store. Throws `noBackup`.
+ */
+async function namedBackups(
+  { tell }: BackupSource,
+  place: BackupStorage,
+  all: readonly BackupCatalogEntry[],
+  store: BackupOwner,
+  [from, to]: readonly [BackupPoint, BackupPoint | undefined],
+): Promise<readonly BackupCatalogEntry[] | undefined> {
+  const known = generationsOf(store, all).map(({ backups }) => backups)
+  const own = known[0]?.[0]
+  if (own === undefined) {
+    await refuseUnrelated(place, all, from, ({ name }) => `name ${place.locate(name)}`)
+    const chosen = await lastBefore(place, all, from)
+    const doubt = chosen && (await rivalDoubt(place, all, chosen, from))
+    if (doubt !== undefined) throw new ArchiveError('noBackup', doubt)
+    return all
+  }
+  const family = familiesAmong(all).find((backups) => backups.includes(own)) ?? []
+  if (family.length < all.length) {
+    tell(`${place.locate('')} also holds backups of other stores; to read one, name its file`)
+  }
+  // No identity names an ancestor that had none.
+  const unknown = ownersAmong(family)
+    .filter((owner) => owner.identity === undefined && sharedRevision(store, owner) === 0)
+    .map((owner) => backupsOf(owner, family))
+  const generations = [...known, ...unknown.toReversed()].map((backups) => {
+    return { backups, sharedUntil: Infinity }
   })
-  if (backups.length === 0) return openNewest(source)
-  const plan = await planHistory(place, backups, from, to)
-  return openStaged((stage) => writeReplayed(source, place, plan, stage, 0))
+  return (await generationAt(place, generations, from, to))?.backups
 }
 
 /** Opens what `stageSnapshot` gives without a point. */

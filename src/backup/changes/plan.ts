@@ -1,5 +1,5 @@
 // Chooses the snapshot and the chains for a point in time, by the names of the files.
-import { ArchiveError, findFault } from '../archive/index.ts'
+import { ArchiveError, backupsOf, findFault, ownerKey } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupStorage } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import type { ListedChain } from './chain-list.ts'
@@ -25,8 +25,9 @@ export interface ReplayPlan {
 }
 
 /**
- * Plans the restore of a point, or of the newest state. `present` are scheduled backups, the oldest
- * first. Throws `notSaved` for a point that they lack, and names the nearest ones that they have.
+ * Plans the restore of a point, or of the newest state. `present` are scheduled backups of related
+ * stores, the oldest first. Throws `notSaved` for a point that they lack, and names the nearest
+ * ones that they have.
  */
 export async function planRestore(
   place: BackupStorage,
@@ -36,7 +37,7 @@ export async function planRestore(
   const backups = await withMissing(place, present)
   const newest = await lastBefore(place, backups, to)
   if (newest === undefined) throw await tooEarly(place, backups)
-  const own = backups.filter(({ origin }) => origin?.clusterId === newest.origin?.clusterId)
+  const own = backupsOf(newest.owner, backups)
   const at = own.indexOf(newest)
   const furthest = await furthestOf(place, newest, own.slice(0, at), to)
   const successor = backups.find(({ time }) => to !== undefined && 'time' in to && time > to.time)
@@ -49,7 +50,7 @@ export async function planRestore(
   return { ...plan, chains, to, doubt, warnings: [...plan.warnings, ...warnings] }
 }
 
-/** Members that start without their data have the same cluster id, and an empty store. */
+/** The revision falls if a store's disks are set back, or one without an identity starts empty. */
 function lossDoubt(
   { backup, beforeLoss }: FurthestBackup,
   to: BackupPoint | undefined,
@@ -59,24 +60,24 @@ function lossDoubt(
   return `${fall}; name a time with --to: the store before that ends at ${pointText(beforeLoss.end)}`
 }
 
-/** A restored cluster and its original may both run, and save to the same place. */
-async function rivalDoubt(
+/** A restored store and its original may both run, and save to the same place. */
+export async function rivalDoubt(
   place: BackupStorage,
   backups: readonly BackupCatalogEntry[],
   chosen: BackupCatalogEntry,
   to: BackupPoint | undefined,
 ): Promise<string | undefined> {
   if (to !== undefined && !('time' in to)) return undefined
-  const others = backups.filter(({ origin, time }) => {
-    return origin?.clusterId !== chosen.origin?.clusterId && time <= (to?.time ?? Infinity)
+  const others = backups.filter(({ owner, time }) => {
+    return ownerKey(owner) !== ownerKey(chosen.owner) && time <= (to?.time ?? Infinity)
   })
-  for (const rival of new Map(others.map((one) => [one.origin?.clusterId, one])).values()) {
-    const own = backups.filter(({ origin }) => origin?.clusterId === rival.origin?.clusterId)
+  for (const rival of new Map(others.map((one) => [ownerKey(one.owner), one])).values()) {
+    const own = backupsOf(rival.owner, backups)
     const at = own.indexOf(rival)
     const { end } = await furthestOf(place, rival, own.slice(0, at), undefined)
     if (end.time <= chosen.time + NAME_STEP_MS && own[at + 1] === undefined) continue
     const files = [rival, chosen].map(({ name }) => place.locate(name)).join(' or ')
-    return `two clusters have saved to this place at that time; name ${files}, and a time with --to`
+    return `two stores have saved to this place at that time; name ${files}, and a time with --to`
   }
   return undefined
 }
@@ -94,7 +95,7 @@ export async function planHistory(
   const before = await lastBefore(place, backups, from)
   const first = before ?? backups[0]
   if (first === undefined) throw await tooEarly(place, backups)
-  const own = backups.filter(({ origin }) => origin?.clusterId === first.origin?.clusterId)
+  const own = backupsOf(first.owner, backups)
   const at = own.indexOf(first)
   let last = await (before ? furthestOf(place, first, own.slice(0, at), from) : reach(place, first))
   // What no chain has, the history in the next snapshot may have.
@@ -132,7 +133,7 @@ async function checkReach(
   const last = pointText(end)
   if (next !== undefined) {
     const start = await startOf(place, next)
-    const isOwn = next.origin?.clusterId === furthest.backup.origin?.clusterId
+    const isOwn = ownerKey(next.owner) === ownerKey(furthest.backup.owner)
     if (isOwn && chain !== undefined && comparePositions(start, end) <= 0) return []
     // A restored store is chosen only from the time of its first snapshot on.
     const first = pointText({

@@ -1,5 +1,5 @@
 // Where the snapshots of a place begin, and how far their chains reach.
-import { backupsAmong, lastLoss } from '../archive/index.ts'
+import { anyLoss, backupsAmong, backupsOf, listBackups, owns } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupStorage } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import { hasChanges, listChain, type ListedChain } from './chain-list.ts'
@@ -17,7 +17,7 @@ export interface ReachableBackup {
 
 /** The snapshot that reaches furthest. */
 export interface FurthestBackup extends ReachableBackup {
-  /** An earlier snapshot whose changes reach a higher revision, because the store began again. */
+  /** An earlier snapshot whose changes reach a higher revision, because the store has lost data. */
   readonly beforeLoss?: ReachableBackup
 }
 
@@ -26,8 +26,8 @@ export interface FurthestBackup extends ReachableBackup {
  * store's own times decide whether a member's clock was wrong.
  */
 export async function backupsInOrder(place: BackupStorage): Promise<readonly BackupCatalogEntry[]> {
-  const backups = backupsAmong(await place.list())
-  if (lastLoss(backups) === undefined) return backups
+  const backups = await listBackups(place)
+  if (anyLoss(backups) === undefined) return backups
   const dated: (BackupCatalogEntry & { readonly start: NamedPosition })[] = []
   for (const backup of backups) {
     const start = await startOf(place, backup)
@@ -45,10 +45,10 @@ export async function withMissing(
   const gone = chainedSnapshots(files).filter((name) => !files.some((file) => file.name === name))
   const all = [...present]
   for (const entry of backupsAmong(gone.map((name) => ({ name, bytes: 0, modified: 0 })))) {
-    const hasOlder = present.some(({ origin, time }) => {
-      return origin?.clusterId === entry.origin?.clusterId && time <= entry.time
+    const older = present.find(({ owner, time }) => {
+      return owner !== undefined && owns(owner, entry.origin) && time <= entry.time
     })
-    if (hasOlder && (await hasChanges(place, entry.name))) all.push(entry)
+    if (older && (await hasChanges(place, entry.name))) all.push({ ...entry, owner: older.owner })
   }
   return all.sort((a, b) => a.time - b.time)
 }
@@ -62,8 +62,7 @@ export async function lastBefore(
   if (point === undefined) return backups.at(-1)
   // A restored store begins with an old state, but was not the store of that time.
   const current = 'time' in point && (backups.findLast((b) => b.time <= point.time) ?? backups[0])
-  for (const backup of backups.toReversed()) {
-    if (current && backup.origin?.clusterId !== current.origin?.clusterId) continue
+  for (const backup of (current ? backupsOf(current.owner, backups) : backups).toReversed()) {
     if (compareToPoint(await startOf(place, backup, point), point) <= 0) return backup
   }
   return undefined
@@ -93,7 +92,7 @@ export async function reach(
 /**
  * `newest` is not always the snapshot that reaches furthest. The chain before it goes on while it
  * is written, for as long as the place fails, and for ever after a snapshot of `keelson backup`,
- * which begins no chain. `older` are the same cluster's, the oldest first.
+ * which begins no chain. `older` are the same store's, the oldest first.
  */
 export async function furthestOf(
   place: BackupStorage,
@@ -103,10 +102,13 @@ export async function furthestOf(
 ): Promise<FurthestBackup> {
   const first = await reach(place, newest)
   const chained = new Set(chainedSnapshots(await place.list()))
+  /** By the store id in their names, since Keelson 0.6 continues only the chains without one. */
+  const settled = new Set<string | undefined>()
   let furthest = first
   for (const backup of older.filter(({ name }) => chained.has(name)).reverse()) {
     const isEnough = point !== undefined && compareToPoint(furthest.end, point) >= 0
     if (isEnough || furthest.chain?.stray !== undefined) break
+    if (settled.has(backup.origin?.storeId)) continue
     const other = await reach(place, backup).catch(unlessBroken)
     if (other === undefined) break
     const last = other.chain?.stray?.to ?? other.end
@@ -117,7 +119,8 @@ export async function furthestOf(
       : last.revision - furthest.end.revision || last.time - furthest.end.time
     if (lead > 0) furthest = other
     // A member writes to one chain at a time, so no earlier one reaches beyond this one.
-    if (other.chain?.stray !== undefined || other.chain?.files.length) break
+    if (other.chain?.stray !== undefined || other.chain?.files.length)
+      settled.add(backup.origin?.storeId)
   }
   return furthest
 }
@@ -145,6 +148,7 @@ function isAfterLoss({ chain, end }: ReachableBackup, earlier: ReachableBackup):
   return start.revision < earlier.end.revision && start.time > earlier.end.time
 }
 
-function unlessBroken(error: unknown): undefined {
+/** Lets a broken chain pass as undefined. */
+export function unlessBroken(error: unknown): undefined {
   if (!(error instanceof BackupError)) throw error
 }

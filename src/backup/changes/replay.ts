@@ -10,6 +10,7 @@ import { Bucket, MetaKey, numberBytes, RevisionKeyEncoder } from '../buckets.ts'
 import { BackupError } from '../errors.ts'
 import type { BackupKeyWrite, EtcdDatabaseReader } from '../etcd-backup.ts'
 import { memoryBackend, stampsOf } from '../stamp-items.ts'
+import { addOwner } from '../state-items.ts'
 import type { BoltItemSource } from '../write-backup.ts'
 import { pointText, type BackupPoint } from './position.ts'
 import { readChanges, type ChainFileLoader, type UnlockedChain } from './read-changes.ts'
@@ -70,10 +71,12 @@ export async function replay(order: ReplayOrder): Promise<ReplayedSnapshot> {
     compacted > Math.max(base.compactRevision(), 0)
       ? { revision: compacted, kept: await lastPuts(order, compacted) }
       : undefined
+  const owner = base.owner()
   const addItems: BoltItemSource = async function* (file) {
     for (const { bucket, items } of base.items()) {
       if (bucket === Bucket.auth) addAuth(file, authAfter(base, state))
-      if (bucket.startsWith(Bucket.auth) || bucket === Bucket.stamps) continue
+      if (bucket.startsWith(Bucket.auth) || bucket === Bucket.stamps || bucket === Bucket.owner)
+        continue
       file.bucket(bucket)
       if (bucket === Bucket.key) yield* addWrites(file, order, compaction)
       else if (bucket === Bucket.lease) addLeases(file, base, state)
@@ -81,6 +84,7 @@ export async function replay(order: ReplayOrder): Promise<ReplayedSnapshot> {
       else for (const { key, value } of items) file.add(key, value)
     }
     addStamps(file, state.stamps, compaction?.revision ?? 0)
+    if (owner !== undefined) addOwner(file, owner, revision)
   }
   return { revision, time, revisions: revision - first.start.revision, addItems }
 }

@@ -4,6 +4,7 @@ import { assert, loadRange, type Log } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import type { ChainPosition } from '../../proto/index.ts'
 import { readStateMeta, readStateMoment, STATE_META_KEYS } from '../../state/apply/index.ts'
+import { ownerOf } from '../owner.ts'
 import type { ChangeArchiveCalls } from './archive.ts'
 import type { ChainTail } from './chain-file.ts'
 import { HistoryHold } from './history-hold.ts'
@@ -17,7 +18,10 @@ const CHECKPOINTS_MAX = 10_000
 
 /** What a saver works with. */
 export interface ChangeSaverParts {
-  readonly member: Pick<Member, 'identity' | 'journal' | 'linearizable' | 'move' | 'store' | 'time'>
+  readonly member: Pick<
+    Member,
+    'identity' | 'journal' | 'linearizable' | 'move' | 'store' | 'storeIdentity' | 'time'
+  >
   readonly archive: ChangeArchiveCalls
   readonly intervalMs: number
   readonly clock: Clock
@@ -178,8 +182,7 @@ export class ChangeSaver {
   async #findTail(signal: AbortSignal): Promise<void> {
     const { archive, clock, member } = this.#parts
     await member.linearizable()
-    const clusterId = showId(member.identity.clusterId)
-    const now = { clusterId, time: clock.wallTime(), revision: member.store.revision }
+    const now = { ...ownerOf(member), time: clock.wallTime(), revision: member.store.revision }
     const tail = await archive.findTail(now)
     // The former leader may have applied more than this member had.
     await member.linearizable()

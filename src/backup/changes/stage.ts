@@ -15,6 +15,7 @@ import { BackupError } from '../errors.ts'
 import { EtcdDatabaseReader } from '../etcd-backup.ts'
 import { writeSnapshot } from '../write-backup.ts'
 import { readChainKey } from './chain-start.ts'
+import { refuseUnrelated } from './choose-store.ts'
 import { chainedSnapshots } from './names.ts'
 import { backupsInOrder, lastBefore } from './reach.ts'
 import { listChain } from './chain-list.ts'
@@ -31,8 +32,6 @@ export interface BackupSource {
   readonly env: BackupEnvironmentVariables
   /** Empty for none. */
   readonly passwordFile: string
-  /** Limits `openHistory` to one cluster's backups. */
-  readonly clusterId?: string
   /** Whether an S3 URL may name a file although it does not end with `.db`. */
   readonly isFileFirst?: boolean
   /** Gets progress and warnings. */
@@ -70,13 +69,23 @@ export async function stageSnapshot(
   const { location, env, signal, tell } = source
   const found = await findBackups(location, env, signal, source.isFileFirst)
   const { place } = found
+  const all = found.name === undefined || to !== undefined ? await backupsInOrder(place) : []
+  if (found.name === undefined) {
+    await refuseUnrelated(
+      place,
+      all,
+      to,
+      ({ name }, point) => `name ${place.locate(name)}${toFlag(point)}`,
+    )
+  }
   const hasChains = found.name === undefined && chainedSnapshots(await place.list()).length > 0
   if (to === undefined && !hasChains) {
-    const { name, warnings } = await chooseBackup(found)
+    const { name, warnings } =
+      found.name === undefined ? await chooseBackup(found, all) : { name: found.name, warnings: [] }
     for (const warning of [...warnings, ...(await leftOut(place, name))]) tell(warning)
     return { file: await plainCopy(source, place, name, stage), place, name, replayed: undefined }
   }
-  const backups = await scheduledAmong(found, to, tell)
+  const backups = scheduledAmong(found, all, to, tell)
   const plan = await planRestore(place, backups, to)
   if (plan.doubt !== undefined) throw new ArchiveError('noBackup', plan.doubt)
   const end = plan.chains.at(-1)?.end
@@ -98,6 +107,10 @@ export async function stageSnapshot(
   const isLast = staged.replayed?.time === end?.time && staged.replayed?.revision === end?.revision
   const highestRevision = Math.max(0, ...backups.map(({ origin }) => origin?.revision ?? 0))
   return { ...staged, place, name, isLast, highestRevision }
+}
+
+function toFlag(point: BackupPoint | undefined): string {
+  return point === undefined ? '' : ` --to ${pointText(point).replace('revision ', '')}`
 }
 
 /** The last scheduled snapshot before a point. The volumes of that backup belong to the point. */
@@ -149,12 +162,12 @@ export async function writeReplayed(
 }
 
 /** The backups among which a point is looked for. */
-async function scheduledAmong(
+function scheduledAmong(
   { url, place, name }: NamedBackups,
+  all: readonly BackupCatalogEntry[],
   to: BackupPoint | undefined,
   tell: (text: string) => void,
-): Promise<readonly BackupCatalogEntry[]> {
-  const all = await backupsInOrder(place)
+): readonly BackupCatalogEntry[] {
   if (name === undefined) {
     // A time is clear even where the revisions have begun again.
     const { backups, warnings } = candidatesAmong(all, url, to !== undefined && 'time' in to)

@@ -1,8 +1,9 @@
-import { showId, sleep, type Clock, type DiskStoreReadView, type Log } from '../../base/index.ts'
+import { sleep, type Clock, type DiskStoreReadView, type Log } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { backupName } from '../archive/index.ts'
-import type { BackupLocationScanResult, ScheduledBackupNameParts } from '../archive/index.ts'
+import type { BackupLocationScanResult, StoreMoment } from '../archive/index.ts'
 import { ChangeSaver, type ChangeArchiveCalls } from '../changes/index.ts'
+import { ownerOf } from '../owner.ts'
 import { writeBackup } from '../write-backup.ts'
 import type { BackupSchedule } from './schedule.ts'
 import { BackupScheduler, type BackupSchedulerOperations, type LastBackup } from './scheduler.ts'
@@ -12,7 +13,7 @@ const FINISH_MS = 2000
 
 /** A snapshot to write, and the older ones that are treated specially. */
 export interface SnapshotOrder {
-  readonly origin: ScheduledBackupNameParts
+  readonly origin: StoreMoment
   readonly damaged: readonly string[]
   readonly spared: string | undefined
 }
@@ -32,7 +33,7 @@ export interface LeaderBackupParts extends Pick<
   readonly clock: Clock
   readonly log: Log
   survey(
-    now: ScheduledBackupNameParts,
+    now: StoreMoment,
     verified: string | undefined,
     signal: AbortSignal,
   ): Promise<BackupLocationScanResult>
@@ -124,11 +125,11 @@ export class LeaderBackups {
   }
 
   /** Resolves once this member has applied every write that was acknowledged before `time`. */
-  async #present(): Promise<ScheduledBackupNameParts> {
+  async #present(): Promise<StoreMoment> {
     const { clock, member } = this.#parts
     const time = wholeSeconds(clock.wallTime())
     await member.linearizable()
-    return { clusterId: showId(member.identity.clusterId), time, revision: member.store.revision }
+    return { ...ownerOf(member), time, revision: member.store.revision }
   }
 
   /**
@@ -142,7 +143,13 @@ export class LeaderBackups {
   ): AsyncGenerator<Uint8Array, void, void> {
     const { clock, member, storageVersion } = this.#parts
     let last: Uint8Array | undefined
-    for await (const { blob } of writeBackup(pinned, clock, storageVersion, signal)) {
+    for await (const { blob } of writeBackup(
+      pinned,
+      ownerOf(member),
+      clock,
+      storageVersion,
+      signal,
+    )) {
       if (last !== undefined) yield last
       last = blob
     }

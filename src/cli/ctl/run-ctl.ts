@@ -1,5 +1,5 @@
 import type { Log } from '../../base/index.ts'
-import { ClientError } from '../../client/index.ts'
+import { ClientError, type Client } from '../../client/index.ts'
 import type { CtlCommand, CtlCommandTree } from './command.ts'
 import type { CtlDeps } from './connection.ts'
 import { CtlError } from './ctl-error.ts'
@@ -35,6 +35,21 @@ export async function runCtl(
     if (text !== '') io.warn(`Error: ${text}\n`)
     await (ctl?.explain(error) ?? printHints(io, error, []))
     return error instanceof CtlError ? error.exitCode : 1
+  }
+}
+
+/** Calls `use` with the client that a command without flags would have. */
+export async function withCtlClient<Result>(
+  io: CtlIo,
+  deps: CtlDeps,
+  use: (client: Client) => Promise<Result>,
+): Promise<Result> {
+  const { flags, given } = parse(await loadProgram([]), [])
+  const ctl = new CtlCommandContext(io, (log) => withEnvironment(flags, given, io.env, log), deps)
+  try {
+    return await use(await ctl.client())
+  } finally {
+    await ctl.close()
   }
 }
 

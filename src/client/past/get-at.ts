@@ -21,18 +21,18 @@ export async function callGetAt(
   caller: RetryingCaller,
   keys: Keys,
   when: PastTime,
-  { archive, signal, timeoutMs, ...range }: GetAtOptions,
+  { archive, isArchiveNamed, signal, timeoutMs, ...range }: GetAtOptions,
 ): Promise<GetAtResult> {
   const selector = selectorOf(when)
   const reader = new StoreReader(caller, toSpan(keys), { signal, timeoutMs })
-  if (selector.type === 'revision') {
+  if (selector.type === 'revision' && isArchiveNamed !== true) {
     // One request is enough for a revision that is kept, and a serializable one needs no quorum.
     const at = selector.revision
     const result = await reader.range(keys, { ...range, revision: at }).catch(unlessOutOfRange)
     if (result !== undefined) return { ...result, at }
   }
   const store = await StoreHistory.open(reader, selector)
-  const { revision: at, archived } = await locate(store, { archive })
+  const { revision: at, archived } = await locate(store, { archive, isArchiveNamed })
   if (archived === undefined) {
     // A member that is behind may not have the revision yet.
     return { ...(await reader.range(keys, { ...range, revision: at, serializable: false })), at }

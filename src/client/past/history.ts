@@ -1,6 +1,6 @@
 import type { RetryingCaller } from '../calls/caller.ts'
 import { toSpan, type Keys } from '../keys.ts'
-import { archiveOf, pointOf } from './locate.ts'
+import { archiveOf, beyondArchive, pointOf, undatedArchive } from './locate.ts'
 import { selectorOf, type HistoryPoint, type PastTime } from './point.ts'
 import type { ArchivePoint, KeyArchive, PastOptions, StampedRevision } from './source.ts'
 import { StoreHistory } from './store-history.ts'
@@ -26,7 +26,17 @@ export interface HistoryGap {
 /** One entry of a history. */
 export type HistoryEntry = StampedRevision | HistoryGap
 
-/** Yields the changes up to the revision that the store has at the start, the oldest first. */
+/** How far an archive was listed. */
+interface ArchiveListing {
+  readonly reached: number | undefined
+  /** Whether that was the history of another store, which this store's changes do not continue. */
+  readonly isForeign: boolean
+}
+
+/**
+ * Yields the changes up to the revision that the store has at the start, the oldest first. From a
+ * named archive of another store, it yields only that store's changes.
+ */
 export async function* callHistory(
   caller: RetryingCaller,
   keys: Keys,
@@ -35,46 +45,64 @@ export async function* callHistory(
   const since = options.since === undefined ? undefined : selectorOf(options.since)
   const store = await StoreHistory.open(new StoreReader(caller, toSpan(keys), options), since)
   const position = await store.position()
-  if (position.type === 'kept') return yield* store.changes(position.revision, store.last)
+  const isNamed = options.isArchiveNamed === true
+  const needsArchive = isNamed || (position.type === 'earlier' && store.first > 1)
+  const archive = needsArchive ? await archiveOf(store, options) : undefined
+  const listing = archive && (yield* archivedChanges(store, archive, isNamed))
+  if (listing?.isForeign === true) return
+  const after = listing?.reached
+  if (position.type === 'kept') {
+    return yield* store.changes(Math.max(position.revision, after ?? 0), store.last)
+  }
   const { type, next } = position
   if (next === undefined) throw store.refusal(position)
-  const archive =
-    type === 'earlier' && store.first > 1 ? await archiveOf(store, options) : undefined
-  const after = archive && (yield* archivedChanges(store, archive))
   // Revision 1 is the empty store.
   if (next.revision > (after ?? 1)) {
     yield { type: 'gap', reason: type === 'earlier' ? 'notKept' : 'noTimes', after, until: next }
   }
-  yield* store.changes(next.revision, store.last)
+  yield* store.changes(Math.max(next.revision, after ?? 0), store.last)
 }
 
-/** Yields what an archive has before the store's history. Returns the revision that it reached. */
+/** Yields what an archive has before the store's history, and from a named one all that it has. */
 async function* archivedChanges(
   store: StoreHistory,
   archive: KeyArchive,
-): AsyncGenerator<HistoryEntry, number | undefined, void> {
+  isNamed: boolean,
+): AsyncGenerator<HistoryEntry, ArchiveListing, void> {
+  const to = { revision: isNamed ? Number.MAX_SAFE_INTEGER : store.first }
   let reached: number | undefined
-  while ((reached ?? 1) < store.first) {
+  /** The `sharedUntil` of the first part, if the point lies beyond that. */
+  let foreign: number | undefined
+  do {
     const from: ArchivePoint = reached === undefined ? store.wanted : { revision: reached }
-    const part = await archive.open(store.reader.span, from, { revision: store.first })
+    const part = await archive.open(store.reader.span, from, to)
     try {
+      const { sharedUntil = Infinity } = part
       const found = 'time' in from ? part.revisionAt(from.time) : from.revision
-      if (found === undefined) return reached
+      if (found === undefined && sharedUntil === 0) throw undatedArchive(part)
+      if (found === undefined) break
       const isKept = typeof found === 'number' && found >= part.first
       const start = isKept ? found : typeof found === 'number' ? part.first : found.revision
-      const end = Math.min(part.last, store.first)
-      if (start >= store.first && !isKept) return reached
-      if (end <= (reached ?? 0)) return reached
+      if (isNamed && reached === undefined && start > sharedUntil) {
+        if (start > part.last) throw await beyondArchive(part)
+        foreign = sharedUntil
+      }
+      if (foreign !== undefined && sharedUntil !== foreign) break
+      const limit =
+        foreign === undefined ? Math.min(to.revision, store.last, sharedUntil) : Infinity
+      const end = Math.min(part.last, limit)
+      if (foreign === undefined && start >= store.first && !isKept) break
+      if (end <= (reached ?? 0)) break
       if (!isKept && start > 1) {
         const reason = start > part.first ? 'noTimes' : 'notKept'
         const until = typeof found === 'number' ? await pointOf(part, start) : found
         yield { type: 'gap', reason, after: reached, until }
       }
       yield* part.changes(start, end)
-      reached = Math.max(start, end)
+      reached = Math.max(Math.min(start, limit), end)
     } finally {
       await part.close()
     }
-  }
-  return reached
+  } while (foreign !== undefined || reached < store.first)
+  return { reached, isForeign: foreign !== undefined }
 }

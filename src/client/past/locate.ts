@@ -14,39 +14,58 @@ export interface LocatedRevision {
 /** An archive is read this far past a time, to find the first revision after that time. */
 const LOOK_AHEAD_MS = 60_000
 
-/** Throws PastError if neither has the point. */
+/** Throws PastError if neither has the point, or if an archive that is named lacks it. */
 export async function locate(store: StoreHistory, options: PastOptions): Promise<LocatedRevision> {
   const position = await store.position()
-  if (position.type === 'kept') return { revision: position.revision, archived: undefined }
+  const isNamed = options.isArchiveNamed === true
   // Only the backup of another store, such as one that was lost, can have a later revision.
-  const isLater = position.type === 'later'
-  const archive = await (isLater
+  const archive = await (position.type === 'later'
     ? options.archive?.(undefined, store.wanted)
-    : archiveOf(store, options))
-  if (archive === undefined) throw store.refusal(position)
+    : position.type !== 'kept' || isNamed
+      ? archiveOf(store, options)
+      : undefined)
+  if (archive === undefined) {
+    if (position.type !== 'kept') throw store.refusal(position)
+    return { revision: position.revision, archived: undefined }
+  }
   const { wanted } = store
   const to = 'time' in wanted ? { time: wanted.time + LOOK_AHEAD_MS } : wanted
   const archived = await archive.open(store.reader.span, wanted, to)
+  const ofStore = isNamed || position.type === 'kept' ? undefined : position
   try {
     const found = 'time' in wanted ? archived.revisionAt(wanted.time) : wanted.revision
-    if (found === undefined) throw store.refusal(position)
+    if (found === undefined) throw ofStore ? store.refusal(ofStore) : undatedArchive(archived)
     if (typeof found !== 'number' || found < archived.first) {
       const begin = typeof found === 'number' ? await pointOf(archived, archived.first) : found
-      const isOlder = begin.revision < store.first || (begin.time ?? 0) < (position.next?.time ?? 0)
-      throw isOlder ? notKept(begin) : store.refusal(position)
+      const isOlder = begin.revision < store.first || (begin.time ?? 0) < (ofStore?.next?.time ?? 0)
+      throw isOlder || ofStore === undefined ? notKept(begin) : store.refusal(ofStore)
     }
     const isSure =
-      'time' in wanted
-        ? found < archived.last || (await isFollowedAfter(store, archive, found, wanted.time))
+      'time' in wanted && found === archived.last
+        ? await endsAfter(store, archive, archived, wanted.time)
         : found <= archived.last
     if (isSure) return { revision: found, archived }
-    const end = pointText(await pointOf(archived, archived.last))
-    const text = `the backups lack that point; the last one before it that they have is ${end}`
-    throw new PastError('notKept', text, { next: position.next })
+    throw await beyondArchive(archived, ofStore?.next)
   } catch (error) {
     await archived.close()
     throw error
   }
+}
+
+/** The error for a time that an archive cannot place. */
+export function undatedArchive({ first, last }: ArchivedKeys): PastError {
+  const text = `the backup has no times around that point; name a revision from ${first} to ${last}`
+  return new PastError('noTimes', text)
+}
+
+/** The error for a point after the end of a part of an archive. */
+export async function beyondArchive(
+  archived: ArchivedKeys,
+  next?: HistoryPoint,
+): Promise<PastError> {
+  const end = pointText(await pointOf(archived, archived.last))
+  const text = `the backups lack that point; the last one before it that they have is ${end}`
+  return new PastError('notKept', text, { next })
 }
 
 /** The caller's archive, if it has one. */
@@ -65,14 +84,17 @@ export async function pointOf(archived: ArchivedKeys, revision: number): Promise
 }
 
 /** An archive may end because the store was idle, or because later changes were not saved. */
-async function isFollowedAfter(
+async function endsAfter(
   store: StoreHistory,
   archive: KeyArchive,
-  revision: number,
+  { last: revision, sharedUntil = Infinity }: ArchivedKeys,
   time: number,
 ): Promise<boolean> {
   const next = revision + 1
-  if (next >= store.first) return ((await store.timeOf(next)) ?? 0) > time
+  // The revisions of one store say nothing about those of another.
+  if (next >= store.first && next <= sharedUntil) {
+    return revision === store.last || ((await store.timeOf(next)) ?? 0) > time
+  }
   const later = await archive.open(store.reader.span, { revision }, { revision: next })
   try {
     return next >= later.first && ((await later.timeOf(next)) ?? 0) > time

@@ -29,6 +29,11 @@ export interface KeyHistorySource {
 
 /** A part of an archive that has every revision from `first` to `last`. */
 export interface ArchivedKeys extends KeyHistorySource {
+  /**
+   * The revision up to which this is the store's own history, and 0 for that of another store.
+   * Default: all of it is the store's.
+   */
+  readonly sharedUntil?: number
   /** The last revision at or before a time, or else the first later point that is known. */
   revisionAt(time: number): number | HistoryPoint | undefined
   close(): Promise<void>
@@ -46,7 +51,7 @@ export interface KeyArchive {
   open(span: KeySpan, from: ArchivePoint, to: ArchivePoint): Promise<ArchivedKeys>
 }
 
-/** Where a store saves its backups, and the id that they carry. */
+/** Where a store saves its backups, and its cluster id. */
 export type StoreBackups = BackupPlace & { readonly clusterId: bigint }
 
 /**
@@ -60,6 +65,8 @@ export type KeyArchiveFinder = (
 
 /** Options of the calls that read the past. `timeoutMs` limits each request, not the whole call. */
 export interface PastOptions extends RequestOptions {
-  /** Supplies the history that the store lacks, and is called only then. */
+  /** Supplies the history that the store lacks, and by default is called only then. */
   readonly archive?: KeyArchiveFinder | undefined
+  /** Reads `archive` even if the store has the point. Set it for an archive that the user names. */
+  readonly isArchiveNamed?: boolean | undefined
 }

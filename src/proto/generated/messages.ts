@@ -917,7 +917,7 @@ export interface ChangeBatch {
 /** A state of the store. */
 export interface ChainPosition {
   readonly revision: number
-  /** The time of that revision, which tells apart two stores that have the same cluster id. */
+  /** The time of that revision, which tells a store from an older copy of it that has run on. */
   readonly revisionTime: number
   /** The state has the changes of leases, users and roles up to this index of the Raft log. */
   readonly index: number
@@ -1159,6 +1159,16 @@ export interface CopiedAuth {
   readonly revision: number
   readonly users: readonly User[]
   readonly roles: readonly Role[]
+}
+
+/** Message keelson.past.PastIdentityRequest. */
+export interface PastIdentityRequest {}
+
+/** Message keelson.past.PastIdentityResponse. */
+export interface PastIdentityResponse {
+  readonly header: ResponseHeader | undefined
+  /** The store's id, origin and ancestors as JSON, as its backups have them. Empty without any. */
+  readonly identity: string
 }
 
 /** At most 10,000 writes. */
@@ -1646,6 +1656,8 @@ export interface MessageTypes {
   readonly 'keelson.move.CopiedLeases': CopiedLeases
   readonly 'keelson.move.CopiedLease': CopiedLease
   readonly 'keelson.move.CopiedAuth': CopiedAuth
+  readonly 'keelson.past.PastIdentityRequest': PastIdentityRequest
+  readonly 'keelson.past.PastIdentityResponse': PastIdentityResponse
   readonly 'keelson.past.StampsRequest': StampsRequest
   readonly 'keelson.past.KeyWrite': KeyWrite
   readonly 'keelson.past.StampsResponse': StampsResponse
@@ -2342,6 +2354,11 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     users: noItems,
     roles: noItems,
   }),
+  'keelson.past.PastIdentityRequest': () => ({}),
+  'keelson.past.PastIdentityResponse': () => ({
+    header: undefined,
+    identity: '',
+  }),
   'keelson.past.StampsRequest': () => ({
     writes: noItems,
   }),
@@ -2876,6 +2893,12 @@ export interface Services {
     readonly RevisionAt: {
       readonly request: RevisionAtRequest
       readonly response: RevisionAtResponse
+      readonly requestStream: false
+      readonly responseStream: false
+    }
+    readonly Identity: {
+      readonly request: PastIdentityRequest
+      readonly response: PastIdentityResponse
       readonly requestStream: false
       readonly responseStream: false
     }

@@ -1,5 +1,10 @@
 import { addAbortSignal } from 'node:stream'
-import { isS3Url, openPlace, surveyBackups } from '../../backup/archive/index.ts'
+import {
+  describeOlderBackups,
+  isS3Url,
+  openPlace,
+  surveyBackups,
+} from '../../backup/archive/index.ts'
 import {
   lowerPriority,
   type BackupLocationConfig,
@@ -49,6 +54,10 @@ export function runJobChild(): Promise<never> {
     survey: ({ location, now, verified }) => {
       return perform(inPlace(location, (place) => surveyBackups(place, now, verified)))
     },
+    older: ({ location, clusterId }) => {
+      const place = openPlace(location, process.env, signal)
+      return abandonable(describeOlderBackups(place, BigInt(`0x${clusterId}`)))
+    },
     take: (order) => {
       const take = async (
         place: BackupStorage,
@@ -95,7 +104,7 @@ async function guardFor(
   if (!passwordFile) return undefined
   const { repositoryAt } = await import('./repository/repository.ts')
   const { passwordGuard } = await import('./repository/password-check.ts')
-  return passwordGuard(await repositoryAt(location, passwordFile), origin.clusterId, signal)
+  return passwordGuard(await repositoryAt(location, passwordFile), origin, signal)
 }
 
 function watchedPlace(

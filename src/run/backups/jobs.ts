@@ -1,7 +1,7 @@
 import type {
   BackupWriteAndPruneOptions,
   BackupLocationConfig,
-  ScheduledBackupNameParts,
+  StoreMoment,
   BackupLocationScanResult,
 } from '../../backup/archive/index.ts'
 import type { RestoreBackupOptions } from '../../backup/index.ts'
@@ -60,9 +60,14 @@ export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'ch
 export interface BackupJobCalls {
   readonly survey: (input: {
     readonly location: BackupLocationConfig
-    readonly now: ScheduledBackupNameParts
+    readonly now: StoreMoment
     readonly verified: string | undefined
   }) => Promise<BackupLocationScanResult>
+  /** See `describeOlderBackups`. The id has 16 hexadecimal digits. */
+  readonly older: (input: {
+    readonly location: BackupLocationConfig
+    readonly clusterId: string
+  }) => Promise<string | undefined>
   readonly take: (input: StoreBackupRequest) => Promise<BackupLocationScanResult>
   /** The result is the number of volumes that were saved. */
   readonly volumes: (input: VolumeBackupRequest) => Promise<number>

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackupEnvironmentVariables } from '../../backup/archive/index.ts'
+import type { BackupEnvironmentVariables, BackupOwner } from '../../backup/archive/index.ts'
 import { LeaderBackups, leads, wholeSeconds, type LastBackup } from '../../backup/schedule/index.ts'
 import {
   decodeJson,
@@ -9,6 +9,7 @@ import {
   encodeJson,
   errorText,
   showId,
+  unlessAborted,
   UsageError,
   type Log,
 } from '../../base/index.ts'
@@ -24,7 +25,6 @@ import { checkAccess, planBackups, type CheckedBackupSettings } from './backup-p
 import { ChangesProcess } from './changes-process.ts'
 import { runJob } from './run-job.ts'
 import { BackgroundBackupVerifier } from './verify/background.ts'
-import type { StoreHash } from './verify/store.ts'
 import { BackgroundVolumeBackups } from './volumes/background.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
@@ -33,6 +33,8 @@ const RECORD = 'last-backup.json'
 const WORK_DIR = 'backup-work'
 /** A proof follows a backup by five intervals or this, so a cluster that starts is left alone. */
 const PROOF_DELAY_MS_MAX = 5 * 60_000
+/** An empty member waits this long for the place to list its backups. */
+const LOOK_MS = 5000
 
 /** The scheduled backups of one member. */
 export interface RunningBackupSchedule {
@@ -54,6 +56,8 @@ export interface PreparedBackupSchedule {
   readonly place: BackupPlace
   /** Rejects unless this process, or else a service with `variables`, can take them. */
   check(variables?: BackupEnvironmentVariables): Promise<void>
+  /** See `MemberDeps.findOlderBackups`. A place that cannot be read must not prevent a start. */
+  findOlder(clusterId: bigint, log: Log): Promise<string | undefined>
   /** Takes backups whenever the member leads. */
   start(member: Member, folders: MemberBackupPaths, log: Log): Promise<RunningBackupSchedule>
 }
@@ -72,6 +76,18 @@ export async function planMemberBackups(
         throw new UsageError(errorText(cause), { cause })
       })
     },
+    findOlder: async (clusterId, log) => {
+      const { location } = plan
+      const signal = AbortSignal.timeout(LOOK_MS)
+      try {
+        const job = runJob('older', { location, clusterId: showId(clusterId) }, signal)
+        return (await unlessAborted(job, signal)) ?? undefined
+      } catch (cause) {
+        const error = signal.aborted ? `no answer for ${LOOK_MS / 1000} s` : errorText(cause)
+        log.warn('cannot look for the backups of an older store', { place: location.url, error })
+        return undefined
+      }
+    },
     start: (member, folders, log) => startBackups(member, plan, folders, log),
   }
 }
@@ -86,7 +102,7 @@ async function startBackups(
   const proofs = new BackgroundBackupVerifier({ clock: realClock, log })
   const volumes = new BackgroundVolumeBackups(log)
   /** The store's backup is good by then, and stays so if this fails. */
-  const startVolumes = (backup: string, clusterId: string, signal: AbortSignal): void => {
+  const startVolumes = (backup: string, owner: BackupOwner, signal: AbortSignal): void => {
     if (apiUrl === undefined) return
     if (!plan.keepsVolumes) {
       return log.info('the backup has no local volumes; see --backup-volumes', { file: backup })
@@ -95,7 +111,7 @@ async function startBackups(
       location,
       passwordFile,
       backup,
-      clusterId,
+      owner,
       apiUrl,
       keysDir,
       cacheDir: join(folder, WORK_DIR, 'cache'),
@@ -117,15 +133,17 @@ async function startBackups(
       marking = undefined
     })
   }
-  const startProofs = (clusterId: string, signal: AbortSignal): void => {
+  const startProofs = (owner: BackupOwner, signal: AbortSignal): void => {
     if (budgetBytes === 0) return
     const delayMs = Math.min(5 * schedule.longestGapMs, PROOF_DELAY_MS_MAX)
     proofs.start({ delayMs, ready: () => volumes.ended() }, signal, async () => {
       const scratch = join(folder, WORK_DIR, 'proofs')
       const saved = backups.saver?.savedRevision
       // The store may have compacted that revision.
-      const hash = saved ? await savedHash(member, saved, signal).catch(() => undefined) : undefined
-      const order = { location, passwordFile, clusterId, budgetBytes, scratch, keysDir, hash }
+      const hash = saved
+        ? await member.upkeep.hashHistory(saved, signal).catch(() => undefined)
+        : undefined
+      const order = { location, passwordFile, owner, budgetBytes, scratch, keysDir, hash }
       return runJob('verify', { ...order, apiUrl: isApiUsed() ? apiUrl : undefined }, signal)
     })
   }
@@ -159,8 +177,8 @@ async function startBackups(
         passwordFile: usesPassword ? passwordFile : undefined,
       }
       const taken = await runJob('take', input, signal, snapshot)
-      if (taken.newest) startVolumes(taken.newest.name, order.origin.clusterId, signal)
-      startProofs(order.origin.clusterId, signal)
+      if (taken.newest) startVolumes(taken.newest.name, order.origin, signal)
+      startProofs(order.origin, signal)
       return taken
     },
     keysChangedAt: () => {
@@ -193,16 +211,6 @@ async function startBackups(
       await proofs.ended()
     },
   }
-}
-
-/** The hash of the saved history, with which a test restore is compared. */
-async function savedHash(
-  member: Member,
-  revision: number,
-  signal: AbortSignal,
-): Promise<StoreHash> {
-  const hash = await member.upkeep.hashHistory(revision, signal)
-  return { ...hash, clusterId: showId(member.identity.clusterId) }
 }
 
 async function recall(record: string, url: string): Promise<LastBackup> {

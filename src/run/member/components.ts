@@ -134,6 +134,8 @@ export async function startComponents(
     random: realRandom(),
     log,
     onDamage: () => void (damagedAt = realClock.wallTime() / 1000),
+    findOlderBackups: async (clusterId: bigint) =>
+      settings.value.backups?.findOlder(clusterId, log),
     sha1,
   }
   const options = {

@@ -1,4 +1,4 @@
-import { writeBackup } from '../../backup/index.ts'
+import { ownerOf, writeBackup } from '../../backup/index.ts'
 import type { Member } from '../../member/index.ts'
 import type { ServiceImplementation } from '../../rpc/index.ts'
 import { checkSame } from './long-range.ts'
@@ -17,7 +17,7 @@ export function snapshotHandler(
     let bytes = 0
     log.info('sending database snapshot to client', { peer: call.peer })
     try {
-      const pieces = writeBackup(pinned, clock, STORAGE_VERSION, call.signal)
+      const pieces = writeBackup(pinned, ownerOf(member), clock, STORAGE_VERSION, call.signal)
       for await (const { blob, remainingBytes } of pieces) {
         if (call.aborted) return
         bytes += blob.length

@@ -118,7 +118,7 @@ void test(
     const place = openPlace(location, {})
     const rows = Buffer.from('rows')
     const blob = { id: hashOf(rows), type: 'data', bytes: rows } as const
-    const rules = { clusterId: at(0).clusterId, backups: [backupName(at(9))], claims: [] }
+    const rules = { owner: at(0), backups: [backupName(at(9))], claims: [] }
     const save = (minute: number) => {
       const saved = { backup: backupName(at(minute)), volume: 'db', claim: '', group: [], time: 1 }
       return restic(repository, ['backup', '--force', ...tagsFor(saved), 'data'], { cwd: dir })

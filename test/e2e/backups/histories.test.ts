@@ -61,7 +61,7 @@ void test('a restore does not choose between a cluster and its restored copy', a
   await save('of-original')
   await store.member(0).end('SIGTERM')
   for (const flags of [[], ['--to=1ms']]) {
-    t.match(await restoreAlone(t, place, ...flags), { code: 1, err: /two clusters have saved/ })
+    t.match(await restoreAlone(t, place, ...flags), { code: 1, err: /two stores have saved/ })
   }
   const named = await restoreAlone(t, original, '--to=1ms')
   t.equal(await keysOf(await named.serve()), 'of-original,shared')

@@ -31,7 +31,7 @@ import { markVolumes } from '../../../src/run/backups/volumes/marks.ts'
 import { ResticRestServer } from '../../../src/run/backups/volumes/rest-server.ts'
 import { restUrl } from '../../../src/kube/addons/local-volumes/backups/relay.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { at, NEVER as signal, summed } from '../../backup/snapshot-files.ts'
+import { at, NEVER as signal, STORE, summed } from '../../backup/snapshot-files.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
 const tell = (): void => {}
@@ -135,7 +135,7 @@ void test(
           `verification reports damage if a file in ${name.split('/')[0]} ${fault}`,
           async (t) => {
             damage(join(repository.url, name))
-            t.ok(placeProofOf(url, await verify()).damaged > 0)
+            t.ok(placeProofOf(url, await verify(), STORE).damaged > 0)
           },
         )
       }
@@ -235,7 +235,7 @@ void test(
     await fromIntact(
       'scheduled verification stays within backup-verify-budget, and runs once a day',
       async (t) => {
-        const round = (budgetBytes: number) => verify({ schedule: { clusterId: '', budgetBytes } })
+        const round = (budgetBytes: number) => verify({ schedule: { budgetBytes } })
         const small = await round(100_000)
         t.match(small.checks, [
           { outcome: 'unproven', message: /200 kB exceeds the setting backup-verify-budget/ },

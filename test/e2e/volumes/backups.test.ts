@@ -88,7 +88,11 @@ void test("retention expires only this cluster's backups, never an existing volu
     group: [volume],
     time,
   }))
-  const rules = { clusterId, backups: [name(2), name(3)], claims: ['db', 'failing'].map(claimOn) }
+  const rules = {
+    owner: { clusterId, identity: undefined },
+    backups: [name(2), name(3)],
+    claims: ['db', 'failing'].map(claimOn),
+  }
   t.same(
     expiredSnapshots(saved, rules).map(({ id }) => id),
     ['old', 'of a deleted volume'],
@@ -107,9 +111,11 @@ void test("restore and retention treat a pod's volumes in one backup as a unit",
     ['data 2', 'wal 2'],
   )
   const expired = (all: typeof saved, volumes: readonly string[]) => {
-    return expiredSnapshots(all, { clusterId, backups: [], claims: volumes.map(claimOn) }).map(
-      ({ id }) => id,
-    )
+    return expiredSnapshots(all, {
+      owner: { clusterId, identity: undefined },
+      backups: [],
+      claims: volumes.map(claimOn),
+    }).map(({ id }) => id)
   }
   t.same(expired(saved, ['data', 'wal']), ['data 1', 'wal 1', 'data 3'])
   t.same(expired(saved, ['data']), ['data 1', 'wal 1', 'data 3'], 'also if one was deleted')

@@ -8,7 +8,7 @@ import { processIo, runCtl } from '../../ctl/index.ts'
 import { withClusterDir } from '../../flags/machine-dir.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, type OutputFormatFlag } from '../../printer.ts'
-import { hashAtEndpoints } from './endpoint-hash.ts'
+import { endpointConnector } from './endpoint-connector.ts'
 import { assertNoneFailed } from './volume.ts'
 
 type BackupCommandFlags = BackupCommandOptions &
@@ -121,7 +121,7 @@ async function verifyBackups(flags: BackupCommandFlags): Promise<void> {
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.verifyBackups(
     cluster,
-    { ...flags, hashAt: hashAtEndpoints },
+    { ...flags, connect: endpointConnector() },
     { tell, signal: abortOnSignals() },
   )
   const files = json.damage.map(({ text }) => ['damaged', 'files', '-', text])

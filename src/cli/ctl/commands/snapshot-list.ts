@@ -11,6 +11,8 @@ type CtlSnapshotListEntry = {
   readonly time: string
   readonly size: number
   readonly clusterId: string | undefined
+  /** Undefined for a manual backup, and for one of Keelson 0.6 or earlier. */
+  readonly storeId: string | undefined
   readonly revision: number | undefined
   readonly hasKeys: boolean
   /** The last state that the changes saved after it lead to. */
@@ -45,6 +47,7 @@ export const listCommand = command('list', {
         time: new Date(time).toISOString().replace(/\.\d+/, ''),
         size: bytes,
         clusterId: origin?.clusterId,
+        storeId: origin?.storeId,
         revision: origin?.revision,
         hasKeys: keys !== undefined,
         changesUntil: chain && {

@@ -1,5 +1,5 @@
 import { bytesText } from '../../../base/index.ts'
-import type { EtcdSnapshotFileStatus } from '../../../backup/index.ts'
+import type { BackupOwner, EtcdSnapshotFileStatus } from '../../../backup/index.ts'
 import { ClientError } from '../../../client/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { CtlError, onlyArgument } from '../ctl-error.ts'
@@ -69,6 +69,10 @@ const statusCommand = command('status', {
     const url = onlyArgument(args, 'snapshot status requires exactly one argument')
     const status = await withSnapshotFile({ ...flags, url }, ctl.io, readStatus)
     const { hash, revision, totalKey, totalSize, version } = status
+    const { clusterId, identity } = status.owner ?? {}
+    // Stdout stays as etcdutl prints it.
+    if (identity)
+      ctl.io.warn(`This is a snapshot of the store ${identity.id} (cluster ${clusterId}).\n`)
     const counts = [revision, totalKey].map(String)
     const row = [hash.toString(16), ...counts, bytesText(totalSize), version]
     await ctl.show({
@@ -89,12 +93,15 @@ const statusCommand = command('status', {
   },
 })
 
-async function readStatus(path: string): Promise<EtcdSnapshotFileStatus> {
+async function readStatus(
+  path: string,
+): Promise<EtcdSnapshotFileStatus & { readonly owner: BackupOwner | undefined }> {
   const { SnapshotDbFileReader, backupStatus, EtcdDatabaseReader } =
     await import('../../../backup/index.ts')
   const file = await SnapshotDbFileReader.open(path)
   try {
-    return backupStatus(new EtcdDatabaseReader(file))
+    const backup = new EtcdDatabaseReader(file)
+    return { ...backupStatus(backup), owner: backup.owner() }
   } finally {
     await file.close()
   }

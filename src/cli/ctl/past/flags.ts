@@ -13,8 +13,8 @@ export const TIME_FORMS = 'a duration ago (10m, 1d), an RFC 3339 time or a revis
 /** Where to read what the store has compacted. */
 export const FROM_BACKUP_FLAGS = {
   fromBackup: text(
-    'read what the store lacks from this folder, s3:// URL or snapshot file ' +
-      "(default: the member's --backup-to, if it can be read from here)",
+    'read the past from this folder, s3:// URL or snapshot file ' +
+      "(default: the store, and for what it lacks the member's --backup-to)",
   ),
   ...BACKUP_READ_FLAGS,
 } as const

@@ -1,28 +1,23 @@
 import type { PastOptions } from '../../../client/index.ts'
-import type { CtlIo } from '../io.ts'
+import type { CtlCommandContext } from '../session.ts'
 import type { FromBackupFlags } from './flags.ts'
 
-/**
- * Runs `read` with the options that reach the backups: those of `--from-backup`, or else the
- * store's own.
- */
-export async function withBackups<Result>(
-  flags: FromBackupFlags,
-  io: CtlIo,
-  read: (options: PastOptions) => Promise<Result>,
-): Promise<Result> {
-  const tell = (line: string): void => io.warn(`${line}\n`)
-  let isNeeded = false
-  const result = await read({
-    archive: async (own) => {
-      isNeeded = true
-      if (flags.fromBackup === '' && own === undefined) return undefined
-      const { findKeyArchive } = await import('../../../admin/backups/find-key-archive.ts')
-      return findKeyArchive({ ...flags, env: io.env, tell }, own)
-    },
-  })
-  if (flags.fromBackup !== '' && !isNeeded) {
-    tell('--from-backup was not read, because the store has compacted nothing after that point')
+/** The options that reach the backups: those of `--from-backup`, or else the store's own. */
+export function backupOptions(flags: FromBackupFlags, ctl: CtlCommandContext): PastOptions {
+  const { io } = ctl
+  const told = new Set<string>()
+  // A command may open the same backups several times.
+  const tell = (line: string): void => {
+    if (!told.has(line)) io.warn(`${line}\n`)
+    told.add(line)
   }
-  return result
+  const isArchiveNamed = flags.fromBackup !== ''
+  return {
+    isArchiveNamed,
+    archive: async (own) => {
+      if (!isArchiveNamed && own === undefined) return undefined
+      const { findKeyArchive } = await import('../../../admin/backups/find-key-archive.ts')
+      return findKeyArchive({ ...flags, env: io.env, tell }, own, await ctl.client())
+    },
+  }
 }

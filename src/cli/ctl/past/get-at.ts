@@ -6,7 +6,7 @@ import { quote } from '../output/go-text.ts'
 import type { CtlCommandContext } from '../session.ts'
 import { pastFailure } from './failure.ts'
 import type { FromBackupFlags } from './flags.ts'
-import { withBackups } from './from-backup.ts'
+import { backupOptions } from './from-backup.ts'
 import { isText } from './key-text.ts'
 
 /** By the numbers of etcd's enums. */
@@ -23,9 +23,8 @@ export async function getAt(
   const range: GetAtOptions = { ...rest, order: ORDERS[sortOrder], sortBy: TARGETS[sortTarget] }
   const client = await ctl.client()
   try {
-    const { at, kvs, count, more } = await withBackups(flags, ctl.io, (options) => {
-      return client.getAt(between(key, rangeEnd), flags.at, { ...range, ...options })
-    })
+    const options = { ...range, ...backupOptions(flags, ctl) }
+    const { at, kvs, count, more } = await client.getAt(between(key, rangeEnd), flags.at, options)
     // The header names the revision that was read, which `--rev` takes.
     const header = { clusterId: 0n, memberId: 0n, raftTerm: 0, revision: at }
     return { header, kvs: [...kvs], count, more }

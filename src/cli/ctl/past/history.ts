@@ -5,7 +5,7 @@ import { command } from '../command.ts'
 import { changeJson, changeLines, pointJson, type KeyChange } from './change-view.ts'
 import { pastFailure } from './failure.ts'
 import { checkedTime, FROM_BACKUP_FLAGS, KEYS_FLAGS, readKeys, TIME_FORMS } from './flags.ts'
-import { withBackups } from './from-backup.ts'
+import { backupOptions } from './from-backup.ts'
 import { StreamPrinter } from './stream-printer.ts'
 
 /** `history --prefix`: lists the changes of keys. */
@@ -25,10 +25,8 @@ export const historyCommand = command('history', {
     // Without --since, the store's own backups are not read, since that takes long.
     const readsBackups = since !== undefined || flags.fromBackup !== ''
     try {
-      await withBackups(flags, ctl.io, (options) => {
-        const archive = readsBackups ? options.archive : undefined
-        return printHistory(client.history(span, { archive, since: since ?? 1 }), out)
-      })
+      const options = readsBackups ? backupOptions(flags, ctl) : {}
+      await printHistory(client.history(span, { ...options, since: since ?? 1 }), out)
     } catch (error) {
       throw pastFailure(error)
     } finally {

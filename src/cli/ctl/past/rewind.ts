@@ -9,7 +9,7 @@ import type { GoJsonObject } from '../output/go-json.ts'
 import { pastFailure } from './failure.ts'
 import { checkedTime, FROM_BACKUP_FLAGS, KEYS_FLAGS, readKeys, TIME_FORMS } from './flags.ts'
 import type { ChosenKeys } from './flags.ts'
-import { withBackups } from './from-backup.ts'
+import { backupOptions } from './from-backup.ts'
 import { backupWords, rewindLine, storeWords } from './rewind-line.ts'
 import { outcomeJson, outcomeLines, planJson, printPlan, printSteps } from './rewind-view.ts'
 import { writesOf } from './rewind-view.ts'
@@ -39,12 +39,8 @@ export const rewindCommand = command('rewind', {
     const client = await ctl.client()
     let plan: KeyRewind | undefined
     try {
-      plan = await withBackups(flags, ctl.io, (options) => {
-        return client.planRewind(keys.span, to, {
-          ...options,
-          plannedAt: flags.plannedAt || undefined,
-        })
-      })
+      const plannedAt = flags.plannedAt || undefined
+      plan = await client.planRewind(keys.span, to, { ...backupOptions(flags, ctl), plannedAt })
       await carryOut(plan, keys, call, out)
     } catch (error) {
       if (!(error instanceof ObjectKeyError)) throw pastFailure(error)
@@ -67,7 +63,7 @@ async function carryOut(
   const undo = rewindLine(keys, plan.plannedAt, store)
   // A duration would name a later point each time, and a new plan would overwrite newer changes.
   const samePlan = ['--planned-at', String(plan.plannedAt), '--yes', ...backupWords(flags)]
-  // The store may have a revision of the same number as the backup of another store.
+  // A recovered store and its parent may each have a revision of that number in the place.
   const isByTime = flags.fromBackup !== '' && plan.isArchived && !/^\d+$/.test(flags.to)
   const time = isByTime ? plan.to.time : undefined
   const point = time === undefined ? plan.to.revision : new Date(time).toISOString()

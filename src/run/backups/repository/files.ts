@@ -1,5 +1,6 @@
 // Checks the bytes of the files at a place, without a password: each has its own checksum.
-import { backupsAmong, checksumOf, type BackupStorage } from '../../../backup/archive/index.ts'
+import { backupsAmong, checksumOf, originOf, owns } from '../../../backup/archive/index.ts'
+import type { BackupOwner, BackupStorage } from '../../../backup/archive/index.ts'
 import { chainStartName, checkChain, hasChain } from '../../../backup/changes/index.ts'
 import { snapshotOfChain } from '../../../backup/changes/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
@@ -51,6 +52,12 @@ export async function listIds(folder: BackupStorage): Promise<readonly string[]>
 /** Whether a path is that of a snapshot, or of the start of a chain, which stands for all of it. */
 export function isOfStore(file = ''): boolean {
   return file.endsWith('.db') || snapshotOfChain(file) !== undefined
+}
+
+/** False for a path that is a scheduled snapshot or a chain of another store. */
+export function concerns(owner: BackupOwner, file = ''): boolean {
+  const origin = originOf(snapshotOfChain(file) ?? file)
+  return origin === undefined || owns(owner, origin)
 }
 
 /** The paths of the store's snapshots and chains, and of the repository's packs, sorted. */

@@ -23,8 +23,19 @@ export interface DamagedBackupFile {
   readonly isMissing?: boolean | undefined
 }
 
-export interface BackupVerificationLedger {
+/** How far the checks of one store's backups have come. */
+export interface StoreVerificationProgress {
   readonly store?: (TestRestoreRecord & { readonly backup: string }) | undefined
+  /** The bytes that the schedule has read since a time. */
+  readonly spent?: { readonly since: number; readonly bytes: number } | undefined
+  /** The last file whose bytes were checked. The next round goes on after it. */
+  readonly cursor?: string | undefined
+}
+
+/** Its own progress is that of a store without an identity, as Keelson 0.6 reads and writes it. */
+export interface BackupVerificationLedger extends StoreVerificationProgress {
+  /** By the store's id. */
+  readonly stores?: Readonly<Record<string, StoreVerificationProgress>> | undefined
   /** By restic's id. A volume's last ones stay after their snapshots are gone. */
   readonly proofs: Readonly<Record<string, VolumeTestRestoreRecord>>
   readonly damage: readonly DamagedBackupFile[]
@@ -36,10 +47,6 @@ export interface BackupVerificationLedger {
   readonly keys?: readonly string[] | undefined
   /** Whether damage was found in the repository since restic was last told to stop using it. */
   readonly needsRepair?: boolean | undefined
-  /** The bytes that the schedule has read since a time. */
-  readonly spent?: { readonly since: number; readonly bytes: number } | undefined
-  /** The last file whose bytes were checked. The next round goes on after it. */
-  readonly cursor?: string | undefined
   readonly prunedAt?: number | undefined
   /** Set while a prune runs, and after one that was killed. */
   readonly pruningSince?: number | undefined
@@ -63,6 +70,25 @@ export function parseLedger(text: string): BackupVerificationLedger {
   return isValid
     ? (record as unknown as BackupVerificationLedger)
     : { proofs: {}, damage: [], snapshots: {} }
+}
+
+/** The progress of one store. */
+export function progressOf(
+  ledger: BackupVerificationLedger,
+  storeId: string | undefined,
+): StoreVerificationProgress {
+  return storeId === undefined ? ledger : (ledger.stores?.[storeId] ?? {})
+}
+
+/** The ledger after a change to the progress of one store. */
+export function withProgress(
+  ledger: BackupVerificationLedger,
+  storeId: string | undefined,
+  change: StoreVerificationProgress,
+): BackupVerificationLedger {
+  if (storeId === undefined) return { ...ledger, ...change }
+  const stores = { ...ledger.stores, [storeId]: { ...progressOf(ledger, storeId), ...change } }
+  return { ...ledger, stores }
 }
 
 /** The last failure to restore a volume, the first success since, and the latest proof. */

@@ -1,11 +1,16 @@
 // Tries a password on what a place of backups already holds.
 import {
-  backupsAmong,
   chainKeyName,
   isEncrypted,
+  listBackups,
+  owns,
   readStart,
 } from '../../../backup/archive/index.ts'
-import { fitsPassword, type BackupStorage } from '../../../backup/archive/index.ts'
+import {
+  fitsPassword,
+  type BackupOwner,
+  type BackupStorage,
+} from '../../../backup/archive/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, WrongPassword } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ifExists } from '../../../os/index.ts'
@@ -29,17 +34,17 @@ export async function checkPassword(
 }
 
 /**
- * Returns the check for a new backup of a cluster, which rejects for a wrong password. A second
+ * Returns the check for a new backup of a store, which rejects for a wrong password. A second
  * call tries the password again only if the place has changed, since restic needs a second for it.
  */
 export function passwordGuard(
   repository: ResticRepositoryAccess,
-  clusterId: string,
+  owner: BackupOwner,
   signal: AbortSignal,
 ): (password: string) => Promise<void> {
   let accepted: string | undefined
   return async (password) => {
-    const encrypted = await readEncrypted(repository, clusterId, signal)
+    const encrypted = await readEncrypted(repository, owner, signal)
     const state = JSON.stringify([password, encrypted])
     if (state === accepted) return
     const verdict = await verdictOn(encrypted, { ...repository, password }, signal)
@@ -90,27 +95,27 @@ function tryRepository(
 
 async function readEncrypted(
   repository: ResticRepositoryAccess,
-  clusterId: string | undefined,
+  owner: BackupOwner | undefined,
   signal: AbortSignal,
 ): Promise<EncryptedBackupFiles> {
-  const archives = await sampleArchives(placeOf(repository, signal), clusterId)
+  const archives = await sampleArchives(placeOf(repository, signal), owner)
   return { archives, keyIds: (await listIds(folderIn(repository, 'keys', signal))).toSorted() }
 }
 
 /**
  * The starts of the encrypted ones among the oldest and the two newest files of each kind, of a
- * cluster or else of that of the newest backup. A change of the password goes from the oldest to
+ * store or else of that of the newest backup. A change of the password goes from the oldest to
  * the newest, so the two ends show one that is unfinished. The second newest outvotes a damaged
  * one.
  */
 async function sampleArchives(
   place: BackupStorage,
-  clusterId: string | undefined,
+  owner: BackupOwner | undefined,
 ): Promise<readonly Buffer[]> {
   const files = (await ifExists(place.list())) ?? []
-  const all = backupsAmong(files)
-  const wanted = clusterId ?? all.at(-1)?.origin?.clusterId
-  const own = all.filter(({ origin }) => origin?.clusterId === wanted)
+  const all = (await ifExists(listBackups(place))) ?? []
+  const wanted = owner ?? all.at(-1)?.owner
+  const own = all.filter(({ origin }) => (wanted ? owns(wanted, origin) : origin === undefined))
   const chainKeys = own.map(({ name }) => chainKeyName(name))
   const kinds = [
     own.flatMap(({ keys }) => keys ?? []),

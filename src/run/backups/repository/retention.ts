@@ -1,5 +1,5 @@
 // Which snapshots of a repository stay, and which one a volume counts on. Pure.
-import { originOf } from '../../../backup/archive/index.ts'
+import { originOf, owns, type BackupOwner } from '../../../backup/archive/index.ts'
 import {
   completeAmong,
   type ResticVolumeSnapshot,
@@ -15,7 +15,7 @@ import { troubleOf, trustedAmong, type BackupVerificationLedger } from './ledger
 
 /** What decides which snapshots stay. */
 export interface ResticRetentionInput {
-  readonly clusterId: string
+  readonly owner: BackupOwner
   /** The names of the store's backups that still exist. */
   readonly backups: readonly string[]
   /** The claims that still exist, and the volumes that outlive theirs. */
@@ -24,7 +24,7 @@ export interface ResticRetentionInput {
 }
 
 /**
- * The cluster's scheduled snapshots whose backup is gone. What a restore would take for a claim
+ * The store's scheduled snapshots whose backup is gone. What a restore would take for a claim
  * that exists stays with its group, so a run of failures leaves it one. Takes the oldest first.
  */
 export function expiredSnapshots(
@@ -48,7 +48,7 @@ export function expiredSnapshots(
     }),
   )
   return saved.filter(({ volume, backup }) => {
-    if (originOf(backup)?.clusterId !== rules.clusterId) return false
+    if (!owns(rules.owner, originOf(backup))) return false
     return !needed.has(`${backup}/${volume}`) && !rules.backups.includes(backup)
   })
 }

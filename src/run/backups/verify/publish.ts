@@ -1,10 +1,13 @@
 // Tells the cluster what a round has found, so that `status`, the console and the metrics show it.
 import { createHash } from 'node:crypto'
+import type { BackupOwner } from '../../../backup/archive/index.ts'
 import { parseRecord } from '../../../base/index.ts'
 import { ConfigMap } from '../../../kube/api/generated/core.ts'
 import { PROOF_AGE_MS_MAX } from '../../../kube/api/backups/protection.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
+import { concerns } from '../repository/files.ts'
+import { progressOf } from '../repository/ledger.ts'
 import type { VerifyRoundReport } from './round.ts'
 
 const RECORD = { namespace: 'kube-system', name: 'keelson-backup-proofs' }
@@ -24,12 +27,14 @@ export interface BackupVerificationStatus {
   readonly examples: readonly string[]
 }
 
-/** The part of a report that outlasts its round. */
+/** The part of a report that outlasts its round, and concerns one store. */
 export function placeProofOf(
   place: string,
   { ledger }: VerifyRoundReport,
+  owner: BackupOwner,
 ): BackupVerificationStatus {
-  const { store, damage } = ledger
+  const { store } = progressOf(ledger, owner.identity?.id)
+  const damage = ledger.damage.filter(({ file }) => concerns(owner, file))
   const texts = damage.map(({ text }) => text)
   if (store?.damage !== undefined && !damage.some(({ file }) => file === store.backup)) {
     texts.unshift(`${store.backup} cannot be restored: ${store.damage}`)

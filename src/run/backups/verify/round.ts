@@ -1,6 +1,7 @@
 // One round of checks at a place of backups. By hand it checks all; the schedule has a budget.
-import { type BackupCatalogEntry, type BackupStorage } from '../../../backup/archive/index.ts'
-import { openPlace, originOf, type BackupLocationConfig } from '../../../backup/archive/index.ts'
+import type { BackupCatalogEntry, BackupOwner } from '../../../backup/archive/index.ts'
+import type { BackupLocationConfig, BackupStorage } from '../../../backup/archive/index.ts'
+import { familiesAmong, openPlace, originOf, owns } from '../../../backup/archive/index.ts'
 import {
   backupsInOrder,
   hasChain,
@@ -24,6 +25,7 @@ import { REPOSITORY_FOLDER } from '../repository/repository-files.ts'
 import { findFalseData, hasDuplicates } from '../repository/duplicates.ts'
 import {
   checkFile,
+  concerns,
   isOfStore,
   listBulk,
   listIds,
@@ -32,10 +34,11 @@ import {
   pathOf,
 } from '../repository/files.ts'
 import { changeLedger, readLedger } from '../repository/ledger-file.ts'
-import { currentProofs, DAY_MS, troubleOf } from '../repository/ledger.ts'
+import { currentProofs, DAY_MS, progressOf, troubleOf, withProgress } from '../repository/ledger.ts'
 import type {
   DamagedBackupFile,
   BackupVerificationLedger,
+  StoreVerificationProgress,
   VolumeTestRestoreRecord,
 } from '../repository/ledger.ts'
 import { inScratch } from '../repository/scratch.ts'
@@ -56,9 +59,12 @@ export interface VerifyRoundOptions {
   readonly passwordFile: string
   readonly scratch: string
   /** A round of the schedule: it checks what is due, and reads at most this much in a day. */
-  readonly schedule?: { readonly clusterId: string; readonly budgetBytes: number } | undefined
-  /** The running store, with which the saved changes are compared. */
-  readonly hashAt?: StoreHashSource | undefined
+  readonly schedule?: { readonly budgetBytes: number } | undefined
+  /**
+   * The store whose newest backup is proven, and compared with it. Without one, that of each store
+   * is proven, unless another was restored from it. The schedule reads no other store's files.
+   */
+  readonly running?: { readonly owner: BackupOwner; readonly hashAt: StoreHashSource } | undefined
   readonly tell: (progress: string) => void
   readonly signal: AbortSignal
 }
@@ -101,7 +107,8 @@ class BackupVerifyRound {
   /** By their texts. */
   readonly #damage = new Map<string, DamagedBackupFile>()
   readonly #checkedFiles = new Set<string>()
-  #store: BackupVerificationLedger['store']
+  /** By the id of their store. */
+  readonly #storeProofs = new Map<string | undefined, StoreVerificationProgress['store']>()
   /** Whether the repository is too damaged to list its snapshots. */
   #isShut = false
   #spent: number
@@ -112,13 +119,14 @@ class BackupVerifyRound {
     before: BackupVerificationLedger,
   ) {
     const now = realClock.wallTime()
-    const { since = 0, bytes = 0 } = before.spent ?? {}
+    const { spent, cursor } = progressOf(before, order.running?.owner.identity?.id)
+    const { since = 0, bytes = 0 } = spent ?? {}
     this.#order = order
     this.#before = before
     this.#isNewDay = order.schedule === undefined || now - since >= DAY_MS || now < since
     this.#since = this.#isNewDay ? now : since
     this.#spent = this.#isNewDay ? 0 : bytes
-    this.#cursor = before.cursor
+    this.#cursor = cursor
   }
 
   async run(): Promise<VerifyRoundReport> {
@@ -148,17 +156,13 @@ class BackupVerifyRound {
       const seen = (saved ?? []).map(({ id, backup }) => [id, backup] as const)
       const hasSameKeys = now.keys?.join() === this.#before.keys?.join()
       return {
-        store: this.#store ?? now.store,
+        ...this.#withProgress(now),
         proofs: saved?.length ? currentProofs(proofs, saved) : proofs,
         damage,
         snapshots: Object.fromEntries([...known, ...seen]),
         keys: keys && hasSameKeys ? keys : now.keys,
         ...(falseData !== this.#before.falseData && { falseData }),
         needsRepair: now.needsRepair || this.#needsRepair(damage),
-        ...(schedule && {
-          spent: { since: this.#since, bytes: this.#spent },
-          cursor: this.#cursor,
-        }),
       }
     }
     const ledger = await changeLedger(place, change).catch((error: unknown) => {
@@ -173,6 +177,15 @@ class BackupVerifyRound {
     const isChanged = JSON.stringify(damage) !== JSON.stringify(this.#before.damage)
     const hasNews = checks.length > 0 || files > 0 || isChanged
     return { checks, damage, files, ledger, hasNews, saved }
+  }
+
+  #withProgress(before: BackupVerificationLedger): BackupVerificationLedger {
+    const { running, schedule } = this.#order
+    let ledger = before
+    for (const [id, store] of this.#storeProofs) ledger = withProgress(ledger, id, { store })
+    if (schedule === undefined) return ledger
+    const spent = { since: this.#since, bytes: this.#spent }
+    return withProgress(ledger, running?.owner.identity?.id, { spent, cursor: this.#cursor })
   }
 
   /** A repair reads the whole repository, so the schedule asks for one only after new damage. */
@@ -250,14 +263,17 @@ class BackupVerifyRound {
     repository: ResticRepositoryAccess | undefined,
     saved: readonly ResticVolumeSnapshot[],
   ): Promise<void> {
-    const { schedule } = this.#order
-    const { store, proofs } = this.#before
+    const { running } = this.#order
+    const { proofs } = this.#before
     const jobs: { readonly last: number; readonly run: () => Promise<void> }[] = []
-    const own = backups.filter(
-      ({ origin }) => origin && (!schedule || origin.clusterId === schedule.clusterId),
-    )
-    const newest = own.at(-1) ?? (schedule ? undefined : backups.at(-1))
-    if (newest !== undefined) {
+    const families = running
+      ? [backups.filter(({ origin }) => owns(running.owner, origin))]
+      : familiesAmong(backups)
+    // A place may have only manual backups.
+    for (const own of families.length > 0 ? families : [[]]) {
+      const newest = own.at(-1) ?? (running ? undefined : backups.at(-1))
+      if (newest === undefined) continue
+      const { store } = progressOf(this.#before, this.#storeIdOf(newest))
       const isReplaced = store?.damage !== undefined && store.backup !== newest.name
       jobs.push({
         last: isReplaced ? 0 : (store?.time ?? 0),
@@ -280,7 +296,8 @@ class BackupVerifyRound {
     backup: BackupCatalogEntry,
     scheduled: readonly BackupCatalogEntry[],
   ): Promise<void> {
-    const { location, place, passwordFile, hashAt, signal } = this.#order
+    const { location, place, passwordFile, running, signal } = this.#order
+    const hashAt = running?.hashAt
     const about = { subject: 'store', backup: backup.name }
     const source = { location, env: process.env, passwordFile, tell: () => {}, signal }
     const prove = async (): Promise<TestRestoreOutcome | undefined> => {
@@ -304,7 +321,12 @@ class BackupVerifyRound {
     })
     if (result === undefined) return
     this.#checks.push({ ...about, ...result })
-    if (result.outcome !== 'unproven') this.#store = { backup: backup.name, ...proofOf(result) }
+    if (result.outcome === 'unproven') return
+    this.#storeProofs.set(this.#storeIdOf(backup), { backup: backup.name, ...proofOf(result) })
+  }
+
+  #storeIdOf({ owner }: BackupCatalogEntry): string | undefined {
+    return (this.#order.running?.owner ?? owner)?.identity?.id
   }
 
   async #proveVolume(
@@ -403,11 +425,14 @@ class BackupVerifyRound {
 
   /** Reads the files in turn. The schedule keeps half of the rest for the day's new volumes. */
   async #checkBytes(repository: ResticRepositoryAccess | undefined): Promise<void> {
-    const known = this.#before.damage.flatMap(({ file }) => file ?? [])
+    const { running, schedule } = this.#order
+    const isOwn = (file?: string): boolean => !schedule || !running || concerns(running.owner, file)
+    this.#keep(({ file }) => !isOwn(file))
+    const known = this.#before.damage.flatMap(({ file }) => file ?? []).filter(isOwn)
     const isRead = (file: string): boolean => isOfStore(file) || (!!repository && !!partsOf(file))
     await this.#checkFiles(repository, known.filter(isRead))
     if (!this.#isNewDay) return
-    const all = await listBulk({ ...this.#order, repository })
+    const all = (await listBulk({ ...this.#order, repository })).filter(isOwn)
     const cursor = this.#cursor ?? ''
     const files = [...all.filter((file) => file > cursor), ...all.filter((file) => file <= cursor)]
     this.#order.tell(`checking the checksums of ${counted(files.length, 'file')}`)

@@ -1,18 +1,18 @@
 // The schedule's round, in a child process of the leader.
-import { type BackupLocationConfig } from '../../../backup/archive/index.ts'
+import type { BackupLocationConfig, BackupOwner } from '../../../backup/archive/index.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
+import type { HistoryHash } from '../../../state/mvcc/index.ts'
 import { markVolumes } from '../volumes/marks.ts'
 import { repositoryAt } from '../repository/repository.ts'
 import { connectToOwnApi } from '../volumes/scheduled.ts'
 import { placeProofOf, publishPlaceProof, type BackupVerificationStatus } from './publish.ts'
 import { verifyPlace } from './round.ts'
-import type { StoreHash } from './store.ts'
 
 export interface ScheduledVerifyRequest {
   readonly location: BackupLocationConfig
   /** Empty for none. */
   readonly passwordFile: string
-  readonly clusterId: string
+  readonly owner: BackupOwner
   readonly budgetBytes: number
   /** A folder that nothing else uses. */
   readonly scratch: string
@@ -20,7 +20,7 @@ export interface ScheduledVerifyRequest {
   readonly apiUrl: string | undefined
   readonly keysDir: string
   /** The store's hash at a revision that is saved. */
-  readonly hash?: StoreHash | undefined
+  readonly hash?: HistoryHash | undefined
 }
 
 /** What the leader keeps of a round. */
@@ -35,7 +35,7 @@ export async function verifyAsScheduled(
   order: ScheduledVerifyRequest,
   signal: AbortSignal,
 ): Promise<ScheduledVerifyResult> {
-  const { location, passwordFile, clusterId, budgetBytes, scratch, apiUrl, keysDir } = order
+  const { location, passwordFile, owner, budgetBytes, scratch, apiUrl, keysDir } = order
   // A round that was killed has left its files.
   await removeFolders([scratch])
   const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
@@ -44,13 +44,13 @@ export async function verifyAsScheduled(
     repository,
     passwordFile,
     scratch,
-    schedule: { clusterId, budgetBytes },
-    hashAt: async () => order.hash,
+    schedule: { budgetBytes },
+    running: { owner, hashAt: async () => order.hash },
     tell: () => {},
     signal,
   })
   const { checks, hasNews, ledger, saved } = report
-  const proof = placeProofOf(location.url, report)
+  const proof = placeProofOf(location.url, report, owner)
   if (apiUrl !== undefined && hasNews) {
     const { client } = await connectToOwnApi({ apiUrl, keysDir }, signal)
     await publishPlaceProof(client, proof)

@@ -40,15 +40,10 @@ const KEYS_PER_TURN = 1000
 /** The copy of the file and the data directory need about this many times its size. */
 export const STORE_ROOM_FACTOR = 3
 
-/** What a running store answers to HashKV. */
-export interface StoreHash extends HistoryHash {
-  readonly clusterId: string
-}
-
 /**
  * Asks a running store for its hash at a revision, or at an earlier one. Undefined if it cannot.
  */
-export type StoreHashSource = (revision: number) => Promise<StoreHash | undefined>
+export type StoreHashSource = (revision: number) => Promise<HistoryHash | undefined>
 
 /** Restores a snapshot below `dir`, and says what that has shown. Rejects with `BackupError`. */
 export async function proveSnapshot(source: BackupSource, dir: string): Promise<string> {
@@ -56,15 +51,17 @@ export async function proveSnapshot(source: BackupSource, dir: string): Promise<
   return `a test member started from this backup and read all ${await countKeys(file, dir)} keys`
 }
 
-/** Like {@link proveSnapshot}, for the newest state that a cluster's saved changes lead to. */
+/**
+ * Like {@link proveSnapshot}, for the newest state that a store's saved changes lead to. `hashAt`
+ * must ask that store.
+ */
 export async function proveChanges(
   source: BackupSource,
   place: BackupStorage,
   plan: ReplayPlan,
   { dir, hashAt }: { readonly dir: string; readonly hashAt: StoreHashSource | undefined },
 ): Promise<string> {
-  const live = await hashAt?.(plan.chains.at(-1)?.end.revision ?? 0)
-  const own = live?.clusterId === plan.base.origin?.clusterId ? live : undefined
+  const own = await hashAt?.(plan.chains.at(-1)?.end.revision ?? 0)
   const compactAt = own && Math.max(own.compactRevision, 0)
   const { file, replayed } = await writeReplayed(source, place, plan, dir, compactAt)
   const isSame = own && (await hasHash(file, own))

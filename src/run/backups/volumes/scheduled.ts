@@ -1,4 +1,5 @@
-import { listBackups, openPlace, type BackupLocationConfig } from '../../../backup/archive/index.ts'
+import { listBackups, openPlace } from '../../../backup/archive/index.ts'
+import type { BackupLocationConfig, BackupOwner } from '../../../backup/archive/index.ts'
 import { retry } from '../../../base/index.ts'
 import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
@@ -24,7 +25,7 @@ export interface VolumeBackupRequest {
   readonly passwordFile: string
   /** The name of the store's file. */
   readonly backup: string
-  readonly clusterId: string
+  readonly owner: BackupOwner
   /** Where the member's API server listens, and its keys. */
   readonly apiUrl: string
   readonly keysDir: string
@@ -46,7 +47,7 @@ export async function takeVolumes(
   order: VolumeBackupRequest,
   signal: AbortSignal,
 ): Promise<number> {
-  const { location, clusterId, cacheDir, scratch } = order
+  const { location, owner, cacheDir, scratch } = order
   const { client, all } = await connectToOwnApi(order, signal)
   const repository = { ...(await repositoryAt(location, order.passwordFile)), cacheDir }
   // A job that was killed may have left files.
@@ -55,7 +56,7 @@ export async function takeVolumes(
   const reports = await saveVolumes(session, order.backup, all, scratch)
   const backups = (await listBackups(openPlace(location, process.env, signal))).map((b) => b.name)
   // A claim may have been restored while the volumes were saved.
-  const rules = { clusterId, backups, claims: await readClaims(client) }
+  const rules = { owner, backups, claims: await readClaims(client) }
   if (order.mayPrune) await pruneVolumes({ repository, scratch, signal }, rules)
   const failures = reports.flatMap((one) => {
     return one.outcome === 'failed' ? [`${one.claim || one.volume}: ${one.error}`] : []

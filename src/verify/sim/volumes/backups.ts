@@ -15,7 +15,7 @@ import { AT, LATE_MS_MAX, type SimStoreBackup } from './sim-api.ts'
 import type { VolumeSimEnvironment } from './node-volume.ts'
 import type { SingleVolumeSimNode } from './storm-node.ts'
 
-const CLUSTER_ID = '0123456789abcdef'
+const OWNER = { clusterId: '0123456789abcdef', identity: undefined }
 const PLACE = 'the repository'
 const KEEP = 2
 const UPLOAD_MS_MAX = 8000
@@ -54,7 +54,7 @@ export class SimBackups {
   async take(primary: SingleVolumeSimNode): Promise<void> {
     const { api, world } = this.#cluster
     const count = ++this.#count
-    const backup = `keelson-${CLUSTER_ID}-20260101T000000Z-r${count}.db`
+    const backup = `keelson-${OWNER.clusterId}-20260101T000000Z-r${count}.db`
     // The taint is an operator's promise about the present, which a restore must not repeat.
     if (api.view.list(Node).every(({ spec }) => !spec.taints)) this.stores.push(api.backUp())
     this.#names = [...this.#names, backup].slice(-KEEP)
@@ -77,7 +77,7 @@ export class SimBackups {
     }
     // The member that takes the backup may die before either step.
     if (chance(world.random, 0.9)) this.#mark()
-    const rules = { clusterId: CLUSTER_ID, backups: this.#names, claims: [this.#facts()] }
+    const rules = { owner: OWNER, backups: this.#names, claims: [this.#facts()] }
     const expired = expiredSnapshots(this.#saved, rules)
     this.#saved = this.#saved.filter((one) => !expired.includes(one))
   }

@@ -73,7 +73,12 @@ export class SimBackupLocation {
     // As `repositoryForNodes`.
     this.#keys.nodes.add(password)
     const store = api.backUp()
-    const name = backupName({ clusterId, time: world.clock.wallTime(), revision: store.revision })
+    const name = backupName({
+      clusterId,
+      identity: undefined,
+      time: world.clock.wallTime(),
+      revision: store.revision,
+    })
     const file = { name, store, written: ledger.written, password }
     this.everTaken.push(file)
     const own = [...this.files, file].filter((one) => originOf(one.name)?.clusterId === clusterId)
@@ -135,7 +140,7 @@ export class SimBackupLocation {
   async #prune(): Promise<void> {
     const { api, client, clusterId, ledger } = this.#cluster
     const rules = {
-      clusterId,
+      owner: { clusterId, identity: undefined },
       backups: this.files.map(({ name }) => name),
       claims: await readClaims(client),
     }
