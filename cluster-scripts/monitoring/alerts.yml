@@ -134,8 +134,19 @@ groups:
         annotations:
           summary: Member {{ $labels.server_id }} has the CORRUPT alarm. Its data differs from its peers'.
           action: >-
-            Keep the members' logs, and check that machine's memory and disk. The member takes the
-            majority's state by itself. If no majority agrees, writes stop: restore a backup.
+            Keep the members' logs, and check that machine's memory and disk. The member sets its data
+            aside and takes the majority's. If no majority agrees, writes stop: restore a backup.
+
+      - alert: KeelsonTwoStores
+        expr: |
+          keelson_other_store_members{job="keelson-store"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Member {{ $labels.instance }} has met another store with its cluster ID.
+          action: >-
+            Neither store changes the other. Compare them with `keelson status`, and choose one. If it
+            has no leader, stop all members and run `keelson recover --apply` on its data. If it has
+            one, stop the other's members, move their data away, and run `keelson member rejoin`.
 
       - alert: KeelsonDiskDamaged
         expr: |

@@ -6,6 +6,7 @@
  * implementations are in os/ and member/, and the simulated ones in verify/sim/.
  *
  * - collections/: ordered containers, queues and heaps.
+ * - lineage/: tells whether two copies of data come from one store, and from one history.
  * - time/: reads the times that users and APIs write.
  * - yaml/: the YAML reader, which has its own entry point.
  * - packages/: loads rarely used libraries on first use, and has its own entry point too.
@@ -49,9 +50,10 @@ export * from './printable.ts'
 export * from './random.ts'
 export * from './setting.ts'
 export * from './shell.ts'
-export * from './store-identity.ts'
+export * from './lineage/store-identity.ts'
 export * from './collections/arena.ts'
 export * from './collections/summed-map.ts'
+export * from './lineage/term-history.ts'
 export * from './throttled-log.ts'
 export * from './time/timestamp.ts'
 export * from './turns.ts'

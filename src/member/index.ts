@@ -10,6 +10,7 @@
  * - load/: which clients and prefixes cause the load, and the operator's limits on them.
  * - api.ts: `Member`, which the gRPC services call.
  * - disk/: the data directory, and the layers under the log and the state, on LevelDB or in memory.
+ * - identity/: which store this is, how its members agree on that, and reports of other stores.
  * - context.ts: what all parts of a running member share.
  * - loop/: the Raft Ready loop, proposals, linearizable reads and snapshot transfer.
  * - membership/: the list of peers, and changes to it.
@@ -25,6 +26,7 @@
  * - A linearizable read waits for a read index that was obtained after the read arrived.
  * - The state is stored atomically with its applied index, and the log is truncated only up to
  *   synced state.
+ * - A member knows its store before its first Raft message, and takes data from no other.
  * - A failed log write stops the member. If the disk is full, it first serves reads for a while.
  *
  * The simulator runs this code too, so it must reach time, randomness, files and sockets only
@@ -40,10 +42,12 @@ export type { MemberMetrics as MemberFigures, PeerMetrics as PeerFigures } from 
 export type { OperationMetrics as OperationFigures } from './api.ts'
 export {
   DataDirError,
+  identityOf,
   isInitialised,
   isMarkedMoved,
   markMoved,
   readIdentity,
+  readStoreIdentity,
   removeUnfinished,
   type DataDirErrorCode,
 } from './disk/data-dir.ts'
@@ -52,6 +56,7 @@ export { createLevelDisk, logDeviceOf } from './disk/level/level-disk.ts'
 export { namesIn } from './disk/level/files.ts'
 export { linkedFolder, placeLog } from './disk/level/log-folder.ts'
 export { noteCut } from './disk/cut-marker.ts'
+export { describeForeign, KEEP_ONE_STORE, TWO_STORES } from './identity/foreign-members.ts'
 export { LIMITS } from './limits.ts'
 export type { LoadAccount } from './load/accounts.ts'
 export { addTotals, costOf, largestShare, Measure, noTotals, totalOf } from './load/counts.ts'
@@ -90,6 +95,8 @@ export type { ValueExtent, ValueFolder, ValueLimits } from './disk/values/value-
 // The name under which releases exported it.
 export type { ValueExtent as Place } from './disk/values/value-folder.ts'
 export { openStateStore } from './disk/checksummed-store.ts'
-export { readSurvivor, recoverAlone, type Survivor } from './lifecycle/survivor.ts'
+export { listSetAside, SET_ASIDE, within } from './disk/set-aside.ts'
+export { readSurvivor, recoverAlone, takeBackSetAside } from './lifecycle/survivor.ts'
+export type { Survivor } from './lifecycle/survivor.ts'
 export { switchable, type SwitchableNetwork } from './debug/switchable-network.ts'
 export { resolveOwnMember } from './lifecycle/resolve-urls.ts'

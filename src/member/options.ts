@@ -43,6 +43,15 @@ export interface MemberOptions {
   readonly initialCluster: string
   readonly initialClusterToken: string
   readonly initialClusterState: 'new' | 'existing'
+  /**
+   * How long a member on an empty disk listens for members of an older store before it founds one.
+   */
+  readonly foundingListenMs: number
+  /**
+   * Keep waiting if the other initial members belong to another cluster, as etcd does, so that a
+   * cluster can be replaced member by member. If false, the start fails.
+   */
+  readonly waitsForOtherCluster: boolean
   /** Remove all others from the cluster that the directory holds, if they are lost. */
   readonly forceNewCluster: boolean
   /** Refuse changes of the members that could cost the cluster its quorum. */
@@ -117,6 +126,8 @@ export interface MemberOptions {
 export const MEMBER_DEFAULTS = {
   initialClusterToken: 'etcd-cluster',
   initialClusterState: 'new',
+  foundingListenMs: 500,
+  waitsForOtherCluster: true,
   forceNewCluster: false,
   strictReconfigCheck: true,
   maxLearners: 1,

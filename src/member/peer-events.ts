@@ -2,6 +2,8 @@ import type { Raft } from '../raft/core/index.ts'
 import type { PeerTransportHandlers } from '../raft/transport/index.ts'
 import type { RaftLeaderRpcRouter } from './loop/leader-calls.ts'
 import type { MembershipManager } from './membership/own-membership.ts'
+import type { StoreGuard } from './membership/store-guard.ts'
+import type { IdentityKeeper } from './identity/identity-keeper.ts'
 import type { RaftPeerRpcRouter } from './loop/peer-calls.ts'
 import type { Replication } from './loop/replication.ts'
 import { answerRebuild, type RebuildDonorMember } from './repair/rebuild-member.ts'
@@ -14,6 +16,8 @@ export interface PeerTrafficComponents {
   readonly leaderCalls: RaftLeaderRpcRouter
   readonly peerCalls: RaftPeerRpcRouter
   readonly membership: MembershipManager
+  readonly identityKeeper: IdentityKeeper
+  readonly storeGuard: StoreGuard
   readonly upkeep: MemberUpkeepTasks
   readonly source: RebuildDonorMember
 }
@@ -21,6 +25,7 @@ export interface PeerTrafficComponents {
 /** Routes messages, calls and connection events from peers to the member's parts. */
 export function peerEvents(parts: PeerTrafficComponents): PeerTransportHandlers {
   const { raft, replication, leaderCalls, peerCalls, membership, upkeep, source } = parts
+  const { identityKeeper, storeGuard } = parts
   const { handover, loop, snapshots } = replication
   return {
     onMessages: (messages) => loop.step(messages),
@@ -30,11 +35,14 @@ export function peerEvents(parts: PeerTrafficComponents): PeerTransportHandlers 
     },
     onGone: (id) => loop.tell((raft) => raft.reportGone(id)),
     onUndelivered: (messages) => loop.undelivered(messages),
-    introduction: () => membership.introduction(),
+    store: () => identityKeeper.store,
+    onForeign: (member) => storeGuard.met(member),
+    introduction: (to) => membership.introduction(to),
     isRemoved: (id) => membership.isRemoved(id),
     hears: (id) => raft.hears(id),
     onRemoved: () => membership.leave(),
-    onAsked: (question) => membership.describe(question),
+    onAsked: (method, question) =>
+      method === 'transport/join' ? membership.describe(question) : storeGuard.answer(question),
     onCall: (from, method, body) =>
       upkeep.answer(method, body) ??
       peerCalls.answer(method, body) ??

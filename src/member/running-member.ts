@@ -20,6 +20,7 @@ import { LoadLedger } from './load/ledger.ts'
 import type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
 import { ledgerViewOf } from './load/state-view.ts'
 import { MembershipManager } from './membership/own-membership.ts'
+import { StoreGuard } from './membership/store-guard.ts'
 import { MemberRunState } from './loop/run-state.ts'
 import { CLOCK_CALL } from './loop/cluster-clock.ts'
 import { RaftLeaderRpcRouter } from './loop/leader-calls.ts'
@@ -63,6 +64,7 @@ export class RunningMember implements Member {
   readonly #wideTxns: WideTxnProposer
   readonly #loadReports: LoadReporter
   readonly #floodBrake: FloodBrake
+  readonly #storeGuard: StoreGuard
   #closed: Promise<void> | undefined
 
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
@@ -100,6 +102,7 @@ export class RunningMember implements Member {
     this.#wideTxns = new WideTxnProposer(context, this.#proposer, this.peerCalls)
     this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
     this.#floodBrake = new FloodBrake(context, replication, this.peerCalls, this.load.mix)
+    this.#storeGuard = new StoreGuard(context, replication)
     const { membership, peerCalls, upkeep } = this
     this.peerEvents = peerEvents({
       raft,
@@ -107,13 +110,15 @@ export class RunningMember implements Member {
       leaderCalls,
       peerCalls,
       membership,
+      identityKeeper: context.identityKeeper,
+      storeGuard: this.#storeGuard,
       upkeep,
       source: this,
     })
   }
 
   get storeIdentity(): Member['storeIdentity'] {
-    return undefined
+    return this.#storeGuard.identity
   }
 
   get watchHub(): WatchHub {
@@ -162,6 +167,7 @@ export class RunningMember implements Member {
   async start(): Promise<void> {
     this.membership.changed()
     await this.#storage.voteFile.begin()
+    await this.#storeGuard.start()
     if (this.store.revision > 1) await this.upkeep.checkAtStart()
     // The member may have stopped during the awaits above.
     if (!this.#runState.stopped) this.#replication.loop.start()
@@ -239,6 +245,7 @@ export class RunningMember implements Member {
       learner: this.learner(),
       alarms: alarms.active,
       aside: alarms.aside,
+      foreign: this.#storeGuard.foreign(),
       downgrade: cluster.downgrade,
       proposalsPending: proposals.pending,
       proposalsFailed: proposals.failed,
@@ -313,6 +320,7 @@ export class RunningMember implements Member {
         this.#keeper.applied()
         this.upkeep.applied()
         this.#floodBrake.applied()
+        this.#storeGuard.applied()
       },
       ticked: () => {
         this.#keeper.ticked()
@@ -356,6 +364,7 @@ export class RunningMember implements Member {
     const steps = [
       () => transport.close(),
       () => loop.stop(),
+      () => this.#storeGuard.stop(),
       () => snapshots.close(),
       () => this.#keeper.stop(),
       // Nothing is written after a fault: the next start replays the log.

@@ -83,7 +83,7 @@ test('an interrupted single-member recovery loses no acknowledged write', async 
   for (let events = 1; !isDone; events++) {
     const { rig, disk, whole, behind, cut } = await withLostKey(1, (own) => own.lose('log'))
     const { cluster, world } = rig
-    void recoverAlone(disk).then(
+    void recoverAlone({ disk, random: seededRandom(1) }).then(
       () => (isDone = true),
       () => {},
     )
@@ -111,7 +111,7 @@ test('a member with a just-received snapshot and no log can be recovered alone',
   await rig.up(name)
   for (const each of rig.cluster.names) rig.crash(each)
   disk.lose('log')
-  await rig.world.settle(recoverAlone(disk))
+  await rig.world.settle(recoverAlone({ disk, random: seededRandom(1) }))
   rig.restart(name)
   await rig.up(name)
   await rig.led()

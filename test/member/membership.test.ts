@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { KeelsonError, NetworkError } from '../../src/base/index.ts'
+import { KeelsonError, NetworkError, seededRandom } from '../../src/base/index.ts'
 import { writeRebuildMarker } from '../../src/member/disk/rebuild-marker.ts'
 import { readSurvivor, recoverAlone } from '../../src/member/index.ts'
 import { checksummedLine } from '../../src/member/disk/checksummed-file.ts'
@@ -57,7 +57,7 @@ test('a cluster grows from one member to five and back, and loses no write', asy
     for (const name of ['m1', 'm3', 'm5', 'm2']) {
       const by = another(rig, name)
       await rig.shrink(name === 'm3' ? name : by, name)
-      const alone = recoverAlone(rig.cluster.process(name).disk)
+      const alone = recoverAlone({ disk: rig.cluster.process(name).disk, random: seededRandom(1) })
       t.equal(await verdict(rig.world.settle(alone)), 'removed', `${name} cannot go on alone`)
       await rig.putAll(by, 10)
       await rig.world.runFor(STEADY_MS)
@@ -77,7 +77,7 @@ test('single-member recovery overrides a rebuild marker and a lost log tail', as
   await rig.world.settle(writeRebuildMarker(disk, 'its history differs'))
   const line = JSON.stringify({ term: 9, vote: '0', end: [1e6, 9], peerUrls: ['http://m9:2380'] })
   await rig.world.settle(disk.writeFile('promises', checksummedLine(line)))
-  await rig.world.settle(recoverAlone(disk))
+  await rig.world.settle(recoverAlone({ disk, random: seededRandom(1) }))
   rig.restart(name)
   await rig.up(name)
   await rig.led()

@@ -25,6 +25,7 @@ export class FakeMember {
   /** What its disk has not answered. */
   logWrite: Promise<void> | undefined
   aside: MemberStatus['aside'] = []
+  foreign: MemberStatus['foreign'] = []
   alarms: MemberStatus['alarms'] = []
   #leader = 0xabn
   readonly #listeners = new Set<(leader: bigint) => void>()
@@ -89,6 +90,7 @@ export class FakeMember {
       learner,
       alarms,
       aside: this.aside,
+      foreign: this.foreign,
       downgrade: undefined,
       proposalsPending: 2,
       proposalsFailed: 3,
@@ -132,7 +134,15 @@ export class FakeMember {
           received: { inFlight: 0, succeeded: 16, failed: 17, times: NO_TIMES },
         },
       ],
-      refused: { malformed: 1, clusterMismatch: 2, removedMember: 3, stranger: 5, wrongMember: 4 },
+      refused: {
+        malformed: 1,
+        clusterMismatch: 2,
+        otherStore: 6,
+        partedHistory: 7,
+        removedMember: 3,
+        stranger: 5,
+        wrongMember: 4,
+      },
       prefixes: [{ prefix: '/a/', bytes: 20 }],
     }
   }

@@ -1,7 +1,7 @@
 // What `keelson recover` does besides, if its directory is that of a machine.
 import { hostOfUrl } from '../../base/index.ts'
 import { reach } from '../health/joined.ts'
-import { continueAlone, type RecoveryCandidateDir } from '../../run/member/recover.ts'
+import { continueAlone, ownerOf, type RecoveryCandidateDir } from '../../run/member/recover.ts'
 import { readMemberRecord, writeMemberRecord } from '../../run/layout/machine-dir.ts'
 import { PORTS } from '../../run/layout/machine.ts'
 import { cloneCause } from '../../run/machine/clones/stand-back.ts'
@@ -14,9 +14,10 @@ export interface OtherStoreMemberHost {
 
 /** Makes the machine's member the only one, and resolves with what the operator does next. */
 export async function recoverMachine({
-  dir,
+  dir: chosen,
   survivor,
 }: RecoveryCandidateDir): Promise<readonly string[]> {
+  const dir = ownerOf(chosen)
   const clone = cloneCause(dir)
   if (clone !== undefined) throw clone
   const record = await readMemberRecord(dir)
@@ -27,7 +28,7 @@ export async function recoverMachine({
     const advice = 'if the quorum is lost permanently, stop Keelson there first'
     throw new Error(`nothing was changed: ${problem}; ${advice}`)
   }
-  await continueAlone(dir)
+  await continueAlone(chosen)
   // It would wait for ever for the lost members to promote it.
   if (record?.isLearner) await writeMemberRecord(dir, { ...record, isLearner: false })
   const names = others.map(({ name }) => name).join(', ')

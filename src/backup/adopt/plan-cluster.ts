@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { descendFrom, showId } from '../../base/index.ts'
 import { type MemberSeed } from '../../member/index.ts'
 import { sha1 } from '../../os/index.ts'
 import { clusterIdOf, hasVote, type MemberSet } from '../../state/membership/index.ts'
@@ -42,7 +43,8 @@ export async function planCluster(
     throw unreadable(`${files.database} is older than the last snapshot in its WAL`)
   }
   const position = { index, term: isFresh ? 1 : wal.term }
-  const identity = { memberId, clusterId }
+  const parent = { clusterId: showId(clusterId), revision: database.revision() }
+  const identity = { memberId, clusterId, store: descendFrom('moved', parent) }
   const others = [...set.members.values()].filter((member) => member !== self)
   if (hasVote(self) && !others.some(hasVote)) return { identity, position, ...set }
   if (forceNewCluster) {
@@ -52,7 +54,7 @@ export async function planCluster(
   }
   if (!isFresh) throw needsPeers(files, wal, set)
   const contentClusterId = clusterIdOf([clusterId, contentId(database)], sha1)
-  return { identity: { memberId, clusterId: contentClusterId }, position, ...set }
+  return { identity: { ...identity, clusterId: contentClusterId }, position, ...set }
 }
 
 /** A hash of the data, whatever the layout of the pages and whichever tool restored it. */

@@ -1,7 +1,7 @@
 import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../../base/index.ts'
-import type { MemberDataDisk } from '../../base/index.ts'
+import type { MemberDataDisk, StoreIdentity, StoreLineage } from '../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
-import { copiesOf, readMirrored, writeMirrored } from './checksummed-file.ts'
+import { copiesOf, readChecksummed, readMirrored, writeMirrored } from './checksummed-file.ts'
 import { lockErrorOf } from './log-lock.ts'
 import { VOTE_FILE } from './vote-file.ts'
 
@@ -28,6 +28,23 @@ const OWN_FOLDER = /^(forced|log|state-\d+)$/
 export interface DataDirIdentity {
   readonly memberId: bigint
   readonly clusterId: bigint
+  /**
+   * It has no id until the members of a restored store have agreed on one. It is absent in a store
+   * that has got no identity since its upgrade.
+   */
+  readonly store?: StoreIdentity | StoreLineage | undefined
+  /** Replaces `store` once a recovery has made this member the only one in its log. */
+  readonly successor?: StoreIdentity | undefined
+}
+
+/** The identity of a directory's store, if it has one. */
+export function identityOf({ store }: Pick<DataDirIdentity, 'store'>): StoreIdentity | undefined {
+  return store !== undefined && 'id' in store ? store : undefined
+}
+
+/** The identity of the store whose member is on this disk. */
+export async function readStoreIdentity(disk: MemberDataDisk): Promise<StoreIdentity | undefined> {
+  return identityOf((await readIdentity(disk)) ?? {})
 }
 
 /**
@@ -38,6 +55,7 @@ export interface DataDirIdentity {
  * - `noMember`: a member was expected, but there is none.
  * - `logElsewhere`: the log is not where the flags say.
  * - `unfitForMove`: it has data that `--move-from` excludes, or a move that needs the flag.
+ * - `otherStore`: it holds another store than the one that expects a member at this address.
  */
 export type DataDirErrorCode =
   | 'newerFormat'
@@ -47,6 +65,7 @@ export type DataDirErrorCode =
   | 'noMember'
   | 'logElsewhere'
   | 'unfitForMove'
+  | 'otherStore'
 
 /** The data directory cannot be used with the given options. Nothing in it was changed. */
 export class DataDirError extends KeelsonError<DataDirErrorCode> {}
@@ -77,8 +96,11 @@ export async function readIdentity(
         'remove the directory and let the member join again, or start it with that Keelson',
     )
   }
-  const { clusterId, format, memberId } = record
-  return { memberId, clusterId, oldFormat: format < FORMAT ? format : undefined }
+  const { clusterId, format, memberId, successor } = record
+  // A restored member that a release without identities has run is not new any more.
+  const isUnnamed = record.store && !identityOf(record) && (await disk.exists(VOTE_FILE))
+  const store = isUnnamed ? undefined : record.store
+  return { memberId, clusterId, store, successor, oldFormat: format < FORMAT ? format : undefined }
 }
 
 /** Whether the directory holds a member, which then needs no initial cluster flags. */
@@ -87,16 +109,22 @@ export async function isInitialised(disk: MemberDataDisk): Promise<boolean> {
   return false
 }
 
-/** Marks the directory as initialised. */
+/** Marks the directory as initialised. It keeps the mark of a move. */
 export async function writeIdentity(
   disk: MemberDataDisk,
-  identity: DataDirIdentity,
-  format: number = FORMAT,
+  { memberId, clusterId, store, successor }: DataDirIdentity,
+  format?: number,
 ): Promise<void> {
+  const copies = await Promise.all(copiesOf(IDENTITY).map((file) => readChecksummed(disk, file)))
+  const isMoved = copies.some(
+    (copy) => copy?.line && parseRecord(copy.line).format === FORMAT_MOVED,
+  )
   const record = {
-    format,
-    memberId: String(identity.memberId),
-    clusterId: String(identity.clusterId),
+    format: format ?? (isMoved ? FORMAT_MOVED : FORMAT),
+    memberId: String(memberId),
+    clusterId: String(clusterId),
+    store,
+    successor,
   }
   await writeMirrored(disk, IDENTITY, JSON.stringify(record))
 }
@@ -155,7 +183,7 @@ async function readLine(disk: MemberDataDisk): Promise<string | undefined> {
   }
 }
 
-function parseRecord(text: string): { format: number; memberId: bigint; clusterId: bigint } {
+function parseRecord(text: string): DataDirIdentity & { readonly format: number } {
   try {
     const record = JSON.parse(text) as Record<string, unknown>
     const format = Number(record['format'])
@@ -166,6 +194,8 @@ function parseRecord(text: string): { format: number; memberId: bigint; clusterI
       format,
       memberId: BigInt(String(record['memberId'])),
       clusterId: BigInt(String(record['clusterId'])),
+      store: record['store'] as DataDirIdentity['store'],
+      successor: record['successor'] as DataDirIdentity['successor'],
     }
   } catch (cause) {
     throw damaged(cause)

@@ -6,6 +6,7 @@ import {
   openRaftLog,
   type DurableRaftLog,
 } from '../../raft/log/index.ts'
+import type { DataDirIdentity } from './data-dir.ts'
 import { writeRebuildMarker } from './rebuild-marker.ts'
 import { finishInstall } from './finish-install.ts'
 import { isNoSpace } from './disk-space.ts'
@@ -26,6 +27,11 @@ export const LOG_PATH = 'member/log'
 export interface OpenedRaftLogAndState {
   readonly raftLog: DurableRaftLog
   readonly state: OpenedStateMachine
+}
+
+/** The same, with the member's ids. */
+export interface OpenedMember extends OpenedRaftLogAndState {
+  readonly identity: DataDirIdentity
 }
 
 /**

@@ -1,189 +1,206 @@
-import {
-  bytesToLatin1,
-  latin1ToBytes,
-  NetworkError,
-  sleep,
-  ThrottledLog,
-} from '../../base/index.ts'
-import { hasRun, refuseReturn, startedBefore } from '../../state/membership/index.ts'
+import { showId, sleep, ThrottledLog, type StoreLineage } from '../../base/index.ts'
 import type { Member as MemberRecord } from '../../proto/index.ts'
-import type { MemberId } from '../../raft/core/index.ts'
-import type { PeerTransportHandlers, PeerTransport } from '../../raft/transport/index.ts'
+import type { PeerAddress, PeerTransportHandlers } from '../../raft/transport/index.ts'
+import { checkListed, hasRun, InitialClusterError } from '../../state/membership/index.ts'
+import { refuseReturn, startedBefore } from '../../state/membership/index.ts'
 import { MemberError } from '../api.ts'
-import { writeBootstrapRecord, type MemberBootstrapRecord } from './bootstrap-record.ts'
-import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
-import { findCluster } from '../membership/find-cluster.ts'
-import type { MemberDeps } from '../options.ts'
+import type { IdentityKeeper } from '../identity/identity-keeper.ts'
+import { ANSWER_MS, type IdentityAnswer } from '../identity/question.ts'
+import { findCluster, type FoundCluster } from '../membership/find-cluster.ts'
+import type { MemberDeps, MemberOptions } from '../options.ts'
 
-/** The peer method by which a bootstrapping member asks whether the others are new too. */
-const ASK = 'member/new'
-/** A peer that answers later than this is asked again in the next round. */
-const ANSWER_MS = 1_000
 const QUORUM_MS = 5_000
 const RETRY_MS = 200
 /** Initial members rarely start at the same moment, so a shorter wait is not logged. */
 const PATIENCE_MS = 3_000
+/** The member with the lowest id proposes. It may not reach a quorum, so others do after this. */
+const TURN_ROUNDS = 8
+/** The most members outside the initial cluster that are asked because they have called. */
+const CALLERS_MAX = 16
 
-/**
- * A peer's answer: it is `new` too; it `founded` the cluster with the asker; it did so with an
- * earlier instance of the asker, whose data is `lost`; or it `runs` and has no record of the asker.
- */
-const BOOTSTRAP_PHASES = ['new', 'founded', 'lost', 'runs'] as const
-type MemberBootstrapPhase = (typeof BOOTSTRAP_PHASES)[number]
-
-/** The initial members of a cluster. */
-export interface InitialClusterMembers {
+/** The members that begin a store together, on empty disks or from one backup. */
+export interface Founders {
   readonly own: MemberRecord
   readonly others: readonly MemberRecord[]
+  readonly lineage: StoreLineage
+  /** Other members with this cluster id that expect a peer at this address. */
+  readonly callers: readonly PeerAddress[]
 }
 
-export interface BootstrapGateParts {
-  readonly deps: MemberDeps
-  readonly identity: DataDirIdentity
-  /** Undefined if this member is not bootstrapping, or passed the gate on an earlier start. */
-  readonly founders: InitialClusterMembers | undefined
-  readonly birth: MemberBootstrapRecord
-  readonly transport: PeerTransport
-}
+/** A peer, and what it has answered in one round. */
+type PeerReport = PeerAddress & Omit<IdentityAnswer, 'from' | 'birth'>
 
 /**
- * Keeps a bootstrapping member out of Raft until it is certain to be new. Its disk may be empty
- * because it was lost, and then its vote could undo entries that it had acknowledged.
+ * Keeps a member that has never run out of Raft, until it is certain to be new and knows its store.
+ * Its disk may be empty because it was lost, and then its vote could undo entries that it had
+ * acknowledged.
  *
- * It is new if a quorum, itself included, is new and no peer that answers has data. It is also new
- * if the peers with data, enough for a quorum with it, have no record that it has run. Until then
- * its directory has no identity, and the next start begins from scratch.
+ * It founds a store if a quorum, itself included, is new, and no member that answers or calls has
+ * data. It enters a running store if members of that store, enough for a quorum with it, have no
+ * record that it has run. Until then a directory that was empty holds no member, and the next start
+ * begins from scratch.
  */
 export class BootstrapGate {
-  readonly #parts: BootstrapGateParts
-  #isOpen: boolean
-  #birth: MemberBootstrapRecord
+  readonly #deps: MemberDeps
+  readonly #options: MemberOptions
+  readonly #keeper: IdentityKeeper
+  readonly #founders: Founders
+  readonly #callers: Map<bigint, PeerAddress>
+  /** The rounds in a row in which a quorum was new. */
+  #roundsWithQuorum = 0
   /** Ends the pause between two rounds of questions early. */
   #news = new AbortController()
 
-  constructor(parts: BootstrapGateParts) {
-    this.#parts = parts
-    this.#isOpen = parts.founders === undefined
-    this.#birth = parts.birth
+  constructor(
+    deps: MemberDeps,
+    options: MemberOptions,
+    keeper: IdentityKeeper,
+    founders: Founders,
+  ) {
+    this.#deps = deps
+    this.#options = options
+    this.#keeper = keeper
+    this.#founders = founders
+    this.#callers = new Map(founders.callers.map((caller) => [caller.id, caller]))
+    keeper.onNews = () => this.#news.abort()
   }
 
-  /** Wraps the handlers to answer the gate's question, and to refuse snapshots until it opens. */
+  /** Whether `admit` has no peer to wait for. */
+  get isAlone(): boolean {
+    return this.#founders.others.length + this.#callers.size === 0
+  }
+
+  /** Wraps the handlers to hear of callers, and to describe no cluster until the gate opens. */
   guard(handlers: PeerTransportHandlers): PeerTransportHandlers {
     return {
       ...handlers,
-      onSnapshot: async (message, chunks, signal) => {
-        if (!this.#isOpen) throw new MemberError('stopped', 'this member is still bootstrapping')
-        await handlers.onSnapshot(message, chunks, signal)
+      onForeign: (member) => {
+        if (member.why !== 'undecided') return handlers.onForeign(member)
+        if (this.#callers.has(member.id) || this.#callers.size >= CALLERS_MAX) return
+        this.#callers.set(member.id, member)
+        this.#news.abort()
       },
-      onCall: async (from, method, body, signal) =>
-        method === ASK
-          ? this.#answer(from, bytesToLatin1(body))
-          : handlers.onCall(from, method, body, signal),
+      onAsked: async (method, body) => {
+        if (method === 'transport/join' && this.#keeper.store === 'undecided') {
+          throw new MemberError('stopped', 'this member is still bootstrapping')
+        }
+        return handlers.onAsked(method, body)
+      },
     }
   }
 
   /**
    * Resolves with true once this member may take part and its identity is stored, or with false if
-   * `isOver` comes first. Throws `startedBefore` if the member has lost its data.
+   * `isOver` comes first. Throws InitialClusterError if it must not.
    */
   async admit(isOver: () => boolean): Promise<boolean> {
-    const { founders, transport, deps } = this.#parts
-    if (founders === undefined) return true
-    const { others } = founders
-    const warnings = new ThrottledLog(deps.clock, deps.log)
-    const begun = deps.clock.now()
-    transport.setPeers(others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs })))
+    const { clock, log } = this.#deps
+    const warnings = new ThrottledLog(clock, log)
+    const begun = clock.now()
     while (!isOver()) {
       this.#news = new AbortController()
-      const phases = await Promise.all(others.map(({ ID }) => this.#ask(ID)))
-      if (await this.#isNew(founders, phases)) {
-        if (!isOver()) await this.#open()
-        return this.#isOpen
+      const reports = await this.#askAll()
+      if (isOver()) break
+      const awaited = await this.#advance(reports)
+      if (awaited === undefined) return true
+      if (clock.now() - begun >= PATIENCE_MS) {
+        const members = this.#founders.others.map(({ name }) => name).join()
+        const { objection } = this.#keeper
+        warnings.warn(awaited, objection === undefined ? { members } : { members, objection })
       }
-      const who = phases.includes('runs')
-        ? 'this member has no data, but others have: waiting for a quorum of them'
-        : 'waiting for a quorum of the founding members'
-      if (deps.clock.now() - begun >= PATIENCE_MS) {
-        warnings.warn(who, { members: others.map(({ name }) => name).join() })
-      }
-      await sleep(deps.clock, RETRY_MS, this.#news.signal).catch(() => {})
+      await sleep(clock, RETRY_MS, this.#news.signal).catch(() => {})
     }
     return false
   }
 
-  /** Repeats until the record is stable: every peer that was told "new" must be remembered. */
-  async #open(): Promise<void> {
-    const { disk } = this.#parts.deps
-    let written: MemberBootstrapRecord | undefined
-    while (written !== this.#birth) {
-      written = this.#birth
-      await writeBootstrapRecord(disk, written)
-      await writeIdentity(disk, this.#parts.identity)
+  /** Gives this member its store if it can. Otherwise it says what it waits for. */
+  async #advance(reports: readonly PeerReport[]): Promise<string | undefined> {
+    const clusterId = showId(this.#keeper.record.clusterId)
+    const ours = reports.filter((report) => report.clusterId === clusterId)
+    const running = ours.filter(({ phase }) => phase !== 'new')
+    const isCalled = this.#callers.keys().some((id) => !ours.some((report) => report.id === id))
+    if (running.length > 0 || isCalled) {
+      if (await this.#enter(running)) return undefined
+      return 'this member has no data, but others have: waiting for a quorum of them'
     }
-    this.#isOpen = true
+    if (await this.#found(ours)) return undefined
+    const strangers = reports.filter((report) => !ours.includes(report))
+    if (this.#isQuorum(this.#founders.others.length + 1 - strangers.length)) {
+      return 'waiting for a quorum of the founding members'
+    }
+    if (!this.#options.waitsForOtherCluster) throw otherCluster(strangers)
+    return 'the other founding members belong to another cluster: waiting until they are replaced'
   }
 
-  async #isNew(
-    { others, own }: InitialClusterMembers,
-    phases: readonly (MemberBootstrapPhase | undefined)[],
-  ): Promise<boolean> {
-    if (phases.includes('lost')) throw startedBefore(own)
-    if (phases.includes('founded')) return true
-    if (!phases.includes('runs')) return this.#birth.others.size + 1 > (others.length + 1) / 2
-    const { deps } = this.#parts
-    const running = others.filter((_, at) => phases[at] === 'runs')
-    const isQuorum = (count: number): boolean => count > (others.length + 1) / 2
-    if (isQuorum(running.length)) {
-      const urls = running.flatMap(({ peerURLs }) => peerURLs)
-      const found = await findCluster(deps, urls, true, QUORUM_MS)
-      if (found !== undefined) refuseReturn(found.members, own)
-      return found !== undefined
+  /** Founds the store with the peers that are new too. */
+  async #found(newcomers: readonly PeerReport[]): Promise<boolean> {
+    const { own, others, lineage } = this.#founders
+    const peers = newcomers.filter(({ id }) => others.some(({ ID }) => ID === id))
+    this.#roundsWithQuorum = this.#isQuorum(peers.length + 1) ? this.#roundsWithQuorum + 1 : 0
+    if (this.#roundsWithQuorum === 0) return false
+    const objection = this.#keeper.objection ?? peers.find((peer) => peer.objection)?.objection
+    if (objection !== undefined) throw new InitialClusterError('olderBackups', objection)
+    const rank = peers.filter(({ id }) => id < own.ID).length
+    if (this.#roundsWithQuorum <= rank * TURN_ROUNDS) return false
+    const votes = peers.flatMap(({ vote }) => vote ?? [])
+    if (await this.#keeper.agree(lineage, peers, others.length + 1, votes)) return true
+    // Two proposers may outbid each other.
+    await sleep(this.#deps.clock, this.#deps.random.below(RETRY_MS))
+    return false
+  }
+
+  /** Enters the store of the peers that have data. */
+  async #enter(running: readonly PeerReport[]): Promise<boolean> {
+    const { own } = this.#founders
+    if (running.some(({ phase }) => phase === 'lost')) throw startedBefore(own)
+    if (new Set(running.flatMap(({ store }) => store?.id ?? [])).size > 1) return false
+    const witness = running.find(({ phase }) => phase === 'founded') ?? (await this.#vouch(running))
+    if (witness !== undefined) await this.#keeper.adopt(witness.store)
+    return witness !== undefined
+  }
+
+  /** A list of members which proves that this member has never run. */
+  async #vouch(running: readonly PeerReport[]): Promise<FoundCluster | undefined> {
+    const { own } = this.#founders
+    const asked = running.map(({ urls }) => findCluster(this.#deps, urls, false, ANSWER_MS))
+    // A peer that knows of no started member has not applied its log yet.
+    const lists = (await Promise.all(asked)).flatMap((list) =>
+      list?.members.some(hasRun) ? list : [],
+    )
+    const [first] = lists
+    if (first === undefined) return undefined
+    if (2 * running.length > first.members.length) {
+      const urls = running.flatMap((peer) => peer.urls)
+      const found = await findCluster(this.#deps, urls, true, QUORUM_MS)
+      if (found !== undefined) checkListed(found.members, own)
+      return found
     }
     // The others need this member for a quorum, so their own records must do.
-    const asked = running.map(({ peerURLs }) => findCluster(deps, peerURLs, false, ANSWER_MS))
-    const lists = (await Promise.all(asked)).filter((list) => list !== undefined)
     for (const { members } of lists) refuseReturn(members, own)
-    // A peer that knows of no started member has not applied its log yet.
-    const informed = lists.filter(({ members }) => members.some(hasRun))
-    return isQuorum(informed.length + 1)
+    return 2 * (lists.length + 1) > first.members.length ? first : undefined
   }
 
-  /** Returns undefined if the peer does not answer or belongs to another cluster. */
-  async #ask(peer: MemberId): Promise<MemberBootstrapPhase | undefined> {
-    const { transport, deps } = this.#parts
-    const limit = new AbortController()
-    const timer = deps.clock.after(ANSWER_MS, () => limit.abort())
-    try {
-      const question = latin1ToBytes(this.#birth.own)
-      const answer = await transport.call(peer, ASK, question, limit.signal)
-      const [phase, birth = ''] = bytesToLatin1(answer).split(' ')
-      if (phase === 'new') this.#note(peer, birth)
-      return BOOTSTRAP_PHASES.find((each) => each === phase)
-    } catch (error) {
-      if (!(error instanceof NetworkError)) throw error
-      // A peer that refuses for any other reason is running, and is not new.
-      const isThere = error.code === 'refused' && error.peerCode !== 'clusterMismatch'
-      return isThere ? 'runs' : undefined
-    } finally {
-      timer.cancel()
-    }
+  async #askAll(): Promise<readonly PeerReport[]> {
+    const founders = this.#founders.others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs }))
+    const callers = this.#callers.values().filter(({ id }) => !founders.some((f) => f.id === id))
+    const reports = await Promise.all([...founders, ...callers].map((peer) => this.#ask(peer)))
+    return reports.filter((report) => report !== undefined)
   }
 
-  #answer(from: MemberId, birth: string): Uint8Array {
-    if (!this.#isOpen) {
-      this.#note(from, birth)
-      return latin1ToBytes(`new ${this.#birth.own}`)
-    }
-    const known = this.#birth.others.get(from)
-    const founded = known === birth ? 'founded' : 'lost'
-    return latin1ToBytes(known === undefined ? 'runs' : founded)
+  async #ask({ id, urls }: PeerAddress): Promise<PeerReport | undefined> {
+    const answer = await this.#keeper.ask({ id, urls })
+    if (answer !== 'olderRelease') return answer && { ...answer, id, urls }
+    const header = (await findCluster(this.#deps, urls, false, ANSWER_MS))?.header
+    return header && { id, urls, clusterId: showId(header.clusterId), phase: 'runs' }
   }
 
-  /** Records that a peer is new too. */
-  #note(peer: MemberId, birth: string): void {
-    const { others, own } = this.#birth
-    if (others.get(peer) === birth) return
-    this.#birth = { own, others: new Map([...others, [peer, birth]]) }
-    this.#news.abort()
+  #isQuorum(count: number): boolean {
+    return 2 * count > this.#founders.others.length + 1
   }
+}
+
+function otherCluster(peers: readonly PeerReport[]): InitialClusterError {
+  const urls = peers.flatMap((peer) => peer.urls).join(', ')
+  const text = `the members at ${urls} belong to another cluster, so this member has no quorum`
+  return new InitialClusterError('otherCluster', text)
 }

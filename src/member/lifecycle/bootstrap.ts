@@ -1,5 +1,7 @@
+import { sleep, type StoreLineage } from '../../base/index.ts'
 import {
   findMember,
+  hasRun,
   isSameCluster,
   memberIdOf,
   newCluster,
@@ -9,7 +11,8 @@ import {
 import { codec } from '../../proto/index.ts'
 import { NOBODY, type Entry } from '../../raft/core/index.ts'
 import type { DurableRaftLog } from '../../raft/log/index.ts'
-import type { InitialClusterMembers } from './bootstrap-gate.ts'
+import { listenForCallers, type CallingMember } from '../../raft/transport/index.ts'
+import type { Founders } from './bootstrap-gate.ts'
 import type { DataDirIdentity } from '../disk/data-dir.ts'
 import { joinCluster } from './join-cluster.ts'
 import { findCluster } from '../membership/find-cluster.ts'
@@ -22,36 +25,51 @@ import { resolveOwnMember } from './resolve-urls.ts'
  */
 const ASK_MS = 2_000
 
+const FOUNDED: StoreLineage = { origin: 'founded', ancestors: [] }
+
 const memberCodec = codec('membershippb.Member')
 
-/** The identity of a member whose directory was empty. */
-export interface NewMemberIdentity {
+/** A member before its log and state are opened. */
+export interface StartingMember {
   readonly identity: DataDirIdentity
-  /** Set while bootstrapping, when the identity is not stored yet; see `BootstrapGate`. */
-  readonly founders?: InitialClusterMembers
+  /** Set while its store has no identity, because the member has never run; see `BootstrapGate`. */
+  readonly founders?: Founders | undefined
+  /** Why it must not found a store. */
+  readonly objection?: string | undefined
 }
 
-/** Starts an initial member's log with one entry per member, identical on all, as etcd does. */
+/**
+ * Starts an initial member's log with one entry per member, identical on all, as etcd does. It
+ * first looks for an older store: among the initial members, the members that call it, and its
+ * backups.
+ */
 export async function bootstrapCluster(
   deps: MemberDeps,
   options: MemberOptions,
   raftLog: DurableRaftLog,
-): Promise<NewMemberIdentity> {
+): Promise<StartingMember> {
   const initial = parseInitialCluster(options.initialCluster, options.name)
   const own = await resolveOwnMember(deps, initial, options)
   const others = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
   const { initialClusterToken: token } = options
   const cluster = newCluster(initial, token, deps.sha1)
-  const running = await findCluster(deps, others, false, ASK_MS)
   const id = memberIdOf(own.peerURLs, token, deps.sha1)
-  if (running !== undefined) {
-    const { header, members } = running
-    if (isSameCluster(cluster, header?.clusterId ?? 0n, members)) {
-      refuseReturn(members, own)
-      // An initial member that lost its data and was added again still has its old flags.
-      const there = findMember(members, own)
-      if (there !== undefined && there.ID !== id) return joinCluster(deps, options, raftLog)
-    }
+  const [asked, callers, objection] = await Promise.all([
+    findCluster(deps, others, false, ASK_MS),
+    hearCallers(deps, options),
+    deps.findOlderBackups?.(cluster.id),
+  ])
+  const called = await Promise.all(
+    callers.map(({ urls }) => findCluster(deps, urls, false, ASK_MS)),
+  )
+  for (const { header, members } of [asked, ...called].filter((found) => found !== undefined)) {
+    const clusterId = header?.clusterId ?? 0n
+    if (!isSameCluster(cluster, clusterId, members) || !members.some(hasRun)) continue
+    refuseReturn(members, own)
+    // A member that was removed, added again, or restored elsewhere still has its old flags.
+    const listedId = findMember(members, own)?.ID
+    const mustJoin = clusterId === cluster.id ? listedId !== id : listedId !== undefined
+    if (mustJoin) return joinCluster(deps, options, raftLog, callers)
   }
   const entries = cluster.members.map((member, at): Entry => {
     const { ID, name, peerURLs } = member
@@ -70,10 +88,24 @@ export async function bootstrapCluster(
   const hardState = { term: 1, vote: NOBODY, commit: entries.length }
   await raftLog.append([{ entries, hardState, snapshot: undefined, replies: [] }])
   return {
-    identity: { memberId: id, clusterId: cluster.id },
+    identity: { memberId: id, clusterId: cluster.id, store: FOUNDED },
+    objection,
     founders: {
       own: { ...own, ID: id, clientURLs: [], isLearner: false },
       others: cluster.members.filter(({ ID }) => ID !== id),
+      lineage: FOUNDED,
+      callers: callers.filter(({ clusterId }) => clusterId === cluster.id),
     },
   }
+}
+
+/**
+ * A store may have grown beyond its initial members. Only their calls tell an empty one of that.
+ */
+async function hearCallers(
+  { clock, network }: MemberDeps,
+  { foundingListenMs, listenPeerUrls }: MemberOptions,
+): Promise<readonly CallingMember[]> {
+  if (listenPeerUrls.length === 0 || foundingListenMs === 0) return []
+  return listenForCallers(network, listenPeerUrls, () => sleep(clock, foundingListenMs))
 }

@@ -50,7 +50,7 @@ export async function restoreMember<Result>(
   assert(self !== undefined, 'a member is in its own cluster')
   const clusterId = clusterIdOf([...members.map(({ ID }) => ID), content.hash], sha1)
   const seed = {
-    identity: { memberId: self.ID, clusterId },
+    identity: { memberId: self.ID, clusterId, store: content.lineage },
     // As if one entry had added each member, like the log of any new cluster.
     position: { index: members.length, term: FIRST_TERM },
     members: new Map(members.map((member) => [member.ID, member])),

@@ -3,12 +3,14 @@ import { hasVote } from '../../state/membership/index.ts'
 import { createRaft, type RaftConfig, type SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE, openRaftLog } from '../../raft/log/index.ts'
 import { createPeerTransport } from '../../raft/transport/index.ts'
-import { BootstrapGate } from './bootstrap-gate.ts'
-import { readBootstrapRecord, writeBootstrapRecord } from './bootstrap-record.ts'
-import { clearUnfinished, type DataDirIdentity } from '../disk/data-dir.ts'
+import { BootstrapGate, type Founders } from './bootstrap-gate.ts'
+import { readBirthRecord } from '../identity/birth-record.ts'
+import { refuseDisplaced } from '../identity/displaced-marker.ts'
+import { IdentityKeeper } from '../identity/identity-keeper.ts'
+import { clearUnfinished, identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
 import { devicesOf, useReserve } from '../disk/disk-space.ts'
 import { removeRebuildMarker, readRebuildMarker } from '../disk/rebuild-marker.ts'
-import { bootstrapCluster, type NewMemberIdentity } from './bootstrap.ts'
+import { bootstrapCluster, type StartingMember } from './bootstrap.ts'
 import { joinCluster } from './join-cluster.ts'
 import { LIMITS } from '../limits.ts'
 import { lossOfLoneMember, readCut } from '../disk/cut-marker.ts'
@@ -44,17 +46,19 @@ export async function startMember(
     await reportFlawedFiles(deps)
   }
   const storedIdentity = await readMember(deps.disk)
-  const newcomer =
+  let starting: StartingMember =
     storedIdentity === undefined ? await initialise(deps, options) : { identity: storedIdentity }
   const running: { member?: RunningMember } = {}
   const snapshot = (): SnapshotMeta | undefined => running.member?.snapshotMeta()
-  const opened = await openOrRebuild(deps, options, newcomer.identity, snapshot)
+  const opened = await openOrRebuild(deps, options, starting.identity, snapshot)
   try {
     if (storedIdentity !== undefined) {
       if (options.mendsDisk) await reportMissingVoteFile(deps.disk, deps.log, opened.raftLog)
-      await forceNewCluster(deps, options, opened.raftLog, opened.state, storedIdentity.memberId)
+      const identity = await forceNewCluster(deps, options, { ...opened, identity: storedIdentity })
+      await refuseDisplaced(deps.disk)
+      starting = { identity, founders: restoredFounders(identity, opened) }
     }
-    running.member = await assemble(deps, options, newcomer, opened, onFatal)
+    running.member = await assemble(deps, options, starting, opened, onFatal)
     return running.member
   } catch (error) {
     // Closing may fail for the same reason.
@@ -64,7 +68,7 @@ export async function startMember(
 }
 
 /** Begins a member in an empty directory. */
-async function initialise(deps: MemberDeps, options: MemberOptions): Promise<NewMemberIdentity> {
+async function initialise(deps: MemberDeps, options: MemberOptions): Promise<StartingMember> {
   await clearUnfinished(deps.disk)
   // Record the flag now, so that one given from the first start on never takes effect.
   await noteForced(deps.disk, options)
@@ -76,6 +80,19 @@ async function initialise(deps: MemberDeps, options: MemberOptions): Promise<New
   } finally {
     await store.close()
   }
+}
+
+/** The members that were restored together, if they have not agreed on their identity yet. */
+function restoredFounders(
+  identity: DataDirIdentity,
+  { state }: OpenedRaftLogAndState,
+): Founders | undefined {
+  const { memberId, store: lineage } = identity
+  const { cluster } = state.machine
+  const own = cluster.member(memberId)
+  if (own === undefined || lineage === undefined || identityOf(identity)) return undefined
+  const others = cluster.members().filter((member) => member !== own && hasVote(member))
+  return { own, others, lineage, callers: [] }
 }
 
 async function openOrRebuild(
@@ -103,7 +120,7 @@ async function openOrRebuild(
 async function assemble(
   deps: MemberDeps,
   options: MemberOptions,
-  { founders, identity }: NewMemberIdentity,
+  { founders, identity, objection }: StartingMember,
   { raftLog, state }: OpenedRaftLogAndState,
   onFatal: (error: Error) => void,
 ): Promise<RunningMember> {
@@ -134,25 +151,25 @@ async function assemble(
       return handlers
     },
   })
+  const birth = await readBirthRecord(deps.disk, deps.random)
+  const identityKeeper = new IdentityKeeper(deps, identity, birth, objection)
   const context = {
     deps,
     options,
     identity: { id: identity.memberId, clusterId: identity.clusterId, name: options.name },
+    identityKeeper,
     storage: new MemberStorage(deps.disk, raftLog, state),
     transport,
   }
   const member: RunningMember = new RunningMember(context, raft, onFatal)
-  const birth = await readBootstrapRecord(deps.disk, deps.random)
-  const gate = new BootstrapGate({ deps, identity, founders, birth, transport })
-  const handlers = gate.guard(member.peerEvents)
+  const gate = founders && new BootstrapGate(deps, options, identityKeeper, founders)
+  const handlers = gate?.guard(member.peerEvents) ?? member.peerEvents
   try {
-    // The peers remember this token, so it must survive a crash.
-    if (founders !== undefined) await writeBootstrapRecord(deps.disk, birth)
     await transport.serve(options.listenPeerUrls)
-    const isOver = (): boolean => member.membership.stopped
-    const started = gate.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
-    // Clients and status requests need not wait for the bootstrap gate.
-    if (founders === undefined) await started
+    const admitted = gate?.admit(() => member.membership.stopped) ?? Promise.resolve(true)
+    const started = admitted.then((isIn) => (isIn ? member.start() : undefined))
+    // Clients and status requests need not wait for the other founders.
+    if (gate?.isAlone !== false) await started
     else started.catch((error: Error) => member.fail(error))
     return member
   } catch (error) {

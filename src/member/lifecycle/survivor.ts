@@ -1,14 +1,17 @@
-import type { MemberDataDisk } from '../../base/index.ts'
+import type { MemberDataDisk, TermHistory } from '../../base/index.ts'
 import type { Member as MemberRecord } from '../../proto/index.ts'
-import { openRaftLog, type DurableRaftLog } from '../../raft/log/index.ts'
 import { DataDirError, type DataDirIdentity } from '../disk/data-dir.ts'
 import { removeRebuildMarker } from '../disk/rebuild-marker.ts'
 import { isAheadOfLog } from '../disk/finish-install.ts'
 import { forgetCut, readCut } from '../disk/cut-marker.ts'
+import type { OpenedMember } from '../disk/open-member.ts'
+import { withStoppedMember } from '../disk/open-stopped.ts'
+import { copyMember, setAside, within } from '../disk/set-aside.ts'
+import { isDisplaced } from '../identity/displaced-marker.ts'
+import type { MemberDeps } from '../options.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { VoteFile } from '../disk/vote-file.ts'
 import { makeOnlyMember } from './force-new-cluster.ts'
-import { loadState, readCurrent, type OpenedStateMachine } from '../disk/state.ts'
 import { readMember } from './upgrade-data.ts'
 
 /** A summary of a stopped member's directory. */
@@ -19,11 +22,14 @@ export interface Survivor extends DataDirIdentity {
   /** The store's revision, and the entry that it stands at: later ones may add to it. */
   readonly revision: number
   readonly applied: number
+  readonly history: TermHistory
   /** The current and removed members, assuming that the whole log is committed. */
   readonly members: readonly MemberRecord[]
   readonly removed: ReadonlySet<bigint>
   /** A description of what the log is known to have lost. */
   readonly loss: string | undefined
+  /** It has stopped because another store expects a member at its address. */
+  readonly isDisplaced: boolean
   /** The log is empty or missing. */
   readonly isLogEmpty: boolean
 }
@@ -40,55 +46,49 @@ export function readSurvivor(disk: MemberDataDisk): Promise<Survivor> {
       lastIndex: logIsLast ? raftLog.lastIndex() : applied,
       revision: store.revision,
       applied,
+      history: state.machine.termHistory,
       members: [...members.values()],
       removed,
       loss:
         (await readCut(disk))?.loss ?? (logIsLast ? undefined : 'its log ends before its state'),
+      isDisplaced: await isDisplaced(disk),
       isLogEmpty: raftLog.hardState().term === 0,
     }
   })
 }
 
 /** Makes the member on this disk the only one of its cluster. Returns the removed ids. */
-export function recoverAlone(disk: MemberDataDisk): Promise<readonly bigint[]> {
-  return withParts(disk, async ({ identity, raftLog, state }) => {
-    const removed = await makeOnlyMember(raftLog, state, identity.memberId)
+export function recoverAlone(
+  deps: Pick<MemberDeps, 'disk' | 'random'>,
+): Promise<readonly bigint[]> {
+  const { disk } = deps
+  return withParts(disk, async (member) => {
+    const { removed } = await makeOnlyMember(deps, member)
     // Reset the vote file, or the next start would wait for the others to restore lost entries.
-    await new VoteFile(disk, raftLog).begin()
+    await new VoteFile(disk, member.raftLog).begin()
     await removeRebuildMarker(disk)
-    await forgetCut(disk)
     return removed
   })
 }
 
-interface StoppedMemberStorage {
-  readonly identity: DataDirIdentity
-  readonly raftLog: DurableRaftLog
-  readonly state: OpenedStateMachine
+/**
+ * Makes the data in the folder `name` the member's data again, after it has set the present data
+ * aside. `recoverAlone` must follow. After a crash, both can be repeated.
+ */
+export async function takeBackSetAside(
+  deps: Pick<MemberDeps, 'clock' | 'disk'>,
+  name: string,
+): Promise<void> {
+  await withParts(deps.disk, (member) => setAside(deps, member))
+  await withParts(within(deps.disk, name), (member) => copyMember(member, deps))
+  await forgetCut(deps.disk)
 }
 
 async function withParts<Result>(
   disk: MemberDataDisk,
-  use: (parts: StoppedMemberStorage) => Promise<Result>,
+  use: (member: OpenedMember) => Promise<Result>,
 ): Promise<Result> {
   const identity = await readMember(disk)
   if (identity === undefined) throw new DataDirError('noMember', 'the directory holds no member')
-  const raftLog = await openRaftLog(await disk.open('log'), {
-    path: 'member/log',
-    snapshot: () => undefined,
-  })
-  try {
-    const { path, receivedAt } = await readCurrent(disk)
-    const isThere = await disk.exists(path)
-    const state = await loadState(disk, path, receivedAt)
-    try {
-      return await use({ identity, raftLog, state })
-    } finally {
-      await state.backend.close()
-      // An empty store left here would hide the loss from the next start.
-      if (!isThere) await disk.remove(path)
-    }
-  } finally {
-    await raftLog.close()
-  }
+  return withStoppedMember(disk, identity, use)
 }

@@ -1,6 +1,6 @@
 import { readStateMeta, STATE_META_KEYS } from '../../state/apply/index.ts'
 import { assert, DiskError, DurationHistogram, errorText } from '../../base/index.ts'
-import { loadRange, sleep } from '../../base/index.ts'
+import { haveParted, loadRange, sleep } from '../../base/index.ts'
 import type { Message, RaftStorageWrite } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 import { SNAPSHOT_BUCKETS } from '../metrics/buckets.ts'
@@ -177,6 +177,14 @@ export class RaftSnapshotTransfer {
 
   async #take(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const state = await this.#storeCounted(message, chunks)
+    // The introductions of the two members may not have shown this yet.
+    if (haveParted(state.machine.termHistory, this.#storage.machine.termHistory)) {
+      await this.#discard(state)
+      throw new SnapshotRefused(
+        'mismatch',
+        'the snapshot lacks entries that this member has applied',
+      )
+    }
     this.#received = state
     this.#host.step(message)
     if (this.#installing) return

@@ -1,6 +1,7 @@
 import { sleep } from '../../base/index.ts'
-import { MembershipError, type ClusterMembership } from '../../state/membership/index.ts'
+import { hasRun, MembershipError, type ClusterMembership } from '../../state/membership/index.ts'
 import { codec } from '../../proto/index.ts'
+import { NOBODY } from '../../raft/core/index.ts'
 import type { PeerIntroduction } from '../../raft/transport/index.ts'
 import type { MembersChanged, MembershipRequest } from '../api.ts'
 import { stateMeta } from '../disk/state.ts'
@@ -11,7 +12,7 @@ import { MembershipChanger, type MembershipChangerHost } from './reconfigurer.ts
 const LEAVE_MS = 500
 
 const questionCodec = codec('etcdserverpb.MemberListRequest')
-const listCodec = codec('etcdserverpb.MemberListResponse')
+const descriptionCodec = codec('keelson.peer.ClusterDescription')
 
 export interface MembershipManagerHost extends MembershipChangerHost {
   /** Queues a synced flush of the state. */
@@ -67,12 +68,16 @@ export class MembershipManager {
     if (cluster.isRemoved(self)) this.leave()
   }
 
-  /** This member's peer URLs (from the flags until it has a record) and applied index. */
-  introduction(): PeerIntroduction {
-    const { identity, options, replication } = this.#host
+  /** This member's peer URLs (from the flags until it has a record), and what it has applied. */
+  introduction(to: bigint): PeerIntroduction {
+    const { identity, options, replication, storage } = this.#host
     const record = this.#cluster.member(identity.id)
     const urls = record?.peerURLs ?? options.initialAdvertisePeerUrls
-    return { urls, applied: replication.loop.status.applied }
+    const { applied, leader } = replication.loop.status
+    const peer = this.#cluster.member(to)
+    const missesPeer = leader !== NOBODY && peer !== undefined && hasRun(peer)
+    const standing = { ...storage.machine.termHistory, missesPeer }
+    return { urls, applied, standing }
   }
 
   /** Stops this member after its removal, so that it does not disturb the others. */
@@ -101,10 +106,11 @@ export class MembershipManager {
   /** The member list for a joining member. A linearizable request needs a quorum. */
   async describe(question: Uint8Array): Promise<Uint8Array> {
     if (questionCodec.decode(question).linearizable) await this.#host.replication.linearizable()
-    const { identity, replication } = this.#host
+    const { identity, identityKeeper, replication } = this.#host
     const { clusterId, id: memberId } = identity
     const header = { clusterId, memberId, raftTerm: replication.loop.status.term }
-    return listCodec.encode({ header, members: this.#cluster.members() })
+    const store = identityKeeper.identity ? JSON.stringify(identityKeeper.identity) : ''
+    return descriptionCodec.encode({ header, members: this.#cluster.members(), store })
   }
 
   /** Ends the wait in `joined`. */

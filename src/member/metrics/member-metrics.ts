@@ -1,6 +1,6 @@
 import type { DurationHistogramData } from '../../base/index.ts'
 import type { PrefixUsage, MvccStore, WatchHubStats } from '../../state/mvcc/index.ts'
-import type { PeerRefusalCounts } from '../../raft/transport/index.ts'
+import type { ForeignMember, PeerRefusalCounts } from '../../raft/transport/index.ts'
 import type { AlarmMember } from '../../proto/index.ts'
 import type { RaftStatus } from '../../raft/core/index.ts'
 import type { OperationMetrics } from './apply-times.ts'
@@ -100,6 +100,8 @@ export interface MemberStatus {
   readonly alarms: readonly AlarmMember[]
   /** Members that differed from the majority, and are rebuilding. */
   readonly aside: readonly bigint[]
+  /** The members of another store with this cluster id that this member has met lately. */
+  readonly foreign: readonly ForeignMember[]
   /** The version that the cluster is being downgraded to. */
   readonly downgrade: string | undefined
   /**

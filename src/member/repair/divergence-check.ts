@@ -7,7 +7,8 @@ import { divergentMembers } from './corruption-check.ts'
 /** Peer methods: fetch a member's checksums, and tell a divergent member to rebuild. */
 const MARKS = 'trail/marks'
 const DOUBT = 'trail/doubt'
-const WHY = 'its state differs from that of the majority'
+/** The reason in the rebuild marker of a divergent member. */
+export const DIFFERS = 'its state differs from that of the majority'
 
 /** A member's running history checksums at recent revisions, and its applied index. */
 export interface RecentMemberChecksums {
@@ -48,9 +49,9 @@ export interface DivergenceCheckHost {
  * Compares the members' history and other records, using checksums that each member updates as it
  * writes. It is always on, since it costs one message every few seconds.
  *
- * A member that differs from the majority rebuilds from its peers, and has the CORRUPT alarm until
- * it agrees again. The others keep serving: the alarm blocks writes only if there is no majority,
- * or if the divergent member does not repair itself.
+ * A member that differs from the majority sets its data aside, rebuilds from its peers, and has the
+ * CORRUPT alarm until it agrees again. The others keep serving: the alarm blocks writes only if
+ * there is no majority, or if the divergent member does not repair itself.
  */
 export class DivergenceCheck {
   readonly #log: Log
@@ -153,7 +154,7 @@ export class DivergenceCheck {
     const { doubt } = this.#host
     if (doubt === undefined)
       throw new MemberError('corrupt', 'automatic repair is disabled on this member')
-    await doubt(WHY)
+    await doubt(DIFFERS)
   }
 }
 

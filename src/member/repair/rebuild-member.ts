@@ -1,6 +1,7 @@
 import {
   EMPTY_BYTES,
   errorText,
+  haveParted,
   NetworkError,
   sleep,
   type MemberDataDisk,
@@ -12,12 +13,18 @@ import { NOBODY, type MemberId, type Message, type SnapshotMeta } from '../../ra
 import { damageText, openRaftLog, type DurableRaftLog } from '../../raft/log/index.ts'
 import {
   createPeerTransport,
+  type ForeignMember,
+  type OwnStore,
   type PeerAddress,
   type PeerTransportHandlers,
   type PeerTransport,
 } from '../../raft/transport/index.ts'
 import { MemberError, type Caller, type ProposedRequest } from '../api.ts'
-import type { DataDirIdentity } from '../disk/data-dir.ts'
+import { identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
+import { withStoppedMember } from '../disk/open-stopped.ts'
+import { setAside } from '../disk/set-aside.ts'
+import { ForeignMembers } from '../identity/foreign-members.ts'
+import { DIFFERS } from './divergence-check.ts'
 import { findCluster } from '../membership/find-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from '../disk/cut-marker.ts'
 import { isDamage, reconcileWithVoteFile, LOG_PATH, openMember } from '../disk/open-member.ts'
@@ -62,7 +69,8 @@ interface RebuildSnapshotCriteria {
  * highest term it knew. Every entry that it had acknowledged, and that is or will be committed,
  * precedes that entry: in the same term because one leader appended both, and in a later term
  * because that leader was elected without this member. So the member has forgotten nothing, and
- * keeps its identity. Its remaining data is not removed until then.
+ * keeps its id. Its remaining data is not removed until then. Only a member of the same store is
+ * asked, and readable data that the new state does not continue is set aside.
  *
  * If its log is intact, it has lost only committed state. Any state that the log continues from is
  * then enough, and no quorum is needed. So two of three members may lose their state.
@@ -88,7 +96,7 @@ export async function rebuildMember(
   log.warn('found damage that cannot be repaired locally: rebuilding from peers', {
     error: damageText(fault),
   })
-  const handlers = new RebuildPeerHandlers(deps, options, self, wanted)
+  const handlers = new RebuildPeerHandlers(deps, options, identity, wanted)
   const transport = createPeerTransport({
     network,
     self,
@@ -103,6 +111,7 @@ export async function rebuildMember(
     const state = await askAll(deps, transport, handlers, identity, urls, wanted)
     const { appliedIndex: index, appliedTerm: term, confState: conf } = state.machine
     await state.backend.close()
+    if (!keepsLog) await setAsideIfOther(deps, identity, state, fault)
     await makeCurrent(disk, state)
     const snapshot = { index, term, conf }
     if (raftLog === undefined && voteRecord !== undefined) {
@@ -113,6 +122,26 @@ export async function rebuildMember(
     log.info("rebuilt from a peer's snapshot", { 'snapshot-index': index })
   } finally {
     await transport.close()
+  }
+}
+
+/** The member's data may be the last copy of writes that the majority has lost. */
+async function setAsideIfOther(
+  deps: MemberDeps,
+  identity: DataDirIdentity,
+  next: OpenedStateMachine,
+  fault: Error,
+): Promise<void> {
+  try {
+    await withStoppedMember(deps.disk, identity, async (member) => {
+      const isParted = haveParted(member.state.machine.termHistory, next.machine.termHistory)
+      if (!isParted && fault.message !== DIFFERS) return
+      const folder = `member/${await setAside(deps, member)}`
+      const advice = `keelson recover DATA-DIR/${folder} can use it; otherwise delete it`
+      deps.log.warn(`set the differing data of this member aside: ${advice}`, { folder })
+    })
+  } catch (error) {
+    if (!isDamage(error)) throw error
   }
 }
 
@@ -133,24 +162,24 @@ async function askAll(
   deps: MemberDeps,
   transport: PeerTransport,
   handlers: RebuildPeerHandlers,
-  { clusterId, memberId: self }: DataDirIdentity,
+  identity: DataDirIdentity,
   urls: readonly string[],
   { method }: RebuildSnapshotCriteria,
 ): Promise<OpenedStateMachine> {
   const { clock, log } = deps
+  const { memberId: self } = identity
   const needsQuorum = method === RENEW
   for (;;) {
-    const found = await findCluster(deps, urls, needsQuorum, ASK_MS)
+    // Another cluster or store may be listening at these URLs by now.
+    const found = await findCluster(deps, urls, needsQuorum, ASK_MS, identity)
     if (found === undefined) {
       const who = needsQuorum ? 'no quorum of the other members' : 'no other member'
       log.warn(`${who} answers yet: waiting for it; ${NOBODY_LEFT}`, { urls: urls.join() })
       await sleep(clock, RETRY_MS)
       continue
     }
-    // Another cluster may be listening at the initial URLs by now.
-    const isOwn = found.header?.clusterId === clusterId
     // Only a linearizable list proves removal: a lagging peer may not know this member yet.
-    if (needsQuorum && isOwn && !found.members.some(({ ID }) => ID === self)) handlers.onRemoved()
+    if (needsQuorum && !found.members.some(({ ID }) => ID === self)) handlers.onRemoved()
     const others = found.members.filter(({ ID }) => ID !== self)
     transport.setPeers(others.map(({ ID, peerURLs }): PeerAddress => ({ id: ID, urls: peerURLs })))
     for (const { ID } of others) {
@@ -248,6 +277,8 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
   readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #self: MemberId
+  readonly #store: OwnStore
+  readonly #foreign: ForeignMembers
   readonly #wanted: RebuildSnapshotCriteria
   /** The peer that is being asked, and the state that it sent. */
   #asked: MemberId = NOBODY
@@ -259,12 +290,14 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
   constructor(
     deps: MemberDeps,
     options: MemberOptions,
-    self: MemberId,
+    identity: DataDirIdentity,
     wanted: RebuildSnapshotCriteria,
   ) {
     this.#deps = deps
     this.#options = options
-    this.#self = self
+    this.#self = identity.memberId
+    this.#store = identityOf(identity) ?? 'unnamed'
+    this.#foreign = new ForeignMembers(deps)
     this.#wanted = wanted
   }
 
@@ -291,6 +324,14 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
     const state = this.#received
     this.#received = undefined
     return state
+  }
+
+  store(): OwnStore {
+    return this.#store
+  }
+
+  onForeign(member: ForeignMember): void {
+    this.#foreign.note(member)
   }
 
   introduction(): { urls: readonly string[]; applied: number } {

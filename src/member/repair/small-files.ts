@@ -18,15 +18,14 @@ export interface RewritableMetadataFile {
 
 /** The metadata files that the next start needs. The log is the vote file's second copy. */
 export function smallFiles(
-  { identity, storage, deps }: MemberContext,
+  { identityKeeper, storage, deps }: MemberContext,
   rewriteCurrent: () => Promise<void>,
 ): readonly RewritableMetadataFile[] {
-  const { clusterId, id: memberId } = identity
   return [
     {
       copies: copiesOf(IDENTITY),
       isWritten: () => true,
-      rewrite: () => writeIdentity(deps.disk, { memberId, clusterId }),
+      rewrite: () => writeIdentity(deps.disk, identityKeeper.record),
     },
     {
       copies: copiesOf(CURRENT),

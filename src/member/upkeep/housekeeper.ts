@@ -79,7 +79,7 @@ export class StorageHousekeeper {
   #stopped = false
 
   constructor(context: MemberContext, replication: Replication, isDiskAmple: () => boolean) {
-    const { identity, options, storage, transport, deps } = context
+    const { identityKeeper, options, storage, transport, deps } = context
     this.#deps = deps
     this.#compactions = new CompactionTimes(deps.clock)
     this.#cut = new CutLogRepairTracker(deps)
@@ -92,7 +92,7 @@ export class StorageHousekeeper {
       raftLog: storage.raftLog,
       smallFiles: smallFiles(context, () => replication.snapshots.rewriteCurrent()),
       state: () => storage.state,
-      isSpare: () => hasQuorumWithout(deps, storage.machine, identity.id),
+      isSpare: () => hasQuorumWithout(deps, storage.machine, identityKeeper.record),
       fatal: (error) => replication.fatal(error),
       forgetLog: (to) => this.#forgetLog(to),
     })

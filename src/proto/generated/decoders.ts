@@ -4419,6 +4419,39 @@ function readUploadChunk(
   return message
 }
 
+function readClusterDescription(
+  reader: WireReader,
+  message: Draft<types.ClusterDescription>,
+  end: number,
+): types.ClusterDescription {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.header = readResponseHeader(
+          reader,
+          message.header ?? newResponseHeader(),
+          reader.lengthEnd(),
+        )
+        break
+      case 18:
+        message.members = added(
+          message.members,
+          readMember(reader, newMember(), reader.lengthEnd()),
+        )
+        break
+      case 160002:
+        message.store = reader.text()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 function readLease(reader: WireReader, message: Draft<types.Lease>, end: number): types.Lease {
   const outerEnd = reader.enter(end)
   while (reader.at < end) {
@@ -5556,6 +5589,7 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'keelson.peer.CallRequest': readCallRequest,
   'keelson.peer.CallResponse': readCallResponse,
   'keelson.peer.UploadChunk': readUploadChunk,
+  'keelson.peer.ClusterDescription': readClusterDescription,
   'leasepb.Lease': readLease,
   'leasepb.LeaseInternalRequest': readLeaseInternalRequest,
   'leasepb.LeaseInternalResponse': readLeaseInternalResponse,

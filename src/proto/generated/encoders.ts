@@ -5320,6 +5320,48 @@ function writeUploadChunk(message: EncodableMessage<types.UploadChunk>, writer: 
   }
 }
 
+function sizeClusterDescription(
+  message: EncodableMessage<types.ClusterDescription>,
+  writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.header !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeResponseHeader(message.header, writer))
+  }
+  if (message.members !== undefined) {
+    for (const item of message.members)
+      size += 1 + writer.leave(writer.enter(), sizeMember(item, writer))
+  }
+  if (message.store !== undefined && message.store.length > 0) {
+    size += 3 + lengthSize(textSize(message.store))
+  }
+  return size
+}
+
+function writeClusterDescription(
+  message: EncodableMessage<types.ClusterDescription>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.header !== undefined) {
+    writer.tag(10).length()
+    writeResponseHeader(message.header, writer)
+  }
+  if (message.members !== undefined) {
+    for (const item of message.members) {
+      writer.tag(18).length()
+      writeMember(item, writer)
+    }
+  }
+  if (message.store !== undefined && message.store.length > 0) {
+    writer.tag(160002).text(message.store)
+  }
+}
+
 function sizeLease(message: EncodableMessage<types.Lease>, _writer: WireWriter): number {
   if (message instanceof EncodedMessage) return message.end - message.start
   let size = 0
@@ -6911,6 +6953,10 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
   'keelson.peer.CallRequest': { size: sizeCallRequest, write: writeCallRequest },
   'keelson.peer.CallResponse': { size: sizeCallResponse, write: writeCallResponse },
   'keelson.peer.UploadChunk': { size: sizeUploadChunk, write: writeUploadChunk },
+  'keelson.peer.ClusterDescription': {
+    size: sizeClusterDescription,
+    write: writeClusterDescription,
+  },
   'leasepb.Lease': { size: sizeLease, write: writeLease },
   'leasepb.LeaseInternalRequest': {
     size: sizeLeaseInternalRequest,

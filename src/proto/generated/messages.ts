@@ -1277,6 +1277,14 @@ export interface UploadChunk {
   readonly body: Uint8Array
 }
 
+/** The answer to the call `transport/join`: a MemberListResponse, and the store that it describes. */
+export interface ClusterDescription {
+  readonly header: ResponseHeader | undefined
+  readonly members: readonly Member[]
+  /** The identity as JSON; empty if the store has none. */
+  readonly store: string
+}
+
 /** A stored lease; `RemainingTTL` is the last checkpoint, 0 when there was none. */
 export interface Lease {
   readonly ID: bigint
@@ -1672,6 +1680,7 @@ export interface MessageTypes {
   readonly 'keelson.peer.CallRequest': CallRequest
   readonly 'keelson.peer.CallResponse': CallResponse
   readonly 'keelson.peer.UploadChunk': UploadChunk
+  readonly 'keelson.peer.ClusterDescription': ClusterDescription
   readonly 'leasepb.Lease': Lease
   readonly 'leasepb.LeaseInternalRequest': LeaseInternalRequest
   readonly 'leasepb.LeaseInternalResponse': LeaseInternalResponse
@@ -2417,6 +2426,11 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
   'keelson.peer.UploadChunk': () => ({
     method: '',
     body: noBytes,
+  }),
+  'keelson.peer.ClusterDescription': () => ({
+    header: undefined,
+    members: noItems,
+    store: '',
   }),
   'leasepb.Lease': () => ({
     ID: 0n,

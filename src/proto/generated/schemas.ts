@@ -808,6 +808,11 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     fieldSchema(1, 'method', 'single', 'string'),
     fieldSchema(2, 'body', 'single', 'bytes'),
   ],
+  'keelson.peer.ClusterDescription': () => [
+    fieldSchema(1, 'header', 'presence', 'message', { message: 'etcdserverpb.ResponseHeader' }),
+    fieldSchema(2, 'members', 'repeated', 'message', { message: 'etcdserverpb.Member' }),
+    fieldSchema(20000, 'store', 'single', 'string'),
+  ],
   'leasepb.Lease': () => [
     fieldSchema(1, 'ID', 'single', 'int64', { isId: true }),
     fieldSchema(2, 'TTL', 'single', 'int64'),

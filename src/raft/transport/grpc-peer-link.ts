@@ -12,6 +12,7 @@ import {
   connectMs,
   hurriedConnectMs,
   linkQueueBytesMax,
+  quietAttempts,
   reconnectFirstMs,
   reconnectLongestMs,
 } from './limits.ts'
@@ -56,7 +57,8 @@ export class GrpcPeerLink implements RaftPeerLink {
   /** Addresses that must still fail to connect before the peer is reported gone; then 0. */
   #unvisited: number
   #tries = 0
-  #waitMs = reconnectFirstMs
+  /** Failed attempts since the peer last showed that it runs. */
+  #failures = 0
   #wait: Timer | undefined
 
   constructor(
@@ -123,7 +125,7 @@ export class GrpcPeerLink implements RaftPeerLink {
 
   retryNow(): void {
     if (this.#up || this.#calls.cancelled) return
-    this.#waitMs = reconnectFirstMs
+    this.#failures = 0
     const attempt = this.#attempt
     if (attempt === undefined) {
       this.#wait?.cancel()
@@ -181,7 +183,7 @@ export class GrpcPeerLink implements RaftPeerLink {
       if (!(error instanceof RpcError)) throw error
       // Closing the link is not logged, nor is losing one that was up: raft reports that. Members
       // that start or restart together miss each other at first, so only lasting failures count.
-      const isLong = this.#waitMs === reconnectLongestMs
+      const isLong = this.#failures >= quietAttempts
       if (isLong && !this.#up && attempt === this.#attempt) {
         const late = error.code === 'Canceled'
         const reason = late ? `no greeting within ${connectMs / 1000} s` : error.message
@@ -199,7 +201,7 @@ export class GrpcPeerLink implements RaftPeerLink {
     attempt.greeted.resolve(true)
     this.#up = true
     this.#unvisited = 0
-    this.#waitMs = reconnectFirstMs
+    this.#failures = 0
     this.#onState('up')
   }
 
@@ -226,8 +228,8 @@ export class GrpcPeerLink implements RaftPeerLink {
 
   #retry(): void {
     if (this.#calls.cancelled) return
-    this.#wait = this.#clock.after(this.#waitMs, () => this.#connect())
-    this.#waitMs = Math.min(this.#waitMs * 2, reconnectLongestMs)
+    const waitMs = Math.min(reconnectFirstMs * 2 ** this.#failures++, reconnectLongestMs)
+    this.#wait = this.#clock.after(waitMs, () => this.#connect())
   }
 }
 

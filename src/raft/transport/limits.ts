@@ -22,8 +22,14 @@ export const hurriedConnectMs = 1000
 /** The first pause between attempts; it then doubles. Short, to find a restarted peer soon. */
 export const reconnectFirstMs = 50
 
-/** The longest pause between attempts. */
-export const reconnectLongestMs = 1000
+/**
+ * The longest pause between attempts. A member on an empty disk listens for longer than this before
+ * it founds a store, and so hears the members that still expect it.
+ */
+export const reconnectLongestMs = 200
+
+/** Failed attempts in a row after which the cause is logged. */
+export const quietAttempts = 8
 
 /** A link is pinged this often. */
 export const linkKeepaliveMs = 2000

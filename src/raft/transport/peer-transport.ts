@@ -1,13 +1,15 @@
 import {
   EMPTY_BYTES,
+  haveParted,
   NetworkError,
+  showId,
   ThrottledLog,
   type RaftPeerHandler,
   type RaftPeerFrameSender,
 } from '../../base/index.ts'
 import { codec, DecodeError, type Message as WireMessage } from '../../proto/index.ts'
 import type { MemberId, Message } from '../core/index.ts'
-import { joinMethod } from './ask-cluster.ts'
+import { OPEN_CALLS } from './ask-cluster.ts'
 import { TransportError } from './errors.ts'
 import {
   decodeIntroduction,
@@ -16,7 +18,7 @@ import {
   type PeerIntroduction,
 } from './introduction.ts'
 import { frameBytesMax, introducedMax } from './limits.ts'
-import { farewellMethod, RaftPeer, probeMethod } from './peer.ts'
+import { farewellMethod, RaftPeer, probeMethod, READS_TAGS } from './peer.ts'
 import {
   decodeEnvelope,
   encodeEnvelope,
@@ -26,6 +28,8 @@ import {
 } from './peer-envelope.ts'
 import { decodeMessage, encodeMessage, toWire } from './raft-wire.ts'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-stream.ts'
+import { descendsFrom, isSameStore, tagOf } from './store-tag.ts'
+import type { OwnStore, StoreTag } from './store-tag.ts'
 import type {
   PeerAddress,
   RaftPeerLinkStatus,
@@ -51,9 +55,15 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
   readonly #recorded = new Map<MemberId, string>()
   /** Removed peers that are being notified of their removal. */
   readonly #leaving = new Set<RaftPeer>()
+  /** Peers whose latest introduction shows other entries than this member has applied. */
+  readonly #parted = new Set<MemberId>()
+  /** The tag of `store`, which is kept because every frame needs it. */
+  #tagged: { readonly store: OwnStore; readonly tag: StoreTag | undefined } | undefined
   readonly #refused = {
     malformed: 0,
     clusterMismatch: 0,
+    otherStore: 0,
+    partedHistory: 0,
     removedMember: 0,
     stranger: 0,
     wrongMember: 0,
@@ -113,6 +123,10 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     await this.#peer(message.to).upload(snapshotMethod, encodeSnapshot(head, chunks), signal)
   }
 
+  reintroduce(): void {
+    for (const peer of this.#peers.values()) peer.ask()
+  }
+
   peers(): readonly RaftPeerLinkStatus[] {
     return Array.from(this.#peers.values(), (peer) => peer.status())
   }
@@ -135,15 +149,14 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
 
   async onCall(method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const { handlers } = this.#options
-    if (method === joinMethod) return handlers.onAsked(body)
+    const openCall = OPEN_CALLS.find((name) => name === method)
+    if (openCall !== undefined) return handlers.onAsked(openCall, body)
+    if (method === probeMethod) return this.#checked(() => this.#onProbe(body))
     const { header, payload } = this.#checked(() => this.#open(body))
     switch (method) {
-      case probeMethod:
-        this.#meet(header.from, decodeIntroduction(payload))
-        return EMPTY_BYTES
       case farewellMethod:
         // The caller may run on a copy of an old data directory, so ask the known peers instead.
-        for (const peer of this.#peers.values()) peer.ask()
+        this.reintroduce()
         return EMPTY_BYTES
       default:
         return handlers.onCall(header.from, method, payload, signal)
@@ -189,22 +202,75 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     }
   }
 
-  /** Checks cluster, sender and recipient. Throws TransportError. */
+  /** Judges a peer's introduction, which also a member that is refused sends. */
+  #onProbe(body: Uint8Array): Uint8Array {
+    const { handlers, self } = this.#options
+    const { header, payload } = decodeEnvelope(body)
+    const introduction = decodeIntroduction(payload)
+    const { from: id } = header
+    const { standing, urls } = introduction
+    this.#checkCluster(header)
+    const own = handlers.store()
+    if (own === 'undecided') {
+      handlers.onForeign({ id, urls, why: 'undecided', claimsAddress: false })
+    } else if (isSameStore(this.#tag(), header.store)) {
+      const ours = handlers.introduction(id).standing
+      const isParted = ours && standing && header.to === self && haveParted(ours, standing)
+      if (isParted === true) {
+        this.#parted.add(id)
+        handlers.onForeign({ id, urls, why: 'partedHistory', claimsAddress: false })
+      } else this.#parted.delete(id)
+    } else if (!this.#isLeftBehind(header)) {
+      const claimsAddress = standing?.missesPeer !== false && !descendsFrom(own, header.store)
+      handlers.onForeign({ id, urls, why: 'otherStore', claimsAddress })
+    }
+    this.#open(body)
+    this.#meet(id, introduction)
+    return READS_TAGS
+  }
+
+  /** Whether the sender belongs to the store that a recovery has continued without it. */
+  #isLeftBehind({ from, store }: PeerHeader): boolean {
+    const { handlers } = this.#options
+    return handlers.isRemoved(from) && descendsFrom(handlers.store(), store)
+  }
+
+  #checkCluster({ cluster, from }: PeerHeader): void {
+    if (cluster === this.#options.clusterId) return
+    const theirs = hex(cluster)
+    const ours = hex(this.#options.clusterId)
+    throw new TransportError(
+      'clusterMismatch',
+      `member ${hex(from)} belongs to cluster ${theirs}, this member to ${ours}: ` +
+        'one of them runs on the data directory of another cluster',
+    )
+  }
+
+  #checkStore(header: PeerHeader): void {
+    const { from, store } = header
+    if (this.#options.handlers.store() === 'undecided') {
+      throw new TransportError('undecided', 'this member does not belong to a store yet')
+    }
+    const own = this.#tag()
+    if (!isSameStore(own, store) && !this.#isLeftBehind(header)) {
+      const text = `member ${hex(from)} belongs to ${storeName(store)}, this member to`
+      throw new TransportError('otherStore', `${text} ${storeName(own)}`)
+    }
+    if (this.#parted.has(from)) {
+      const text = `member ${hex(from)} has applied other entries than this member`
+      throw new TransportError('partedHistory', text)
+    }
+  }
+
+  /** Checks cluster, store, sender and recipient. Throws TransportError. */
   #open(
     bytes: Uint8Array,
     answer?: RaftPeerFrameSender,
   ): { readonly header: PeerHeader; readonly payload: Uint8Array } {
     const opened = decodeEnvelope(bytes)
-    const { cluster, from, to } = opened.header
-    if (cluster !== this.#options.clusterId) {
-      const theirs = hex(cluster)
-      const ours = hex(this.#options.clusterId)
-      throw new TransportError(
-        'clusterMismatch',
-        `member ${hex(from)} belongs to cluster ${theirs}, this member to ${ours}: ` +
-          'one of them runs on the data directory of another cluster',
-      )
-    }
+    const { from, to } = opened.header
+    this.#checkCluster(opened.header)
+    this.#checkStore(opened.header)
     if (this.#options.handlers.isRemoved(from)) {
       throw new TransportError('removedMember', `member ${hex(from)} was removed from the cluster`)
     }
@@ -230,7 +296,11 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
         error instanceof DecodeError
           ? new TransportError('malformed', error.message, { cause: error })
           : error
-      if (refused instanceof TransportError && refused.code !== 'damaged') {
+      if (
+        refused instanceof TransportError &&
+        refused.code !== 'damaged' &&
+        refused.code !== 'undecided'
+      ) {
         this.#refused[refused.code] += 1
         this.#log.warn(`rejected a peer: ${refused.code}`, { error: refused.message })
       }
@@ -247,7 +317,7 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
   #meet(id: MemberId, { applied, urls }: PeerIntroduction): void {
     if (this.#closed || urls.length === 0) return
     const known = this.#peers.get(id)
-    const isNews = applied > this.#options.handlers.introduction().applied
+    const isNews = applied > this.#options.handlers.introduction(id).applied
     const isRecorded = this.#recorded.get(id) === urlsText(urls)
     const isNew = known === undefined && this.#peers.size < this.#recorded.size + introducedMax
     if (isNew || isRecorded || (isNews && known?.answers === false)) this.#reach({ id, urls })
@@ -265,18 +335,27 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
       onUnreachable: () => handlers.onUnreachable(id),
       onGone: () => handlers.onGone(id),
       onAccepted: () => this.#onAccepted(id),
-      onRefused: (code) => this.#onRefused(id, code),
+      onRefused: (code) => this.#onRefused(address, code),
       onFrame: (frame) => this.onFrame(frame),
-      probe: () => encodeEnvelope(this.#header(id), [encodeIntroduction(handlers.introduction())]),
+      probe: () => this.#probeOf(id),
     })
     this.#peers.set(id, peer)
   }
 
+  #probeOf(to: MemberId): Uint8Array {
+    const header = this.#header(to)
+    const own = this.#options.handlers.introduction(to)
+    const introduction = header.store === undefined ? { ...own, standing: undefined } : own
+    return encodeEnvelope(header, [encodeIntroduction(introduction)])
+  }
+
   #dismiss(id: MemberId, peer: RaftPeer): void {
+    const farewell = encodeEnvelope(this.#header(id), [])
     this.#peers.delete(id)
     this.#recorded.delete(id)
+    this.#parted.delete(id)
     this.#leaving.add(peer)
-    void peer.dismiss(encodeEnvelope(this.#header(id), [])).then(() => this.#leaving.delete(peer))
+    void peer.dismiss(farewell).then(() => this.#leaving.delete(peer))
   }
 
   #onAccepted(by: MemberId): void {
@@ -287,7 +366,12 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     this.#options.log.info('established TCP streaming connection with remote peer', fields)
   }
 
-  #onRefused(by: MemberId, code: string): void {
+  #onRefused(address: PeerAddress, code: string): void {
+    if (code === 'undecided') return
+    const { id: by } = address
+    if (code === 'otherStore' || code === 'partedHistory') {
+      this.#options.handlers.onForeign({ ...address, why: code, claimsAddress: false })
+    }
     const error = code === 'clusterMismatch' ? { error: 'cluster ID mismatch' } : {}
     this.#log.warn('a peer refuses this member', { peer: hex(by), why: code, ...error }, code)
     if (code === 'removedMember') this.#options.handlers.onRemoved(by)
@@ -316,7 +400,18 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
   }
 
   #header(to: MemberId): PeerHeader {
-    return { cluster: this.#options.clusterId, from: this.#options.self, to }
+    const tag = this.#tag()
+    const isUnread = tag?.isUpgraded === true && this.#peers.get(to)?.readsTags === false
+    const store = isUnread ? undefined : tag
+    return { cluster: this.#options.clusterId, from: this.#options.self, to, store }
+  }
+
+  #tag(): StoreTag | undefined {
+    const store = this.#options.handlers.store()
+    if (this.#tagged?.store !== store) {
+      this.#tagged = { store, tag: typeof store === 'string' ? undefined : tagOf(store) }
+    }
+    return this.#tagged.tag
   }
 
   #peer(id: MemberId): RaftPeer {
@@ -328,4 +423,8 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
 
 function hex(id: bigint): string {
   return id.toString(16)
+}
+
+function storeName(tag: StoreTag | undefined): string {
+  return tag === undefined ? 'a store without an identity' : `store ${showId(tag.id)}`
 }

@@ -17,6 +17,12 @@ export const probeMethod = 'transport/probe'
 /** The call that tells a peer that it was removed. The peer confirms this with its own peers. */
 export const farewellMethod = 'transport/farewell'
 
+/** The reply to a probe from a member that reads tags. Keelson 0.6 replies with no bytes. */
+export const READS_TAGS: Uint8Array = Uint8Array.of(1)
+
+/** Refusals which show that the expected peer, with the expected data, is not at the address. */
+const MISDIRECTIONS = ['wrongMember', 'clusterMismatch', 'otherStore', 'partedHistory']
+
 /** What one peer needs of the transport. */
 export interface PeerTransportHost {
   readonly network: MemberNetwork
@@ -51,6 +57,8 @@ export class RaftPeer {
   #roundTripMs: number | undefined
   /** Whether the last probe succeeded. */
   #answers = false
+  /** False while the peer runs a release that takes a tagged envelope for a malformed one. */
+  readsTags = true
   #answer: RaftPeerFrameSender | undefined
   #framesDropped = 0
   #bytesSent = 0
@@ -127,7 +135,7 @@ export class RaftPeer {
     }
   }
 
-  /** Probes at once if the link is up. The answer shows whether this member was removed. */
+  /** Probes at once if the link is up. The answer shows whether the peer accepts this member. */
   ask(): void {
     if (this.#upSince === undefined) return
     this.#stopProbing()
@@ -193,7 +201,8 @@ export class RaftPeer {
     this.#probing = { timer: this.#probeAfter(probeIntervalMs, abort), abort }
     const started = clock.now()
     this.#link.call(probeMethod, this.#host.probe(), abort.signal).then(
-      () => {
+      (reply) => {
+        this.readsTags = reply.length > 0
         this.#roundTripMs = clock.now() - started
         this.noteActivity()
         if (abort.signal.aborted) return
@@ -205,6 +214,10 @@ export class RaftPeer {
         if (!(error instanceof NetworkError)) throw error
         this.#answers = false
         if (error.peerCode === undefined) return
+        if (error.peerCode === 'malformed' && this.readsTags) {
+          this.readsTags = false
+          return this.ask()
+        }
         this.#host.onRefused(error.peerCode)
         if (!abort.signal.aborted) this.#onRefused(error.peerCode, abort)
       },
@@ -212,8 +225,8 @@ export class RaftPeer {
   }
 
   #onRefused(code: string, abort: AbortController): void {
-    this.#setMisdirected(code === 'wrongMember' || code === 'clusterMismatch')
-    if (!this.#isMisdirected && code !== 'stranger') return
+    this.#setMisdirected(MISDIRECTIONS.includes(code))
+    if (!this.#isMisdirected && code !== 'stranger' && code !== 'undecided') return
     this.#probing?.timer.cancel()
     const timer = this.#isMisdirected
       ? this.#host.clock.after(redialMs, () => this.#redial())

@@ -1,6 +1,8 @@
 import type { Clock, Log, MemberNetwork } from '../../base/index.ts'
 import type { MemberId, Message } from '../core/index.ts'
+import type { OpenCall } from './ask-cluster.ts'
 import type { PeerIntroduction } from './introduction.ts'
+import type { OwnStore } from './store-tag.ts'
 
 /** A peer and its URLs, any of which may be used. */
 export interface PeerAddress {
@@ -26,13 +28,24 @@ export interface RaftPeerLinkStatus extends PeerAddress {
 /** The raft message that announces a snapshot, whose data is streamed separately. */
 export type RaftSnapshotMessage = Extract<Message, { readonly type: 'snapshot' }>
 
+/** A member with this member's cluster id, with which it exchanges no data. */
+export interface ForeignMember extends PeerAddress {
+  /** `undecided`: this member's own store has no identity yet. */
+  readonly why: 'otherStore' | 'partedHistory' | 'undecided'
+  /** Its store has a leader, and one of its members has run at this member's address. */
+  readonly claimsAddress: boolean
+}
+
 /**
  * The member's callbacks for its transport. Except for `onAsked`, all input has passed the checks
- * of cluster, sender and format. When one of the last three rejects, the peer gets the error's
- * code.
+ * of cluster, store, sender and format. When one of the last three rejects, the peer gets the
+ * error's code.
  */
 export interface PeerTransportHandlers {
-  introduction(): PeerIntroduction
+  store(): OwnStore
+  introduction(to: MemberId): PeerIntroduction
+  /** Called at each probe from or to such a member. */
+  onForeign(member: ForeignMember): void
   /** Whether the id belongs to a removed member. */
   isRemoved(id: MemberId): boolean
   /** Whether to accept input from this peer now. If not, the peer gets an error and retries. */
@@ -48,7 +61,7 @@ export interface PeerTransportHandlers {
   /** A peer reports that this member was removed from the cluster. May be called repeatedly. */
   onRemoved(by: MemberId): void
   /** A process that is not a member yet asks for the cluster (`askCluster`). */
-  onAsked(body: Uint8Array): Promise<Uint8Array>
+  onAsked(method: OpenCall, body: Uint8Array): Promise<Uint8Array>
   onCall(from: MemberId, method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
   /**
    * Receives a snapshot. Each of `chunks` is checked on arrival, and the whole is verified when
@@ -75,6 +88,8 @@ export interface PeerTransportOptions {
 export interface PeerRefusalCounts {
   readonly malformed: number
   readonly clusterMismatch: number
+  readonly otherStore: number
+  readonly partedHistory: number
   readonly removedMember: number
   readonly stranger: number
   readonly wrongMember: number
@@ -103,6 +118,8 @@ export interface PeerTransport {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void>
+  /** Introduces this member again, because it has applied the start of a new term. */
+  reintroduce(): void
   peers(): readonly RaftPeerLinkStatus[]
   refused(): PeerRefusalCounts
   /** Stops serving and sending; open calls end. */

@@ -31,6 +31,8 @@ export function memberOptions(flags: ServerSettings): MemberOptions {
     initialCluster: flags.initialCluster || fallback,
     initialClusterToken: flags.initialClusterToken,
     initialClusterState: flags.initialClusterState,
+    foundingListenMs: MEMBER_DEFAULTS.foundingListenMs,
+    waitsForOtherCluster: MEMBER_DEFAULTS.waitsForOtherCluster,
     forceNewCluster: flags.forceNewCluster,
     strictReconfigCheck: flags.strictReconfigCheck,
     maxLearners: flags.maxLearners,

@@ -141,6 +141,8 @@ export async function startComponents(
   const options = {
     ...memberOptions(flags),
     ...(await foundCluster(flags, deps.disk, log)),
+    // A program would wait for ever, and by default it has no log that says why.
+    waitsForOtherCluster: hostProgram === undefined,
     laterPeerCalls: flags.moveFrom.length > 0 ? [MOVE_CALL] : [],
   }
   const member = await supervisor.start({

@@ -1,22 +1,35 @@
 import { existsSync } from 'node:fs'
 import { readdir, stat, utimes } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { errorText, KeelsonError, SILENT_LOG, type MemberDataDisk } from '../../base/index.ts'
+import { basename, dirname, join } from 'node:path'
+import {
+  errorText,
+  haveParted,
+  KeelsonError,
+  SILENT_LOG,
+  type MemberDataDisk,
+} from '../../base/index.ts'
 import {
   createLevelDisk,
+  identityOf,
   linkedFolder,
+  listSetAside,
   readSurvivor,
   recoverAlone,
+  SET_ASIDE,
+  takeBackSetAside,
+  within,
   type Survivor,
 } from '../../member/index.ts'
+import { realClock, realRandom } from '../../os/index.ts'
 import { damageText } from '../../raft/log/index.ts'
+import { isSameIdentity } from '../../raft/transport/index.ts'
 import { MEMBER_FILES } from '../layout/machine.ts'
 
 /**
  * Why a recovery is refused:
  * - `running`: a member still has one of the directories open.
  * - `unreadable`: none of them holds a member's data.
- * - `mixed`: they belong to different clusters.
+ * - `mixed`: they belong to different clusters or stores.
  * - `removed`: all belong to removed members.
  */
 export class RecoverError extends KeelsonError<'running' | 'unreadable' | 'mixed' | 'removed'> {}
@@ -26,6 +39,8 @@ export interface RecoveryCandidateDir {
   readonly dir: string
   readonly survivor: Survivor
   readonly writtenAt: Date
+  /** The paths of the earlier data that the member has set aside. */
+  readonly setAside: readonly string[]
 }
 
 /** The result of comparing all directories. */
@@ -46,7 +61,7 @@ const KEEP = 'keep this directory, since it may hold the newest data that is lef
 const STATE_ALONE =
   "move member/log aside to recover from the member's state alone, which may lack the last writes"
 
-/** Reads the data directory of a stopped member. */
+/** Reads the data directory of a stopped member, or a folder that a member has set aside. */
 export async function look(dir: string): Promise<RecoveryCandidateDir | UnreadableDataDir> {
   const log = join(folderOf(dir), 'log')
   const linked = await linkedFolder(log)
@@ -57,7 +72,8 @@ export async function look(dir: string): Promise<RecoveryCandidateDir | Unreadab
     if (linked !== log && survivor.isLogEmpty) throw notMounted(linked)
     // Opening LevelDB rewrites its files. Restore their time, so the next run reports the same.
     for (const file of await filesIn(log)) await utimes(file, writtenAt, writtenAt)
-    return { dir, writtenAt, survivor }
+    const setAside = (await listSetAside(diskOf(dir))).map((name) => join(folderOf(dir), name))
+    return { dir, writtenAt, survivor, setAside }
   } catch (error) {
     return { dir, error, fault: faultOf(error, linked) }
   }
@@ -81,12 +97,24 @@ export function isOfMachine(dir: string): boolean {
   return [MEMBER_FILES.member, MEMBER_FILES.store].every((name) => existsSync(join(dir, name)))
 }
 
+/** The data directory that a path belongs to. It is the path itself, unless that was set aside. */
+export function ownerOf(path: string): string {
+  if (!isSetAside(path)) return path
+  const dir = dirname(dirname(path))
+  return basename(dir) === MEMBER_FILES.store && isOfMachine(dirname(dir)) ? dirname(dir) : dir
+}
+
+function isSetAside(path: string): boolean {
+  return SET_ASIDE.test(basename(path)) && basename(dirname(path)) === 'member'
+}
+
 function folderOf(dir: string): string {
-  return join(dir, isOfMachine(dir) ? MEMBER_FILES.store : '', 'member')
+  return isSetAside(dir) ? dir : join(dir, isOfMachine(dir) ? MEMBER_FILES.store : '', 'member')
 }
 
 function diskOf(dir: string): MemberDataDisk {
-  return createLevelDisk(folderOf(dir), SILENT_LOG)
+  const disk = createLevelDisk(folderOf(ownerOf(dir)), SILENT_LOG)
+  return isSetAside(dir) ? within(disk, basename(dir)) : disk
 }
 
 /** Rounded to the second, which every file system stores exactly. */
@@ -131,6 +159,22 @@ export function choose(
   if (other !== undefined) {
     throw new RecoverError('mixed', `${other.dir} and ${first.dir} belong to different clusters`)
   }
+  const storeOf = ({ survivor }: RecoveryCandidateDir) => identityOf(survivor)
+  const foreign = candidates.find((each) => !isSameIdentity(storeOf(each), storeOf(first)))
+  if (foreign !== undefined) {
+    const [one, two] = [first, foreign].map((each) => {
+      return `${each.dir} (store ${storeOf(each)?.id ?? 'without an identity'})`
+    })
+    const advice = 'pass only the directories of the store to keep'
+    throw new RecoverError('mixed', `${one} and ${two} belong to different stores: ${advice}`)
+  }
+  const forked = candidates.find(({ survivor }) =>
+    haveParted(survivor.history, first.survivor.history),
+  )
+  if (forked !== undefined) {
+    const text = `${first.dir} and ${forked.dir} have different histories, and each may hold writes`
+    throw new RecoverError('mixed', `${text} that the other lacks: pass only the one to keep`)
+  }
   const isRemoved = ({ survivor: { memberId } }: RecoveryCandidateDir, at: number): boolean =>
     candidates.slice(0, at + 1).some(({ survivor }) => survivor.removed.has(memberId))
   const removed = new Set(candidates.filter(isRemoved))
@@ -143,7 +187,12 @@ export function choose(
   throw new RecoverError('removed', text)
 }
 
-/** Makes the member in `dir` the only one. Resolves with the ids of those that it has removed. */
-export function continueAlone(dir: string): Promise<readonly bigint[]> {
-  return recoverAlone(diskOf(dir))
+/**
+ * Makes the member in `dir` the only one, and resolves with the ids of those that it has removed.
+ * Data that was set aside first changes places with the present data of its directory.
+ */
+export async function continueAlone(dir: string): Promise<readonly bigint[]> {
+  const deps = { clock: realClock, disk: diskOf(ownerOf(dir)), random: realRandom() }
+  if (isSetAside(dir)) await takeBackSetAside(deps, basename(dir))
+  return recoverAlone(deps)
 }

@@ -103,6 +103,7 @@ export function createMetrics(
   addPrefixes(read, registry)
   addLoad(() => largestLoads, registry)
   addAlarms(read, registry)
+  addForeign(read, registry)
   addDamage(damagedAt, registry)
   addStaleDatabase(hasStaleDatabase, registry)
   addFacts(member, registry)
@@ -201,6 +202,15 @@ function addAlarms(read: () => MemberMetrics, registry: Registry): void {
         { server_id: memberID.toString(16), alarm_type: String(alarmName(alarm) ?? alarm) },
         1,
       ]),
+  })
+}
+
+function addForeign(read: () => MemberMetrics, registry: Registry): void {
+  addScraped(registry, {
+    name: 'keelson_other_store_members',
+    type: 'gauge',
+    help: 'Members of another store with the same cluster ID that this member has met lately.',
+    read: () => read().status.foreign.length,
   })
 }
 

@@ -1,4 +1,4 @@
-import type { Member } from '../../member/index.ts'
+import { describeForeign, TWO_STORES, type Member } from '../../member/index.ts'
 import {
   AlarmAction,
   AlarmType,
@@ -83,6 +83,7 @@ function statusReply(member: Member): Init<StatusResponse> {
   const status = member.status()
   const { raft, dbSize, dbSizeInUse, quotaBytes, learner, downgrade } = status
   const noLeader = raft.leader === 0n ? ['etcdserver: no leader'] : []
+  const foreign = status.foreign.map((other) => `${TWO_STORES}: ${describeForeign(other)}`)
   return {
     header: headerOf(member, member.store.revision),
     version: API_VERSION,
@@ -91,7 +92,7 @@ function statusReply(member: Member): Init<StatusResponse> {
     raftIndex: raft.commit,
     raftTerm: raft.term,
     raftAppliedIndex: raft.applied,
-    errors: [...noLeader, ...shownAlarms(status).map(alarmText)],
+    errors: [...noLeader, ...shownAlarms(status).map(alarmText), ...foreign],
     dbSizeInUse,
     isLearner: learner,
     // The storage version follows the cluster version.

@@ -1,4 +1,5 @@
 import { concatBytes, decodeJson, encodeJson, latin1ToBytes } from '../../base/index.ts'
+import type { TermStart } from '../../base/index.ts'
 import type { StoredHistoryChecksum, HistoryChecksumMark } from '../mvcc/index.ts'
 import type { ConfState } from '../../proto/generated/messages.ts'
 import { ApplyError } from './errors.ts'
@@ -33,6 +34,8 @@ export interface AppliedMoment {
   readonly timeTerm: number
   /** The last entry that changed a lease, a user or a role. */
   readonly changedIndex: number
+  /** The latest terms whose first entry was applied. */
+  readonly terms?: readonly TermStart[]
 }
 
 /** A configuration without members. */

@@ -4,6 +4,8 @@ import {
   equalBytes,
   type StateMachineBackend,
   type KeelsonError,
+  type TermHistory,
+  type TermStart,
 } from '../../base/index.ts'
 import { LEASE_PREFIX, LeaseError, Lessor } from '../lease/index.ts'
 import {
@@ -62,6 +64,8 @@ import { runRequest } from './run-request.ts'
 const MARK_EVERY = 256
 /** Enough to reach as far back as the marks of history. */
 const MARKS_KEPT = 128
+/** A member that has missed more elections than this cannot tell whether histories have parted. */
+const TERMS_KEPT = 100
 
 /** The checksum of all records other than history, after the entry at `index`. */
 export interface RecordChecksumMark {
@@ -109,6 +113,8 @@ export class StateMachine {
   #conf: ConfState = EMPTY_CONF
   /** The latest time in the log. It dates only the entries of its own term. */
   #clock: EntryTime = { term: 0, time: 0 }
+  /** Replaced at each change, and never changed. */
+  #terms: readonly TermStart[] = []
   /** The history checksum that was loaded from disk. */
   #trail: StoredHistoryChecksum | undefined
   /** Kept in memory only. The checksums cover the current records, so a restart recomputes them. */
@@ -136,6 +142,11 @@ export class StateMachine {
   /** The term of that entry. */
   get appliedTerm(): number {
     return this.#position.term
+  }
+
+  /** Which leaders wrote the latest applied entries. */
+  get termHistory(): TermHistory {
+    return { applied: this.#position.index, terms: this.#terms }
   }
 
   /** Raft's configuration at the applied index. */
@@ -251,7 +262,9 @@ export class StateMachine {
     else if (equalBytes(key, CONF_KEY)) {
       this.#conf = decodeConf(value)
       this.#trail = decodeTrail(value)
-      const { timeTerm = 0, time = 0, changedIndex = Infinity } = decodeMoment(value) ?? {}
+      const moment = decodeMoment(value)
+      const { timeTerm = 0, time = 0, changedIndex = Infinity, terms = [] } = moment ?? {}
+      this.#terms = terms
       this.#clock = { term: timeTerm, time }
       this.journal.changedIndex = changedIndex
     } else if (equalBytes(key, MOVE_KEY)) this.move.restore(value)
@@ -274,6 +287,8 @@ export class StateMachine {
     const { revision, stamps } = this.store
     const { newest } = stamps
     const time = Math.max(leaderTime, this.#clock.time, newest?.time ?? 0)
+    const start = this.#clock.term === term ? undefined : this.#terms.at(-1)
+    if (start?.[0] === term) this.#terms = this.#terms.with(-1, [term, start[1], leaderTime])
     this.#clock = { term, time }
     // From now on a time can name the current state, even if its revision has no time.
     if (revision <= (newest?.last ?? 0)) return
@@ -298,6 +313,9 @@ export class StateMachine {
     if (index <= this.#position.index) return false
     assert(index === this.#position.index + 1, 'entries are applied without a gap')
     assert(term >= this.#position.term, 'terms never fall along the log')
+    if (term > this.#position.term) {
+      this.#terms = [...this.#terms.slice(1 - TERMS_KEPT), [term, index, 0]]
+    }
     this.#within = true
     return true
   }
@@ -337,7 +355,8 @@ export class StateMachine {
     this.#backend.put(POSITION_KEY, encodePosition(this.#position))
     const { revision, trail } = this.store
     const { time, term: timeTerm } = this.#clock
-    const moment = { revision, time, timeTerm, changedIndex: this.journal.changedIndex }
+    const { changedIndex } = this.journal
+    const moment = { revision, time, timeTerm, changedIndex, terms: this.#terms }
     this.#backend.put(CONF_KEY, encodeConf(this.#conf, trail.stored, moment))
   }
 

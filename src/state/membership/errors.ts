@@ -34,6 +34,10 @@ export class MembershipError extends KeelsonError<MembershipErrorCode> {}
  * - `unreachable`: no member of the existing cluster answers.
  * - `notAdded`: the existing cluster has no member with these peer URLs.
  * - `startedBefore`: it has one, which has run before and lost its data.
+ * - `addedAgain`: it has one, under another id than the flags give.
+ * - `otherCluster`: so many of the initial members belong to another cluster that no quorum is
+ *   left.
+ * - `olderBackups`: the backup place shows that a store with this cluster id has existed.
  */
 export type InitialClusterErrorCode =
   | 'empty'
@@ -47,6 +51,9 @@ export type InitialClusterErrorCode =
   | 'unreachable'
   | 'notAdded'
   | 'startedBefore'
+  | 'addedAgain'
+  | 'otherCluster'
+  | 'olderBackups'
 
 /** An invalid initial cluster configuration. The message names the wrong part. */
 export class InitialClusterError extends KeelsonError<InitialClusterErrorCode> {}

@@ -20,6 +20,7 @@ export { ClusterMembership } from './cluster.ts'
 export { InitialClusterError, MembershipError, type MembershipErrorCode } from './errors.ts'
 export { addedMemberId, clusterIdOf, memberIdOf, type Sha1 } from './ids.ts'
 export {
+  checkListed,
   checkOwnMember,
   findAddedMember,
   hasRun,

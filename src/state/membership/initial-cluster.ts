@@ -115,6 +115,13 @@ export function refuseReturn(members: readonly Member[], own: InitialMember): vo
   if (found !== undefined && hasRun(found)) throw startedBefore(found)
 }
 
+/** Throws unless the cluster has `own` under its id, as a member that has never run. */
+export function checkListed(members: readonly Member[], own: Member): void {
+  if (findAddedMember(members, own).ID === own.ID) return
+  const text = `the cluster has added the member at ${own.peerURLs.join(',')} under a new id`
+  throw new InitialClusterError('addedAgain', `${text}: start it again, and it joins`)
+}
+
 /** The error for a member that has lost its data. */
 export function startedBefore({ ID, peerURLs }: Member): InitialClusterError {
   const id = ID.toString(16)

@@ -136,6 +136,8 @@ export class TestMember {
       listenPeerUrls: [peerUrl(name)],
       initialAdvertisePeerUrls: [peerUrl(name)],
       advertiseClientUrls,
+      // The members' sockets lie in a new folder, where no older store can call them.
+      foundingListenMs: 0,
       compactNearQuota: true,
       clusterVersion: CLUSTER_VERSION,
     }

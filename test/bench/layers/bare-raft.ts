@@ -109,6 +109,8 @@ export async function startBareRaft(parts: Parts, log: BareLog): Promise<RpcServ
     clusterId: 1n,
     log: SILENT_LOG,
     handlers: {
+      store: () => 'unnamed',
+      onForeign: () => {},
       introduction: () => ({ applied: 0, urls: [parts.peerUrl] }),
       isRemoved: () => false,
       hears: () => true,

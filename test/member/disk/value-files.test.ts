@@ -277,5 +277,5 @@ test('a format 4 data directory is upgraded only after the old member process ha
   t.match(await readIdentity(older), { oldFormat: 4 })
   await log.close()
   await readMember(factory.at(folder))
-  t.strictSame(await readIdentity(older), { memberId: 1n, clusterId: 2n, oldFormat: undefined })
+  t.hasStrict(await readIdentity(older), { memberId: 1n, clusterId: 2n, oldFormat: undefined })
 })

@@ -109,7 +109,9 @@ class Listener {
       onGone: () => {},
       onUndelivered: () => {},
       onRemoved: () => {},
-      onAsked: async (body) => body,
+      store: () => 'unnamed',
+      onForeign: () => {},
+      onAsked: async (_method, body) => body,
       onCall: async (_from, _method, body) => body,
       onSnapshot: async (_, chunks) => {
         for await (const chunk of chunks) unpackRecords(chunk)

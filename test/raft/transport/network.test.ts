@@ -267,13 +267,21 @@ void test('a removal notice from a clone of a peer does not make a member exit',
 })
 
 void test('askCluster tries each peer URL until a member answers', async (t) => {
-  const { url } = await pair({ onAsked: async (body) => Uint8Array.of(...body, 7) })
+  const { url } = await pair({ onAsked: async (_, body) => Uint8Array.of(...body, 7) })
   const nobody = await freeUrl()
   const question = Uint8Array.of(1)
-  t.same(await askCluster(network, [nobody, url], question, never), Uint8Array.of(1, 7))
-  t.match(await failure(askCluster(network, [nobody], question, AbortSignal.timeout(200))), {
-    code: 'unreachable',
-  })
+  t.same(
+    await askCluster(network, [nobody, url], 'transport/join', question, never),
+    Uint8Array.of(1, 7),
+  )
+  t.match(
+    await failure(
+      askCluster(network, [nobody], 'transport/join', question, AbortSignal.timeout(200)),
+    ),
+    {
+      code: 'unreachable',
+    },
+  )
 })
 
 void test('the raft transport counts and drops malformed frames, and keeps working', async (t) => {

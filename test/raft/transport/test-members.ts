@@ -43,6 +43,8 @@ export function testMember(
     clock: realClock,
     log,
     handlers: {
+      store: () => 'unnamed',
+      onForeign: () => {},
       introduction: () => ({ urls: [], applied: 0 }),
       isRemoved: () => false,
       hears: () => true,

@@ -126,7 +126,12 @@ void test('a peer envelope round-trips, and a cut or unknown-version one is reje
   const messages = [randomBytes(50), new Uint8Array(0), randomBytes(50)]
   const frame = encodeEnvelope(header, packMessages(messages))
   const opened = decodeEnvelope(frame)
-  t.strictSame(opened.header, header)
+  t.strictSame(opened.header, { ...header, store: undefined })
+  for (const isUpgraded of [false, true]) {
+    const tagged = { ...header, store: { id: 2n ** 64n - 3n, isUpgraded } }
+    const payload = Uint8Array.of(1, 2)
+    t.same(decodeEnvelope(encodeEnvelope(tagged, [payload])), { header: tagged, payload })
+  }
   t.strictSame(
     unpackMessages(opened.payload).map((bytes) => [...bytes]),
     messages.map((m) => [...m]),
@@ -137,7 +142,7 @@ void test('a peer envelope round-trips, and a cut or unknown-version one is reje
     if (whole.includes(cut)) t.ok(read() < 3)
     else t.throws(read, { code: 'malformed' }, `cut at ${cut}`)
   }
-  t.throws(() => decodeEnvelope(concatBytes([Uint8Array.of(2), frame])), { code: 'malformed' })
+  t.throws(() => decodeEnvelope(concatBytes([Uint8Array.of(4), frame])), { code: 'malformed' })
   t.end()
 })
 

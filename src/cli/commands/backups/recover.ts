@@ -17,8 +17,8 @@ export function recoverCommand(): Command {
     .description('after a lost quorum, make a one-member cluster from the most recent data')
     .argument(
       '[data-dirs...]',
-      'the data directories of all surviving members, which must be stopped (default: ' +
-        "this machine's directory)",
+      'the data directories of all surviving members, which must be stopped, or a folder ' +
+        "that one has set aside (default: this machine's directory)",
     )
     .option('--apply', 'perform the recovery; without it, only print the plan')
     .action(async (given: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
@@ -32,6 +32,7 @@ export function recoverCommand(): Command {
       const { best, removed } = finding
       const lines = [
         ...found.map((each) => describe(each) + (removed.has(each) ? REMOVED : '')),
+        ...found.flatMap(describeSetAside),
         `best: ${best.dir}, which has the most recent readable log`,
         ...(apply === true ? await recover(best) : proposal(best)),
       ]
@@ -47,12 +48,17 @@ const ALONE: readonly string[] = [
 const LOSS_STANDS: readonly string[] = [
   'nothing was changed: pass --apply to accept the loss and continue with the remaining data',
 ]
+const CLAIM_STANDS: readonly string[] = [
+  'nothing was changed: another store expects a member at this address',
+  'stop that store or remove this member from it, and pass --apply to keep this one',
+]
 const LOSS_ACCEPTED: readonly string[] = [
   'done: the member continues with the remaining data; start it as before',
 ]
 
 function proposal({ survivor }: RecoveryCandidateDir): readonly string[] {
   const others = survivor.members.filter(({ ID }) => ID !== survivor.memberId)
+  if (others.length === 0 && survivor.isDisplaced) return CLAIM_STANDS
   if (others.length === 0) return survivor.loss === undefined ? ALONE : LOSS_STANDS
   const names = others.map(({ ID, name }) => called(ID, name)).join(', ')
   return [
@@ -63,13 +69,17 @@ function proposal({ survivor }: RecoveryCandidateDir): readonly string[] {
 
 async function recover(best: RecoveryCandidateDir): Promise<readonly string[]> {
   const { dir, survivor } = best
-  const { continueAlone, isOfMachine } = await import('../../../run/member/recover.ts')
-  if (isOfMachine(dir)) {
+  const { continueAlone, isOfMachine, ownerOf } = await import('../../../run/member/recover.ts')
+  if (isOfMachine(ownerOf(dir))) {
     return (await import('../../../admin/life/recover.ts')).recoverMachine(best)
   }
   const removed = await continueAlone(dir)
-  if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED
+  const isSound = survivor.loss === undefined && !survivor.isDisplaced && ownerOf(dir) === dir
+  if (removed.length === 0) return isSound ? ALONE : LOSS_ACCEPTED
   return [
+    ...(ownerOf(dir) === dir
+      ? []
+      : [`${ownerOf(dir)} has that data again, and has set its own aside`]),
     `done: that member is the only member now, without ${removed.map(showId).join(', ')}`,
     'start it as before, then add the others again with empty directories: keelson member add',
   ]
@@ -99,9 +109,21 @@ function viewOf(
 
 function jsonOf(each: RecoveryCandidateDir | UnreadableDataDir): object {
   if ('error' in each) return { dir: each.dir, error: each.fault }
-  const { memberId, clusterId, members: _, removed: _ids, ...positions } = each.survivor
-  const ids = { memberId: showId(memberId), clusterId: showId(clusterId) }
-  return { dir: each.dir, ...ids, name: nameOf(each), ...positions, writtenAt: each.writtenAt }
+  const { memberId, clusterId, lastTerm, lastIndex, revision, applied, loss, isLogEmpty } =
+    each.survivor
+  const ids = { memberId: showId(memberId), clusterId: showId(clusterId), storeId: storeIdOf(each) }
+  const positions = { lastTerm, lastIndex, revision, applied, loss, isLogEmpty }
+  const { dir, writtenAt, setAside } = each
+  return { dir, ...ids, name: nameOf(each), ...positions, writtenAt, setAside }
+}
+
+function storeIdOf({ survivor: { store } }: RecoveryCandidateDir): string | undefined {
+  return store !== undefined && 'id' in store ? store.id : undefined
+}
+
+function describeSetAside(each: RecoveryCandidateDir | UnreadableDataDir): readonly string[] {
+  const paths = 'error' in each ? [] : each.setAside
+  return paths.map((path) => `set aside because it differed: ${path}; to use it, pass that path`)
 }
 
 function describe(each: RecoveryCandidateDir | UnreadableDataDir): string {

@@ -31,6 +31,7 @@ export async function startStore(
     ...MEMBER_DEFAULTS,
     ...SETTINGS,
     name: 'sandbox',
+    foundingListenMs: 0,
     initialCluster: `sandbox=${URL}`,
     listenPeerUrls: [URL],
     initialAdvertisePeerUrls: [URL],

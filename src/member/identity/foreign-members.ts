@@ -1,0 +1,56 @@
+import { printable, warnEveryMs } from '../../base/index.ts'
+import type { ForeignMember } from '../../raft/transport/index.ts'
+import type { MemberDeps } from '../options.ts'
+
+/** Peers probe each other at least three times within this time. */
+const REMEMBERED_MS = 15_000
+
+/** How the report of a foreign member begins. */
+export const TWO_STORES = 'two stores have this cluster ID'
+
+/** The commands that end the conflict. They are the same on both sides. */
+export const KEEP_ONE_STORE =
+  'compare them with keelson status, and choose one. If it has no leader, stop all members, ' +
+  'run keelson recover --apply DATA-DIR on its newest directory, start that member, and add the ' +
+  'others with keelson member add. If it has a leader, stop the members of the other store, and ' +
+  'run keelson member rejoin NAME for each. Move their data directories away before they start'
+
+/** Says what is wrong between this member and a foreign one. */
+export function describeForeign({ id, urls, why }: ForeignMember): string {
+  const member = `member ${id.toString(16)} at ${printable(urls.join())}`
+  return why === 'partedHistory'
+    ? `${member} has another history, as after disks were replaced by older copies`
+    : `${member} belongs to the other, as after members started on empty or foreign disks`
+}
+
+/** The members of another store with this cluster id that this member has met lately. */
+export class ForeignMembers {
+  readonly #deps: Pick<MemberDeps, 'clock' | 'log'>
+  readonly #met = new Map<bigint, { readonly member: ForeignMember; readonly at: number }>()
+  #loggedAt = -Infinity
+
+  constructor(deps: Pick<MemberDeps, 'clock' | 'log'>) {
+    this.#deps = deps
+  }
+
+  /** `isPeer` says whether a member has since been accepted, which ends its report at once. */
+  list(isPeer: (id: bigint, since: number) => boolean = () => false): readonly ForeignMember[] {
+    const now = this.#deps.clock.now()
+    for (const [id, { at }] of this.#met) {
+      if (now - at > REMEMBERED_MS || isPeer(id, at)) this.#met.delete(id)
+    }
+    return Array.from(this.#met.values(), ({ member }) => member)
+  }
+
+  note(member: ForeignMember): void {
+    const at = this.#deps.clock.now()
+    this.#met.set(member.id, { member, at })
+    if (at - this.#loggedAt < warnEveryMs) return
+    this.#loggedAt = at
+    const members = this.list().map(describeForeign).join('; ')
+    this.#deps.log.error(`${TWO_STORES}, and neither changes the other`, {
+      members,
+      remedy: KEEP_ONE_STORE,
+    })
+  }
+}
