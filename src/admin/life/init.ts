@@ -27,6 +27,7 @@ import {
   valuesIn,
   type ClusterSettingValues,
 } from '../../run/settings/cluster-values.ts'
+import { serviceVariables } from '../../run/layout/service-environment.ts'
 import { describePorts } from '../../run/layout/ports.ts'
 
 /** These are remembered like an operator's flags, so that older clusters stay as they are. */
@@ -102,6 +103,10 @@ async function createCluster(
   await claimNewMachine(machine)
   await backup?.restoreKeys()
   await checkNewMember(machine, flags)
+  if (backup === undefined && !existsSync(join(dir, FILES.store))) {
+    const { refuseOlderBackups } = await import('./older-backups.ts')
+    await refuseOlderBackups(machine, flags.install ? await serviceVariables() : process.env)
+  }
   await backup?.restoreStore()
   await createKeys(dir)
   console.error(describePorts(machine))

@@ -120,7 +120,7 @@ void test(
     await old.keelson('init', '--install', ...often)
     const logged = (): readonly string[] => {
       const lines = old.log().match(/.*saved the local volumes.*/g) ?? []
-      return lines.map((line) => /keelson-\w+-\w+-r\d+\.db/.exec(line)?.[0] ?? '')
+      return lines.map((line) => /keelson-[\w-]+-r\d+\.db/.exec(line)?.[0] ?? '')
     }
     // An exec fails while a backup has frozen the pod.
     const rowsAbove = async (least: number): Promise<number> => {
@@ -135,6 +135,11 @@ void test(
     await until('a later backup is complete', () => logged().length >= count, 2 * PATIENCE_MS)
     await t.resolves(rowsAbove(acknowledged), 'the load went on')
     await old.keelson('reset', '--yes')
+    await t.rejects(
+      old.keelson('init', '--install', ...NODE_FLAGS, ...flags, withPassword),
+      /holds backups of the store .* --restore/,
+      'no empty cluster begins beside them',
+    )
 
     const first = await addHost('first')
     const worker = await addHost('worker')
