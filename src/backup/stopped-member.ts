@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { showId, SILENT_LOG } from '../base/index.ts'
 import { createLevelDisk, openStateStore, readCurrent, readIdentity } from '../member/index.ts'
+import { readStoreIdentity } from '../member/index.ts'
 import { realClock } from '../os/index.ts'
 import { adoptEtcdData } from './adopt/index.ts'
 import { BackupError } from './errors.ts'
@@ -17,7 +18,7 @@ export async function saveStoppedMember(dataDir: string, file: string): Promise<
   const disk = createLevelDisk(join(dataDir, 'member'), SILENT_LOG)
   const ids = await readIdentity(disk)
   if (ids === undefined) throw new BackupError('noMember', `${dataDir} holds no member`)
-  const owner = { clusterId: showId(ids.clusterId), identity: undefined }
+  const owner = { clusterId: showId(ids.clusterId), identity: await readStoreIdentity(disk) }
   const state = await openStateStore(disk, (await readCurrent(disk)).path)
   const pinned = state.snapshot()
   try {

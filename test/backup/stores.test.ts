@@ -105,6 +105,16 @@ void test("a recovered store keeps its parent's backups, and is the one that is 
   t.same((await surveyBackups(place, recovered(4), undefined)).warnings, [])
 })
 
+void test('a store whose disks were set back keeps the changes that it has lost', async (t) => {
+  const { save, names } = bucket()
+  await save(at(0), 0, at(1))
+  const lost = await save(at(1), 0, at(9))
+  const first = await save(at(20, { revision: 5 }), 0, at(21, { revision: 6 }))
+  await save(at(30), 1, at(31))
+  const last = await save(at(31), 1, at(32))
+  t.same(await names(), [lost, first, last])
+})
+
 void test('stores are related only by restores and recoveries', async (t) => {
   const upgraded = store(5, 'upgraded')
   const cases: readonly (readonly [string, number, ...BackupOwner[]])[] = [

@@ -29,7 +29,7 @@ export interface BackedUpNamespace {
 /** A backup that cannot be read ends the search, since an older one must not win unasked. */
 export async function findNamespace(
   { signal, tell }: RestoreCommandDeps,
-  { location, passwordFile, saved, encryptionFile }: OpenedVolumeBackups,
+  { location, passwordFile, saved, isForeign, encryptionFile }: OpenedVolumeBackups,
   name: string,
   {
     backup: asked,
@@ -38,7 +38,7 @@ export async function findNamespace(
   }: NamespaceBackupSelector,
 ): Promise<BackedUpNamespace> {
   const place = openPlace(location, process.env, signal)
-  const all = await listBackups(place)
+  const all = (await listBackups(place)).filter((one) => isForeign?.(one.name) !== true)
   if (asked === undefined)
     await refuseUnrelated(
       place,

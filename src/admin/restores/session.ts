@@ -1,6 +1,7 @@
 // What the commands for points and restores work with, from their flags.
 import { randomUUID } from 'node:crypto'
-import type { BackupLocationConfig } from '../../backup/archive/index.ts'
+import { familiesAmong, listBackups, openPlace, originOf } from '../../backup/archive/index.ts'
+import { owns, strangersTo, type BackupLocationConfig } from '../../backup/archive/index.ts'
 import { errorText, printable, UsageError } from '../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../kube/addons/local-volumes/backups/orders.ts'
 import type { ResticVolumeSnapshot } from '../../kube/addons/local-volumes/backups/restic.ts'
@@ -18,7 +19,10 @@ import {
 } from '../target/api.ts'
 import { backupSettingsOf, encryptionFileOf } from '../target/backup-settings.ts'
 import { chooseTarget } from '../backups/backup.ts'
+import { connectorOf } from '../backups/over-client.ts'
+import { askOwner } from '../backups/ask-owner.ts'
 import { findOwnCluster } from '../target/index.ts'
+import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
 import { RestorePointAgentClient } from './agents.ts'
 import { restoreOnNode } from './fill.ts'
 import { listWithDamage } from './known-damage.ts'
@@ -43,6 +47,8 @@ export interface OpenedVolumeBackups {
   readonly passwordFile?: string | undefined
   readonly repository: ResticRepositoryAccess | undefined
   readonly saved: readonly ResticVolumeSnapshot[]
+  /** Whether a backup is left out, because it is another store's and the user named no place. */
+  readonly isForeign?: ((backup: string) => boolean) | undefined
   /** This member's `--encryption-provider-config`. */
   readonly encryptionFile?: string | undefined
   /** Why the saved volumes cannot be listed. The points on nodes can be used all the same. */
@@ -73,12 +79,14 @@ export async function openBackups(
   }
   const choice = { ...flags, to: flags.from, volumes: false }
   const { location, passwordFile } = await chooseTarget(own, choice)
-  const place = { location, passwordFile, encryptionFile: await encryptionFileOf(own) }
+  const isForeign = own && flags.from === undefined ? await foreignIn(location, own) : undefined
+  const place = { location, passwordFile, isForeign, encryptionFile: await encryptionFileOf(own) }
   if (!passwordFile) return { ...place, repository: undefined, saved: [] }
   try {
     const repository = await withKeyOf('user', await repositoryAt(location, passwordFile))
     onOpen?.(repository)
-    return { ...place, repository, saved: await listWithDamage(repository, tell) }
+    const all = await listWithDamage(repository, tell)
+    return { ...place, repository, saved: all.filter(({ backup }) => isForeign?.(backup) !== true) }
   } catch (cause) {
     // A schedule makes the repository with its first volume.
     const isEmpty = flags.from === undefined && NO_REPOSITORY.test(errorText(cause))
@@ -86,6 +94,18 @@ export async function openBackups(
     const failure = isEmpty ? undefined : new Error(text, { cause })
     return { ...place, repository: undefined, saved: [], failure }
   }
+}
+
+/** Undefined unless the cluster shares its place with an unrelated store. */
+async function foreignIn(
+  location: BackupLocationConfig,
+  cluster: LocalKeelsonInstallation,
+): Promise<OpenedVolumeBackups['isForeign']> {
+  // Whatever reads the place next reports its fault, and the points on nodes work without it.
+  const backups = await listBackups(openPlace(location, process.env)).catch(() => [])
+  if (familiesAmong(backups).length < 2) return undefined
+  const strangers = strangersTo(await connectorOf(cluster)(askOwner), backups)
+  return (backup) => strangers.some((store) => owns(store, originOf(backup)))
 }
 
 /** `parts` replaces the terminal and the process's signals. */

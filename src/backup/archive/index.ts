@@ -68,4 +68,5 @@ export {
   familiesAmong,
   listBackups,
   ownersAmong,
+  strangersTo,
 } from './stores.ts'

@@ -50,6 +50,8 @@ export interface BackupWriteAndPruneOptions extends BackupWriteOptions {
   readonly damaged: readonly string[]
   /** A backup that stays in any case, because the latest changes are saved beside it. */
   readonly spared?: string | undefined
+  /** Names the backups among some expired ones that must stay all the same. */
+  readonly findNeeded?: (expired: readonly string[]) => Promise<readonly string[]>
 }
 
 /**
@@ -150,7 +152,7 @@ async function* checked(
 
 async function deleteExpired(
   place: BackupStorage,
-  { origin, keep, damaged, spared }: BackupWriteAndPruneOptions,
+  { origin, keep, damaged, spared, findNeeded }: BackupWriteAndPruneOptions,
 ): Promise<void> {
   // Of two upgraded stores with one cluster id, neither can tell whose the old backups are.
   const disputed = (await listBackups(place))
@@ -158,7 +160,8 @@ async function deleteExpired(
     .flatMap(({ name }) => [name, keysName(name)])
   const files = (await place.list()).filter(({ name }) => !disputed.includes(name))
   const expired = expiredFiles(files, origin, keep, damaged)
-  const kept = spared === undefined ? [] : [spared, keysName(spared)]
+  const needed = [spared ?? [], (await findNeeded?.(expired)) ?? []].flat()
+  const kept = needed.flatMap((name) => [name, keysName(name)])
   // Sorted, so that a backup goes before its keys.
   await removeAll(place, expired.filter((name) => !kept.includes(name)).toSorted())
 }

@@ -70,15 +70,23 @@ export function familiesAmong(
   return families
 }
 
+/** The stores of some backups that no restore or recovery connects with `store`. */
+export function strangersTo(
+  store: BackupOwner,
+  backups: readonly BackupCatalogEntry[],
+): readonly BackupOwner[] {
+  const owners = ownersAmong(backups)
+  const relatives = relativesOf(store, owners)
+  return owners.filter((owner) => !relatives.includes(owner) && !owns(store, idsOf(owner)))
+}
+
 /** The warning for a store whose place has the backups of unrelated stores too. */
 export function sharedPlaceWarnings(
   place: BackupStorage,
   store: BackupOwner,
   backups: readonly BackupCatalogEntry[],
 ): readonly string[] {
-  const owners = ownersAmong(backups)
-  const relatives = relativesOf(store, owners)
-  const others = owners.filter((owner) => !relatives.includes(owner) && !owns(store, idsOf(owner)))
+  const others = strangersTo(store, backups)
   if (others.length === 0) return []
   return [
     `${place.locate('')} also holds backups of ${others.map(ownerText).join(' and ')}; ` +
@@ -104,7 +112,7 @@ export async function describeOlderBackups(
   return (
     `${url} holds backups of ${ownerText(newest.owner)}, the newest of which is ${newest.name}. ` +
     `To bring its data back, run keelson snapshot restore ${url} for each member, or pass ` +
-    `--restore ${url} to keelson up or keelson init. To begin an empty store, choose another ` +
-    '--backup-to, or another --initial-cluster-token'
+    `--restore ${url} to keelson up or keelson init. To begin an empty store, move those backups ` +
+    'away, choose another --backup-to, or give keelson server another --initial-cluster-token'
   )
 }

@@ -2,6 +2,7 @@ import { errorText } from '../../base/index.ts'
 import { ifExists } from '../../os/index.ts'
 import { takeBackup } from '../archive/index.ts'
 import { pruneChains } from './chain-list.ts'
+import { aroundLosses } from './reach.ts'
 
 /** Like `takeBackup`, and deletes the chains of the snapshots that are gone. */
 export const takeSnapshot: typeof takeBackup = async (place, order, snapshot, signal) => {
@@ -13,10 +14,13 @@ export const takeSnapshot: typeof takeBackup = async (place, order, snapshot, si
     })
   // An attempt that was killed has left the start of a chain.
   await prune(origin.time - 1, 'empty')
-  const taken = await takeBackup(place, order, snapshot, signal).catch(async (error: unknown) => {
-    if (!signal.aborted) await prune(origin.time, 'empty')
-    throw error
-  })
+  const findNeeded = (expired: readonly string[]) => aroundLosses(place, origin, expired)
+  const taken = await takeBackup(place, { ...order, findNeeded }, snapshot, signal).catch(
+    async (error: unknown) => {
+      if (!signal.aborted) await prune(origin.time, 'empty')
+      throw error
+    },
+  )
   await prune(origin.time, 'all')
   return { ...taken, warnings: [...taken.warnings, ...faults] }
 }

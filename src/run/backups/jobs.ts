@@ -52,7 +52,10 @@ export interface BackupContentsSummary {
 }
 
 /** A scheduled backup of the store. It has a password file only if it encrypts something. */
-export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'checkPassword'> {
+export interface StoreBackupRequest extends Omit<
+  BackupWriteAndPruneOptions,
+  'checkPassword' | 'findNeeded'
+> {
   readonly location: BackupLocationConfig
 }
 

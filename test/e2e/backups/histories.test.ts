@@ -1,4 +1,5 @@
 // A place can hold several histories: of a lost store, of its successor, and of a restored copy.
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
@@ -33,13 +34,19 @@ void test('a snapshot without changes wins over older changes of the same revisi
   t.match(roles, { code: 0, out: /^$/ })
 })
 
-void test('a store that has begun again without its data is not taken for the old one', async (t) => {
+void test('a restore does not choose between a store and an older copy of it that has run on', async (t) => {
   const { place, store, save } = await startSaving(t)
+  const { dataDir } = store.member(0)
+  await store.member(0).end('SIGTERM')
+  cpSync(dataDir, `${dataDir}.copy`, { recursive: true })
+  await store.start()
   for (const key of ['a', 'b', 'c']) await save(key)
+  const { length } = filesIn(place, /\.db$/)
   await loseDisks([store.member(0)])
+  cpSync(`${dataDir}.copy`, dataDir, { recursive: true })
   await wait(1000)
   await store.start()
-  await until('the empty store has a snapshot', () => filesIn(place, /\.db$/).length > 1)
+  await until('the copy has a snapshot', () => filesIn(place, /\.db$/).length > length)
   await persistently(() => store.put(0, 'new', 'value'))
   await untilSaved(store)
   const refused = await restoreAlone(t, place)

@@ -26,6 +26,14 @@ export async function untilSaved(store: TestStore): Promise<void> {
   })
 }
 
+/** Like {@link untilSaved}, for the client URL of a lone member. */
+export async function untilSavedAt(url: string): Promise<void> {
+  await until('all changes are saved', async () => {
+    const metrics = await (await fetch(`${url}/metrics`)).text()
+    return /^keelson_backup_unsaved_seconds 0$/m.test(metrics)
+  })
+}
+
 /** Runs `keelson snapshot restore` for a new store of one member. */
 export async function restoreAlone(t: Test, place: string, ...flags: readonly string[]) {
   const address = await freeAddress()

@@ -198,3 +198,31 @@ void test("a rewind reads the member's bucket with the user's credentials", { sk
     out: /from the backup[^]*Rewound 201 keys/,
   })
 })
+
+void test('a named backup of another store is read, although the store has that revision', async (t) => {
+  const file = join(temporaryDir(t), 'staging.db')
+  const staging = await startPastStore(t)
+  const production = await startPastStore(t)
+  for (const key of ['/cfg/a', '/cfg/b']) await staging.client.put(key, 'staging')
+  await staging.ctl(`snapshot save ${file}`)
+  for (const key of ['/x', '/y', '/cfg/a', '/cfg/b']) await production.client.put(key, 'production')
+  const { ctl, client } = production
+  const from = `--from-backup ${file}`
+
+  t.match(await ctl(`get /cfg/a --at 2 ${from}`), { out: '/cfg/a\nstaging\n' })
+  const { changes } = await historyJson(production, `--prefix /cfg/ ${from}`)
+  t.same(
+    changes.map(({ revision }) => revision),
+    [2, 3],
+    "the store's own changes do not follow",
+  )
+  for (const line of [
+    'history --prefix /cfg/ --since 4',
+    'get /cfg/a --at 4',
+    'get /cfg/a --at 1ms',
+  ]) {
+    t.match(await ctl(`${line} ${from}`), { code: 3, err: /lack that point.*revision 3/ }, line)
+  }
+  t.match(await ctl(`rewind --prefix /cfg/ --to 3 --yes ${from}`), { code: 0 })
+  t.same(await contents(client, '/cfg/'), ['/cfg/a=staging', '/cfg/b=staging'])
+})

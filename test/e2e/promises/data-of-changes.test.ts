@@ -6,8 +6,8 @@ import { temporaryDir } from '../../harness/processes.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { freeAddress } from '../../harness/store/address.ts'
 import { startLoneMember } from '../../harness/store/lone-member.ts'
-import { until } from '../../harness/until.ts'
 import { CHANGES, filesIn, keysOf, restoreAlone, timeBetween } from '../backups/saved-changes.ts'
+import { untilSavedAt } from '../backups/saved-changes.ts'
 import { clientOf } from '../client/stores.ts'
 import { mainOf, needsRelease } from './releases.ts'
 
@@ -26,11 +26,7 @@ for (const form of ['plain', 'encrypted']) {
     const dataDir = join(dir, 'data')
     const old = await startLoneMember(t, mainOf('0.6.0'), dataDir, await freeAddress(), flags)
     const client = clientOf(t, { endpoints: [old.url] })
-    const untilSaved = () =>
-      until('all changes are saved', async () => {
-        const metrics = await (await fetch(`${old.url}/metrics`)).text()
-        return /^keelson_backup_unsaved_seconds 0$/m.test(metrics)
-      })
+    const untilSaved = () => untilSavedAt(old.url)
     await untilSaved()
     const first = await client.put('a', 'first')
     const { id: lease } = await client.lease.grant(600)

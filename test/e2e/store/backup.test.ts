@@ -57,6 +57,9 @@ test(
     const back = join(dir, 'etcd.db')
     const saved = await keelsonOut(t, ['snapshot', 'save', back, '--endpoints', etcd.url])
     t.match(saved, `Snapshot saved at ${back}`)
+    const named = async (path: string) => (await keelson(t, ['snapshot', 'status', path])).err
+    t.match(await named(file), /a snapshot of the store [\da-f]{16}/)
+    t.equal(await named(back), '', "what etcd has written since is not that store's")
     await etcd.program.stop()
     for (const [name, source, flags] of [
       ['a snapshot', back, []],
