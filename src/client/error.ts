@@ -7,12 +7,20 @@ import type { RpcStatusName } from '../rpc/calls/index.ts'
  * - `unknownOutcome`: a write was sent and got no reply. It may be applied now, later, or never.
  * - `refused`: the cluster rejected the call. `status` and the message are etcd's.
  * - `compacted`: see {@link CompactedError}.
+ * - `storeReplaced`: another store answers, or the store has gone back to an older state.
  * - `badEndpoint`: an endpoint is not a supported URL.
  * - `canceled`: the caller's signal aborted, and nothing was changed.
  * - `closed`: the client was closed, and nothing was changed.
  */
 export type ClientErrorCode =
-  'unavailable' | 'unknownOutcome' | 'refused' | 'compacted' | 'badEndpoint' | 'canceled' | 'closed'
+  | 'unavailable'
+  | 'unknownOutcome'
+  | 'refused'
+  | 'compacted'
+  | 'storeReplaced'
+  | 'badEndpoint'
+  | 'canceled'
+  | 'closed'
 
 /** The error of a failed client call. */
 export class ClientError extends KeelsonError<ClientErrorCode> {
@@ -49,6 +57,11 @@ export function isCompacted(error: unknown): boolean {
   return error instanceof ClientError && error.message.includes('revision has been compacted')
 }
 
+/** A handler for a step that has no purpose in another store. It rethrows all other errors. */
+export function ignoreStoreReplaced(error: unknown): void {
+  if (!(error instanceof ClientError && error.code === 'storeReplaced')) throw error
+}
+
 /** A handler that turns the refusal of a method that the server lacks into undefined. */
 export function unlessUnimplemented(error: unknown): undefined {
   if (!(error instanceof ClientError && error.status === 'Unimplemented')) throw error
@@ -72,7 +85,8 @@ export function isOutage(error: unknown): boolean {
 
 /**
  * Whether a recipe's step may succeed if the recipe starts it again. That holds after an outage or
- * an interruption, and after the end of a lease, which is all that can be `NotFound`.
+ * an interruption, in another store, and after the end of a lease, which is all that can be
+ * `NotFound`.
  */
 export function isTransient(error: unknown): error is ClientError {
   if (!(error instanceof ClientError)) return false

@@ -4,7 +4,7 @@
  * The files at the top are etcd's calls on keys and leases. `namespace.ts` adds the recipes,
  * and `client.ts` the calls on the cluster.
  *
- * - calls/: selects endpoints, logs in, and retries where that is safe.
+ * - calls/: selects endpoints, logs in, retries where that is safe, and ties calls to one store.
  * - cluster/: members, snapshots, users and roles.
  * - values/: typed values, and transactions that retry themselves.
  * - locks/: locks and elections.
@@ -14,10 +14,12 @@
  *
  * Invariants: a write is retried only if it provably was not sent or is idempotent; otherwise its
  * outcome is reported as unknown. A watch delivers every event once, in order and in whole
- * revisions, or reports a compaction. Only `connect.ts` knows the real clock, randomness and
- * network, so the simulator runs the same code. The client loads no part of the server.
+ * revisions, or reports a compaction. Nothing that was learned from one store is continued on
+ * another. Only `connect.ts` knows the real clock, randomness and network, so the simulator runs
+ * the same code. The client loads no part of the server.
  */
 /// <reference types="node" preserve="true" />
+export type { StoreAncestor, StoreIdentity, StoreOrigin } from '../base/index.ts'
 export type { RequestOptions } from './calls/caller.ts'
 export { Credentials, type Login } from './calls/credentials.ts'
 export type { OpenChannel } from './calls/endpoints.ts'

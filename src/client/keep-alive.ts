@@ -19,7 +19,8 @@ export interface LeaseRenewOptions extends RequestOptions {
 /**
  * Why a lease is no longer renewed.
  * - `stopped`: the caller stopped it. The lease remains until its TTL runs out.
- * - `expired`: the cluster reports that the lease is gone.
+ * - `expired`: the cluster reports that the lease is gone, or `error` says that the store was
+ *   replaced.
  * - `unreachable`: renewal failed for a whole TTL, so the lease must be assumed lost.
  * - `refused`: the cluster rejected the renewal.
  */
@@ -115,6 +116,7 @@ export class KeepAlive implements Disposable, AsyncDisposable {
     const stopped = this.#stopping.signal.aborted || this.#caller.closing.aborted
     if (stopped) return { type: 'stopped' }
     if (!(error instanceof ClientError)) throw error
+    if (error.code === 'storeReplaced') return { type: 'expired', error }
     return { type: error.code === 'refused' ? 'refused' : 'unreachable', error }
   }
 }

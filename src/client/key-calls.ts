@@ -1,6 +1,7 @@
 import type { Random } from '../base/index.ts'
 import type { WatchResponse } from '../proto/index.ts'
 import type { RequestOptions, RetryingCaller } from './calls/caller.ts'
+import { StoreBond } from './calls/store-bond.ts'
 import { callDelete, type DeleteOptions, type DeleteResult } from './delete.ts'
 import type { KeyValue } from './key-value.ts'
 import { prefix, toBytes, type Bytes, type Keys } from './keys.ts'
@@ -22,13 +23,28 @@ export interface RecipeDeps {
   readonly random: Random
 }
 
+/** Calls that all go to one store: the one that answers the first of them. */
+export interface BoundKeys {
+  readonly keys: KeyCalls
+  /** Aborts with ClientError `storeReplaced` once another store has answered. */
+  readonly replaced: AbortSignal
+}
+
 /** etcd's calls on keys and leases. */
 export class KeyCalls {
   readonly lease: LeaseClient
   readonly #caller: RetryingCaller
+  readonly #random: Random
+
+  /** The calls of `keys` with a new bond. It is static, so that a client does not offer it. */
+  static bound(keys: KeyCalls): BoundKeys {
+    const bond = new StoreBond('store')
+    return { keys: new KeyCalls(keys.#caller.boundBy(bond), keys.#random), replaced: bond.broken }
+  }
 
   constructor(caller: RetryingCaller, random: Random) {
     this.#caller = caller
+    this.#random = random
     this.lease = new LeaseClient(caller, random)
   }
 

@@ -2,9 +2,10 @@ import { method, type LeaseKeepAliveResponse } from '../proto/index.ts'
 import { RpcError } from '../rpc/calls/index.ts'
 import type { Random } from '../base/index.ts'
 import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import { StoreBond } from './calls/store-bond.ts'
 import { checkedId } from './checks.ts'
 import { withDisposal } from './disposal.ts'
-import { ClientError } from './error.ts'
+import { ClientError, ignoreStoreReplaced } from './error.ts'
 import { KeepAlive, type KeepAliveOptions, type LeaseRenewOptions } from './keep-alive.ts'
 import { toText } from './keys.ts'
 import { withTextForm } from './text-form.ts'
@@ -47,7 +48,7 @@ export class LeaseClient {
   /**
    * Grants a lease of `ttl` seconds. Without an `id`, the client draws a random one. That makes the
    * grant safe to retry: if the lease exists by then, an earlier attempt created it.
-   * `await using` revokes the lease.
+   * `await using` revokes the lease, unless another store answers by then.
    */
   async grant(
     ttl: number,
@@ -56,14 +57,15 @@ export class LeaseClient {
     const { id, ...rest } = options
     const ID = checkedId(id ?? BigInt.asUintN(63, this.#random.next64() | 1n), 'lease')
     const kind = id === undefined ? 'repeatable' : 'write'
-    return this.#caller.run({ ...rest, name: 'the grant', kind }, async (channel, call, again) => {
+    const bound = this.#bound()
+    return bound.#caller.run({ ...rest, name: 'the grant', kind }, async (channel, call, again) => {
       try {
         const reply = await channel.unary(grantMethod, { ID, TTL: ttl }, call)
-        return this.#granted(reply.ID, reply.TTL)
+        return bound.#granted(reply.ID, reply.TTL)
       } catch (error) {
         if (!again || !has(error, 'FailedPrecondition')) throw error
         const reply = await channel.unary(timeToLiveMethod, { ID }, call)
-        return this.#granted(ID, reply.grantedTTL)
+        return bound.#granted(ID, reply.grantedTTL)
       }
     })
   }
@@ -128,14 +130,20 @@ export class LeaseClient {
    * Renews a lease now and then periodically, until the renewal is stopped or the lease is lost.
    */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
-    return new KeepAlive(this, this.#caller, checkedId(id, 'lease'), options)
+    return new KeepAlive(this.#bound(), this.#caller, checkedId(id, 'lease'), options)
+  }
+
+  /** Another store may have another lease with the same id. */
+  #bound(): LeaseClient {
+    if (this.#caller.isBound) return this
+    return new LeaseClient(this.#caller.boundBy(new StoreBond('store')), this.#random)
   }
 
   #granted(id: bigint, ttl: number): GrantedLease & AsyncDisposable {
     return withDisposal(withTextForm({ id, ttl }), () =>
       this.revoke(id).catch((error: unknown) => {
-        // The lease has already ended.
-        if (!(error instanceof ClientError && error.status === 'NotFound')) throw error
+        const hasEnded = error instanceof ClientError && error.status === 'NotFound'
+        if (!hasEnded) ignoreStoreReplaced(error)
       }),
     )
   }

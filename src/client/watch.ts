@@ -11,6 +11,7 @@ import { RpcError, type ClientStream } from '../rpc/calls/index.ts'
 import type { RetryingCaller } from './calls/caller.ts'
 import { isOvertaken } from './calls/credentials.ts'
 import type { ClientEndpoint } from './calls/endpoints.ts'
+import { StoreBond } from './calls/store-bond.ts'
 import { refuseOption } from './checks.ts'
 import { ClientError, CompactedError } from './error.ts'
 import { toSpan, type Keys } from './keys.ts'
@@ -44,7 +45,8 @@ export interface WatchOptions {
  * revision on another endpoint, and keeps trying indefinitely.
  *
  * The watch starts immediately and can be iterated once. Iteration ends after `close`. It throws
- * {@link CompactedError} if needed history is gone, or ClientError `refused`.
+ * {@link CompactedError} if needed history is gone, ClientError `storeReplaced` if the store that
+ * answers has another history, or ClientError `refused`.
  */
 export class Watch<Message = WatchMessage>
   implements AsyncIterable<Message>, Disposable, AsyncDisposable
@@ -72,7 +74,7 @@ export class Watch<Message = WatchMessage>
     options: WatchOptions,
     reader: WatchReader<Message>,
   ) {
-    this.#caller = caller
+    this.#caller = caller.isBound ? caller : caller.boundBy(new StoreBond('history'))
     this.#options = options
     this.#request = { ...createRequest(keys, options), fragment: reader.fragments }
     this.#reader = reader

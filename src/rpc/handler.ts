@@ -10,6 +10,8 @@ export interface RpcCallContext {
   readonly signal: AbortSignal
   /** Request metadata: names in lower case, values of one name joined by `, `, `-bin` as base64. */
   readonly metadata: ReadonlyMap<string, string>
+  /** Whether `metadata` has a name. It is cheaper, for a check that every call passes. */
+  hasMetadata?(name: string): boolean
   /** The caller's address, for logs. */
   readonly peer: string
   /** The common name of the client's verified certificate. */

@@ -17,6 +17,7 @@ import { InProcessServiceClient } from './services/local-calls.ts'
 import { createLockService } from './services/lock.ts'
 import { createMaintenanceService } from './services/maintenance.ts'
 import { createPastService } from './services/past.ts'
+import { createStoreService, refuseOtherStores } from './services/store.ts'
 import type { EtcdServiceOptions } from './options.ts'
 import { CachingPasswordVerifier } from './auth/password-checks.ts'
 import { logSlowCalls } from './slow-calls.ts'
@@ -87,7 +88,9 @@ export function createServices(
     'v3lockpb.Lock': createLockService(calls, queues),
     'v3electionpb.Election': createElectionService(calls, queues, member),
   }
-  const all = { ...guarded, ...recipes }
+  const all = refuseOtherStores({ ...guarded, ...recipes }, member)
   const logged = logSlowCalls(admitted(all, member, log), options.slowCallMs, clock, log)
-  return watchInvariants(logged, options.onFatal)
+  // Every member names its store to any caller, as it does when it refuses a call.
+  const open = { 'keelson.store.Store': createStoreService(member) }
+  return watchInvariants({ ...logged, ...open }, options.onFatal)
 }

@@ -117,7 +117,10 @@ export class FakeMember {
     return new Promise((resolve, reject) => {
       const late = (): void => reject(new RpcError('DeadlineExceeded', 'context deadline exceeded'))
       const timer = this.#clock.after(options.deadlineMs ?? Infinity, late)
-      const onAbort = (): void => reject(new RpcError('Canceled', 'context canceled'))
+      const onAbort = (): void => {
+        timer.cancel()
+        reject(new RpcError('Canceled', 'context canceled'))
+      }
       options.signal?.addEventListener('abort', onAbort)
       if (this.state === 'silent') return
       Promise.resolve()

@@ -1,12 +1,14 @@
 import { concatBytes, EMPTY_BYTES, errorText, sleep, type Clock } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, type RpcCallOptions, type RpcChannel } from '../../rpc/calls/index.ts'
+import { BoundChannel } from './bound-channel.ts'
 import { isOvertaken, type Credentials } from './credentials.ts'
 import type { ClientEndpoint, EndpointSelector } from './endpoints.ts'
 import { ClientError } from '../error.ts'
 import { TOKENS_PER_CALL } from '../limits.ts'
 import { ClientLifetime } from './lifetime.ts'
 import { prefixedChannel } from './prefixed-channel.ts'
+import type { StoreBond } from './store-bond.ts'
 import { judge } from './verdict.ts'
 
 const checkMethod = method('grpc.health.v1.Health', 'Check')
@@ -59,6 +61,7 @@ export class RetryingCaller {
   readonly lifetime: ClientLifetime
   /** The namespace of all keys. */
   #prefix = EMPTY_BYTES
+  #bond: StoreBond | undefined
 
   constructor(
     endpoints: EndpointSelector,
@@ -81,14 +84,22 @@ export class RetryingCaller {
 
   /** A caller for the keys under `prefix`, which shares the endpoints, the login and the end. */
   within(prefix: Uint8Array): RetryingCaller {
-    const { endpoints, clock, defaults, credentials, lifetime } = this
-    const inner = new RetryingCaller(endpoints, clock, defaults, credentials, lifetime)
-    inner.#prefix = concatBytes([this.#prefix, prefix])
-    return inner
+    return this.#view(concatBytes([this.#prefix, prefix]), this.#bond)
   }
 
-  /** The endpoint's channel, within the namespace. */
-  channelOf({ channel }: ClientEndpoint): RpcChannel {
+  /** A caller whose calls only the store of `bond` answers. */
+  boundBy(bond: StoreBond): RetryingCaller {
+    return this.#view(this.#prefix, bond)
+  }
+
+  get isBound(): boolean {
+    return this.#bond !== undefined
+  }
+
+  /** The endpoint's channel, within the namespace and the bond. */
+  channelOf(endpoint: ClientEndpoint): RpcChannel {
+    const bond = this.#bond
+    const channel = bond === undefined ? endpoint.channel : new BoundChannel(endpoint, bond)
     return this.#prefix.length === 0 ? channel : prefixedChannel(channel, this.#prefix)
   }
 
@@ -169,6 +180,14 @@ export class RetryingCaller {
   close(): void {
     this.lifetime.close()
     this.endpoints.close()
+  }
+
+  #view(prefix: Uint8Array, bond: StoreBond | undefined): RetryingCaller {
+    const { endpoints, clock, defaults, credentials, lifetime } = this
+    const view = new RetryingCaller(endpoints, clock, defaults, credentials, lifetime)
+    view.#prefix = prefix
+    view.#bond = bond
+    return view
   }
 
   /** Adds the auth token to `options`. */

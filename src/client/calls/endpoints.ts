@@ -5,6 +5,7 @@ import {
   type Clock,
   type Log,
   type Random,
+  type StoreIdentity,
 } from '../../base/index.ts'
 import { parseEndpoint, type RpcChannel } from '../../rpc/calls/index.ts'
 import { ClientError } from '../error.ts'
@@ -36,6 +37,8 @@ export class ClientEndpoint {
   restUntil = -Infinity
   /** The failure that began the backoff. */
   lastError: unknown
+  /** The store that the member named last. A new bond expects it, which saves a refusal. */
+  store: StoreIdentity | undefined
   readonly #open: OpenChannel
   #channel: RpcChannel | undefined
 

@@ -1,12 +1,20 @@
+import type { StoreIdentity } from '../../base/index.ts'
 import { method, type Member, type StatusResponse } from '../../proto/index.ts'
-import { RpcError } from '../../rpc/calls/index.ts'
+import {
+  parseIdentityJson,
+  RpcError,
+  type RpcCallOptions,
+  type RpcChannel,
+} from '../../rpc/calls/index.ts'
 import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
 import { checkedId } from '../checks.ts'
 import { ClientError } from '../error.ts'
+import { judge } from '../calls/verdict.ts'
 import { withTextForm } from '../text-form.ts'
 
 const memberListMethod = method('etcdserverpb.Cluster', 'MemberList')
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
+const identifyMethod = method('keelson.store.Store', 'Identify')
 const moveLeaderMethod = method('etcdserverpb.Maintenance', 'MoveLeader')
 const compactMethod = method('etcdserverpb.KV', 'Compact')
 
@@ -27,6 +35,8 @@ export interface MemberInfo {
 export interface MemberStatus {
   readonly memberId: bigint
   readonly clusterId: bigint
+  /** Absent for etcd and Keelson 0.6.0, and while the member does not know its store's identity. */
+  readonly store?: StoreIdentity | undefined
   /** The leader's id, or 0n if the member knows no leader. */
   readonly leader: bigint
   readonly isLeader: boolean
@@ -68,9 +78,26 @@ export function callStatus(
   options: RequestOptions,
 ): Promise<MemberStatus> {
   const plan = { ...options, name: `the status of ${endpoint}`, kind: 'read' } as const
-  return caller.runAt(endpoint, plan, async (channel, call) =>
-    readStatus(await channel.unary(statusMethod, {}, call)),
-  )
+  return caller.runAt(endpoint, plan, async (channel, call) => {
+    const [status, store] = await Promise.all([
+      channel.unary(statusMethod, {}, call),
+      identify(channel, call),
+    ])
+    return readStatus(status, store)
+  })
+}
+
+/** etcd lacks the method, and a proxy may forbid it. */
+async function identify(
+  channel: RpcChannel,
+  call: RpcCallOptions,
+): Promise<StoreIdentity | undefined> {
+  try {
+    return parseIdentityJson((await channel.unary(identifyMethod, {}, call)).identity)
+  } catch (error) {
+    if (error instanceof RpcError && judge(error) === 'refused') return undefined
+    throw error
+  }
 }
 
 /** Transfers leadership from the member at `endpoint`, which must be the leader, to `target`. */
@@ -110,11 +137,12 @@ export function callCompact(
   })
 }
 
-function readStatus(reply: StatusResponse): MemberStatus {
+function readStatus(reply: StatusResponse, store: StoreIdentity | undefined): MemberStatus {
   const memberId = reply.header?.memberId ?? 0n
   return withTextForm({
     memberId,
     clusterId: reply.header?.clusterId ?? 0n,
+    ...(store && { store }),
     leader: reply.leader,
     isLeader: reply.leader !== 0n && reply.leader === memberId,
     isLearner: reply.isLearner,

@@ -87,6 +87,10 @@ export class LiveCopy<Value> implements Iterable<[string, Value]>, Disposable, A
       loaded: (kvs) => this.#announce(this.#copy.replace(kvs)),
       changed: (events) => this.#announce(this.#copy.apply(events)),
       confirmed: (time) => this.#confirm(time),
+      outdated: () => {
+        this.#staleAt = -Infinity
+        this.#announceStaleness()
+      },
     }
     this.#follower = new SpanFollower(deps, prefix(start), listener, this.#closed)
   }
@@ -96,7 +100,10 @@ export class LiveCopy<Value> implements Iterable<[string, Value]>, Disposable, A
     return this.#follower.revision
   }
 
-  /** Whether the copy may lack a write that is older than `staleAfterMs`, or is closed. */
+  /**
+   * Whether the copy may lack a write that is older than `staleAfterMs`, is known to be from a
+   * store that was replaced, or is closed.
+   */
   get isStale(): boolean {
     return this.#closed.aborted || this.#clock.now() >= this.#staleAt
   }

@@ -1,7 +1,7 @@
 import { backoffMs, retry } from '../../base/index.ts'
 import { checkedText, checkedTtl } from '../checks.ts'
 import { ClientError, ignoreClientError, isTransient } from '../error.ts'
-import type { RecipeDeps } from '../key-calls.ts'
+import { KeyCalls, type BoundKeys, type RecipeDeps } from '../key-calls.ts'
 import type { Bytes } from '../keys.ts'
 import { RECIPE_BACKOFF, RECIPE_TTL } from '../limits.ts'
 import { encodeValue } from '../values/formats.ts'
@@ -27,8 +27,8 @@ export class Registration implements AsyncDisposable {
   readonly #closing = new AbortController()
   /** Aborts with `close`, with the caller's signal and with the client. */
   readonly #closed: AbortSignal
-  /** It is kept until the store says that it has ended, so only this lease can hold the key. */
-  #lease: bigint | undefined
+  /** It is kept until it ends or its store is replaced, so only this lease can hold the key. */
+  #lease: EndpointLease | undefined
   #isListed = false
   #running: Promise<void> = Promise.resolve()
 
@@ -105,11 +105,15 @@ export class Registration implements AsyncDisposable {
   }
 
   async #write(): Promise<WrittenEndpoint> {
-    const { keys } = this.#deps
     const signal = this.#closed
-    const lease = (this.#lease ??= (await keys.lease.grant(this.#ttl, { signal })).id)
+    if (this.#lease === undefined || this.#lease.replaced.aborted) {
+      const store = KeyCalls.bound(this.#deps.keys)
+      const { id } = await store.keys.lease.grant(this.#ttl, { signal })
+      this.#lease = { ...store, id }
+    }
+    const lease = this.#lease
     try {
-      const { revision } = await keys.put(this.key, this.#value, { lease, signal })
+      const { revision } = await lease.keys.put(this.key, this.#value, { lease: lease.id, signal })
       return { lease, revision }
     } catch (error) {
       if (error instanceof ClientError && error.status === 'NotFound') this.#lease = undefined
@@ -119,21 +123,23 @@ export class Registration implements AsyncDisposable {
 
   /** The key, if it still has the lease. A full store would refuse to write it again. */
   async #find(): Promise<WrittenEndpoint | undefined> {
-    const reading = this.#deps.keys.range(this.key, { signal: this.#closed })
+    const lease = this.#lease
+    if (lease === undefined) return undefined
+    const reading = lease.keys.range(this.key, { signal: this.#closed })
     const { kvs: [kv] = [], revision = 0 } = (await reading.catch(ignoreClientError)) ?? {}
-    return kv !== undefined && kv.lease === this.#lease ? { lease: kv.lease, revision } : undefined
+    return kv?.lease === lease.id ? { lease, revision } : undefined
   }
 
   /** Renews the lease, and resolves when the key may be gone. */
   async #keep({ lease, revision }: WrittenEndpoint): Promise<void> {
-    const { keys } = this.#deps
+    const { keys, id, replaced } = lease
     const over = new AbortController()
-    const signal = AbortSignal.any([this.#closed, over.signal])
+    const signal = AbortSignal.any([this.#closed, over.signal, replaced])
     this.#isListed = true
     try {
-      const renewal = keys.lease.keepAlive(lease, { signal })
+      const renewal = keys.lease.keepAlive(id, { signal })
       // A user who may only write is refused the watch, and relies on the renewals.
-      const deletion = this.#untilDeleted(revision, signal).catch(() => renewal.ended)
+      const deletion = this.#untilDeleted(keys, revision, signal).catch(() => renewal.ended)
       await Promise.race([renewal.ended, deletion])
     } finally {
       this.#isListed = false
@@ -142,8 +148,8 @@ export class Registration implements AsyncDisposable {
   }
 
   /** Also resolves if a compaction hides whether the key was deleted. */
-  async #untilDeleted(revision: number, signal: AbortSignal): Promise<void> {
-    const { keys, caller } = this.#deps
+  async #untilDeleted(keys: KeyCalls, revision: number, signal: AbortSignal): Promise<void> {
+    const { caller } = this.#deps
     while (!signal.aborted) {
       const interrupted = AbortSignal.any([signal, caller.endpoints.nextFailure])
       if ((await waitForDelete(keys, this.key, revision, interrupted)) || !interrupted.aborted)
@@ -152,15 +158,20 @@ export class Registration implements AsyncDisposable {
   }
 
   async #revoke(): Promise<void> {
-    const { keys, caller } = this.#deps
     if (this.#lease === undefined) return
-    const timeoutMs = Math.min(this.#ttl * 1000, caller.defaults.timeoutMs)
-    await keys.lease.revoke(this.#lease, { timeoutMs }).catch(ignoreClientError)
+    const { keys, id } = this.#lease
+    const timeoutMs = Math.min(this.#ttl * 1000, this.#deps.caller.defaults.timeoutMs)
+    await keys.lease.revoke(id, { timeoutMs }).catch(ignoreClientError)
   }
+}
+
+/** A lease, and the calls to the store that granted it. */
+interface EndpointLease extends BoundKeys {
+  readonly id: bigint
 }
 
 /** One write of an endpoint's key. */
 interface WrittenEndpoint {
-  readonly lease: bigint
+  readonly lease: EndpointLease
   readonly revision: number
 }

@@ -1,6 +1,6 @@
 import { backoffMs } from '../../base/index.ts'
 import { isCompacted } from '../error.ts'
-import type { RecipeDeps } from '../key-calls.ts'
+import { KeyCalls, type RecipeDeps } from '../key-calls.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { KeySpan } from '../keys.ts'
 import { PROGRESS_BACKOFF, RECIPE_BACKOFF } from '../limits.ts'
@@ -16,10 +16,12 @@ export interface SpanListener {
   changed(events: readonly WatchEvent[]): void
   /** The listener has every write that was acknowledged before this clock time. */
   confirmed(time: number): void
+  /** What the listener has is from a store that was replaced. A load follows. */
+  outdated(): void
 }
 
 /**
- * Follows a span of keys through failovers, compactions and restores.
+ * Follows a span of keys through failovers, compactions and replacements of the store.
  *
  * A silent watch proves nothing, because its member may hang or be cut off. So the follower also
  * asks the quorum for the store's revision, and sees whether the watch gets there.
@@ -33,12 +35,15 @@ export class SpanFollower {
   readonly #span: KeySpan
   readonly #listener: SpanListener
   readonly #signal: AbortSignal
+  /** The calls to the store from which the span was loaded. */
+  #keys: KeyCalls
   #watch: Watch | undefined
   /** Whether events cannot lead from `revision` to the store's state. */
   #needsLoad = true
 
   constructor(deps: RecipeDeps, span: KeySpan, listener: SpanListener, signal: AbortSignal) {
     this.#deps = deps
+    this.#keys = deps.keys
     this.#span = span
     this.#listener = listener
     this.#signal = signal
@@ -52,13 +57,24 @@ export class SpanFollower {
   }
 
   async #load(): Promise<void> {
-    const { keys, caller } = this.#deps
-    const askedAt = caller.clock.now()
+    const { keys, replaced } = KeyCalls.bound(this.#deps.keys)
+    const askedAt = this.#deps.caller.clock.now()
     const { revision, kvs } = await readSpan(keys, this.#span, { signal: this.#signal })
+    replaced.addEventListener('abort', () => this.#onReplaced(keys, replaced.reason))
+    this.#keys = keys
     this.revision = revision
     this.#needsLoad = false
     this.#listener.loaded(kvs)
     this.#confirmed(askedAt)
+  }
+
+  #onReplaced(keys: KeyCalls, error: unknown): void {
+    // A call that began before the last load says nothing about that load.
+    if (keys !== this.#keys) return
+    this.#needsLoad = true
+    this.failure = error
+    this.#watch?.close()
+    this.#listener.outdated()
   }
 
   async #follow(): Promise<void> {
@@ -67,7 +83,7 @@ export class SpanFollower {
       try {
         if (this.#needsLoad) await this.#load()
         const options = { startRevision: this.revision + 1, signal }
-        this.#watch = this.#deps.keys.watch(this.#span, options)
+        this.#watch = this.#keys.watch(this.#span, options)
         for await (const message of this.#watch) {
           failures = 0
           if (signal.aborted || this.#needsLoad) break
@@ -106,15 +122,9 @@ export class SpanFollower {
 
   /** Whether the watch reaches the store's present revision within `limitMs`. */
   async #catchesUp(limitMs: number): Promise<boolean> {
-    const { keys, caller } = this.#deps
-    const known = this.revision
+    const { caller } = this.#deps
     const options = { countOnly: true, signal: this.#signal }
-    const { revision: latest } = await keys.range(this.#span.key, options)
-    if (latest < known) {
-      // The store was restored from a snapshot, and will use the same revisions again.
-      this.#needsLoad = true
-      this.#watch?.close()
-    }
+    const { revision: latest } = await this.#keys.range(this.#span.key, options)
     const end = caller.clock.now() + limitMs
     for (let asked = 1; this.#needsLoad || this.revision < latest; asked++) {
       if (caller.clock.now() >= end || this.#signal.aborted) return false

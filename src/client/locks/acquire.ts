@@ -61,12 +61,13 @@ export async function acquire(deps: RecipeDeps, request: LockRequest): Promise<A
 
 /** Resolves with undefined if the place in the queue is lost. */
 async function waitForTurn(
-  { keys, caller }: RecipeDeps,
+  { caller }: RecipeDeps,
   request: LockRequest,
   session: LockSession,
   waitUntil: number,
 ): Promise<WonClaim | undefined> {
   const { name, value } = request
+  const { keys } = session.store
   const signal = AbortSignal.any([session.ended, request.signal])
   const { place } = await enqueue(keys, name, session.lease, value, signal)
   for (;;) {

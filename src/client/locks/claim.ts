@@ -2,8 +2,8 @@ import type { RequestOptions } from '../calls/caller.ts'
 import { checkedId, checkedText } from '../checks.ts'
 import { compare } from '../compare.ts'
 import { withDisposal } from '../disposal.ts'
-import { ClientError, CompactedError } from '../error.ts'
-import type { KeyCalls } from '../key-calls.ts'
+import { ClientError, CompactedError, ignoreStoreReplaced } from '../error.ts'
+import { KeyCalls } from '../key-calls.ts'
 import type { KeyValue } from '../key-value.ts'
 import { prefix, type Bytes } from '../keys.ts'
 import { op } from '../op.ts'
@@ -44,21 +44,22 @@ export async function claim(
   options: { readonly value?: Bytes; readonly signal?: AbortSignal } = {},
 ): Promise<WonClaim & AsyncDisposable> {
   const { value = '', signal } = options
-  const { place, isNew } = await enqueue(client, name, lease, value, signal)
+  const { keys } = KeyCalls.bound(client)
+  const { place, isNew } = await enqueue(keys, name, lease, value, signal)
   try {
     // The same lease may claim again with a new value.
-    if (!isNew) await client.put(place.key, value, { lease, signal })
+    if (!isNew) await keys.put(place.key, value, { lease, signal })
     for (;;) {
-      const { kv, revision } = await claimAhead(client, name, place, signal)
+      const { kv, revision } = await claimAhead(keys, name, place, signal)
       if (kv === undefined) break
-      await waitForDelete(client, kv.key, revision, signal)
+      await waitForDelete(keys, kv.key, revision, signal)
       if (signal?.aborted === true) throw new ClientError('canceled', 'the claim was canceled')
     }
-    const wonAt = await heldAt(client, place, { signal })
+    const wonAt = await heldAt(keys, place, { signal })
     if (wonAt === undefined) throw new ClientError('refused', 'the lease of the claim has ended')
-    return withDisposal({ ...place, wonAt }, () => release(client, place))
+    return withDisposal({ ...place, wonAt }, () => release(keys, place).catch(ignoreStoreReplaced))
   } catch (error) {
-    await release(client, place).catch(() => undefined)
+    await release(keys, place).catch(() => undefined)
     throw error
   }
 }
@@ -88,10 +89,11 @@ export async function* followHolder(
   signal: AbortSignal,
 ): AsyncGenerator<KeyValue | undefined, void, void> {
   while (!signal.aborted) {
-    const { kv, revision } = await holderOf(client, name, { signal })
+    const { keys } = KeyCalls.bound(client)
+    const { kv, revision } = await holderOf(keys, name, { signal })
     yield kv
-    const keys = kv === undefined ? prefix(queueOf(name)) : kv.key
-    const watch = client.watch(keys, { startRevision: revision + 1, signal })
+    const watched = kv === undefined ? prefix(queueOf(name)) : kv.key
+    const watch = keys.watch(watched, { startRevision: revision + 1, signal })
     try {
       changes: for await (const message of watch) {
         if (message.type === 'progress') continue
@@ -102,7 +104,7 @@ export async function* followHolder(
         }
       }
     } catch (error) {
-      if (!(error instanceof CompactedError)) throw error
+      if (!(error instanceof CompactedError)) ignoreStoreReplaced(error)
     }
   }
 }

@@ -1,7 +1,7 @@
 import { backoffMs, errorText } from '../../base/index.ts'
 import type { RequestOptions } from '../calls/caller.ts'
 import { checkedTtl, checkFunction } from '../checks.ts'
-import { ClientError, isOutage, isTransient } from '../error.ts'
+import { ClientError, ignoreStoreReplaced, isOutage, isTransient } from '../error.ts'
 import type { RecipeDeps } from '../key-calls.ts'
 import type { KeyValue } from '../key-value.ts'
 import { toBytes, type Bytes } from '../keys.ts'
@@ -47,7 +47,7 @@ export async function runElected(
       if (signal.aborted && error instanceof ClientError) return
       throw error
     }
-    const work = (held: HeldLock): unknown => lead(leadership(deps, lock, held))
+    const work = (held: HeldLock): unknown => lead(leadership(lock, held))
     const { outcome, loss } = await hold(deps, lock, work, signal)
     if (outcome.status === 'fulfilled' && loss === undefined) return
     if (outcome.status === 'rejected') {
@@ -69,14 +69,14 @@ export async function* observeLeader(
   given: AbortSignal | undefined,
 ): AsyncGenerator<KeyValue | undefined, void, void> {
   const signal = caller.lifetime.until(given)
-  /** The revision of the last write of the last leader that was yielded, or 0 for none. */
-  let seen: number | undefined
+  /** The last leader that was yielded, in full, since its revision may recur in another store. */
+  let seen: string | undefined
   while (!signal.aborted) {
     try {
       for await (const leader of followHolder(keys, name, signal)) {
-        const revision = leader?.modRevision ?? 0
-        if (revision !== seen) yield leader
-        seen = revision
+        const write = JSON.stringify(leader ?? null)
+        if (write !== seen) yield leader
+        seen = write
       }
     } catch (error) {
       if (signal.aborted && error instanceof ClientError) return
@@ -86,11 +86,17 @@ export async function* observeLeader(
   }
 }
 
-function leadership({ keys }: RecipeDeps, { session }: AcquiredLock, lock: HeldLock): Leadership {
+function leadership({ session }: AcquiredLock, lock: HeldLock): Leadership {
+  const { keys } = session.store
   const proclaim = async (value: Bytes, options?: RequestOptions): Promise<void> => {
     const put = op.put(lock.key, value, { ignoreLease: true })
-    if ((await keys.txn().if(lock.held).then(put).commit(options)).succeeded) return
-    session.lose('its key is gone')
+    try {
+      if ((await keys.txn().if(lock.held).then(put).commit(options)).succeeded) return
+      session.lose('its key is gone')
+    } catch (error) {
+      // The session has ended in that case.
+      ignoreStoreReplaced(error)
+    }
     throw session.ended.reason
   }
   return { ...lock, proclaim }

@@ -20,7 +20,7 @@ export interface LockOptions {
 
 /** What the callback of a lock gets. */
 export interface HeldLock {
-  /** A fencing token: higher than that of any earlier holder. */
+  /** A fencing token: higher than that of any earlier holder in the same store. */
   readonly token: number
   /** Aborts before the store can give the lock to another holder, so also at the release. */
   readonly signal: AbortSignal
@@ -80,10 +80,8 @@ export async function hold<Result>(
 }
 
 /** Ends the session if an operator or another program takes the lock away. */
-async function guardKey(
-  { keys, caller }: RecipeDeps,
-  { session, claim }: AcquiredLock,
-): Promise<void> {
+async function guardKey({ caller }: RecipeDeps, { session, claim }: AcquiredLock): Promise<void> {
+  const { keys } = session.store
   const signal = session.ended
   let seenAt = claim.wonAt
   for (let pauseMs = LOCK_WATCH_DELAY_MS; !signal.aborted; pauseMs = RECIPE_BACKOFF.maxMs) {
@@ -103,9 +101,10 @@ async function guardKey(
 
 /** Reads the key back, because the watch may not have reported its deletion yet. */
 async function lossOf(
-  { keys, caller }: RecipeDeps,
+  { caller }: RecipeDeps,
   { session, claim }: AcquiredLock,
 ): Promise<LockError | undefined> {
+  const { keys, replaced } = session.store
   if (session.check()) {
     const options = { timeoutMs: caller.defaults.attemptTimeoutMs }
     const isGone = await heldAt(keys, claim, options).then(
@@ -113,7 +112,7 @@ async function lossOf(
       ignoreClientError,
     )
     // Without an answer, the lease decides, and it has lasted until the callback's end.
-    if (isGone !== true) return undefined
+    if (isGone !== true && !replaced.aborted) return undefined
     session.lose(KEY_DELETED)
   }
   return session.ended.reason as LockError

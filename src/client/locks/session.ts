@@ -1,6 +1,7 @@
 import { errorText, type Timer } from '../../base/index.ts'
+import type { RetryingCaller } from '../calls/caller.ts'
 import { ignoreClientError } from '../error.ts'
-import type { RecipeDeps } from '../key-calls.ts'
+import { KeyCalls, type BoundKeys, type RecipeDeps } from '../key-calls.ts'
 import type { GrantedLease } from '../lease.ts'
 import { LOCK_RENEWALS_PER_TTL, LOCK_TRUSTED_SHARE } from '../limits.ts'
 import { LockError } from './lock-error.ts'
@@ -12,7 +13,9 @@ import { LockError } from './lock-error.ts'
  */
 export class LockSession {
   readonly lease: bigint
-  readonly #deps: RecipeDeps
+  /** For all calls of the attempt, since its lease and its key mean nothing in another store. */
+  readonly store: BoundKeys
+  readonly #caller: RetryingCaller
   readonly #name: string
   readonly #ttlMs: number
   readonly #ending = new AbortController()
@@ -30,15 +33,25 @@ export class LockSession {
     signal: AbortSignal | undefined,
   ): Promise<LockSession> {
     const askedAt = deps.caller.clock.now()
-    return new LockSession(deps, name, await deps.keys.lease.grant(ttl, { signal }), askedAt)
+    const store = KeyCalls.bound(deps.keys)
+    const lease = await store.keys.lease.grant(ttl, { signal })
+    return new LockSession(deps.caller, store, name, lease, askedAt)
   }
 
-  private constructor(deps: RecipeDeps, name: string, lease: GrantedLease, askedAt: number) {
+  private constructor(
+    caller: RetryingCaller,
+    store: BoundKeys,
+    name: string,
+    lease: GrantedLease,
+    askedAt: number,
+  ) {
     this.lease = lease.id
-    this.#deps = deps
+    this.store = store
+    this.#caller = caller
     this.#name = name
     this.#ttlMs = lease.ttl * 1000
-    deps.caller.closing.addEventListener('abort', this.#onClientClosed)
+    caller.closing.addEventListener('abort', this.#onClientClosed)
+    store.replaced.addEventListener('abort', () => this.lose(errorText(store.replaced.reason)))
     this.#trust(askedAt)
     void this.#renew(askedAt)
   }
@@ -50,7 +63,7 @@ export class LockSession {
 
   /** Whether the lease can be trusted now. After a stall, the clock knows before the timer does. */
   check(): boolean {
-    if (this.#deps.caller.clock.now() >= this.#trustedUntil) this.#expire()
+    if (this.#caller.clock.now() >= this.#trustedUntil) this.#expire()
     return !this.ended.aborted
   }
 
@@ -62,13 +75,13 @@ export class LockSession {
   /** Revokes the lease, which deletes the lock's key. If that fails, the lease expires. */
   async close(): Promise<void> {
     this.#end(new LockError('released', `the lock ${JSON.stringify(this.#name)} was released`))
-    const { keys, caller } = this.#deps
-    const timeoutMs = Math.min(this.#ttlMs, caller.defaults.timeoutMs)
-    await keys.lease.revoke(this.lease, { timeoutMs }).catch(ignoreClientError)
+    const timeoutMs = Math.min(this.#ttlMs, this.#caller.defaults.timeoutMs)
+    await this.store.keys.lease.revoke(this.lease, { timeoutMs }).catch(ignoreClientError)
   }
 
   async #renew(grantedAt: number): Promise<void> {
-    const { keys, caller } = this.#deps
+    const { keys } = this.store
+    const caller = this.#caller
     const everyMs = this.#ttlMs / LOCK_RENEWALS_PER_TTL
     const attemptTimeoutMs = Math.min(everyMs, caller.defaults.attemptTimeoutMs)
     const options = { signal: this.ended, timeoutMs: this.#ttlMs, attemptTimeoutMs }
@@ -87,7 +100,7 @@ export class LockSession {
 
   #trust(askedAt: number): void {
     if (this.ended.aborted) return
-    const { clock } = this.#deps.caller
+    const { clock } = this.#caller
     this.#renewalFailure = undefined
     this.#trustedUntil = askedAt + this.#ttlMs * LOCK_TRUSTED_SHARE
     this.#expiry?.cancel()
@@ -102,7 +115,7 @@ export class LockSession {
 
   #end(reason: LockError): void {
     this.#expiry?.cancel()
-    this.#deps.caller.closing.removeEventListener('abort', this.#onClientClosed)
+    this.#caller.closing.removeEventListener('abort', this.#onClientClosed)
     this.#ending.abort(reason)
   }
 }

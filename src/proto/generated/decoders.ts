@@ -4452,6 +4452,39 @@ function readClusterDescription(
   return message
 }
 
+function readIdentifyRequest(
+  reader: WireReader,
+  message: types.IdentifyRequest,
+  end: number,
+): types.IdentifyRequest {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    reader.skip(reader.tag())
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readIdentifyResponse(
+  reader: WireReader,
+  message: Draft<types.IdentifyResponse>,
+  end: number,
+): types.IdentifyResponse {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.identity = reader.text()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 function readLease(reader: WireReader, message: Draft<types.Lease>, end: number): types.Lease {
   const outerEnd = reader.enter(end)
   while (reader.at < end) {
@@ -5590,6 +5623,8 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'keelson.peer.CallResponse': readCallResponse,
   'keelson.peer.UploadChunk': readUploadChunk,
   'keelson.peer.ClusterDescription': readClusterDescription,
+  'keelson.store.IdentifyRequest': readIdentifyRequest,
+  'keelson.store.IdentifyResponse': readIdentifyResponse,
   'leasepb.Lease': readLease,
   'leasepb.LeaseInternalRequest': readLeaseInternalRequest,
   'leasepb.LeaseInternalResponse': readLeaseInternalResponse,

@@ -5362,6 +5362,40 @@ function writeClusterDescription(
   }
 }
 
+function sizeIdentifyRequest(message: object, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  return 0
+}
+
+function writeIdentifyRequest(message: object, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) writer.encoded(message)
+}
+
+function sizeIdentifyResponse(
+  message: EncodableMessage<types.IdentifyResponse>,
+  _writer: WireWriter,
+): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.identity !== undefined && message.identity.length > 0) {
+    size += 1 + lengthSize(textSize(message.identity))
+  }
+  return size
+}
+
+function writeIdentifyResponse(
+  message: EncodableMessage<types.IdentifyResponse>,
+  writer: WireWriter,
+): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.identity !== undefined && message.identity.length > 0) {
+    writer.tag(10).text(message.identity)
+  }
+}
+
 function sizeLease(message: EncodableMessage<types.Lease>, _writer: WireWriter): number {
   if (message instanceof EncodedMessage) return message.end - message.start
   let size = 0
@@ -6957,6 +6991,8 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
     size: sizeClusterDescription,
     write: writeClusterDescription,
   },
+  'keelson.store.IdentifyRequest': { size: sizeIdentifyRequest, write: writeIdentifyRequest },
+  'keelson.store.IdentifyResponse': { size: sizeIdentifyResponse, write: writeIdentifyResponse },
   'leasepb.Lease': { size: sizeLease, write: writeLease },
   'leasepb.LeaseInternalRequest': {
     size: sizeLeaseInternalRequest,

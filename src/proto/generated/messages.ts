@@ -1285,6 +1285,15 @@ export interface ClusterDescription {
   readonly store: string
 }
 
+/** Message keelson.store.IdentifyRequest. */
+export interface IdentifyRequest {}
+
+/** Message keelson.store.IdentifyResponse. */
+export interface IdentifyResponse {
+  /** The store's identity as JSON, as in a refusal. It is `null` if the member knows none yet. */
+  readonly identity: string
+}
+
 /** A stored lease; `RemainingTTL` is the last checkpoint, 0 when there was none. */
 export interface Lease {
   readonly ID: bigint
@@ -1681,6 +1690,8 @@ export interface MessageTypes {
   readonly 'keelson.peer.CallResponse': CallResponse
   readonly 'keelson.peer.UploadChunk': UploadChunk
   readonly 'keelson.peer.ClusterDescription': ClusterDescription
+  readonly 'keelson.store.IdentifyRequest': IdentifyRequest
+  readonly 'keelson.store.IdentifyResponse': IdentifyResponse
   readonly 'leasepb.Lease': Lease
   readonly 'leasepb.LeaseInternalRequest': LeaseInternalRequest
   readonly 'leasepb.LeaseInternalResponse': LeaseInternalResponse
@@ -2432,6 +2443,10 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     members: noItems,
     store: '',
   }),
+  'keelson.store.IdentifyRequest': () => ({}),
+  'keelson.store.IdentifyResponse': () => ({
+    identity: '',
+  }),
   'leasepb.Lease': () => ({
     ID: 0n,
     TTL: 0,
@@ -2934,6 +2949,14 @@ export interface Services {
       readonly request: UploadChunk
       readonly response: CallResponse
       readonly requestStream: true
+      readonly responseStream: false
+    }
+  }
+  readonly 'keelson.store.Store': {
+    readonly Identify: {
+      readonly request: IdentifyRequest
+      readonly response: IdentifyResponse
+      readonly requestStream: false
       readonly responseStream: false
     }
   }

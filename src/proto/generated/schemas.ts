@@ -813,6 +813,8 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     fieldSchema(2, 'members', 'repeated', 'message', { message: 'etcdserverpb.Member' }),
     fieldSchema(20000, 'store', 'single', 'string'),
   ],
+  'keelson.store.IdentifyRequest': () => [],
+  'keelson.store.IdentifyResponse': () => [fieldSchema(1, 'identity', 'single', 'string')],
   'leasepb.Lease': () => [
     fieldSchema(1, 'ID', 'single', 'int64', { isId: true }),
     fieldSchema(2, 'TTL', 'single', 'int64'),
@@ -1404,6 +1406,14 @@ export const methodSchemas: readonly MethodSchema[] = [
     request: 'keelson.peer.UploadChunk',
     response: 'keelson.peer.CallResponse',
     requestStream: true,
+    responseStream: false,
+  },
+  {
+    service: 'keelson.store.Store',
+    name: 'Identify',
+    request: 'keelson.store.IdentifyRequest',
+    response: 'keelson.store.IdentifyResponse',
+    requestStream: false,
     responseStream: false,
   },
   {

@@ -6,5 +6,6 @@
  */
 export { parseEndpoint } from '../endpoint-url.ts'
 export type { ClientStream, RpcCallOptions, RpcChannel } from '../engine.ts'
+export * from '../expected-store.ts'
 export { RpcError, type RpcStatusName } from '../status.ts'
 export type { RpcClientTls } from '../tls/options.ts'

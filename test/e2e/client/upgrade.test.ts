@@ -11,7 +11,7 @@ import { LAST_RELEASE, mainOf, needsRelease } from '../promises/releases.ts'
 import { clientOf, neverRuns } from './stores.ts'
 
 void test(
-  'a lock, a copy and an endpoint outlast an upgrade of the store',
+  'a lock, a watch, a copy and an endpoint outlast an upgrade of the store',
   needsRelease(LAST_RELEASE),
   async (t) => {
     const dir = temporaryDir(t)
@@ -22,6 +22,8 @@ void test(
     await counters.put('a', 1)
     using copy = await client.live('counters/', values.number)
     await using registration = await client.register('api', 'a:1', { ttl: 60 })
+    using watch = client.watch('counters/a')
+    await watch.started
     const before = await client.lock(
       'job',
       async ({ token }) => {
@@ -34,6 +36,10 @@ void test(
     )
     t.ok((await client.lock('job', ({ token }) => token)) > before, 'the next token is higher')
     t.equal(await counters.update('a', (count = 0) => count + 1), 2)
+    t.match(await client.status(old.url), { store: { origin: 'upgraded' } })
+    t.match(await watch[Symbol.asyncIterator]().next(), {
+      value: { events: [{ kv: { version: 2 } }] },
+    })
     await until('the copy follows', () => copy.get('a') === 2 && !copy.isStale)
     await until('the endpoint knows that it is listed', () => registration.isListed)
     t.ok(await client.get(registration.key))
@@ -63,6 +69,9 @@ void test(
           await t.rejects(client.lock('job', neverRuns, { waitMs: 0 }), { code: 'busy' })
           await client.typed('counters/', values.number).put('a', at)
           await until('the copy follows', () => copy.get('a') === at && !copy.isStale)
+        }
+        for (const { url } of addresses) {
+          await until('the store has an identity', async () => (await client.status(url)).store)
         }
         t.notOk(signal.aborted)
         return token

@@ -1,6 +1,12 @@
 import { test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
-import { KeyValue, type Client, type Watch, type WatchMessage } from '../../../src/client/index.ts'
+import {
+  ClientError,
+  KeyValue,
+  type Client,
+  type Watch,
+  type WatchMessage,
+} from '../../../src/client/index.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { objectStorage } from '../../../src/kube/apiserver/storage/object-storage.ts'
 import { progressOf } from '../../../src/kube/apiserver/storage/store-progress.ts'
@@ -14,6 +20,8 @@ class QuietStore {
   /** So many questions stay unanswered. */
   deaf = 0
   #wake: () => void = () => {}
+  /** Ends the watch with an error. */
+  fail: (error: Error) => void = () => {}
 
   readonly range = async () => {
     const { revision, objects } = this
@@ -29,7 +37,10 @@ class QuietStore {
     close: () => this.#wake(),
     [Symbol.asyncIterator]: () => ({
       next: async (): Promise<IteratorResult<WatchMessage>> => {
-        await new Promise<void>((resolve) => (this.#wake = resolve))
+        await new Promise<void>((resolve, reject) => {
+          this.#wake = resolve
+          this.fail = reject
+        })
         return { done: false, value: { type: 'progress', revision: this.revision } }
       },
     }),
@@ -111,7 +122,7 @@ test('a hung revision query delays GETs only until the next query is sent', asyn
   t.same(answered, ['hung', 'a', 'b', 'c'])
 })
 
-test('the watch cache reloads after the store is restored to an older revision', async (t) => {
+test('the watch cache reloads after the store is restored or replaced', async (t) => {
   const store = new QuietStore()
   const client = store as unknown as Client
   const { registry } = objectStorage(client, '/r/', { clock: realClock, log: SILENT_LOG })
@@ -134,4 +145,11 @@ test('the watch cache reloads after the store is restored to an older revision',
   t.match(registry.index.get('pods/a/kept'), { labels: { at: '5' } })
   store.revision = 6
   t.equal(await registry.latest(), 6, 'it is followed again')
+
+  holding(20, ['kept', 'new'])
+  store.fail(new ClientError('storeReplaced', 'the store was replaced'))
+  await new Promise(setImmediate)
+  t.equal(await registry.latest(), 20)
+  t.match(registry.index.get('pods/a/kept'), { labels: { at: '20' } }, 'at the same modRevision')
+  t.ok(registry.index.get('pods/a/new'))
 })

@@ -158,7 +158,8 @@ export function reportJson({ endpoint, status, error }: EndpointStatusReport): G
   const { memberId, clusterId, leader } = status
   const ids = { memberId, clusterId, leader }
   const texts = Object.entries(ids).map(([name, id]) => [name, id.toString(16).padStart(16, '0')])
-  return { endpoint, ...status, ...(Object.fromEntries(texts) as GoJsonObject) }
+  const { store: _, ...figures } = status
+  return { endpoint, ...figures, ...(Object.fromEntries(texts) as GoJsonObject) }
 }
 
 function reportRow({ endpoint, status }: EndpointStatusReport, colors: boolean): CtlOutputLine[] {

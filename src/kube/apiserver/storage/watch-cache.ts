@@ -1,5 +1,6 @@
 import { errorText, sleep, TimeSliceScheduler, type Clock, type Log } from '../../../base/index.ts'
 import {
+  ClientError,
   CompactedError,
   pages,
   prefix,
@@ -172,6 +173,8 @@ export class WatchCache extends WatchCacheContents {
       } catch (error) {
         if (signal.aborted) return
         log.warn('the watch cache lost its watch; restarting it', { error: errorText(error) })
+        if (error instanceof ClientError && error.code === 'storeReplaced')
+          this.restart(this.index, 0)
         // The missed events are compacted, so reload the current state.
         if (error instanceof CompactedError) await this.#load().catch(() => undefined)
       }

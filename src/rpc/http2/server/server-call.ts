@@ -114,6 +114,11 @@ export class ServerCall
     return this.#metadata
   }
 
+  hasMetadata(name: string): boolean {
+    for (const field of this.fields) if (field.name === name) return true
+    return false
+  }
+
   get aborted(): boolean {
     return this.#reason !== undefined
   }

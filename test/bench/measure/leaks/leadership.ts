@@ -16,13 +16,13 @@ export async function passLeases(api: KubeClient, machine: string): Promise<void
 /** Gives the lead of the store to the member at that position. Each client has one member. */
 export async function passStore(stores: readonly Client[], at: number): Promise<void> {
   const members = await Promise.all(
-    stores.map(async (store) => {
-      const [endpoint = ''] = store.endpoints
-      return { store, endpoint, ...(await store.status(endpoint)) }
+    stores.map(async (client) => {
+      const [endpoint = ''] = client.endpoints
+      return { client, endpoint, ...(await client.status(endpoint)) }
     }),
   )
   const leader = members.find(({ isLeader }) => isLeader)
   const next = members[at]
   if (leader === undefined || next === undefined || next === leader) return
-  await leader.store.moveLeader(leader.endpoint, next.memberId)
+  await leader.client.moveLeader(leader.endpoint, next.memberId)
 }
