@@ -55,6 +55,11 @@ export const CODES_BY_TOPIC = {
         'A member reports an alarm, such as NOSPACE or CORRUPT, so the store refuses writes.',
       advice: 'Run `keelson alarm list`, and fix the cause of the alarm.',
     },
+    TwoStores: {
+      meaning:
+        'A member has met another store with its cluster ID, as after the loss of several disks.',
+      advice: 'Neither store changes the other. Choose one, as the finding and the log describe.',
+    },
     MemberSilent: {
       meaning: 'A member of the store does not answer.',
       advice: 'Start the member. If it is lost for good, remove it while the store has a quorum.',

@@ -1,5 +1,6 @@
 // The checks of the store's members and of their quorum. Pure.
 import type { MemberStatus } from '../../client/index.ts'
+import { KEEP_ONE_STORE, TWO_STORES } from '../../base/index.ts'
 import { verdictsOf, type HealthFinding } from './finding.ts'
 
 /** A member of the store, with its status or the reason why it gave none. */
@@ -33,6 +34,14 @@ function memberFinding({ name, endpoint, status }: MemberStatusResult): HealthFi
       'start the member; if it is lost for good, remove it while the store still has a quorum',
     )
   }
+  const foreign = status.errors.filter((error) => error.startsWith(TWO_STORES))
+  if (foreign.length > 0) {
+    return failure(
+      'TwoStores',
+      `The member ${name} reports that ${foreign.join('; ')}.`,
+      KEEP_ONE_STORE,
+    )
+  }
   if (status.leader === 0n) {
     const remedy = 'check that this member can connect to the other members'
     return warning('MemberWithoutLeader', `The member ${name} has no leader.`, remedy)
@@ -40,6 +49,21 @@ function memberFinding({ name, endpoint, status }: MemberStatusResult): HealthFi
   if (status.errors.length === 0) return undefined
   const message = `The member ${name} reports ${status.errors.join(', ')}.`
   return failure('MemberAlarm', message, 'run keelson alarm list')
+}
+
+/** Why `keelson status` fails for these endpoints. None means that each serves one sound store. */
+export function endpointFaults(
+  reports: readonly Pick<MemberStatusResult, 'endpoint' | 'status'>[],
+): readonly string[] {
+  const silent = reports.flatMap(({ endpoint, status }) => (status === undefined ? endpoint : []))
+  const faults = silent.length > 0 ? [`${silent.join(', ')} did not answer: is the member up?`] : []
+  const statuses = reports.flatMap(({ status }) => status ?? [])
+  const isSplit = statuses.some(({ errors }) => errors.some((one) => one.startsWith(TWO_STORES)))
+  if (isSplit) return [...faults, `${TWO_STORES}: ${KEEP_ONE_STORE}`]
+  for (const { endpoint, status } of reports) {
+    if (status?.errors.length) faults.push(`${endpoint} reports ${status.errors.join(', ')}`)
+  }
+  return faults
 }
 
 /** `hasQuorum` is whether a linearizable read was answered. */

@@ -1,19 +1,9 @@
-import { printable, warnEveryMs } from '../../base/index.ts'
+import { KEEP_ONE_STORE, printable, TWO_STORES, warnEveryMs } from '../../base/index.ts'
 import type { ForeignMember } from '../../raft/transport/index.ts'
 import type { MemberDeps } from '../options.ts'
 
 /** Peers probe each other at least three times within this time. */
 const REMEMBERED_MS = 15_000
-
-/** How the report of a foreign member begins. */
-export const TWO_STORES = 'two stores have this cluster ID'
-
-/** The commands that end the conflict. They are the same on both sides. */
-export const KEEP_ONE_STORE =
-  'compare them with keelson status, and choose one. If it has no leader, stop all members, ' +
-  'run keelson recover --apply DATA-DIR on its newest directory, start that member, and add the ' +
-  'others with keelson member add. If it has a leader, stop the members of the other store, and ' +
-  'run keelson member rejoin NAME for each. Move their data directories away before they start'
 
 /** Says what is wrong between this member and a foreign one. */
 export function describeForeign({ id, urls, why }: ForeignMember): string {

@@ -1277,7 +1277,7 @@ export interface UploadChunk {
   readonly body: Uint8Array
 }
 
-/** The answer to the call `transport/join`: a MemberListResponse, and the store that it describes. */
+/** The answer to the call `transport/join`: a MemberListResponse, and its store. */
 export interface ClusterDescription {
   readonly header: ResponseHeader | undefined
   readonly members: readonly Member[]

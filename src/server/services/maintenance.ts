@@ -1,4 +1,5 @@
-import { describeForeign, TWO_STORES, type Member } from '../../member/index.ts'
+import { TWO_STORES } from '../../base/index.ts'
+import { describeForeign, type Member } from '../../member/index.ts'
 import {
   AlarmAction,
   AlarmType,

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { avoidFastApiCalls } from '../../run/supervisor/tune-engine.ts'
 import { replayMembers, runMembers } from './members/command.ts'
-import { runModelSeeds } from './model-command.ts'
+import { runModelSeeds, type ProtocolSimulation } from './model-command.ts'
 import { replayCores, runCores } from './raft/command.ts'
 import { print } from './show-run.ts'
 
@@ -22,6 +22,7 @@ interface SimCommandFlags {
   readonly cluster?: true
   readonly failover?: true
   readonly volumes?: true
+  readonly unattended?: true
   readonly trace?: true
   readonly output: 'text' | 'json'
 }
@@ -40,7 +41,8 @@ export async function runSim(
     const flags: SimCommandFlags = command.opts()
     if (flags.trace === true && flags.seed === undefined) command.error('--trace needs --seed')
     if (flags.cluster === true) return await runCluster(flags)
-    return (await (flags.failover || flags.volumes ? runModel : run)(flags)) ? 0 : 1
+    const isModel = flags.failover || flags.volumes || flags.unattended
+    return (await (isModel ? runModel : run)(flags)) ? 0 : 1
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
     return error.exitCode === 0 ? 0 : EXIT_USAGE
@@ -84,6 +86,12 @@ function program(): Command {
         'simulate only how local volumes move, fail over, and are saved and restored',
       ).conflicts(['cores', 'cluster', 'failover']),
     )
+    .addOption(
+      new Option(
+        '--unattended',
+        'simulate stores whose members restart on lost or older disks, in any number',
+      ).conflicts(['cores', 'cluster', 'failover', 'volumes']),
+    )
     .option('--trace', 'with --seed: print the full trace')
     .addOption(
       new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
@@ -106,17 +114,21 @@ async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Sim
   return cores === true ? runCores(from, seeds, json) : runMembers(from, seeds, threads, json)
 }
 
-async function runModel({
-  volumes,
-  seed,
-  from,
-  seeds,
-  trace,
-  output,
-}: SimCommandFlags): Promise<boolean> {
-  const model = volumes
+async function modelOf({ unattended, volumes }: SimCommandFlags): Promise<ProtocolSimulation> {
+  if (unattended) {
+    return {
+      flag: '--unattended',
+      runSeed: (await import('./unattended/run.ts')).runUnattendedSeed,
+    }
+  }
+  return volumes
     ? { flag: '--volumes', runSeed: (await import('./volumes/run.ts')).runVolumeSeed }
     : { flag: '--failover', runSeed: (await import('./failover/run.ts')).runFailoverSeed }
+}
+
+async function runModel(flags: SimCommandFlags): Promise<boolean> {
+  const { seed, from, seeds, trace, output } = flags
+  const model = await modelOf(flags)
   const shown = { isTraced: trace === true, isJson: output === 'json' }
   return runModelSeeds(
     model,

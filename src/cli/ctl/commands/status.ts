@@ -2,6 +2,7 @@ import { createColors } from 'picocolors'
 import { bytesText, errorText, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
 import { remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
+import { endpointFaults } from '../../../kube/health/quorum.ts'
 import { checkLoad } from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
 import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
@@ -74,10 +75,10 @@ export const statusCommand = command('status', {
     // Scripts read stdout as one line for each endpoint.
     if (ctl.globals.writeOut !== 'json') ctl.io.warn((findings ?? []).map(findingText).join(''))
     const silent = reports.filter(({ status }) => status === undefined)
-    if (silent.length === 0) return
-    const names = silent.map(({ endpoint }) => endpoint).join(', ')
+    const faults = endpointFaults(reports)
+    if (faults.length === 0) return
     const cause = new AggregateError(silent.map((report) => report.cause))
-    throw new CtlError('failed', `${names} did not answer: is the member up?`, { cause })
+    throw new CtlError('failed', printable(faults.join('; ')), { cause })
   },
 })
 

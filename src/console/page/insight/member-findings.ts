@@ -10,6 +10,7 @@ const CODES: ReadonlySet<string> = new Set([
   'MemberSilent',
   'MemberWithoutLeader',
   'MemberAlarm',
+  'TwoStores',
   'QuorumLost',
   'QuorumAtRisk',
 ])

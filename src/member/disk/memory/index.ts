@@ -4,4 +4,5 @@
  * It has an entry point of its own, so that a server does not load it.
  */
 export { DAMAGES } from './damage.ts'
+export type { MemoryDiskImage } from './disk-image.ts'
 export { MemoryDisk } from './memory-disk.ts'

@@ -10,6 +10,7 @@ import { noteCut } from '../cut-marker.ts'
 import { openJournalStore, openValueStore } from '../values/open-values.ts'
 import { VALUE_LIMITS, type ValueLimits } from '../values/value-folder.ts'
 import { damage, type SimulatedDiskDamageKind } from './damage.ts'
+import type { MemoryDiskImage } from './disk-image.ts'
 import { SimulatedDiskQueue } from './memory-queue.ts'
 import { MemoryDiskStoreContents } from './memory-store.ts'
 import type { SimulatedDiskBehavior } from './memory-device.ts'
@@ -192,9 +193,21 @@ export class MemoryDisk implements MemberDataDisk {
     this.#isLogTorn = true
   }
 
-  /** Replaces the disk with an empty one. The process must be down. */
-  replace(): void {
+  /** What the disk holds now, with the writes that are not synced yet. */
+  image(): MemoryDiskImage {
+    const stores = new Map(this.#stores.entries().map(([path, store]) => [path, store.image()]))
+    return { stores, files: new Map(this.#files), folders: new Set(this.#folders) }
+  }
+
+  /** Replaces the disk with an empty one, or with an image. The process must be down. */
+  replace(image?: MemoryDiskImage): void {
     for (const things of [this.#stores, this.#files, this.#folders]) things.clear()
+    if (image === undefined) return
+    for (const [path, bytes] of image.files) this.#files.set(path, bytes)
+    for (const folder of image.folders) this.#folders.add(folder)
+    for (const [path, store] of image.stores) {
+      this.#stores.set(path, new MemoryDiskStoreContents(this.#device, store))
+    }
   }
 
   /** Ends all faults. Lost data stays lost. */

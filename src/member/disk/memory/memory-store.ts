@@ -7,6 +7,7 @@ import type {
   DiskWrite,
   Random,
 } from '../../../base/index.ts'
+import type { MemoryStoreImage } from './disk-image.ts'
 import type { SimulatedDiskBehavior } from './memory-device.ts'
 import { InMemoryValueFolder } from './memory-folder.ts'
 import { SortedMemoryMap } from './memory-map.ts'
@@ -29,14 +30,24 @@ export class MemoryDiskStoreContents {
   #covered: (readonly DiskWrite[])[] = []
   #handle: MemoryDiskStoreHandle | undefined
 
-  constructor(device: SimulatedDiskBehavior) {
+  constructor(device: SimulatedDiskBehavior, image?: MemoryStoreImage) {
     this.#device = device
     this.folder = new InMemoryValueFolder(device)
+    for (const [key, value] of image?.records ?? []) this.map.set(key, value)
+    for (const [file, appends] of image?.valueFiles ?? []) this.folder.files.set(file, [...appends])
     this.#queue = new SimulatedDiskQueue(device.clock, () => device.heldUntil())
   }
 
   get opened(): boolean {
     return this.#handle !== undefined
+  }
+
+  image(): MemoryStoreImage {
+    const pinned = this.map.pin()
+    const records = [...pinned.slices({})].flat()
+    pinned.release()
+    const files = this.folder.files.entries()
+    return { records, valueFiles: new Map(files.map(([file, appends]) => [file, [...appends]])) }
   }
 
   open(): OrderedKeyValueDb {

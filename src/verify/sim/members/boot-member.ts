@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
 import { DiskError, type Clock } from '../../../base/index.ts'
 import {
+  DataDirError,
   isMendable,
   startMember,
+  type MemberDeps,
   type MemberOptions,
   type RunningMember,
 } from '../../../member/index.ts'
@@ -21,26 +23,32 @@ const PLAIN_PASSWORDS = {
 export interface SimMemberCallbacks {
   /** The member is running. Its client services start next. */
   readonly started: (member: RunningMember) => void
+  /** The member has published itself, and serves clients. */
+  readonly ready?: () => void
+  /** The member may exit because it has no place in the store that it finds. */
+  readonly mayRefuse?: boolean
   /** The member has stopped for an expected reason and closed its resources. */
   readonly ended: (reason: Error) => void
 }
 
 /** Starts a member with all its services, as the server does. An unexpected error fails the run. */
 export async function bootMember(
-  { clock, disk, log, network, random, name }: SimHost,
+  host: SimHost & Pick<MemberDeps, 'findOlderBackups'>,
   options: MemberOptions,
   life: SimMemberCallbacks,
 ): Promise<void> {
+  const { clock, network, random, name } = host
   let running: RunningMember | undefined
   const end = (error: unknown): void => {
-    if (!isGoodReason(error, options.mendsDisk)) return throwLater(clock, error)
+    if (!(life.mayRefuse === true && isRefusal(error)) && !isGoodReason(error, options.mendsDisk)) {
+      return throwLater(clock, error)
+    }
     const gone = (): void => life.ended(error)
     if (running === undefined) gone()
     else running.stop().then(gone, gone)
   }
   try {
-    const world = { clock, disk, log, network, random, sha1 }
-    const member = await startMember(world, options, end)
+    const member = await startMember({ ...host, sha1 }, options, end)
     running = member
     life.started(member)
     const services = createServices(member, {
@@ -49,7 +57,7 @@ export async function bootMember(
     })
     const [url = ''] = options.advertiseClientUrls
     await network.serve([url], rpcHandler(services, { clock, name, random }))
-    await member.upkeep.publish()
+    if (await member.upkeep.publish()) life.ready?.()
   } catch (error) {
     end(error)
   }
@@ -71,6 +79,11 @@ function isGoodReason(error: unknown, mendsDisk: boolean): error is Error {
   if (error instanceof InitialClusterError) return error.code === 'startedBefore'
   if (mendsDisk && isMendable(error)) return true
   return error instanceof DiskError && (error.code === 'io' || error.code === 'noSpace')
+}
+
+function isRefusal(error: unknown): error is Error {
+  if (error instanceof DataDirError) return error.code === 'otherStore'
+  return error instanceof InitialClusterError
 }
 
 function sha1(bytes: Uint8Array): Uint8Array {

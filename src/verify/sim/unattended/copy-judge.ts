@@ -1,0 +1,66 @@
+import { bytesToLatin1 } from '../../../base/index.ts'
+import type { SimPlace, SimSite } from './site.ts'
+
+const MARK = /<write [a-z]+-\d+>/g
+
+/** The value of a write, by which its copies can be found in any file. */
+export function markOf(site: string, number: number): string {
+  return `<write ${site}-${number}>`
+}
+
+/** The marks of the writes that some bytes hold. */
+export function marksIn(bytes: Uint8Array): readonly string[] {
+  return bytesToLatin1(bytes).match(MARK) ?? []
+}
+
+/**
+ * Checks that only faults destroy the last copy of an acknowledged write, and Keelson never does.
+ * It searches all disks and backups for the bytes of each write, and knows nothing of identities.
+ *
+ * After a fault, a write that is left only in a log is excused: its member cannot know that the
+ * entry was committed, and Raft must be free to replace such entries.
+ */
+export class CopyJudge {
+  readonly violations: string[] = []
+  readonly sites: SimSite[] = []
+  readonly places: SimPlace[] = []
+  #owed = new Set<string>()
+  /** Backup files never change, so each is searched once. */
+  readonly #searched = new WeakMap<Uint8Array, readonly string[]>()
+
+  acknowledged(mark: string): void {
+    this.#owed.add(mark)
+  }
+
+  /** Runs a fault that may destroy data. */
+  around(fault: () => void): void {
+    this.check()
+    fault()
+    this.#owed = this.#owed.intersection(this.#copies((path) => !path.endsWith('log')))
+  }
+
+  check(): void {
+    const lost = this.#owed.difference(this.#copies(() => true))
+    if (lost.size === 0) return
+    this.violations.push(`Keelson has deleted the last copy of ${[...lost].slice(0, 3).join(' ')}`)
+    this.#owed = this.#owed.difference(lost)
+  }
+
+  #copies(counts: (storePath: string) => boolean): ReadonlySet<string> {
+    const found = new Set<string>()
+    const search = (bytes: Uint8Array): void => {
+      const marks = this.#searched.get(bytes) ?? marksIn(bytes)
+      this.#searched.set(bytes, marks)
+      for (const mark of marks) found.add(mark)
+    }
+    for (const { files } of this.places) files.values().forEach(search)
+    for (const { process } of this.sites.flatMap(({ machines }) => machines)) {
+      for (const [path, { records, valueFiles }] of process.disk.image().stores) {
+        if (!counts(path)) continue
+        for (const [, value] of records) search(value)
+        for (const appends of valueFiles.values()) appends.forEach(search)
+      }
+    }
+    return found
+  }
+}

@@ -1,0 +1,137 @@
+import type { Random } from '../../../base/index.ts'
+import type { MemoryDiskImage } from '../../../member/disk/memory/index.ts'
+import type { MembershipRequest, RunningMember } from '../../../member/index.ts'
+import { between, chance, pick, shuffled } from '../draw.ts'
+import type { SimWorld } from '../world.ts'
+import type { CopyJudge } from './copy-judge.ts'
+import { peerUrl, type SimMachine, type SimSite } from './site.ts'
+
+const MACHINES_MAX = 6
+
+/** What a step acts on, and what the steps have done to the site so far. */
+export interface SiteLife {
+  readonly world: SimWorld
+  readonly random: Random
+  readonly site: SimSite
+  readonly copies: CopyJudge
+  readonly images: Map<SimMachine, MemoryDiskImage>
+  /** No disk was lost or set back, and no member was added or removed. */
+  isUnharmed: boolean
+}
+
+/** The things that happen to a site while no operator watches. */
+export const STEPS = {
+  restart: (life) => restart(life, someOf(life), () => {}),
+  powerCut: (life) => restart(life, life.site.machines, () => {}),
+  loseDisks: (life) => {
+    life.isUnharmed = false
+    const lost = someOf(life)
+    return restart(life, stoppedWith(life, lost), () => {
+      for (const { process } of lost) process.disk.replace()
+    })
+  },
+  copyDisks: async (life) => {
+    for (const machine of someOf(life)) life.images.set(machine, machine.process.disk.image())
+  },
+  setDisksBack: (life) => {
+    const chosen = someOf(life).filter((machine) => life.images.has(machine))
+    life.isUnharmed &&= chosen.length === 0
+    return restart(life, stoppedWith(life, chosen), () => {
+      for (const machine of chosen) machine.process.disk.replace(life.images.get(machine))
+    })
+  },
+  partition: async (life) => {
+    const { random, site, world } = life
+    const some = someOf(life)
+    const groups = [some, site.machines.filter((machine) => !some.includes(machine))]
+    world.partition(groups.map((group) => group.map(({ process }) => process.name)))
+    world.clock.after(between(random, 1_000, 10_000), () => world.heal())
+  },
+  hidePlace: async ({ random, site, world }) => {
+    const { place } = site.options
+    place.isReachable = false
+    world.clock.after(between(random, 1_000, 10_000), () => (place.isReachable = true))
+  },
+  grow: async (life) => {
+    const { site } = life
+    if (site.machines.length >= MACHINES_MAX) return
+    const name = `m${site.machines.length + 1}`
+    const request = { type: 'add', peerURLs: [peerUrl(name)], isLearner: false } as const
+    const names = site.machines.map((machine) => machine.name)
+    await changeMembers(life, async () => request)
+    site.turnOn(site.add(name, [...names, name], 'existing'))
+  },
+  shrink: (life) =>
+    changeMembers(life, async (member) => {
+      return { type: 'remove', id: pick(life.random, member.members()).ID }
+    }),
+  /** What `keelson member rejoin` does for a member that does not run. */
+  rejoin: async (life) => {
+    const down = life.site.machines.filter(({ isReady }) => !isReady)
+    if (down.length === 0) return
+    const peerURLs = [peerUrl(pick(life.random, down).name)]
+    await changeMembers(life, async (member) => {
+      const id = member.members().find((each) => each.peerURLs[0] === peerURLs[0])?.ID ?? 0n
+      await member.changeMembers({ type: 'remove', id }, new AbortController().signal)
+      return { type: 'add', peerURLs, isLearner: false }
+    })
+  },
+  compact: async (life) => {
+    const member = anyMember(life)
+    const compaction = { revision: member?.store.revision ?? 0 }
+    member?.propose({ compaction }, { aborted: false }).listen({ onValue() {}, onError() {} })
+  },
+} as const satisfies Record<string, (life: SiteLife) => Promise<void>>
+
+export type StepName = keyof typeof STEPS
+
+/** Writes a key through some member, and calls `onAcknowledged` if that succeeds. */
+export function write(life: SiteLife, mark: string, onAcknowledged: () => void): void {
+  const key = Buffer.from(`key ${mark.slice(7, -1)}`)
+  anyMember(life)
+    ?.propose({ put: { key, value: Buffer.from(mark) } }, { aborted: false })
+    .listen({ onValue: onAcknowledged, onError() {} })
+}
+
+/** Stops machines, changes their disks, and starts them in any order, at times far apart. */
+async function restart(
+  { copies, random, site, world }: SiteLife,
+  machines: readonly SimMachine[],
+  meanwhile: () => void,
+): Promise<void> {
+  for (const machine of machines) site.turnOff(machine)
+  copies.around(meanwhile)
+  const gapMs = pick(random, [10, 1_000, 8_000])
+  for (const machine of shuffled(random, machines)) {
+    await world.runFor(random.below(gapMs))
+    site.turnOn(machine)
+  }
+}
+
+/** A disk is lost while the other members run, or while they are down too. */
+function stoppedWith({ random, site }: SiteLife, machines: readonly SimMachine[]) {
+  return chance(random, 0.5) ? machines : site.machines
+}
+
+function someOf({ random, site }: SiteLife): readonly SimMachine[] {
+  return shuffled(random, site.machines).slice(0, between(random, 1, site.machines.length))
+}
+
+function anyMember({ random, site }: SiteLife): RunningMember | undefined {
+  const ready = site.machines.filter(({ isReady }) => isReady)
+  return ready.length === 0 ? undefined : pick(random, ready).member
+}
+
+/** Tries one change through some member. A refusal, or the member's end, is as likely in life. */
+async function changeMembers(
+  life: SiteLife,
+  requestFor: (member: RunningMember) => Promise<MembershipRequest>,
+): Promise<void> {
+  const member = anyMember(life)
+  if (member === undefined) return
+  life.isUnharmed = false
+  void requestFor(member)
+    .then((request) => member.changeMembers(request, new AbortController().signal))
+    .catch(() => {})
+  await life.world.runFor(500)
+}
