@@ -1,7 +1,7 @@
 import type { ApplyReply, EtcdMoveApplier, RecordJournal } from '../state/apply/index.ts'
 import type { AuthStore, RequestAuthor } from '../state/auth/index.ts'
 import { KeelsonError, type DiskStoreReadView, type SyncListenerPromise } from '../base/index.ts'
-import type { StoreIdentity } from '../base/index.ts'
+import type { StoreIdentity, TermHistory } from '../base/index.ts'
 import type {
   Encodable,
   Init,
@@ -98,6 +98,8 @@ export interface Member {
    * store that is not upgraded yet. Once it is set, its id never changes.
    */
   readonly storeIdentity: StoreIdentity | undefined
+  /** Which leaders wrote the latest applied entries. */
+  readonly termHistory: TermHistory
   /** The replicated store. It is read-only here, and consistent within one synchronous run. */
   readonly store: MvccStore
   readonly watchHub: WatchHub

@@ -36,6 +36,7 @@ export function peerEvents(parts: PeerTrafficComponents): PeerTransportHandlers 
     onGone: (id) => loop.tell((raft) => raft.reportGone(id)),
     onUndelivered: (messages) => loop.undelivered(messages),
     store: () => identityKeeper.store,
+    hasParted: (theirs) => storeGuard.hasParted(theirs),
     onForeign: (member) => storeGuard.met(member),
     introduction: (to) => membership.introduction(to),
     isRemoved: (id) => membership.isRemoved(id),

@@ -121,6 +121,10 @@ export class RunningMember implements Member {
     return this.#storeGuard.identity
   }
 
+  get termHistory(): Member['termHistory'] {
+    return this.#storage.machine.termHistory
+  }
+
   get watchHub(): WatchHub {
     return this.#watches.hub
   }

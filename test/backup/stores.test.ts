@@ -8,7 +8,7 @@ import { generationAt } from '../../src/backup/changes/choose-store.ts'
 import { ChangeArchive, generationsOf, refuseUnrelated } from '../../src/backup/changes/index.ts'
 import { planRestore, takeSnapshot, type BackupPoint } from '../../src/backup/changes/index.ts'
 import { chainFileText, chainFolderName } from '../../src/backup/changes/names.ts'
-import { descendFrom, type StoreOrigin } from '../../src/base/index.ts'
+import { type TermStart, descendFrom, type StoreOrigin } from '../../src/base/index.ts'
 import { MemoryBucket } from '../../src/verify/sim/members/bucket.ts'
 import { at, CLUSTER, NEVER, order, STORE, summed } from './snapshot-files.ts'
 
@@ -27,7 +27,7 @@ function child(id: number, parent: BackupOwner, revision: number, isRecovery = f
   return { clusterId: isRecovery ? clusterId : idOf(id), identity: { id: idOf(id), ...lineage } }
 }
 
-function bucket() {
+function bucket(terms: TermStart[] = []) {
   const files = new Map<string, Buffer>()
   const place = new MemoryBucket(files)
   /** With `end`, the snapshot has changes that lead there. */
@@ -40,7 +40,7 @@ function bucket() {
       const name = chainFileText({ number: 1, to: positionOf(end), parent: id, id: '0'.repeat(12) })
       await place.below(chainFolderName(snapshot)).write(name, [Buffer.from('changes')])
     }
-    await takeSnapshot(place, order(origin, { keep }), [summed(64)], NEVER)
+    await takeSnapshot(place, { ...order(origin, { keep }), terms }, [summed(64)], NEVER)
     return snapshot
   }
   const names = async () => (await listBackups(place)).map(({ name }) => name)
@@ -106,13 +106,15 @@ void test("a recovered store keeps its parent's backups, and is the one that is 
 })
 
 void test('a store whose disks were set back keeps the changes that it has lost', async (t) => {
-  const { save, names } = bucket()
+  const terms: TermStart[] = [[2, 2, at(0).time, at(0).revision]]
+  const { save, names } = bucket(terms)
   await save(at(0), 0, at(1))
   const lost = await save(at(1), 0, at(9))
-  const first = await save(at(20, { revision: 5 }), 0, at(21, { revision: 6 }))
+  terms.push([3, 7, at(19).time, at(5).revision])
+  // No name shows the loss, because the revision has passed the old one by the next backup.
   await save(at(30), 1, at(31))
   const last = await save(at(31), 1, at(32))
-  t.same(await names(), [lost, first, last])
+  t.same(await names(), [lost, last])
 })
 
 void test('stores are related only by restores and recoveries', async (t) => {

@@ -23,6 +23,7 @@ export function checkJobs(seed: number): Job[] {
     // These seeds are fixed, so that a failure points at the change.
     simulation('failover', '--failover --from 1 --seeds 40'),
     simulation('volumes', '--volumes --from 1 --seeds 20'),
+    simulation('unattended', '--unattended --from 1 --seeds 40'),
     simulation('cluster', '--cluster --from 3000 --seeds 16 --threads 1'),
     check('check/soak-sample', 'alone', `npm run --silent soak -- --sample ${seed} --minutes 3`),
   ]

@@ -50,8 +50,8 @@ export interface BackupWriteAndPruneOptions extends BackupWriteOptions {
   readonly damaged: readonly string[]
   /** A backup that stays in any case, because the latest changes are saved beside it. */
   readonly spared?: string | undefined
-  /** Names the backups among some expired ones that must stay all the same. */
-  readonly findNeeded?: (expired: readonly string[]) => Promise<readonly string[]>
+  /** Whether an expired backup stays, because it may have writes that the store has lost. */
+  readonly isLastCopy?: (backup: BackupCatalogEntry) => Promise<boolean>
 }
 
 /**
@@ -152,16 +152,21 @@ async function* checked(
 
 async function deleteExpired(
   place: BackupStorage,
-  { origin, keep, damaged, spared, findNeeded }: BackupWriteAndPruneOptions,
+  { origin, keep, damaged, spared, isLastCopy }: BackupWriteAndPruneOptions,
 ): Promise<void> {
   // Of two upgraded stores with one cluster id, neither can tell whose the old backups are.
-  const disputed = (await listBackups(place))
+  const backups = await listBackups(place)
+  const disputed = backups
     .filter(({ owner }) => ownerKey(owner) !== ownerKey(origin))
     .flatMap(({ name }) => [name, keysName(name)])
   const files = (await place.list()).filter(({ name }) => !disputed.includes(name))
   const expired = expiredFiles(files, origin, keep, damaged)
-  const needed = [spared ?? [], (await findNeeded?.(expired)) ?? []].flat()
-  const kept = needed.flatMap((name) => [name, keysName(name)])
+  const kept = spared === undefined ? [] : [spared, keysName(spared)]
+  for (const backup of backups) {
+    const { name } = backup
+    if (!expired.includes(name) || damaged.includes(name)) continue
+    if (await isLastCopy?.(backup)) kept.push(name, keysName(name))
+  }
   // Sorted, so that a backup goes before its keys.
   await removeAll(place, expired.filter((name) => !kept.includes(name)).toSorted())
 }

@@ -1,6 +1,6 @@
 // Where the snapshots of a place begin, and how far their chains reach.
-import { anyLoss, backupsAmong, backupsOf, listBackups, owns } from '../archive/index.ts'
-import type { BackupCatalogEntry, BackupOwner, BackupStorage } from '../archive/index.ts'
+import { anyLoss, backupsAmong, backupsOf, listBackups } from '../archive/index.ts'
+import type { BackupCatalogEntry, BackupStorage } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import { hasChanges, listChain, type ListedChain } from './chain-list.ts'
 import { readChainStart } from './chain-start.ts'
@@ -139,30 +139,6 @@ export async function chainBeyond(
     return undefined
   const other = await furthestOf(place, backup, older, undefined)
   return comparePositions(other.end, end) > 0 ? other.chain : undefined
-}
-
-/**
- * The snapshots among `names` whose changes the store has lost, each with the next snapshot, which
- * shows that loss to later calls. The names alone miss a fall to a revision inside a chain.
- */
-export async function aroundLosses(
-  place: BackupStorage,
-  store: BackupOwner,
-  names: readonly string[],
-): Promise<readonly string[]> {
-  if (names.length === 0) return []
-  const files = await place.list()
-  const own = backupsAmong(files).filter(({ origin }) => owns(store, origin))
-  const found: string[] = []
-  for (const [at, backup] of own.entries()) {
-    const next = own[at + 1]
-    if (next === undefined || !names.includes(backup.name) || !hasChain(files, backup.name))
-      continue
-    const earlier = await reach(place, backup).catch(unlessBroken)
-    const later = await reach(place, next).catch(unlessBroken)
-    if (earlier && later && isAfterLoss(later, earlier)) found.push(backup.name, next.name)
-  }
-  return found
 }
 
 /** Within one history, a later state never has a lower revision. */

@@ -1,11 +1,25 @@
-import { errorText } from '../../base/index.ts'
+import { errorText, mayBeLost, type TermStart } from '../../base/index.ts'
 import { ifExists } from '../../os/index.ts'
-import { takeBackup } from '../archive/index.ts'
-import { pruneChains } from './chain-list.ts'
-import { aroundLosses } from './reach.ts'
+import { takeBackup, type BackupCatalogEntry, type BackupStorage } from '../archive/index.ts'
+import type { BackupFileChunks, BackupLocationScanResult } from '../archive/index.ts'
+import { listChain, pruneChains } from './chain-list.ts'
+import { unlessBroken } from './reach.ts'
 
-/** Like `takeBackup`, and deletes the chains of the snapshots that are gone. */
-export const takeSnapshot: typeof takeBackup = async (place, order, snapshot, signal) => {
+/**
+ * Like `takeBackup`, and deletes the chains of the snapshots that are gone. The store's `terms`
+ * show which backups have writes that it has lost; those stay.
+ */
+export async function takeSnapshot(
+  place: BackupStorage,
+  { terms, ...given }: Parameters<typeof takeBackup>[1] & { readonly terms: readonly TermStart[] },
+  snapshot: BackupFileChunks,
+  signal: AbortSignal,
+): Promise<BackupLocationScanResult> {
+  const isLastCopy = async ({ name, origin }: BackupCatalogEntry): Promise<boolean> => {
+    const end = (await listChain(place, name).catch(unlessBroken))?.end
+    return [origin, end].some((state) => state !== undefined && mayBeLost(state, terms))
+  }
+  const order = { ...given, isLastCopy }
   const { origin } = order
   const faults = new Set<string>()
   const prune = (time: number, which: 'all' | 'empty'): Promise<unknown> =>
@@ -14,13 +28,10 @@ export const takeSnapshot: typeof takeBackup = async (place, order, snapshot, si
     })
   // An attempt that was killed has left the start of a chain.
   await prune(origin.time - 1, 'empty')
-  const findNeeded = (expired: readonly string[]) => aroundLosses(place, origin, expired)
-  const taken = await takeBackup(place, { ...order, findNeeded }, snapshot, signal).catch(
-    async (error: unknown) => {
-      if (!signal.aborted) await prune(origin.time, 'empty')
-      throw error
-    },
-  )
+  const taken = await takeBackup(place, order, snapshot, signal).catch(async (error: unknown) => {
+    if (!signal.aborted) await prune(origin.time, 'empty')
+    throw error
+  })
   await prune(origin.time, 'all')
   return { ...taken, warnings: [...taken.warnings, ...faults] }
 }

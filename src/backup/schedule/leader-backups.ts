@@ -1,4 +1,11 @@
-import { sleep, type Clock, type DiskStoreReadView, type Log } from '../../base/index.ts'
+import {
+  mayBeLost,
+  sleep,
+  type TermStart,
+  type Clock,
+  type DiskStoreReadView,
+  type Log,
+} from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import { backupName } from '../archive/index.ts'
 import type { BackupLocationScanResult, StoreMoment } from '../archive/index.ts'
@@ -16,6 +23,7 @@ export interface SnapshotOrder {
   readonly origin: StoreMoment
   readonly damaged: readonly string[]
   readonly spared: string | undefined
+  readonly terms: readonly TermStart[]
 }
 
 /** What the backups of a member work with. The functions do all I/O. */
@@ -109,12 +117,18 @@ export class LeaderBackups {
 
   async #take(damaged: readonly string[], signal: AbortSignal): Promise<BackupLocationScanResult> {
     const { saver } = this
-    const origin = await this.#present()
-    const pinned = await this.#parts.member.pinState()
+    const { clock, member } = this.#parts
+    let origin = await this.#present()
+    // A name has whole seconds, so in the first second of a term it would seem older than the term.
+    if (mayBeLost(origin, member.termHistory.terms)) {
+      await sleep(clock, 1000 - (clock.wallTime() % 1000), signal)
+      origin = await this.#present()
+    }
+    const pinned = await member.pinState()
     let closing: Promise<void> | undefined
     const release = (): Promise<void> => (closing ??= pinned.close())
     const write = (): Promise<BackupLocationScanResult> => {
-      const order = { origin, damaged, spared: saver?.snapshot }
+      const order = { origin, damaged, spared: saver?.snapshot, terms: member.termHistory.terms }
       return this.#parts.take(order, this.#snapshot(pinned, release, signal), signal)
     }
     try {

@@ -1,5 +1,5 @@
-import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
-import type { StoreIdentity, TermStart } from '../../base/index.ts'
+import { errorText, haveParted, sleep, ThrottledLog } from '../../base/index.ts'
+import type { StoreIdentity, TermHistory, TermStart } from '../../base/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
 import type { ForeignMember } from '../../raft/transport/index.ts'
 import { hasRun } from '../../state/membership/index.ts'
@@ -66,6 +66,19 @@ export class StoreGuard {
     if (terms === this.#terms) return
     this.#terms = terms
     this.#context.transport.reintroduce()
+  }
+
+  /**
+   * A leader must also have all that a peer has applied up to the leader's term. One that was
+   * elected on older disks may not, and would wait for ever for that peer to accept its entries.
+   */
+  hasParted(theirs: TermHistory): boolean {
+    const { machine, raftLog } = this.#context.storage
+    if (haveParted(machine.termHistory, theirs)) return true
+    const { commit, role, term } = this.#replication.loop.status
+    const [theirTerm = Infinity] = theirs.terms.at(-1) ?? []
+    if (role !== 'leader' || theirTerm > term || theirs.applied <= commit) return false
+    return theirTerm === term || raftLog.term(theirs.applied) !== theirTerm
   }
 
   /** Answers a peer whose store has no identity yet. */

@@ -330,6 +330,11 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
     return this.#store
   }
 
+  /** The state that arrives is compared instead. */
+  hasParted(): boolean {
+    return false
+  }
+
   onForeign(member: ForeignMember): void {
     this.#foreign.note(member)
   }

@@ -42,5 +42,5 @@ function parseStanding(line = ''): PeerStanding | undefined {
 }
 
 function isTermStart(value: unknown): value is TermStart {
-  return Array.isArray(value) && value.length === 3 && value.every(Number.isFinite)
+  return Array.isArray(value) && value.length === 4 && value.every(Number.isFinite)
 }

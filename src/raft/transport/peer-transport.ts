@@ -1,6 +1,5 @@
 import {
   EMPTY_BYTES,
-  haveParted,
   NetworkError,
   showId,
   ThrottledLog,
@@ -214,9 +213,7 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     if (own === 'undecided') {
       handlers.onForeign({ id, urls, why: 'undecided', claimsAddress: false })
     } else if (isSameStore(this.#tag(), header.store)) {
-      const ours = handlers.introduction(id).standing
-      const isParted = ours && standing && header.to === self && haveParted(ours, standing)
-      if (isParted === true) {
+      if (standing !== undefined && header.to === self && handlers.hasParted(standing)) {
         this.#parted.add(id)
         handlers.onForeign({ id, urls, why: 'partedHistory', claimsAddress: false })
       } else this.#parted.delete(id)

@@ -1,4 +1,4 @@
-import type { Clock, Log, MemberNetwork } from '../../base/index.ts'
+import type { Clock, Log, MemberNetwork, TermHistory } from '../../base/index.ts'
 import type { MemberId, Message } from '../core/index.ts'
 import type { OpenCall } from './ask-cluster.ts'
 import type { PeerIntroduction } from './introduction.ts'
@@ -44,6 +44,8 @@ export interface ForeignMember extends PeerAddress {
 export interface PeerTransportHandlers {
   store(): OwnStore
   introduction(to: MemberId): PeerIntroduction
+  /** Whether a member of the same store has applied entries that this member will never have. */
+  hasParted(theirs: TermHistory): boolean
   /** Called at each probe from or to such a member. */
   onForeign(member: ForeignMember): void
   /** Whether the id belongs to a removed member. */

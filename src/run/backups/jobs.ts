@@ -5,6 +5,7 @@ import type {
   BackupLocationScanResult,
 } from '../../backup/archive/index.ts'
 import type { RestoreBackupOptions } from '../../backup/index.ts'
+import type { TermStart } from '../../base/index.ts'
 import { RESTORE_BUMP } from '../../kube/api/objects/volume-phase.ts'
 import type { ClusterCidrRanges } from '../layout/ranges.ts'
 import type { ScheduledVerifyResult, ScheduledVerifyRequest } from './verify/scheduled.ts'
@@ -54,8 +55,9 @@ export interface BackupContentsSummary {
 /** A scheduled backup of the store. It has a password file only if it encrypts something. */
 export interface StoreBackupRequest extends Omit<
   BackupWriteAndPruneOptions,
-  'checkPassword' | 'findNeeded'
+  'checkPassword' | 'isLastCopy'
 > {
+  readonly terms: readonly TermStart[]
   readonly location: BackupLocationConfig
 }
 

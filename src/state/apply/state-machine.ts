@@ -2,6 +2,7 @@ import { AuthStore, AUTH_PREFIX, AuthError } from '../auth/index.ts'
 import {
   assert,
   equalBytes,
+  TERMS_KEPT,
   type StateMachineBackend,
   type KeelsonError,
   type TermHistory,
@@ -64,8 +65,6 @@ import { runRequest } from './run-request.ts'
 const MARK_EVERY = 256
 /** Enough to reach as far back as the marks of history. */
 const MARKS_KEPT = 128
-/** A member that has missed more elections than this cannot tell whether histories have parted. */
-const TERMS_KEPT = 100
 
 /** The checksum of all records other than history, after the entry at `index`. */
 export interface RecordChecksumMark {
@@ -288,7 +287,8 @@ export class StateMachine {
     const { newest } = stamps
     const time = Math.max(leaderTime, this.#clock.time, newest?.time ?? 0)
     const start = this.#clock.term === term ? undefined : this.#terms.at(-1)
-    if (start?.[0] === term) this.#terms = this.#terms.with(-1, [term, start[1], leaderTime])
+    if (start?.[0] === term)
+      this.#terms = this.#terms.with(-1, [term, start[1], leaderTime, start[3]])
     this.#clock = { term, time }
     // From now on a time can name the current state, even if its revision has no time.
     if (revision <= (newest?.last ?? 0)) return
@@ -314,7 +314,7 @@ export class StateMachine {
     assert(index === this.#position.index + 1, 'entries are applied without a gap')
     assert(term >= this.#position.term, 'terms never fall along the log')
     if (term > this.#position.term) {
-      this.#terms = [...this.#terms.slice(1 - TERMS_KEPT), [term, index, 0]]
+      this.#terms = [...this.#terms.slice(1 - TERMS_KEPT), [term, index, 0, this.store.revision]]
     }
     this.#within = true
     return true

@@ -110,6 +110,7 @@ export async function startBareRaft(parts: Parts, log: BareLog): Promise<RpcServ
     log: SILENT_LOG,
     handlers: {
       store: () => 'unnamed',
+      hasParted: () => false,
       onForeign: () => {},
       introduction: () => ({ applied: 0, urls: [parts.peerUrl] }),
       isRemoved: () => false,

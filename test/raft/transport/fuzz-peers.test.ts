@@ -110,6 +110,7 @@ class Listener {
       onUndelivered: () => {},
       onRemoved: () => {},
       store: () => 'unnamed',
+      hasParted: () => false,
       onForeign: () => {},
       onAsked: async (_method, body) => body,
       onCall: async (_from, _method, body) => body,

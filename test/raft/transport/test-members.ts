@@ -44,6 +44,7 @@ export function testMember(
     log,
     handlers: {
       store: () => 'unnamed',
+      hasParted: () => false,
       onForeign: () => {},
       introduction: () => ({ urls: [], applied: 0 }),
       isRemoved: () => false,

@@ -6,6 +6,8 @@ export interface Mutant {
   /** What it does wrong: "a member that ...". */
   readonly name: string
   readonly patch: Patch
+  /** Further changes, where several guards stand against one fault. */
+  readonly also?: readonly Patch[]
   readonly world: MutantWorld
   /** One of so many seeds, from 1 on, finds it. */
   readonly seedsMax: number

@@ -17,6 +17,7 @@ import {
   sleepy,
   UNANSWERED,
 } from './worlds.ts'
+import { IDENTITY } from './identity-mutants.ts'
 import { FAILOVER } from './failover-mutants.ts'
 import { VOLUMES } from './volume-mutants.ts'
 
@@ -603,6 +604,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CONTROLLERS,
   ...FAILOVER,
   ...VOLUMES,
+  ...IDENTITY,
 ]
 
 /** Throws when there is none of that name. */

@@ -6,7 +6,8 @@ import { applyPatch } from './patch.ts'
 
 test("every mutant's patch still applies to the compiled source", (t) => {
   t.ok(MUTANTS.length >= 25, `${MUTANTS.length} mutants`)
-  for (const { name, patch } of [...MUTANTS, ...PLANTED_BUGS]) {
+  const further = MUTANTS.flatMap(({ name, also = [] }) => also.map((patch) => ({ name, patch })))
+  for (const { name, patch } of [...MUTANTS, ...further, ...PLANTED_BUGS]) {
     const source = readFileSync(`dist/src/${patch.file}.js`, 'utf8')
     t.doesNotThrow(() => applyPatch(source, patch), name)
   }

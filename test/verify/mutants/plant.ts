@@ -2,4 +2,5 @@
 import { mutantNamed } from './mutants.ts'
 import { plantPatch } from './plant-patch.ts'
 
-plantPatch(mutantNamed(process.env['MUTANT'] ?? '').patch)
+const { patch, also = [] } = mutantNamed(process.env['MUTANT'] ?? '')
+for (const each of [patch, ...also]) plantPatch(each)

@@ -39,6 +39,12 @@ async function search({ world }: Mutant, first: number, last: number): Promise<F
       if (problem !== undefined) return { seed, what: problem }
       continue
     }
+    if (world.type === 'unattended') {
+      const { runUnattendedSeed } = await import('../../../src/verify/sim/unattended/run.ts')
+      const { problem } = await runUnattendedSeed(seed)
+      if (problem !== undefined) return { seed, what: problem }
+      continue
+    }
     try {
       const { violations } = await runMemberSeed(seed, world.options)
       if (violations[0] !== undefined) return { seed, what: violations[0] }

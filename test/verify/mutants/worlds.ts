@@ -7,6 +7,7 @@ export type MutantWorld =
   | { readonly type: 'members'; readonly options: MemberSimRunOptions }
   | { readonly type: 'failover' }
   | { readonly type: 'volumes' }
+  | { readonly type: 'unattended' }
   | { readonly type: 'cluster'; readonly options: KubeSimRunOptions }
 
 export const CORES = { type: 'cores' } as const

@@ -10,7 +10,7 @@ import { judgeService } from './service-judge.ts'
 import { SimSite, type SimPlace } from './site.ts'
 import { STEPS, write, type SiteLife, type StepName } from './steps.ts'
 
-const STEPS_MAX = 10
+const STEPS_MAX = 8
 const WRITE_MS = 300
 /** Long enough for restarts, two failed elections, and a comparison of the members' data. */
 const SETTLE_MS = 12_000
@@ -21,10 +21,9 @@ const LIKELY: readonly StepName[] = [
   ...(Object.keys(STEPS) as StepName[]),
   'loseDisks',
   'loseDisks',
-  'copyDisks',
   'setDisksBack',
-  'grow',
-  'grow',
+  'setDisksBack',
+  'rejoin',
 ]
 
 /** Runs one seed. Its problem is the first rule that was broken, or an error of a member. */
@@ -46,6 +45,14 @@ async function live(world: SimWorld): Promise<readonly string[]> {
     keepWriting(life)
   }
   await world.runFor(START_MS)
+  for (const life of lives) {
+    for (let added = pick(random, [0, 0, 2]); added > 0; added--) {
+      await STEPS.grow(life)
+      await world.runFor(START_MS)
+    }
+    await STEPS.copyDisks(life)
+  }
+  await world.runFor(random.below(START_MS))
   const violations: string[] = []
   const judge = async (round: number): Promise<void> => {
     world.heal()
@@ -73,8 +80,8 @@ async function live(world: SimWorld): Promise<readonly string[]> {
 /** One site, or two that share a backup place, and often their flags too. */
 function drawSites(world: SimWorld, random: Random, copies: CopyJudge): readonly SiteLife[] {
   const place: SimPlace = { files: new Map(), isReachable: true }
-  const names = chance(random, 0.25) ? ['a', 'b'] : ['a']
-  const hasBackups = names.length > 1 || chance(random, 0.5)
+  const names = chance(random, 0.15) ? ['a', 'b'] : ['a']
+  const hasBackups = names.length > 1 || chance(random, 0.3)
   const founders = pick(random, names.length > 1 ? [1, 1, 3] : [1, 1, 2, 3, 3, 3, 3, 5])
   copies.places.push(place)
   // Otherwise the later of two stores with the same flags would not be founded.

@@ -1,7 +1,7 @@
 import type { Random } from '../../../base/index.ts'
 import type { MemoryDiskImage } from '../../../member/disk/memory/index.ts'
 import type { MembershipRequest, RunningMember } from '../../../member/index.ts'
-import { between, chance, pick, shuffled } from '../draw.ts'
+import { between, pick, shuffled } from '../draw.ts'
 import type { SimWorld } from '../world.ts'
 import type { CopyJudge } from './copy-judge.ts'
 import { peerUrl, type SimMachine, type SimSite } from './site.ts'
@@ -21,32 +21,22 @@ export interface SiteLife {
 
 /** The things that happen to a site while no operator watches. */
 export const STEPS = {
-  restart: (life) => restart(life, someOf(life), () => {}),
-  powerCut: (life) => restart(life, life.site.machines, () => {}),
+  restart: (life) => restart(life, someOf(life)),
+  powerCut: (life) => restart(life, life.site.machines),
   loseDisks: (life) => {
     life.isUnharmed = false
     const lost = someOf(life)
-    return restart(life, stoppedWith(life, lost), () => {
-      for (const { process } of lost) process.disk.replace()
-    })
+    return replaceDisks(life, lost, () => undefined)
   },
   copyDisks: async (life) => {
-    for (const machine of someOf(life)) life.images.set(machine, machine.process.disk.image())
+    for (const machine of life.site.machines) life.images.set(machine, machine.process.disk.image())
   },
   setDisksBack: (life) => {
     const chosen = someOf(life).filter((machine) => life.images.has(machine))
     life.isUnharmed &&= chosen.length === 0
-    return restart(life, stoppedWith(life, chosen), () => {
-      for (const machine of chosen) machine.process.disk.replace(life.images.get(machine))
-    })
+    return replaceDisks(life, chosen, (machine) => life.images.get(machine))
   },
-  partition: async (life) => {
-    const { random, site, world } = life
-    const some = someOf(life)
-    const groups = [some, site.machines.filter((machine) => !some.includes(machine))]
-    world.partition(groups.map((group) => group.map(({ process }) => process.name)))
-    world.clock.after(between(random, 1_000, 10_000), () => world.heal())
-  },
+  partition: async (life) => cutOff(life, someOf(life)),
   hidePlace: async ({ random, site, world }) => {
     const { place } = site.options
     place.isReachable = false
@@ -55,6 +45,7 @@ export const STEPS = {
   grow: async (life) => {
     const { site } = life
     if (site.machines.length >= MACHINES_MAX) return
+    life.isUnharmed = false
     const name = `m${site.machines.length + 1}`
     const request = { type: 'add', peerURLs: [peerUrl(name)], isLearner: false } as const
     const names = site.machines.map((machine) => machine.name)
@@ -93,14 +84,10 @@ export function write(life: SiteLife, mark: string, onAcknowledged: () => void):
     .listen({ onValue: onAcknowledged, onError() {} })
 }
 
-/** Stops machines, changes their disks, and starts them in any order, at times far apart. */
-async function restart(
-  { copies, random, site, world }: SiteLife,
-  machines: readonly SimMachine[],
-  meanwhile: () => void,
-): Promise<void> {
+/** Stops machines, and starts them in any order, at times far apart. */
+async function restart(life: SiteLife, machines: readonly SimMachine[]): Promise<void> {
+  const { random, site, world } = life
   for (const machine of machines) site.turnOff(machine)
-  copies.around(meanwhile)
   const gapMs = pick(random, [10, 1_000, 8_000])
   for (const machine of shuffled(random, machines)) {
     await world.runFor(random.below(gapMs))
@@ -108,13 +95,37 @@ async function restart(
   }
 }
 
-/** A disk is lost while the other members run, or while they are down too. */
-function stoppedWith({ random, site }: SiteLife, machines: readonly SimMachine[]) {
-  return chance(random, 0.5) ? machines : site.machines
+/** The other machines meanwhile run, are cut off, restart too, or start much later. */
+async function replaceDisks(
+  life: SiteLife,
+  machines: readonly SimMachine[],
+  imageOf: (machine: SimMachine) => MemoryDiskImage | undefined,
+): Promise<void> {
+  const { copies, random, site, world } = life
+  const others = site.machines.filter((machine) => !machines.includes(machine))
+  const fate = pick(random, ['run', 'cutOff', 'restart', 'later'] as const)
+  const stopped = fate === 'run' || fate === 'cutOff' ? machines : site.machines
+  for (const machine of stopped) site.turnOff(machine)
+  copies.around(() => {
+    for (const machine of machines) machine.process.disk.replace(imageOf(machine))
+  })
+  if (fate === 'cutOff') cutOff(life, machines)
+  if (fate !== 'later') return restart(life, stopped)
+  await restart(life, machines)
+  await world.runFor(between(random, 2_000, 10_000))
+  await restart(life, others)
+}
+
+function cutOff({ random, site, world }: SiteLife, some: readonly SimMachine[]): void {
+  const groups = [some, site.machines.filter((machine) => !some.includes(machine))]
+  world.partition(groups.map((group) => group.map(({ process }) => process.name)))
+  world.clock.after(between(random, 1_000, 10_000), () => world.heal())
 }
 
 function someOf({ random, site }: SiteLife): readonly SimMachine[] {
-  return shuffled(random, site.machines).slice(0, between(random, 1, site.machines.length))
+  // Members that began together often share a disk's fate.
+  const machines = random.below(3) === 0 ? site.machines : shuffled(random, site.machines)
+  return machines.slice(0, between(random, 1, Math.max(machines.length - random.below(2), 1)))
 }
 
 function anyMember({ random, site }: SiteLife): RunningMember | undefined {

@@ -1,0 +1,70 @@
+import type { Mutant } from './mutant.ts'
+import type { Patch } from './patch.ts'
+
+/** Makes a function return a constant. `head` is its first line in the compiled source. */
+function returns(file: string, head: string, value: string): Patch {
+  return { file, find: `${head} {`, instead: `${head} { return ${value};` }
+}
+
+const SAME_STORE = returns('raft/transport/store-tag', 'function isSameStore(one, other)', 'true')
+const ONE_HISTORY = returns('base/lineage/term-history', 'function haveParted(one, other)', 'false')
+const LEADER_HAS_ALL = returns('member/membership/store-guard', 'hasParted(theirs)', 'false')
+const NONE_LOST = returns(
+  'base/lineage/term-history',
+  'function mayBeLost({ time, revision }, terms)',
+  'false',
+)
+const NOTHING_ASIDE = returns(
+  'member/repair/rebuild-member',
+  'function setAsideIfOther(deps, identity, next, fault)',
+  'undefined',
+)
+const NO_CALLERS: Patch = {
+  file: 'member/lifecycle/bootstrap',
+  find: 'listenPeerUrls.length === 0 || foundingListenMs === 0',
+  instead: 'true',
+}
+const NO_OLDER_BACKUPS = returns(
+  'backup/archive/stores',
+  'function describeOlderBackups(place, clusterId)',
+  'undefined',
+)
+const BACKUPS_BY_CLUSTER: Patch = {
+  file: 'backup/owner',
+  find: 'identity: member.storeIdentity',
+  instead: 'identity: undefined',
+}
+
+function mutant(name: string, seedsMax: number, patch: Patch, ...also: Patch[]): Mutant {
+  return { name, patch, also, world: { type: 'unattended' }, seedsMax }
+}
+
+/** Members that know a store only by its cluster id. */
+export const IDENTITY: readonly Mutant[] = [
+  mutant(
+    'takes the data of any store with its cluster id',
+    100,
+    SAME_STORE,
+    ONE_HISTORY,
+    LEADER_HAS_ALL,
+    NOTHING_ASIDE,
+  ),
+  mutant(
+    'founds a store beside one that has grown',
+    100,
+    NO_CALLERS,
+    SAME_STORE,
+    ONE_HISTORY,
+    LEADER_HAS_ALL,
+  ),
+  mutant('takes backups with its cluster id for its own', 100, BACKUPS_BY_CLUSTER),
+  mutant(
+    'starts empty and prunes the old backups',
+    100,
+    NO_OLDER_BACKUPS,
+    BACKUPS_BY_CLUSTER,
+    NONE_LOST,
+  ),
+  mutant('follows a majority whose disks were set back', 100, ONE_HISTORY, LEADER_HAS_ALL),
+  mutant('prunes the backups from before its disk was set back', 300, NONE_LOST),
+]
