@@ -6,7 +6,8 @@ import { KeelsonError } from '../base/index.ts'
  * - `dataDirInUse`: another member, in this process or in another, has the data directory.
  * - `badDataDir`: the directory cannot be created, or holds data that this member cannot use.
  * - `addressInUse`: the port of a peer URL or of a client URL is taken.
- * - `cannotJoin`: the running cluster does not answer, or does not expect this member.
+ * - `cannotJoin`: the running cluster does not answer or does not expect this member, or this
+ *   member would be a second store beside it or beside its backups.
  * - `canceled`: the signal aborted during the start.
  * - `removed`: the cluster has removed this member. Its data directory is of no further use.
  * - `failed`: any other fault, such as a broken disk.

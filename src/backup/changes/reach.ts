@@ -1,10 +1,10 @@
 // Where the snapshots of a place begin, and how far their chains reach.
-import { anyLoss, backupsAmong, backupsOf, listBackups } from '../archive/index.ts'
+import { anyLoss, backupsAmong, backupsOf, listBackups, owns } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupStorage } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import { hasChanges, listChain, type ListedChain } from './chain-list.ts'
 import { readChainStart } from './chain-start.ts'
-import { chainedSnapshots, hasChain } from './names.ts'
+import { chainedSnapshots } from './names.ts'
 import { comparePositions, compareToPoint } from './position.ts'
 import type { BackupPoint, NamedPosition } from './position.ts'
 

@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads'
-import { assert, errorText, UsageError } from '../../base/index.ts'
+import { assert, UsageError } from '../../base/index.ts'
 import { superviseMember, type MemberStopRequest } from '../../run/member/supervise-member.ts'
 import { LiveSettingValue } from '../../run/supervisor/index.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from '../messages.ts'
@@ -8,6 +8,7 @@ import { lockDataDir } from './data-dir-lock.ts'
 import { embedCodeOf } from './error-code.ts'
 import { untilNoFileRequests } from './file-requests.ts'
 import { forwardedLog } from './forwarded-log.ts'
+import { embedTextOf } from './join-advice.ts'
 import { ProgramConnections } from './program-connections.ts'
 
 /** Runs the member that `workerData` describes, and ends the thread when it has stopped. */
@@ -19,13 +20,15 @@ export async function runEmbeddedMember(): Promise<never> {
     if (request.type === 'connect') connections.accept(request.port)
     else stopping.resolve({ signal: undefined })
   })
+  const setup = workerData as MemberThreadSetup
   try {
-    await runUntil(stopping.promise, workerData as MemberThreadSetup, connections)
+    await runUntil(stopping.promise, setup, connections)
   } catch (error) {
     const code = embedCodeOf(error)
     // The causes of the other codes would only repeat the message.
     const options = code === 'failed' ? { cause: error } : {}
-    report({ type: 'failed', code, message: errorText(error), options })
+    const peerUrls = setup.given['initial-advertise-peer-urls']?.join().split(',') ?? []
+    report({ type: 'failed', code, message: embedTextOf(error, peerUrls), options })
   }
   await untilNoFileRequests()
   // In a worker this ends only the thread, with whatever an unfinished start has left open.

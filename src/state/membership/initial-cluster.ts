@@ -128,7 +128,8 @@ export function startedBefore({ ID, peerURLs }: Member): InitialClusterError {
   return new InitialClusterError(
     'startedBefore',
     `member ${id} at ${peerURLs.join(',')} has run before, but its data is not here: restore ` +
-      `its directory, or start it again after keelson member rejoin ${id}`,
+      `its directory, or start it again after keelson member rejoin ${id}; if the other ` +
+      'members have no quorum for that, stop them and use keelson recover',
   )
 }
 
