@@ -25,6 +25,11 @@ export const LIMITS = {
   sliceMs: 5,
   /** The state is flushed at least this often while it changes. */
   flushMs: 100,
+  /**
+   * The state is synced once it has not changed for this long. The log records a commit only with
+   * the next entry, so after a power cut nothing else would show that the last writes count.
+   */
+  quietSyncMs: 500,
   /** The request timeout is this plus two election timeouts, as in etcd. */
   requestMs: 5_000,
   /**

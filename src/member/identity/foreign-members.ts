@@ -23,11 +23,13 @@ export class ForeignMembers {
     this.#deps = deps
   }
 
-  /** `isPeer` says whether a member has since been accepted, which ends its report at once. */
-  list(isPeer: (id: bigint, since: number) => boolean = () => false): readonly ForeignMember[] {
+  /** `isGone` says whether a peer has since answered in a member's place, which ends its report. */
+  list(
+    isGone: (member: ForeignMember, since: number) => boolean = () => false,
+  ): readonly ForeignMember[] {
     const now = this.#deps.clock.now()
-    for (const [id, { at }] of this.#met) {
-      if (now - at > REMEMBERED_MS || isPeer(id, at)) this.#met.delete(id)
+    for (const [id, { at, member }] of this.#met) {
+      if (now - at > REMEMBERED_MS || isGone(member, at)) this.#met.delete(id)
     }
     return Array.from(this.#met.values(), ({ member }) => member)
   }

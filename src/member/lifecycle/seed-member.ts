@@ -51,11 +51,12 @@ export async function seedMember<Result>(
   const logStore = await disk.open('log')
   try {
     const { result, meta } = await fillState(disk, seed, source)
-    const snapshot = source.update === undefined ? meta : await updateState(disk, source)
+    const updated = source.update && (await updateState(disk, source))
+    const snapshot = updated?.meta ?? meta
     const log = await openRaftLog(logStore, { path: 'log', snapshot: () => undefined })
     const hardState = { term: snapshot.term, vote: NOBODY, commit: snapshot.index }
     await log.append([{ entries: [], hardState, snapshot, replies: [] }])
-    await writeIdentity(disk, seed.identity)
+    await writeIdentity(disk, updated ? partedAt(seed.identity, updated.revision) : seed.identity)
     return result
   } finally {
     await logStore.close()
@@ -85,14 +86,21 @@ async function fillState<Result>(
 async function updateState(
   disk: MemberDataDisk,
   source: MemberSeedSource<unknown>,
-): Promise<SnapshotMeta> {
+): Promise<{ readonly meta: SnapshotMeta; readonly revision: number }> {
   // The entries were committed and answered elsewhere, so no limit of Keelson's may refuse them.
   const state = await loadState(disk, FIRST_STATE, 0, [], { txnKeysMax: Infinity })
   try {
     await source.update?.(state)
     await state.backend.flush(true)
-    return stateMeta(state)
+    return { meta: stateMeta(state), revision: state.machine.store.revision }
   } finally {
     await state.backend.close()
   }
+}
+
+/** The entries of an update are the parent's too, so the two stores part only after them. */
+function partedAt(identity: DataDirIdentity, revision: number): DataDirIdentity {
+  const { store } = identity
+  const ancestors = store?.ancestors.map((one, at) => (at === 0 ? { ...one, revision } : one)) ?? []
+  return { ...identity, store: store && { ...store, ancestors } }
 }

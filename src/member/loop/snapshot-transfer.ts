@@ -111,6 +111,11 @@ export class RaftSnapshotTransfer {
   async receive(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const free = this.#receiving === undefined && this.#received === undefined
     if (!free || this.#stopped) throw busy()
+    // Only applied entries can be compared with the snapshot's history.
+    const { machine, raftLog } = this.#storage
+    if (machine.appliedIndex < raftLog.hardState().commit) {
+      throw new SnapshotRefused('busy', 'this member is still applying its own log')
+    }
     this.#receiving = this.#take(message, chunks).finally(() => {
       this.#receiving = undefined
     })

@@ -2,7 +2,7 @@ import { errorText, haveParted, sleep, ThrottledLog } from '../../base/index.ts'
 import type { StoreIdentity, TermHistory, TermStart } from '../../base/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
 import type { ForeignMember } from '../../raft/transport/index.ts'
-import { hasRun } from '../../state/membership/index.ts'
+import { hasRun, isSamePlace } from '../../state/membership/index.ts'
 import type { MemberContext } from '../context.ts'
 import { markDisplaced } from '../identity/displaced-marker.ts'
 import { ForeignMembers } from '../identity/foreign-members.ts'
@@ -42,10 +42,9 @@ export class StoreGuard {
 
   /** See `MemberStatus.foreign`. */
   foreign(): readonly ForeignMember[] {
-    return this.#foreign.list((id, since) =>
-      this.#context.transport.peers().some((peer) => {
-        return peer.id === id && (peer.lastActivity ?? -Infinity) > since
-      }),
+    const peers = this.#context.transport.peers()
+    return this.#foreign.list(({ urls }, since) =>
+      peers.some((peer) => (peer.lastActivity ?? 0) > since && isSamePlace(peer.urls, urls)),
     )
   }
 

@@ -66,6 +66,7 @@ export class StorageHousekeeper {
   readonly #scrubber: DiskScrubber
   readonly #cut: CutLogRepairTracker
   #flushTimer: Timer | undefined
+  #quietTimer: Timer | undefined
   #work: Promise<void> = Promise.resolve()
   #flushingSoon = false
   #truncating = false
@@ -174,6 +175,7 @@ export class StorageHousekeeper {
     this.#stopped = true
     this.#scrubber.halt()
     this.#flushTimer?.cancel()
+    this.#quietTimer?.cancel()
   }
 
   /** Halts, and resolves when the work in progress has finished. */
@@ -232,9 +234,12 @@ export class StorageHousekeeper {
     const { backend } = this.#storage.state
     if (backend.pendingBytes >= FLUSH_BYTES && !backend.flushing) return this.#flushSoon()
     if (this.#flushTimer !== undefined || this.#stopped) return
-    this.#flushTimer = this.#deps.clock.after(LIMITS.flushMs, () => {
+    const { clock } = this.#deps
+    this.#quietTimer?.cancel()
+    this.#flushTimer = clock.after(LIMITS.flushMs, () => {
       this.#flushTimer = undefined
       this.#flush()
+      this.#quietTimer = clock.after(LIMITS.quietSyncMs, () => this.syncSoon())
     })
   }
 
