@@ -58,8 +58,18 @@ export function endpointFaults(
   const silent = reports.flatMap(({ endpoint, status }) => (status === undefined ? endpoint : []))
   const faults = silent.length > 0 ? [`${silent.join(', ')} did not answer: is the member up?`] : []
   const statuses = reports.flatMap(({ status }) => status ?? [])
-  const isSplit = statuses.some(({ errors }) => errors.some((one) => one.startsWith(TWO_STORES)))
-  if (isSplit) return [...faults, `${TWO_STORES}: ${KEEP_ONE_STORE}`]
+  const isSplit = statuses.some(({ clusterId, errors, store }) => {
+    const isOther = (other: MemberStatus): boolean =>
+      other.clusterId === clusterId && other.store !== undefined && other.store.id !== store?.id
+    return errors.some((one) => one.startsWith(TWO_STORES)) || (store && statuses.some(isOther))
+  })
+  if (isSplit) {
+    const sides = reports.flatMap(({ endpoint, status }) => {
+      if (status?.store === undefined) return []
+      return `${endpoint} belongs to store ${status.store.id}, at revision ${status.revision}`
+    })
+    return [...faults, ...sides, `${TWO_STORES}: ${KEEP_ONE_STORE}`]
+  }
   for (const { endpoint, status } of reports) {
     if (status?.errors.length) faults.push(`${endpoint} reports ${status.errors.join(', ')}`)
   }

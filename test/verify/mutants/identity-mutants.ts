@@ -35,36 +35,24 @@ const BACKUPS_BY_CLUSTER: Patch = {
   instead: 'identity: undefined',
 }
 
-function mutant(name: string, seedsMax: number, patch: Patch, ...also: Patch[]): Mutant {
-  return { name, patch, also, world: { type: 'unattended' }, seedsMax }
+function mutant(name: string, breaks: RegExp, patch: Patch, ...also: Patch[]): Mutant {
+  return { name, patch, also, breaks, world: { type: 'unattended' }, seedsMax: 300 }
 }
+
+const BLIND = [SAME_STORE, ONE_HISTORY, LEADER_HAS_ALL] as const
 
 /** Members that know a store only by its cluster id. */
 export const IDENTITY: readonly Mutant[] = [
-  mutant(
-    'takes the data of any store with its cluster id',
-    100,
-    SAME_STORE,
-    ONE_HISTORY,
-    LEADER_HAS_ALL,
-    NOTHING_ASIDE,
-  ),
-  mutant(
-    'founds a store beside one that has grown',
-    100,
-    NO_CALLERS,
-    SAME_STORE,
-    ONE_HISTORY,
-    LEADER_HAS_ALL,
-  ),
-  mutant('takes backups with its cluster id for its own', 100, BACKUPS_BY_CLUSTER),
+  mutant('repairs itself from any store with its cluster id', /last copy/, NOTHING_ASIDE, ...BLIND),
+  mutant('founds a store beside one that has grown', /serve two stores/, NO_CALLERS, ...BLIND),
+  mutant('takes backups with its cluster id for its own', /would rewind/, BACKUPS_BY_CLUSTER),
   mutant(
     'starts empty and prunes the old backups',
-    100,
+    /last copy/,
     NO_OLDER_BACKUPS,
     BACKUPS_BY_CLUSTER,
     NONE_LOST,
   ),
-  mutant('follows a majority whose disks were set back', 100, ONE_HISTORY, LEADER_HAS_ALL),
-  mutant('prunes the backups from before its disk was set back', 300, NONE_LOST),
+  mutant('follows a majority whose disks were set back', /last copy/, ONE_HISTORY, LEADER_HAS_ALL),
+  mutant('prunes the backups from before its disk was set back', /last copy/, NONE_LOST),
 ]

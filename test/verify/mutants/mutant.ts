@@ -9,6 +9,8 @@ export interface Mutant {
   /** Further changes, where several guards stand against one fault. */
   readonly also?: readonly Patch[]
   readonly world: MutantWorld
+  /** Other findings do not count, if the variant breaks several rules. */
+  readonly breaks?: RegExp
   /** One of so many seeds, from 1 on, finds it. */
   readonly seedsMax: number
 }

@@ -14,7 +14,11 @@ const mutant = mutantNamed(process.env['MUTANT'] ?? '')
 const [from = 1, to = mutant.seedsMax] = process.argv.slice(2).map(Number)
 process.stdout.write(`${JSON.stringify(await search(mutant, from, to))}\n`)
 
-async function search({ world }: Mutant, first: number, last: number): Promise<Finding> {
+async function search(
+  { world, breaks = /./ }: Mutant,
+  first: number,
+  last: number,
+): Promise<Finding> {
   for (let seed = first; seed <= last; seed++) {
     if (world.type === 'cores') {
       const result = runRaftSeed(seed, { profile: world.profile })
@@ -42,7 +46,7 @@ async function search({ world }: Mutant, first: number, last: number): Promise<F
     if (world.type === 'unattended') {
       const { runUnattendedSeed } = await import('../../../src/verify/sim/unattended/run.ts')
       const { problem } = await runUnattendedSeed(seed)
-      if (problem !== undefined) return { seed, what: problem }
+      if (problem !== undefined && breaks.test(problem)) return { seed, what: problem }
       continue
     }
     try {

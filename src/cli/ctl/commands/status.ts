@@ -49,7 +49,7 @@ export const statusCommand = command('status', {
     'Shows the status of each endpoint, including unresponsive ones, and why the store is slow',
   flags: CLUSTER,
   run: async ({ flags, given, ctl }) => {
-    const endpoints = await clusterEndpoints(ctl, flags.cluster)
+    const endpoints = await clusterEndpoints(ctl, flags.cluster, false)
     const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
     const rows = reports.map((report) => reportRow(report, ctl.io.colors))
     const [metrics, findings] = await Promise.all([
@@ -78,7 +78,7 @@ export const statusCommand = command('status', {
     const faults = endpointFaults(reports)
     if (faults.length === 0) return
     const cause = new AggregateError(silent.map((report) => report.cause))
-    throw new CtlError('failed', printable(faults.join('; ')), { cause })
+    throw new CtlError('failed', faults.map((fault) => printable(fault)).join('\n'), { cause })
   },
 })
 
@@ -159,8 +159,9 @@ export function reportJson({ endpoint, status, error }: EndpointStatusReport): G
   const { memberId, clusterId, leader } = status
   const ids = { memberId, clusterId, leader }
   const texts = Object.entries(ids).map(([name, id]) => [name, id.toString(16).padStart(16, '0')])
-  const { store: _, ...figures } = status
-  return { endpoint, ...figures, ...(Object.fromEntries(texts) as GoJsonObject) }
+  const ancestors = status.store?.ancestors.map((ancestor) => ({ ...ancestor })) ?? []
+  const store = status.store && { ...status.store, ancestors }
+  return { endpoint, ...status, store, ...(Object.fromEntries(texts) as GoJsonObject) }
 }
 
 function reportRow({ endpoint, status }: EndpointStatusReport, colors: boolean): CtlOutputLine[] {
