@@ -19,7 +19,7 @@ test('a snapshot that is cancelled before its first byte stops reading the state
     },
     close: async () => void (isClosed = true),
   }
-  const member = { pinState: async () => pinned } as unknown as Member
+  const member = { identity: { clusterId: 1n }, pinState: async () => pinned } as unknown as Member
   const call = {
     signal: caller.signal,
     get aborted() {

@@ -4045,46 +4045,6 @@ function readCopiedAuth(
   return message
 }
 
-function readPastIdentityRequest(
-  reader: WireReader,
-  message: types.PastIdentityRequest,
-  end: number,
-): types.PastIdentityRequest {
-  const outerEnd = reader.enter(end)
-  while (reader.at < end) {
-    reader.skip(reader.tag())
-  }
-  reader.leave(outerEnd)
-  return message
-}
-
-function readPastIdentityResponse(
-  reader: WireReader,
-  message: Draft<types.PastIdentityResponse>,
-  end: number,
-): types.PastIdentityResponse {
-  const outerEnd = reader.enter(end)
-  while (reader.at < end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 10:
-        message.header = readResponseHeader(
-          reader,
-          message.header ?? newResponseHeader(),
-          reader.lengthEnd(),
-        )
-        break
-      case 18:
-        message.identity = reader.text()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  reader.leave(outerEnd)
-  return message
-}
-
 function readStampsRequest(
   reader: WireReader,
   message: Draft<types.StampsRequest>,
@@ -5606,8 +5566,6 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'keelson.move.CopiedLeases': readCopiedLeases,
   'keelson.move.CopiedLease': readCopiedLease,
   'keelson.move.CopiedAuth': readCopiedAuth,
-  'keelson.past.PastIdentityRequest': readPastIdentityRequest,
-  'keelson.past.PastIdentityResponse': readPastIdentityResponse,
   'keelson.past.StampsRequest': readStampsRequest,
   'keelson.past.KeyWrite': readKeyWrite,
   'keelson.past.StampsResponse': readStampsResponse,

@@ -4857,47 +4857,6 @@ function writeCopiedAuth(message: EncodableMessage<types.CopiedAuth>, writer: Wi
   }
 }
 
-function sizePastIdentityRequest(message: object, _writer: WireWriter): number {
-  if (message instanceof EncodedMessage) return message.end - message.start
-  return 0
-}
-
-function writePastIdentityRequest(message: object, writer: WireWriter): void {
-  if (message instanceof EncodedMessage) writer.encoded(message)
-}
-
-function sizePastIdentityResponse(
-  message: EncodableMessage<types.PastIdentityResponse>,
-  writer: WireWriter,
-): number {
-  if (message instanceof EncodedMessage) return message.end - message.start
-  let size = 0
-  if (message.header !== undefined) {
-    size += 1 + writer.leave(writer.enter(), sizeResponseHeader(message.header, writer))
-  }
-  if (message.identity !== undefined && message.identity.length > 0) {
-    size += 1 + lengthSize(textSize(message.identity))
-  }
-  return size
-}
-
-function writePastIdentityResponse(
-  message: EncodableMessage<types.PastIdentityResponse>,
-  writer: WireWriter,
-): void {
-  if (message instanceof EncodedMessage) {
-    writer.encoded(message)
-    return
-  }
-  if (message.header !== undefined) {
-    writer.tag(10).length()
-    writeResponseHeader(message.header, writer)
-  }
-  if (message.identity !== undefined && message.identity.length > 0) {
-    writer.tag(18).text(message.identity)
-  }
-}
-
 function sizeStampsRequest(
   message: EncodableMessage<types.StampsRequest>,
   writer: WireWriter,
@@ -6962,14 +6921,6 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
   'keelson.move.CopiedLeases': { size: sizeCopiedLeases, write: writeCopiedLeases },
   'keelson.move.CopiedLease': { size: sizeCopiedLease, write: writeCopiedLease },
   'keelson.move.CopiedAuth': { size: sizeCopiedAuth, write: writeCopiedAuth },
-  'keelson.past.PastIdentityRequest': {
-    size: sizePastIdentityRequest,
-    write: writePastIdentityRequest,
-  },
-  'keelson.past.PastIdentityResponse': {
-    size: sizePastIdentityResponse,
-    write: writePastIdentityResponse,
-  },
   'keelson.past.StampsRequest': { size: sizeStampsRequest, write: writeStampsRequest },
   'keelson.past.KeyWrite': { size: sizeKeyWrite, write: writeKeyWrite },
   'keelson.past.StampsResponse': { size: sizeStampsResponse, write: writeStampsResponse },

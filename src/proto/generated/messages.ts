@@ -1161,16 +1161,6 @@ export interface CopiedAuth {
   readonly roles: readonly Role[]
 }
 
-/** Message keelson.past.PastIdentityRequest. */
-export interface PastIdentityRequest {}
-
-/** Message keelson.past.PastIdentityResponse. */
-export interface PastIdentityResponse {
-  readonly header: ResponseHeader | undefined
-  /** The store's id, origin and ancestors as JSON, as its backups have them. Empty without any. */
-  readonly identity: string
-}
-
 /** At most 10,000 writes. */
 export interface StampsRequest {
   readonly writes: readonly KeyWrite[]
@@ -1673,8 +1663,6 @@ export interface MessageTypes {
   readonly 'keelson.move.CopiedLeases': CopiedLeases
   readonly 'keelson.move.CopiedLease': CopiedLease
   readonly 'keelson.move.CopiedAuth': CopiedAuth
-  readonly 'keelson.past.PastIdentityRequest': PastIdentityRequest
-  readonly 'keelson.past.PastIdentityResponse': PastIdentityResponse
   readonly 'keelson.past.StampsRequest': StampsRequest
   readonly 'keelson.past.KeyWrite': KeyWrite
   readonly 'keelson.past.StampsResponse': StampsResponse
@@ -2374,11 +2362,6 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     users: noItems,
     roles: noItems,
   }),
-  'keelson.past.PastIdentityRequest': () => ({}),
-  'keelson.past.PastIdentityResponse': () => ({
-    header: undefined,
-    identity: '',
-  }),
   'keelson.past.StampsRequest': () => ({
     writes: noItems,
   }),
@@ -2922,12 +2905,6 @@ export interface Services {
     readonly RevisionAt: {
       readonly request: RevisionAtRequest
       readonly response: RevisionAtResponse
-      readonly requestStream: false
-      readonly responseStream: false
-    }
-    readonly Identity: {
-      readonly request: PastIdentityRequest
-      readonly response: PastIdentityResponse
       readonly requestStream: false
       readonly responseStream: false
     }

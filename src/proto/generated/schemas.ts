@@ -748,11 +748,6 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     fieldSchema(3, 'users', 'repeated', 'message', { message: 'authpb.User' }),
     fieldSchema(4, 'roles', 'repeated', 'message', { message: 'authpb.Role' }),
   ],
-  'keelson.past.PastIdentityRequest': () => [],
-  'keelson.past.PastIdentityResponse': () => [
-    fieldSchema(1, 'header', 'presence', 'message', { message: 'etcdserverpb.ResponseHeader' }),
-    fieldSchema(2, 'identity', 'single', 'string'),
-  ],
   'keelson.past.StampsRequest': () => [
     fieldSchema(1, 'writes', 'repeated', 'message', { message: 'keelson.past.KeyWrite' }),
   ],
@@ -1373,14 +1368,6 @@ export const methodSchemas: readonly MethodSchema[] = [
     name: 'RevisionAt',
     request: 'keelson.past.RevisionAtRequest',
     response: 'keelson.past.RevisionAtResponse',
-    requestStream: false,
-    responseStream: false,
-  },
-  {
-    service: 'keelson.past.Past',
-    name: 'Identity',
-    request: 'keelson.past.PastIdentityRequest',
-    response: 'keelson.past.PastIdentityResponse',
     requestStream: false,
     responseStream: false,
   },

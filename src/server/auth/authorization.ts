@@ -40,7 +40,6 @@ const RULES: Readonly<
   '/etcdserverpb.Auth/RoleGet': 'keys',
   '/keelson.past.Past/Stamps': 'login',
   '/keelson.past.Past/RevisionAt': 'login',
-  '/keelson.past.Past/Identity': 'login',
   '/keelson.load.Load/Report': 'login',
   '/grpc.health.v1.Health/Check': 'open',
   '/grpc.health.v1.Health/List': 'open',

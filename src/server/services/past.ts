@@ -46,12 +46,6 @@ export function createPastService(
         backups: isRoot(member, call) ? backupPlace?.() : undefined,
       }
     },
-
-    Identity: async () => {
-      const { storeIdentity } = member
-      const identity = storeIdentity === undefined ? '' : JSON.stringify(storeIdentity)
-      return { header: headerOf(member, member.store.revision), identity }
-    },
   }
 }
 
