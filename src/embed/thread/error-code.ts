@@ -4,7 +4,14 @@ import { DataDirError } from '../../member/index.ts'
 import { InitialClusterError, MembershipError } from '../../state/membership/index.ts'
 import { EmbedError, type EmbedErrorCode } from '../error.ts'
 
-const REFUSALS: readonly InitialClusterError['code'][] = ['unreachable', 'notAdded', 'startedBefore', 'addedAgain', 'otherCluster', 'olderBackups']
+const REFUSALS: readonly InitialClusterError['code'][] = [
+  'unreachable',
+  'notAdded',
+  'startedBefore',
+  'addedAgain',
+  'otherCluster',
+  'olderBackups',
+]
 
 /** The code under which the program gets an error of the member. */
 export function embedCodeOf(error: unknown): EmbedErrorCode {
@@ -13,7 +20,8 @@ export function embedCodeOf(error: unknown): EmbedErrorCode {
   if (error instanceof InitialClusterError) {
     return REFUSALS.includes(error.code) ? 'cannotJoin' : 'badOption'
   }
-  if (error instanceof DataDirError) return error.code === 'otherStore' ? 'cannotJoin' : 'badDataDir'
+  if (error instanceof DataDirError)
+    return error.code === 'otherStore' ? 'cannotJoin' : 'badDataDir'
   if (error instanceof AdoptionError) return error.code === 'inUse' ? 'dataDirInUse' : 'badDataDir'
   if (error instanceof DiskError && error.code === 'locked') return 'dataDirInUse'
   if (error instanceof DiskError && error.code === 'damaged') return 'badDataDir'

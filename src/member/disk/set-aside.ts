@@ -51,8 +51,9 @@ export async function copyMember(
     await log.append([{ entries: [], hardState, snapshot, replies: [] }])
     const hasMore =
       !isAheadOfLog(state.machine, raftLog) && raftLog.firstIndex() <= snapshot.index + 1
-    for (let index = snapshot.index + 1; hasMore && index <= raftLog.lastIndex();) {
-      const entries = raftLog.entries(index, raftLog.lastIndex() + 1, BATCH_BYTES)
+    const end = hasMore ? raftLog.lastIndex() + 1 : 0
+    for (let index = snapshot.index + 1; index < end;) {
+      const entries = raftLog.entries(index, end, BATCH_BYTES)
       await log.append([{ entries, hardState: undefined, snapshot: undefined, replies: [] }])
       index += entries.length
     }

@@ -287,8 +287,9 @@ export class StateMachine {
     const { newest } = stamps
     const time = Math.max(leaderTime, this.#clock.time, newest?.time ?? 0)
     const start = this.#clock.term === term ? undefined : this.#terms.at(-1)
-    if (start?.[0] === term)
-      this.#terms = this.#terms.with(-1, [term, start[1], leaderTime, start[3]])
+    if (start?.[0] === term) {
+      this.#terms = [...this.#terms.slice(0, -1), [term, start[1], leaderTime, start[3]]]
+    }
     this.#clock = { term, time }
     // From now on a time can name the current state, even if its revision has no time.
     if (revision <= (newest?.last ?? 0)) return
