@@ -142,7 +142,7 @@ groups:
           keelson_other_store_members{job="keelson-store"} > 0
         labels: { severity: critical }
         annotations:
-          summary: Member {{ $labels.instance }} has met another store with its cluster ID.
+          summary: Member {{ $labels.instance }} has met another store that claims it.
           action: >-
             Neither store changes the other. Compare them with `keelson status`, and choose one. If it
             has no leader, stop all members and run `keelson recover --apply` on its data. If it has

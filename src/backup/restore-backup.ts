@@ -62,7 +62,10 @@ export async function restoreBackup(
       await syncFolder(dataDir)
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
-      const content = { hash: contentId(sum, bumpRevision), lineage: lineageAfter(backup) }
+      const content = {
+        hash: contentId(sum, bumpRevision),
+        lineage: lineageAfter(backup, bumpRevision),
+      }
       const dns = { clock: realClock, log: SILENT_LOG, lookup: hostAddressesOf }
       const restored = await restoreMember(
         disk,
@@ -97,11 +100,14 @@ export async function refuseHalfRestored(dataDir: string): Promise<void> {
   throw new BackupError('unfinished', `${text}, or remove the directory`)
 }
 
-/** It follows from the file's bytes alone, so all members that restore the file agree on it. */
-function lineageAfter(backup: EtcdDatabaseReader): StoreLineage {
+/**
+ * It follows from the file and the bump alone, so all members that restore the file agree on it.
+ */
+function lineageAfter(backup: EtcdDatabaseReader, bump: number): StoreLineage {
   const { clusterId, identity } = backup.owner() ?? {}
   const parent = { id: identity?.id, clusterId, revision: backup.revision() }
-  return descendFrom('restored', parent, identity?.ancestors)
+  const lineage = descendFrom('restored', parent, identity?.ancestors)
+  return bump > 0 ? { ...lineage, raisedTo: parent.revision + bump } : lineage
 }
 
 /** Includes the bump, so that members restored with different flags reject each other too. */

@@ -38,7 +38,7 @@ export function peerEvents(parts: PeerTrafficComponents): PeerTransportHandlers 
     store: () => identityKeeper.store,
     hasParted: (theirs) => storeGuard.hasParted(theirs),
     onForeign: (member) => storeGuard.met(member),
-    introduction: (to) => membership.introduction(to),
+    introduction: () => membership.introduction(),
     isRemoved: (id) => membership.isRemoved(id),
     hears: (id) => raft.hears(id),
     onRemoved: () => membership.leave(),

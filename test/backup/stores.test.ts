@@ -107,7 +107,7 @@ void test("a recovered store keeps its parent's backups, and is the one that is 
 
 void test('a store whose disks were set back keeps the changes that it has lost', async (t) => {
   const terms: TermStart[] = [[2, 2, at(0).time, at(0).revision]]
-  const { save, names } = bucket(terms)
+  const { place, save, names } = bucket(terms)
   await save(at(0), 0, at(1))
   const lost = await save(at(1), 0, at(9))
   terms.push([3, 7, at(19).time, at(5).revision])
@@ -115,6 +115,19 @@ void test('a store whose disks were set back keeps the changes that it has lost'
   await save(at(30), 1, at(31))
   const last = await save(at(31), 1, at(32))
   t.same(await names(), [lost, last])
+  const backups = await listBackups(place)
+  const read = generationsOf(STORE, backups).map((one) => [one.backups[0]?.name, one.sharedUntil])
+  t.same(
+    read,
+    [
+      [last, Infinity],
+      [lost, at(5).revision],
+    ],
+    'a rewind reads only what is shared',
+  )
+  const doubtAt = async (to: BackupPoint) => (await planRestore(place, backups, to)).doubt
+  t.match(await doubtAt({ revision: at(7).revision }), 'has a lost history')
+  t.equal(await doubtAt({ revision: at(4).revision }), undefined)
 })
 
 void test('stores are related only by restores and recoveries', async (t) => {

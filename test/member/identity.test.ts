@@ -1,6 +1,12 @@
 // How members come to know their store, and what they do when they meet another.
 import { test } from 'tap'
-import { haveParted, latin1ToBytes, seededRandom } from '../../src/base/index.ts'
+import {
+  haveParted,
+  latin1ToBytes,
+  seededRandom,
+  TWO_STORES,
+  type TermStart,
+} from '../../src/base/index.ts'
 import { readIdentity, writeIdentity } from '../../src/member/disk/data-dir.ts'
 import { NO_VOTE, nextBallot, tryBallot, voteOn } from '../../src/member/identity/agreement.ts'
 import type { IdProposal, IdVote } from '../../src/member/identity/agreement.ts'
@@ -91,13 +97,23 @@ void test('proposers whose messages are lost and interleaved never choose two id
 
 void test('two histories have parted if they have other leaders at one index', (t) => {
   const first = [2, 4, 100, 1] as const
-  const ours = { applied: 20, terms: [first, [3, 10, 200, 5]] } as const
-  t.notOk(haveParted(ours, { applied: 9, terms: [first] }), 'a member that is behind')
-  t.notOk(haveParted(ours, { applied: 10, terms: [first, [3, 10, 0, 5]] }), 'an undated term')
-  t.notOk(haveParted(ours, { applied: 90, terms: [[9, 80, 900, 50]] }), 'a list that is too short')
-  t.ok(haveParted(ours, { applied: 12, terms: [first] }), 'a term that went on')
-  t.ok(haveParted(ours, { applied: 8, terms: [first, [3, 7, 0, 3]] }), 'a term that began earlier')
-  t.ok(haveParted(ours, { applied: 11, terms: [first, [3, 10, 201, 5]] }), 'a term that recurs')
+  const ours = { applied: 20, term: 3, terms: [first, [3, 10, 200, 5]] } as const
+  const parted = (applied: number, term: number, ...terms: TermStart[]): boolean => {
+    const theirs = { applied, term, terms }
+    t.equal(haveParted(theirs, ours), haveParted(ours, theirs))
+    return haveParted(ours, theirs)
+  }
+  t.notOk(parted(9, 2, first), 'a member that is behind')
+  t.notOk(parted(10, 3, first, [3, 10, 0, 5]), 'an undated term')
+  t.notOk(parted(90, 9, [9, 80, 900, 50]), 'a list that is too short')
+  t.ok(parted(12, 2, first), 'a term that went on')
+  t.ok(parted(8, 3, first, [3, 7, 0, 3]), 'a term that began earlier')
+  t.ok(parted(11, 3, first, [3, 10, 201, 5]), 'a term that recurs')
+  t.same(
+    [parted(9, 2), parted(12, 2), parted(30, 2), parted(30, 3)],
+    [false, true, true, false],
+    'no list',
+  )
   t.end()
 })
 
@@ -191,7 +207,7 @@ void test('a store that was founded in a partition stops when the older one call
   await put(1, 'mine')
   await world.runFor(5_000)
   world.heal()
-  await world.runUntil(() => logged('m1 ends: another store with this cluster ID'), 2_000)
+  await world.runUntil(() => logged('m1 ends: another store has a leader'), 2_000)
   cut()
   await world.runFor(10_000)
   t.notOk(at(1).isReady, 'a restart out of reach does not make it serve again')
@@ -217,6 +233,57 @@ void test('a majority on older disks does not overwrite the member that has more
   await world.runFor(30_000)
   t.same([has(1, 'later'), has(1, 'other-0'), has(2, 'later')], [true, false, false])
   for (const number of [1, 2]) t.match(member(number).status().foreign, [{ why: 'partedHistory' }])
+})
+
+void test('a member that has lost its log takes no state from a majority on older disks', async (t) => {
+  const { world, site, at, start, stop, put, has, logged } = setUp(3)
+  await start(1, 2, 3)
+  const images = [2, 3].map((number) => at(number).process.disk.image())
+  await put(1, 'later')
+  stop(1, 2, 3)
+  for (const number of [2, 3]) at(number).process.disk.replace(images[number - 2])
+  await start(2, 3)
+  await put(2, 'other')
+  at(1).process.disk.lose('log')
+  site.turnOn(at(1))
+  await world.runFor(30_000)
+  t.ok(logged(`m1 error: ${TWO_STORES}`))
+  stop(1, 2, 3)
+  await world.settle(recoverAlone({ disk: at(1).process.disk, random: world.random }))
+  await start(1)
+  t.ok(has(1, 'later'))
+})
+
+for (const fault of ['is set back to before it grew', 'was restored, and loses its disk']) {
+  void test(`the first member of a grown store stops if it ${fault}`, async (t) => {
+    const { world, site, at, start, stop, put, grow } = setUp(1)
+    const isRestored = fault.includes('restored')
+    if (isRestored) await world.settle(site.restore())
+    await start(1)
+    const image = isRestored ? undefined : at(1).process.disk.image()
+    await grow()
+    await grow()
+    stop(1, 2, 3)
+    at(1).process.disk.replace(image)
+    await start(1)
+    await start(2, 3)
+    await world.runFor(5_000)
+    t.same([site.hasYielded, at(1).isReady], [true, false])
+    await put(2, 'the grown store goes on')
+  })
+}
+
+void test('a forgotten member without a quorum does not stop a new store', async (t) => {
+  const { world, site, at, member, start, stop, put, grow } = setUp(3)
+  await start(1, 2, 3)
+  await grow()
+  stop(1, 2, 3, 4)
+  for (const number of [1, 2, 3]) at(number).process.disk.replace()
+  await start(1, 2, 3)
+  site.turnOn(at(4))
+  await world.runFor(10_000)
+  await put(1, 'k')
+  t.same([site.hasYielded, member(1).status().foreign.length], [false, 1])
 })
 
 void test('a member that differs sets its data aside, and a recovery can use that', async (t) => {

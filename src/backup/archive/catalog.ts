@@ -4,6 +4,7 @@ import type { BackupStorage, BackupLocationFile } from './place.ts'
 const SNAPSHOT = '.db'
 const KEYS = '.keys.tar'
 const CHAIN_KEY = '.chain-key'
+const LOST_MARK = /^(.*)\.lost-after-r(\d+)$/
 const OWN_NAME =
   /^keelson-([\da-f]{16})(?:-([\da-f]{16}))?-(\d{8}T\d{6}Z)-r(\d+)\.(?:db|keys\.tar)$/
 /** `keelson backup` may still be writing an incomplete backup that began within this time. */
@@ -32,6 +33,8 @@ export interface BackupCatalogEntry {
   readonly owner: BackupOwner | undefined
   /** The name of the archive of the Kubernetes API's keys, if one lies beside it. */
   readonly keys: string | undefined
+  /** Its store was set back to this revision, and so has lost the later writes in this backup. */
+  readonly lostAfter?: number | undefined
 }
 
 /**
@@ -47,6 +50,11 @@ export function backupName({ clusterId, identity, time, revision }: StoreMoment)
 /** The name of the keys that belong to a snapshot file. */
 export function keysName(backup: string): string {
   return (backup.endsWith(SNAPSHOT) ? backup.slice(0, -SNAPSHOT.length) : backup) + KEYS
+}
+
+/** The name of the file that gives a backup its `lostAfter`. */
+export function lostMarkName(backup: string, revision: number): string {
+  return `${backup.slice(0, -SNAPSHOT.length)}.lost-after-r${revision}`
 }
 
 /** The name of the key that encrypts the changes after a snapshot. */
@@ -72,12 +80,22 @@ export function backupsAmong(
   known: readonly BackupOwner[] = [],
 ): readonly BackupCatalogEntry[] {
   const names = new Set(files.map(({ name }) => name))
+  const marks = files.map(({ name }) => LOST_MARK.exec(name)).filter((mark) => mark !== null)
+  const lost = new Map(marks.map(([, stem, revision]) => [stem + SNAPSHOT, Number(revision)]))
   const snapshots = files.filter(({ name }) => name.endsWith(SNAPSHOT))
   const backups = snapshots.map(({ name, bytes, modified }): BackupCatalogEntry => {
     const origin = originOf(name)
     const keys = names.has(keysName(name)) ? keysName(name) : undefined
     const owner = origin && ownerAmong(known, origin)
-    return { name, bytes, time: origin?.time ?? modified, origin, owner, keys }
+    return {
+      name,
+      bytes,
+      time: origin?.time ?? modified,
+      origin,
+      owner,
+      keys,
+      ...(lost.has(name) && { lostAfter: lost.get(name) }),
+    }
   })
   return backups.toSorted((a, b) => a.time - b.time || revisionOf(a) - revisionOf(b))
 }

@@ -16,6 +16,7 @@ export {
   chainKeyName,
   isOwn,
   keysName,
+  lostMarkName,
   listEncryptable,
   originOf,
   predatesWrites,

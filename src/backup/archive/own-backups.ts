@@ -50,8 +50,6 @@ export interface BackupWriteAndPruneOptions extends BackupWriteOptions {
   readonly damaged: readonly string[]
   /** A backup that stays in any case, because the latest changes are saved beside it. */
   readonly spared?: string | undefined
-  /** Whether an expired backup stays, because it may have writes that the store has lost. */
-  readonly isLastCopy?: (backup: BackupCatalogEntry) => Promise<boolean>
 }
 
 /**
@@ -152,7 +150,7 @@ async function* checked(
 
 async function deleteExpired(
   place: BackupStorage,
-  { origin, keep, damaged, spared, isLastCopy }: BackupWriteAndPruneOptions,
+  { origin, keep, damaged, spared }: BackupWriteAndPruneOptions,
 ): Promise<void> {
   // Of two upgraded stores with one cluster id, neither can tell whose the old backups are.
   const backups = await listBackups(place)
@@ -161,12 +159,8 @@ async function deleteExpired(
     .flatMap(({ name }) => [name, keysName(name)])
   const files = (await place.list()).filter(({ name }) => !disputed.includes(name))
   const expired = expiredFiles(files, origin, keep, damaged)
-  const kept = spared === undefined ? [] : [spared, keysName(spared)]
-  for (const backup of backups) {
-    const { name } = backup
-    if (!expired.includes(name) || damaged.includes(name)) continue
-    if (await isLastCopy?.(backup)) kept.push(name, keysName(name))
-  }
+  const lost = backups.flatMap(({ name, lostAfter }) => (lostAfter === undefined ? [] : name))
+  const kept = [spared ?? [], lost].flat().flatMap((name) => [name, keysName(name)])
   // Sorted, so that a backup goes before its keys.
   await removeAll(place, expired.filter((name) => !kept.includes(name)).toSorted())
 }

@@ -5,7 +5,10 @@ import type { BackupCatalogEntry, BackupOwner, BackupStorage } from '../archive/
 import { compareToPoint, type BackupPoint } from './position.ts'
 import { furthestOf, lastBefore, unlessBroken } from './reach.ts'
 
-/** The backups of a store or of one of its ancestors, the oldest first. */
+/**
+ * The backups of a store of one of its ancestors, or of a history that it has lost, the oldest
+ * first.
+ */
 export interface StoreGeneration {
   readonly backups: readonly BackupCatalogEntry[]
   /** See `sharedRevision`. */
@@ -52,8 +55,12 @@ export function generationsOf(
       (owner) => !isNamed || ownerKey(owner) === ownerKey(store) || !owns(store, idsOf(owner)),
     )
     .toReversed()
-    .map((owner) => {
-      return { backups: backupsOf(owner, backups), sharedUntil: sharedRevision(store, owner) }
+    .flatMap((owner) => {
+      const shared = sharedRevision(store, owner)
+      const histories = Map.groupBy(backupsOf(owner, backups), ({ lostAfter = Infinity }) =>
+        Math.min(shared, lostAfter),
+      )
+      return Array.from(histories, ([sharedUntil, own]) => ({ backups: own, sharedUntil }))
     })
     .filter(({ sharedUntil }) => sharedUntil > 0)
     .toSorted((a, b) => (a.sharedUntil === b.sharedUntil ? 0 : b.sharedUntil - a.sharedUntil))

@@ -46,6 +46,7 @@ export async function openHistory(
   const scheduled = all.filter((one) => one.origin !== undefined && one.name === (name ?? one.name))
   let history: BackupHistory
   let owner: BackupOwner | undefined
+  let lostAfter = Infinity
   if (reader.isNamed && scheduled.length === 0) {
     history = await openNewest(source)
     owner = history.backup.owner()
@@ -56,8 +57,9 @@ export async function openHistory(
     const plan = await planHistory(place, backups ?? [], from, to)
     history = await openStaged((stage) => writeReplayed(source, place, plan, stage, 0))
     owner = plan.base.owner
+    lostAfter = plan.base.lostAfter ?? Infinity
   }
-  const sharedUntil = sharedRevision(reader.store, owner)
+  const sharedUntil = Math.min(sharedRevision(reader.store, owner), lostAfter)
   if (sharedUntil === 0 && owner !== undefined) {
     source.tell(`the backup is of ${ownerText(owner)}, and not of the store that answers`)
   }

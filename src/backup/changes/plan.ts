@@ -44,7 +44,10 @@ export async function planRestore(
   const next = own[at + 1] ?? successor
   const warnings = to === undefined ? [] : await checkReach(place, furthest, next, to)
   const plan = await fromIntactBase(place, own, furthest)
-  const doubt = lossDoubt(furthest, to) ?? (await rivalDoubt(place, backups, newest, to))
+  const doubt =
+    lossDoubt(furthest, to) ??
+    lostDoubt(furthest.backup, own, to) ??
+    (await rivalDoubt(place, backups, newest, to))
   const beyond = await chainBeyond(place, furthest, own.slice(0, own.indexOf(furthest.backup)), to)
   const chains = beyond === undefined ? plan.chains : [...plan.chains, beyond]
   return { ...plan, chains, to, doubt, warnings: [...plan.warnings, ...warnings] }
@@ -58,6 +61,18 @@ function lossDoubt(
   if (beforeLoss === undefined || (to !== undefined && 'time' in to)) return undefined
   const fall = `the revision fell before ${backup.name}, as it does after a loss of data`
   return `${fall}; name a time with --to: the store before that ends at ${pointText(beforeLoss.end)}`
+}
+
+/** A revision after a rollback exists twice: in the lost history, and in the one that went on. */
+function lostDoubt(
+  { name, lostAfter = Infinity }: BackupCatalogEntry,
+  own: readonly BackupCatalogEntry[],
+  to: BackupPoint | undefined,
+): string | undefined {
+  const isAmbiguous = to !== undefined && !('time' in to) && to.revision > lostAfter
+  if (!isAmbiguous || own.at(-1)?.name === name) return undefined
+  const text = `the store was set back to revision ${lostAfter}, so ${name} has a lost history`
+  return `${text}; to restore that, name the file, or a time with --to`
 }
 
 /** A restored store and its original may both run, and save to the same place. */

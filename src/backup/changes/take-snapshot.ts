@@ -1,25 +1,20 @@
-import { errorText, mayBeLost, type TermStart } from '../../base/index.ts'
+import { errorText, type TermStart } from '../../base/index.ts'
 import { ifExists } from '../../os/index.ts'
-import { takeBackup, type BackupCatalogEntry, type BackupStorage } from '../archive/index.ts'
+import { takeBackup, type BackupStorage } from '../archive/index.ts'
 import type { BackupFileChunks, BackupLocationScanResult } from '../archive/index.ts'
-import { listChain, pruneChains } from './chain-list.ts'
-import { unlessBroken } from './reach.ts'
+import { pruneChains } from './chain-list.ts'
+import { markLostHistory } from './lost-history.ts'
 
 /**
  * Like `takeBackup`, and deletes the chains of the snapshots that are gone. The store's `terms`
- * show which backups have writes that it has lost; those stay.
+ * show which backups have writes that it has lost.
  */
 export async function takeSnapshot(
   place: BackupStorage,
-  { terms, ...given }: Parameters<typeof takeBackup>[1] & { readonly terms: readonly TermStart[] },
+  { terms, ...order }: Parameters<typeof takeBackup>[1] & { readonly terms: readonly TermStart[] },
   snapshot: BackupFileChunks,
   signal: AbortSignal,
 ): Promise<BackupLocationScanResult> {
-  const isLastCopy = async ({ name, origin }: BackupCatalogEntry): Promise<boolean> => {
-    const end = (await listChain(place, name).catch(unlessBroken))?.end
-    return [origin, end].some((state) => state !== undefined && mayBeLost(state, terms))
-  }
-  const order = { ...given, isLastCopy }
   const { origin } = order
   const faults = new Set<string>()
   const prune = (time: number, which: 'all' | 'empty'): Promise<unknown> =>
@@ -28,6 +23,7 @@ export async function takeSnapshot(
     })
   // An attempt that was killed has left the start of a chain.
   await prune(origin.time - 1, 'empty')
+  await ifExists(markLostHistory(place, origin, terms))
   const taken = await takeBackup(place, order, snapshot, signal).catch(async (error: unknown) => {
     if (!signal.aborted) await prune(origin.time, 'empty')
     throw error

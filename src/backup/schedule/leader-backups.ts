@@ -1,5 +1,5 @@
 import {
-  mayBeLost,
+  lostAfter,
   sleep,
   type TermStart,
   type Clock,
@@ -120,7 +120,7 @@ export class LeaderBackups {
     const { clock, member } = this.#parts
     let origin = await this.#present()
     // A name has whole seconds, so in the first second of a term it would seem older than the term.
-    if (mayBeLost(origin, member.termHistory.terms)) {
+    if (lostAfter(origin, member.termHistory.terms) !== undefined) {
       await sleep(clock, 1000 - (clock.wallTime() % 1000), signal)
       origin = await this.#present()
     }

@@ -23,6 +23,8 @@ export interface StoreLineage {
   readonly origin: StoreOrigin
   /** The parent first, then its parent. Empty for a store that was founded or upgraded. */
   readonly ancestors: readonly StoreAncestor[]
+  /** A restore has raised the revision to this one, and compacted all history before it. */
+  readonly raisedTo?: number | undefined
 }
 
 /**

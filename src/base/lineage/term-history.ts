@@ -5,12 +5,11 @@
  */
 export type TermStart = readonly [term: number, index: number, time: number, revision: number]
 
-/** A member remembers this many terms. */
-export const TERMS_KEPT = 100
-
 /** Which leaders wrote the entries that a member has applied. It is plain JSON. */
 export interface TermHistory {
+  /** The index and the term of the last one. */
   readonly applied: number
+  readonly term: number
   /** The latest terms, the oldest first. */
   readonly terms: readonly TermStart[]
 }
@@ -21,29 +20,29 @@ export interface TermHistory {
  * term, which only the time tells apart. False if the lists do not reach back far enough.
  */
 export function haveParted(one: TermHistory, other: TermHistory): boolean {
-  const common = Math.min(one.applied, other.applied)
-  const ours = one.terms.findLast(([, index]) => index <= common)
-  const theirs = other.terms.findLast(([, index]) => index <= common)
+  const [behind, ahead] = one.applied <= other.applied ? [one, other] : [other, one]
+  if (behind.term > ahead.term) return true
+  const ours = behind.terms.at(-1)
+  const theirs = ahead.terms.findLast(([, index]) => index <= behind.applied)
+  if (theirs !== undefined && theirs[0] !== behind.term) return true
   if (ours === undefined || theirs === undefined) return false
-  const [term, index, time] = ours
-  const [otherTerm, otherIndex, otherTime] = theirs
+  const [, index, time] = ours
+  const [, otherIndex, otherTime] = theirs
   const isOtherTime = time !== 0 && otherTime !== 0 && time !== otherTime
-  return term !== otherTerm || index !== otherIndex || isOtherTime
+  return index !== otherIndex || isOtherTime
 }
 
 /**
- * Whether a saved state may have writes that the store has lost, because its disks were replaced by
- * older copies. A term then began later than that state, but at a lower revision. True also if the
- * state is older than all terms that are remembered.
+ * The revision after which a saved state has writes that the store has lost; undefined if it has
+ * none. After a store's disks were replaced by older copies, a term begins later than that state,
+ * but at a lower revision.
  */
-export function mayBeLost(
+export function lostAfter(
   { time, revision }: { readonly time: number; readonly revision: number },
   terms: readonly TermStart[],
-): boolean {
-  const oldest = terms.find(([, , began]) => began > 0)?.[2] ?? Infinity
-  if (terms.length >= TERMS_KEPT && time < oldest) return true
-  return terms.some(([, , began, first], at) => {
+): number | undefined {
+  return terms.find(([, , began, first], at) => {
     const isLater = began === 0 ? at === terms.length - 1 : began > time
     return isLater && first < revision
-  })
+  })?.[3]
 }

@@ -1,7 +1,7 @@
 // What a member and `keelson status` say when two stores have one name.
 
 /** How the report of a foreign member begins. */
-export const TWO_STORES = 'two stores have this cluster ID'
+export const TWO_STORES = 'two stores claim the same members'
 
 /** The commands that end the conflict. They are the same on both sides. */
 export const KEEP_ONE_STORE =

@@ -36,9 +36,10 @@ export function continuedBy(
     if (parent.clusterId === undefined) return sameCluster
     return BigInt(`0x${parent.clusterId}`) === known.clusterId ? newCluster : undefined
   }
-  return needed === 'history' && known.revision <= sharedRevision(known, found)
-    ? newCluster
-    : undefined
+  // Such a store ends the watch with `compacted`, which programs for etcd already handle.
+  const isCompacted = known.revision + 1 < (found.raisedTo ?? 0)
+  const mayResume = isCompacted || known.revision <= sharedRevision(known, found)
+  return needed === 'history' && mayResume ? newCluster : undefined
 }
 
 /** Whether a reply with this cluster id can come from the known store. A proxy may name none. */

@@ -56,8 +56,7 @@ export const CODES_BY_TOPIC = {
       advice: 'Run `keelson alarm list`, and fix the cause of the alarm.',
     },
     TwoStores: {
-      meaning:
-        'A member has met another store with its cluster ID, as after the loss of several disks.',
+      meaning: 'A member has met another store that claims it, as after the loss of several disks.',
       advice: 'Neither store changes the other. Choose one, as the finding and the log describe.',
     },
     MemberSilent: {

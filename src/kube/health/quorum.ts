@@ -54,19 +54,25 @@ function memberFinding({ name, endpoint, status }: MemberStatusResult): HealthFi
 /** Why `keelson status` fails for these endpoints. None means that each serves one sound store. */
 export function endpointFaults(
   reports: readonly Pick<MemberStatusResult, 'endpoint' | 'status'>[],
+  isOneCluster: boolean,
 ): readonly string[] {
   const silent = reports.flatMap(({ endpoint, status }) => (status === undefined ? endpoint : []))
   const faults = silent.length > 0 ? [`${silent.join(', ')} did not answer: is the member up?`] : []
   const statuses = reports.flatMap(({ status }) => status ?? [])
   const isSplit = statuses.some(({ clusterId, errors, store }) => {
     const isOther = (other: MemberStatus): boolean =>
-      other.clusterId === clusterId && other.store !== undefined && other.store.id !== store?.id
+      (isOneCluster || other.clusterId === clusterId) &&
+      other.store !== undefined &&
+      other.store.id !== store?.id
     return errors.some((one) => one.startsWith(TWO_STORES)) || (store && statuses.some(isOther))
   })
   if (isSplit) {
     const sides = reports.flatMap(({ endpoint, status }) => {
-      if (status?.store === undefined) return []
-      return `${endpoint} belongs to store ${status.store.id}, at revision ${status.revision}`
+      if (status === undefined) return []
+      const { leader, revision, store } = status
+      const led = leader === 0n ? 'no leader' : `the leader ${leader.toString(16)}`
+      const id = store?.id ?? 'without an identity'
+      return `${endpoint} belongs to store ${id}, and has revision ${revision} and ${led}`
     })
     return [...faults, ...sides, `${TWO_STORES}: ${KEEP_ONE_STORE}`]
   }

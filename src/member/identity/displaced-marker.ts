@@ -32,7 +32,7 @@ export function forgetDisplaced(disk: MemberDataDisk): Promise<void> {
 
 function displaced(urls: string): DataDirError {
   const text = [
-    `another store with this cluster ID has a leader, and its member at ${printable(urls)} expects`,
+    `another store has a leader, and its member at ${printable(urls)} expects`,
     'one of its own at this address, so this member serves no client. To keep the other store,',
     'move this data directory away, run keelson member rejoin NAME there, and start this member',
     'again. To keep this one, stop the other or remove this member from it, and run keelson',

@@ -10,10 +10,10 @@ export function describeForeign({ id, urls, why }: ForeignMember): string {
   const member = `member ${id.toString(16)} at ${printable(urls.join())}`
   return why === 'partedHistory'
     ? `${member} has another history, as after disks were replaced by older copies`
-    : `${member} belongs to the other, as after members started on empty or foreign disks`
+    : `${member} belongs to another store, as after members started on empty or foreign disks`
 }
 
-/** The members of another store with this cluster id that this member has met lately. */
+/** The members of another store that this member has met lately. */
 export class ForeignMembers {
   readonly #deps: Pick<MemberDeps, 'clock' | 'log'>
   readonly #met = new Map<bigint, { readonly member: ForeignMember; readonly at: number }>()

@@ -1,6 +1,7 @@
 import { decodeJson, encodeJson, showId } from '../../base/index.ts'
 import type { Random, StoreIdentity, StoreLineage } from '../../base/index.ts'
 import { TransportError, type OwnStore, type PeerAddress } from '../../raft/transport/index.ts'
+import type { EtcdMoveRecord } from '../../state/apply/index.ts'
 import { identityOf, writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import type { MemberDeps } from '../options.ts'
 import { nextBallot, tryBallot, voteOn, type IdProposal, type IdVote } from './agreement.ts'
@@ -12,6 +13,16 @@ const HEX_ID = /^[\da-f]{16}$/
 /** A new identity with this lineage. */
 export function drawIdentity(random: Random, lineage: StoreLineage): StoreIdentity {
   return { ...lineage, id: showId(random.next64() || 1n) }
+}
+
+/** A store that follows an etcd is founded empty, and gets its parent when the move has ended. */
+export function withMove(
+  identity: StoreIdentity | undefined,
+  move: EtcdMoveRecord | undefined,
+): StoreIdentity | undefined {
+  if (identity?.origin !== 'founded' || move?.phase !== 'open') return identity
+  const parent = { clusterId: move.source.padStart(16, '0'), revision: move.proof?.revision ?? 0 }
+  return { ...identity, origin: 'moved', ancestors: [parent] }
 }
 
 /**

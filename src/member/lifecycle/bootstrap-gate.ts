@@ -1,4 +1,4 @@
-import { showId, sleep, ThrottledLog, type StoreLineage } from '../../base/index.ts'
+import { printable, showId, sleep, ThrottledLog, type StoreLineage } from '../../base/index.ts'
 import type { Member as MemberRecord } from '../../proto/index.ts'
 import type { PeerAddress, PeerTransportHandlers } from '../../raft/transport/index.ts'
 import { checkListed, hasRun, InitialClusterError } from '../../state/membership/index.ts'
@@ -101,9 +101,10 @@ export class BootstrapGate {
       this.#news = new AbortController()
       const reports = await this.#askAll()
       if (isOver()) break
-      const awaited = await this.#advance(reports)
+      const isLate = clock.now() - begun >= PATIENCE_MS
+      const awaited = await this.#advance(reports, isLate)
       if (awaited === undefined) return true
-      if (clock.now() - begun >= PATIENCE_MS) {
+      if (isLate) {
         const members = this.#founders.others.map(({ name }) => name).join()
         const { objection } = this.#keeper
         warnings.warn(awaited, objection === undefined ? { members } : { members, objection })
@@ -114,12 +115,21 @@ export class BootstrapGate {
   }
 
   /** Gives this member its store if it can. Otherwise it says what it waits for. */
-  async #advance(reports: readonly PeerReport[]): Promise<string | undefined> {
+  async #advance(reports: readonly PeerReport[], isLate: boolean): Promise<string | undefined> {
     const clusterId = showId(this.#keeper.record.clusterId)
     const ours = reports.filter((report) => report.clusterId === clusterId)
     const running = ours.filter(({ phase }) => phase !== 'new')
-    const isCalled = this.#callers.keys().some((id) => !ours.some((report) => report.id === id))
-    if (running.length > 0 || isCalled) {
+    const silent = [...this.#callers.values()].filter(
+      ({ id }) => !ours.some((one) => one.id === id),
+    )
+    if (running.length === 0 && silent.length > 0) {
+      const urls = printable(silent.flatMap((caller) => caller.urls).join(', '))
+      const text = `members of an older store have called from ${urls}, but do not answer`
+      if (isLate && !this.#options.waitsForOtherCluster)
+        throw new InitialClusterError('unreachable', text)
+      return text
+    }
+    if (running.length > 0) {
       if (await this.#enter(running)) return undefined
       return 'this member has no data, but others have: waiting for a quorum of them'
     }

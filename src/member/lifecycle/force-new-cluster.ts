@@ -8,7 +8,7 @@ import { forgetCut, readCut } from '../disk/cut-marker.ts'
 import { identityOf, writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import type { OpenedMember } from '../disk/open-member.ts'
 import { forgetDisplaced, isDisplaced } from '../identity/displaced-marker.ts'
-import { drawIdentity } from '../identity/identity-keeper.ts'
+import { drawIdentity, withMove } from '../identity/identity-keeper.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
 import { stateMeta } from '../disk/state.ts'
@@ -136,7 +136,7 @@ async function finishRecovery(
 }
 
 function drawSuccessor(random: Random, { identity, state }: OpenedMember): StoreIdentity {
-  const old = identityOf(identity)
+  const old = withMove(identityOf(identity), state.machine.move.record)
   const { revision } = state.machine.store
   const parent = { id: old?.id, clusterId: showId(identity.clusterId), revision }
   // A restored store that has never run has no history of its own to part from.

@@ -4,7 +4,7 @@ import { DataDirError, type DataDirIdentity } from '../disk/data-dir.ts'
 import { removeRebuildMarker } from '../disk/rebuild-marker.ts'
 import { isAheadOfLog } from '../disk/finish-install.ts'
 import { forgetCut, readCut } from '../disk/cut-marker.ts'
-import type { OpenedMember } from '../disk/open-member.ts'
+import { isDamage, type OpenedMember } from '../disk/open-member.ts'
 import { withStoppedMember } from '../disk/open-stopped.ts'
 import { copyMember, setAside, within } from '../disk/set-aside.ts'
 import { isDisplaced } from '../identity/displaced-marker.ts'
@@ -79,7 +79,17 @@ export async function takeBackSetAside(
   deps: Pick<MemberDeps, 'clock' | 'disk'>,
   name: string,
 ): Promise<void> {
-  await withParts(deps.disk, (member) => setAside(deps, member))
+  try {
+    await withParts(deps.disk, async (member) => {
+      if (member.state.machine.appliedIndex + member.raftLog.lastIndex() > 0)
+        await setAside(deps, member)
+    })
+  } catch (cause) {
+    if (!isDamage(cause)) throw cause
+    const text = "the member's present data is damaged, so it cannot be set aside"
+    const advice = 'move member/log and member/state-* away, and repeat this'
+    throw new DataDirError('damaged', `${text}: ${advice}`, { cause })
+  }
   await withParts(within(deps.disk, name), (member) => copyMember(member, deps))
   await forgetCut(deps.disk)
 }

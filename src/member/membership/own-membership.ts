@@ -1,7 +1,6 @@
 import { sleep } from '../../base/index.ts'
-import { hasRun, MembershipError, type ClusterMembership } from '../../state/membership/index.ts'
+import { MembershipError, type ClusterMembership } from '../../state/membership/index.ts'
 import { codec } from '../../proto/index.ts'
-import { NOBODY } from '../../raft/core/index.ts'
 import type { PeerIntroduction } from '../../raft/transport/index.ts'
 import type { MembersChanged, MembershipRequest } from '../api.ts'
 import { stateMeta } from '../disk/state.ts'
@@ -69,15 +68,11 @@ export class MembershipManager {
   }
 
   /** This member's peer URLs (from the flags until it has a record), and what it has applied. */
-  introduction(to: bigint): PeerIntroduction {
+  introduction(): PeerIntroduction {
     const { identity, options, replication, storage } = this.#host
     const record = this.#cluster.member(identity.id)
     const urls = record?.peerURLs ?? options.initialAdvertisePeerUrls
-    const { applied, leader } = replication.loop.status
-    const peer = this.#cluster.member(to)
-    const missesPeer = leader !== NOBODY && peer !== undefined && hasRun(peer)
-    const standing = { ...storage.machine.termHistory, missesPeer }
-    return { urls, applied, standing }
+    return { urls, applied: replication.loop.status.applied, history: storage.machine.termHistory }
   }
 
   /** Stops this member after its removal, so that it does not disturb the others. */

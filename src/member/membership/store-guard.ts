@@ -2,11 +2,14 @@ import { errorText, haveParted, sleep, ThrottledLog } from '../../base/index.ts'
 import type { StoreIdentity, TermHistory, TermStart } from '../../base/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
 import type { ForeignMember } from '../../raft/transport/index.ts'
-import { hasRun, isSamePlace } from '../../state/membership/index.ts'
+import { findMember, hasRun, isSamePlace } from '../../state/membership/index.ts'
 import type { MemberContext } from '../context.ts'
 import { markDisplaced } from '../identity/displaced-marker.ts'
 import { ForeignMembers } from '../identity/foreign-members.ts'
 import { nameAtUpgrade } from '../identity/name-at-upgrade.ts'
+import { withMove } from '../identity/identity-keeper.ts'
+import { ANSWER_MS } from '../identity/question.ts'
+import { findCluster } from './find-cluster.ts'
 import type { Replication } from '../loop/replication.ts'
 
 /** The pause between two attempts to give an upgraded store its identity. */
@@ -22,7 +25,7 @@ export class StoreGuard {
   #terms: readonly TermStart[]
   #moved: StoreIdentity | undefined
   #naming: Promise<void> | undefined
-  #displacing: Promise<void> | undefined
+  #displacing: Promise<unknown> | undefined
 
   constructor(context: MemberContext, replication: Replication) {
     this.#context = context
@@ -31,13 +34,13 @@ export class StoreGuard {
     this.#terms = context.storage.machine.termHistory.terms
   }
 
-  /** See `Member.storeIdentity`. A store learns its parent only at the end of a move from etcd. */
+  /** See `Member.storeIdentity`. */
   get identity(): StoreIdentity | undefined {
     const { identity } = this.#context.identityKeeper
-    const move = this.#context.storage.machine.move.record
-    if (identity?.origin !== 'founded' || move?.phase !== 'open') return identity
-    const parent = { clusterId: move.source.padStart(16, '0'), revision: move.proof?.revision ?? 0 }
-    return (this.#moved ??= { ...identity, origin: 'moved', ancestors: [parent] })
+    const known = this.#moved ?? withMove(identity, this.#context.storage.machine.move.record)
+    // Each call of a client that names its store reads this.
+    if (known !== identity) this.#moved = known
+    return known
   }
 
   /** See `MemberStatus.foreign`. */
@@ -75,9 +78,8 @@ export class StoreGuard {
     const { machine, raftLog } = this.#context.storage
     if (haveParted(machine.termHistory, theirs)) return true
     const { commit, role, term } = this.#replication.loop.status
-    const [theirTerm = Infinity] = theirs.terms.at(-1) ?? []
-    if (role !== 'leader' || theirTerm > term || theirs.applied <= commit) return false
-    return theirTerm === term || raftLog.term(theirs.applied) !== theirTerm
+    if (role !== 'leader' || theirs.term > term || theirs.applied <= commit) return false
+    return theirs.term === term || raftLog.term(theirs.applied) !== theirs.term
   }
 
   /** Answers a peer whose store has no identity yet. */
@@ -88,28 +90,43 @@ export class StoreGuard {
     })
   }
 
-  /**
-   * Reports a foreign member. Stops this member if it has taken a place in a store that works
-   * without it: the caller is none of its own members, so that store had grown before this one
-   * began.
-   */
+  /** Reports a foreign member, and finds out whether this member has taken a place in its store. */
   met(member: ForeignMember): void {
-    const { deps, storage } = this.#context
     this.#foreign.note(member)
-    const { cluster } = storage.machine
-    const isStranger = cluster.member(member.id) === undefined && !cluster.isRemoved(member.id)
-    const isServing =
-      this.#replication.loop.status.leader !== NOBODY && cluster.members().length > 0
-    const isFounded = this.#context.identityKeeper.identity?.origin === 'founded'
-    if (!member.claimsAddress || !isStranger || !isServing || !isFounded) return
-    const fatal = (error: unknown): void => this.#replication.fatal(error)
-    this.#displacing ??= markDisplaced(deps.disk, member).then(fatal, fatal)
+    if (this.#displacing !== undefined || !this.#mayBeUsurper(member)) return
+    this.#displacing = this.#yieldTo(member).then(
+      () => (this.#displacing = undefined),
+      (error: unknown) => this.#replication.fatal(error),
+    )
   }
 
   /** Resolves when no write is in progress. */
   async stop(): Promise<void> {
     this.#stopping.abort()
     await Promise.all([this.#naming, this.#displacing])
+  }
+
+  /**
+   * A caller that never was a member here shows that its store has grown without this member's
+   * data. A store that a user has restored or recovered is meant to replace the caller's.
+   */
+  #mayBeUsurper({ id, why }: ForeignMember): boolean {
+    const { cluster } = this.#context.storage.machine
+    const isStranger = cluster.member(id) === undefined && !cluster.isRemoved(id)
+    const isServing =
+      this.#replication.loop.status.leader !== NOBODY && cluster.members().length > 0
+    const isMeant = why === 'otherStore' && (this.identity?.ancestors.length ?? 0) > 0
+    return isStranger && isServing && !isMeant
+  }
+
+  /** Throws if the caller's store has a quorum, and one of its members has run at this address. */
+  async #yieldTo(caller: ForeignMember): Promise<void> {
+    const { deps, identity, storage } = this.#context
+    const found = await findCluster(deps, caller.urls, true, ANSWER_MS)
+    const own = storage.machine.cluster.member(identity.id)
+    if (found?.header?.memberId !== caller.id || own === undefined) return
+    const replaced = findMember(found.members, own)
+    if (replaced !== undefined && hasRun(replaced)) throw await markDisplaced(deps.disk, caller)
   }
 
   async #nameUntilDone(): Promise<void> {

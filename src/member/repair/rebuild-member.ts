@@ -6,6 +6,7 @@ import {
   sleep,
   type MemberDataDisk,
   type OrderedKeyValueDb,
+  type TermHistory,
 } from '../../base/index.ts'
 import { MembershipError, parseInitialCluster } from '../../state/membership/index.ts'
 import { AlarmAction } from '../../proto/index.ts'
@@ -24,6 +25,7 @@ import { identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
 import { withStoppedMember } from '../disk/open-stopped.ts'
 import { setAside } from '../disk/set-aside.ts'
 import { ForeignMembers } from '../identity/foreign-members.ts'
+import { remainingHistories } from './remaining-history.ts'
 import { DIFFERS } from './divergence-check.ts'
 import { findCluster } from '../membership/find-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from '../disk/cut-marker.ts'
@@ -57,6 +59,8 @@ interface RebuildSnapshotCriteria {
   /** The highest term that the member knows. */
   readonly term: number
   takes(state: SnapshotMeta): boolean
+  /** What the member had applied. The state must continue each of these. */
+  readonly histories?: readonly TermHistory[]
   /** The last committed entry up to `index`. Present only if the member's log is intact. */
   committedUpTo?(index: number): { readonly commit: number; readonly commitTerm: number }
 }
@@ -70,7 +74,8 @@ interface RebuildSnapshotCriteria {
  * precedes that entry: in the same term because one leader appended both, and in a later term
  * because that leader was elected without this member. So the member has forgotten nothing, and
  * keeps its id. Its remaining data is not removed until then. Only a member of the same store is
- * asked, and readable data that the new state does not continue is set aside.
+ * asked, and only a state that continues this member's history is taken. Data that differs from the
+ * majority's is set aside.
  *
  * If its log is intact, it has lost only committed state. Any state that the log continues from is
  * then enough, and no quorum is needed. So two of three members may lose their state.
@@ -96,7 +101,14 @@ export async function rebuildMember(
   log.warn('found damage that cannot be repaired locally: rebuilding from peers', {
     error: damageText(fault),
   })
-  const handlers = new RebuildPeerHandlers(deps, options, identity, wanted)
+  const commit = raftLog?.hardState().commit ?? 0
+  const committed = raftLog && { index: commit, term: raftLog.term(commit) ?? 0 }
+  // The history of data that is set aside need not go on.
+  const histories =
+    fault.message === DIFFERS
+      ? []
+      : await remainingHistories(disk, [committed, voteRecord?.committed])
+  const handlers = new RebuildPeerHandlers(deps, options, identity, { ...wanted, histories })
   const transport = createPeerTransport({
     network,
     self,
@@ -111,7 +123,7 @@ export async function rebuildMember(
     const state = await askAll(deps, transport, handlers, identity, urls, wanted)
     const { appliedIndex: index, appliedTerm: term, confState: conf } = state.machine
     await state.backend.close()
-    if (!keepsLog) await setAsideIfOther(deps, identity, state, fault)
+    if (fault.message === DIFFERS) await setDifferingAside(deps, identity)
     await makeCurrent(disk, state)
     const snapshot = { index, term, conf }
     if (raftLog === undefined && voteRecord !== undefined) {
@@ -125,24 +137,11 @@ export async function rebuildMember(
   }
 }
 
-/** The member's data may be the last copy of writes that the majority has lost. */
-async function setAsideIfOther(
-  deps: MemberDeps,
-  identity: DataDirIdentity,
-  next: OpenedStateMachine,
-  fault: Error,
-): Promise<void> {
-  try {
-    await withStoppedMember(deps.disk, identity, async (member) => {
-      const isParted = haveParted(member.state.machine.termHistory, next.machine.termHistory)
-      if (!isParted && fault.message !== DIFFERS) return
-      const folder = `member/${await setAside(deps, member)}`
-      const advice = `keelson recover DATA-DIR/${folder} can use it; otherwise delete it`
-      deps.log.warn(`set the differing data of this member aside: ${advice}`, { folder })
-    })
-  } catch (error) {
-    if (!isDamage(error)) throw error
-  }
+/** Data that only differs may be right, and may be the last copy of some writes. */
+async function setDifferingAside(deps: MemberDeps, identity: DataDirIdentity): Promise<void> {
+  const name = await withStoppedMember(deps.disk, identity, (member) => setAside(deps, member))
+  const advice = `keelson recover DATA-DIR/member/${name} can use it; otherwise delete it`
+  deps.log.warn(`set the differing data of this member aside: ${advice}`)
 }
 
 /** The peers' last known URLs, and those of the initial cluster. */
@@ -330,9 +329,8 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
     return this.#store
   }
 
-  /** The state that arrives is compared instead. */
-  hasParted(): boolean {
-    return false
+  hasParted(theirs: TermHistory): boolean {
+    return this.#wanted.histories?.some((ours) => haveParted(ours, theirs)) === true
   }
 
   onForeign(member: ForeignMember): void {
@@ -405,7 +403,8 @@ class RebuildPeerHandlers implements PeerTransportHandlers {
     const state = await receiveState(this.#deps, path, message.snapshot, chunks).finally(() => {
       this.#storing = false
     })
-    if (message.from === this.#asked) this.#received = state
+    const isTaken = message.from === this.#asked && !this.hasParted(state.machine.termHistory)
+    if (isTaken) this.#received = state
     else await discardState(disk, state)
   }
 }

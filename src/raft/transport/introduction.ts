@@ -7,13 +7,7 @@ export interface PeerIntroduction {
   /** The applied index of the state that these URLs come from. */
   readonly applied: number
   /** Only an envelope with a store's tag carries this. */
-  readonly standing?: PeerStanding | undefined
-}
-
-/** What a peer needs to judge whether the sender has the same data. */
-export interface PeerStanding extends TermHistory {
-  /** The sender's store has a leader, and a record that the recipient has run in it. */
-  readonly missesPeer: boolean
+  readonly history?: TermHistory | undefined
 }
 
 /** Joins URLs into one string that does not depend on their order. */
@@ -21,24 +15,23 @@ export function urlsText(urls: readonly string[]): string {
   return urls.toSorted().join('\n')
 }
 
-/** Lines of text: the applied index, each URL, and the standing as JSON. */
-export function encodeIntroduction({ urls, applied, standing }: PeerIntroduction): Uint8Array {
-  const end = standing === undefined ? '' : `\n${JSON.stringify(standing)}`
+/** Lines of text: the applied index, each URL, and the history as JSON. */
+export function encodeIntroduction({ urls, applied, history }: PeerIntroduction): Uint8Array {
+  const end = history === undefined ? '' : `\n${JSON.stringify(history)}`
   return new TextEncoder().encode(`${applied}\n${urlsText(urls)}${end}`)
 }
 
 /** The inverse of {@link encodeIntroduction}. An empty body has no URLs. */
 export function decodeIntroduction(bytes: Uint8Array): PeerIntroduction {
   const [applied, ...lines] = new TextDecoder().decode(bytes).split('\n')
-  const standing = lines.at(-1)?.startsWith('{') === true ? parseStanding(lines.pop()) : undefined
-  return { applied: Number(applied), urls: lines.filter((url) => url !== ''), standing }
+  const history = lines.at(-1)?.startsWith('{') === true ? parseHistory(lines.pop()) : undefined
+  return { applied: Number(applied), urls: lines.filter((url) => url !== ''), history }
 }
 
-function parseStanding(line = ''): PeerStanding | undefined {
-  const { applied, terms, missesPeer } = parseRecord(line) ?? {}
-  if (typeof applied !== 'number' || !Array.isArray(terms)) return undefined
-  if (!terms.every(isTermStart)) return undefined
-  return { applied, terms, missesPeer: missesPeer === true }
+function parseHistory(line = ''): TermHistory | undefined {
+  const { applied, term, terms } = parseRecord(line) ?? {}
+  if (typeof applied !== 'number' || typeof term !== 'number') return undefined
+  return Array.isArray(terms) && terms.every(isTermStart) ? { applied, term, terms } : undefined
 }
 
 function isTermStart(value: unknown): value is TermStart {

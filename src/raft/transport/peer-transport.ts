@@ -207,20 +207,19 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     const { header, payload } = decodeEnvelope(body)
     const introduction = decodeIntroduction(payload)
     const { from: id } = header
-    const { standing, urls } = introduction
-    this.#checkCluster(header)
-    const own = handlers.store()
-    if (own === 'undecided') {
-      handlers.onForeign({ id, urls, why: 'undecided', claimsAddress: false })
-    } else if (isSameStore(this.#tag(), header.store)) {
-      if (standing !== undefined && header.to === self && handlers.hasParted(standing)) {
-        this.#parted.add(id)
-        handlers.onForeign({ id, urls, why: 'partedHistory', claimsAddress: false })
-      } else this.#parted.delete(id)
-    } else if (!this.#isLeftBehind(header)) {
-      const claimsAddress = standing?.missesPeer !== false && !descendsFrom(own, header.store)
-      handlers.onForeign({ id, urls, why: 'otherStore', claimsAddress })
-    }
+    const { history, urls } = introduction
+    const isOfCluster = header.cluster === this.#options.clusterId
+    if (handlers.store() === 'undecided') {
+      if (isOfCluster) handlers.onForeign({ id, urls, why: 'undecided' })
+    } else if (!isOfCluster) {
+      // A restore changes the cluster id, but not the members' ids.
+      if (header.to === self) handlers.onForeign({ id, urls, why: 'otherStore' })
+    } else if (!isSameStore(this.#tag(), header.store)) {
+      if (!this.#isLeftBehind(header)) handlers.onForeign({ id, urls, why: 'otherStore' })
+    } else if (history !== undefined && header.to === self && handlers.hasParted(history)) {
+      this.#parted.add(id)
+      handlers.onForeign({ id, urls, why: 'partedHistory' })
+    } else this.#parted.delete(id)
     this.#open(body)
     this.#meet(id, introduction)
     return READS_TAGS
@@ -314,7 +313,7 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
   #meet(id: MemberId, { applied, urls }: PeerIntroduction): void {
     if (this.#closed || urls.length === 0) return
     const known = this.#peers.get(id)
-    const isNews = applied > this.#options.handlers.introduction(id).applied
+    const isNews = applied > this.#options.handlers.introduction().applied
     const isRecorded = this.#recorded.get(id) === urlsText(urls)
     const isNew = known === undefined && this.#peers.size < this.#recorded.size + introducedMax
     if (isNew || isRecorded || (isNews && known?.answers === false)) this.#reach({ id, urls })
@@ -341,8 +340,8 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
 
   #probeOf(to: MemberId): Uint8Array {
     const header = this.#header(to)
-    const own = this.#options.handlers.introduction(to)
-    const introduction = header.store === undefined ? { ...own, standing: undefined } : own
+    const own = this.#options.handlers.introduction()
+    const introduction = header.store === undefined ? { ...own, history: undefined } : own
     return encodeEnvelope(header, [encodeIntroduction(introduction)])
   }
 
@@ -367,7 +366,7 @@ class RaftPeerTransport implements PeerTransport, RaftPeerHandler {
     if (code === 'undecided') return
     const { id: by } = address
     if (code === 'otherStore' || code === 'partedHistory') {
-      this.#options.handlers.onForeign({ ...address, why: code, claimsAddress: false })
+      this.#options.handlers.onForeign({ ...address, why: code })
     }
     const error = code === 'clusterMismatch' ? { error: 'cluster ID mismatch' } : {}
     this.#log.warn('a peer refuses this member', { peer: hex(by), why: code, ...error }, code)

@@ -28,12 +28,10 @@ export interface RaftPeerLinkStatus extends PeerAddress {
 /** The raft message that announces a snapshot, whose data is streamed separately. */
 export type RaftSnapshotMessage = Extract<Message, { readonly type: 'snapshot' }>
 
-/** A member with this member's cluster id, with which it exchanges no data. */
+/** A member that has this member's cluster id or calls it by its id, but has other data. */
 export interface ForeignMember extends PeerAddress {
   /** `undecided`: this member's own store has no identity yet. */
   readonly why: 'otherStore' | 'partedHistory' | 'undecided'
-  /** Its store has a leader, and one of its members has run at this member's address. */
-  readonly claimsAddress: boolean
 }
 
 /**
@@ -43,7 +41,7 @@ export interface ForeignMember extends PeerAddress {
  */
 export interface PeerTransportHandlers {
   store(): OwnStore
-  introduction(to: MemberId): PeerIntroduction
+  introduction(): PeerIntroduction
   /** Whether a member of the same store has applied entries that this member will never have. */
   hasParted(theirs: TermHistory): boolean
   /** Called at each probe from or to such a member. */

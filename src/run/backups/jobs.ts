@@ -53,10 +53,7 @@ export interface BackupContentsSummary {
 }
 
 /** A scheduled backup of the store. It has a password file only if it encrypts something. */
-export interface StoreBackupRequest extends Omit<
-  BackupWriteAndPruneOptions,
-  'checkPassword' | 'isLastCopy'
-> {
+export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'checkPassword'> {
   readonly terms: readonly TermStart[]
   readonly location: BackupLocationConfig
 }

@@ -209,7 +209,7 @@ function addForeign(read: () => MemberMetrics, registry: Registry): void {
   addScraped(registry, {
     name: 'keelson_other_store_members',
     type: 'gauge',
-    help: 'Members of another store with the same cluster ID that this member has met lately.',
+    help: 'Members of another store that claim this member as their peer.',
     read: () => read().status.foreign.length,
   })
 }

@@ -2,7 +2,6 @@ import { AuthStore, AUTH_PREFIX, AuthError } from '../auth/index.ts'
 import {
   assert,
   equalBytes,
-  TERMS_KEPT,
   type StateMachineBackend,
   type KeelsonError,
   type TermHistory,
@@ -65,6 +64,8 @@ import { runRequest } from './run-request.ts'
 const MARK_EVERY = 256
 /** Enough to reach as far back as the marks of history. */
 const MARKS_KEPT = 128
+/** A member that has missed more elections cannot tell whether histories have parted. */
+const TERMS_KEPT = 100
 
 /** The checksum of all records other than history, after the entry at `index`. */
 export interface RecordChecksumMark {
@@ -145,7 +146,7 @@ export class StateMachine {
 
   /** Which leaders wrote the latest applied entries. */
   get termHistory(): TermHistory {
-    return { applied: this.#position.index, terms: this.#terms }
+    return { applied: this.#position.index, term: this.#position.term, terms: this.#terms }
   }
 
   /** Raft's configuration at the applied index. */

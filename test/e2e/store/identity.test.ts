@@ -40,11 +40,11 @@ void test('a survivor and a store on empty disks report each other, and either c
   await survivor.launch().says('serving client traffic')
 
   for (const member of [survivor, store.member(1)]) {
-    await until('the log reports it', () => member.log().includes('two stores have this cluster'))
+    await until('the log reports it', () => member.log().includes('two stores claim the same'))
     t.match(member.log(), /keelson recover --apply.*keelson member rejoin/)
     const status = await keelson(t, 'status', '--cluster', `--endpoints=${member.url}`)
     t.equal(status.code, 1)
-    t.match(status.output, /two stores have this cluster ID.*keelson recover --apply/)
+    t.match(status.output, /two stores claim the same members.*keelson recover --apply/)
     t.match(status.output, `${member.url} belongs to store ${(await identityAt(member))?.id}`)
     const metrics = await (await fetch(`${member.metrics}/metrics`)).text()
     t.match(metrics, /^keelson_other_store_members [12]$/m)

@@ -130,7 +130,7 @@ function restore({ cluster }: SimulatedStore, name: string, file: Uint8Array, bu
     initialClusterToken: 'restored',
     initialAdvertisePeerUrls: [cluster.peerUrl(name)],
   }
-  const lineage = { origin: 'restored', ancestors: [] } as const
+  const lineage = { origin: 'restored', ancestors: [], raisedTo: bump } as const
   return restoreMember(disk, sha1, options, { hash: 1n, lineage }, (state) =>
     restoreState(openBackup(file), state, bump),
   )

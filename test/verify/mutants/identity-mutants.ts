@@ -11,12 +11,12 @@ const ONE_HISTORY = returns('base/lineage/term-history', 'function haveParted(on
 const LEADER_HAS_ALL = returns('member/membership/store-guard', 'hasParted(theirs)', 'false')
 const NONE_LOST = returns(
   'base/lineage/term-history',
-  'function mayBeLost({ time, revision }, terms)',
-  'false',
+  'function lostAfter({ time, revision }, terms)',
+  'undefined',
 )
 const NOTHING_ASIDE = returns(
   'member/repair/rebuild-member',
-  'function setAsideIfOther(deps, identity, next, fault)',
+  'function setDifferingAside(deps, identity)',
   'undefined',
 )
 const NO_CALLERS: Patch = {

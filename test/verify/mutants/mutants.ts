@@ -523,7 +523,7 @@ const CLIENT: readonly Mutant[] = [
   },
   {
     name: 'takes a lock before those who came first have left (client)',
-    patch: patch('client/locks/claim', 'await claimAhead(client, name, place, signal)', '{}'),
+    patch: patch('client/locks/claim', 'await claimAhead(keys, name, place, signal)', '{}'),
     world: members(['locks']),
     seedsMax: 5,
   },

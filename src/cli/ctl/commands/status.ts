@@ -75,7 +75,7 @@ export const statusCommand = command('status', {
     // Scripts read stdout as one line for each endpoint.
     if (ctl.globals.writeOut !== 'json') ctl.io.warn((findings ?? []).map(findingText).join(''))
     const silent = reports.filter(({ status }) => status === undefined)
-    const faults = endpointFaults(reports)
+    const faults = endpointFaults(reports, flags.cluster)
     if (faults.length === 0) return
     const cause = new AggregateError(silent.map((report) => report.cause))
     throw new CtlError('failed', faults.map((fault) => printable(fault)).join('\n'), { cause })

@@ -1,4 +1,4 @@
-import { sleep, type Clock } from '../../../base/index.ts'
+import { sleep, TWO_STORES, type Clock } from '../../../base/index.ts'
 import { judgeRun } from '../../judge/judge-run.ts'
 import { KEYS, readMember, recorded, type WatchRecording } from '../../workloads/index.ts'
 import { isOk, type OperationRecord } from '../../judge/index.ts'
@@ -174,7 +174,9 @@ export async function runMemberSeed(
  * diverged member repairs itself before the judges could notice.
  */
 export function divergenceReports(trace: readonly string[]): readonly string[] {
-  return trace.filter((line) => line.includes(' of the members differ'))
+  return trace.filter((line) =>
+    [' of the members differ', TWO_STORES].some((text) => line.includes(text)),
+  )
 }
 
 /** Adds a member and waits until it is a voter. */

@@ -41,6 +41,7 @@ async function live(world: SimWorld): Promise<readonly string[]> {
   const user = world.addMember('user')
   user.start(() => {})
   for (const life of lives) {
+    if (chance(random, 0.2)) await world.settle(life.site.restore())
     for (const machine of life.site.machines) life.site.turnOn(machine)
     keepWriting(life)
   }
@@ -57,11 +58,15 @@ async function live(world: SimWorld): Promise<readonly string[]> {
   const judge = async (round: number): Promise<void> => {
     world.heal()
     await world.runFor(SETTLE_MS)
-    for (const { site, isUnharmed } of lives) {
+    for (const { site, hasChangedMembers, hasLostData } of lives) {
       const verdict = await world.settle(judgeService(site, user.host, round))
       violations.push(...verdict.violations, ...(await judgeBackups(site)))
-      const isWhole = verdict.servingCount === site.machines.length && !verdict.isReported
-      if (isUnharmed && !isWhole) violations.push(`site ${site.options.name} fails without a cause`)
+      const isWhole = hasChangedMembers || verdict.servingCount === site.machines.length
+      if (!hasLostData && (!isWhole || verdict.isReported || site.hasYielded)) {
+        violations.push(
+          `site ${site.options.name} has lost no data, but fails or reports two stores`,
+        )
+      }
     }
     copies.check()
   }
@@ -98,7 +103,15 @@ function drawSites(world: SimWorld, random: Random, copies: CopyJudge): readonly
       aroundCrash: (crash) => copies.around(crash),
     })
     copies.sites.push(site)
-    return { world, random, site, copies, images: new Map(), isUnharmed: true }
+    return {
+      world,
+      random,
+      site,
+      copies,
+      images: new Map(),
+      hasLostData: false,
+      hasChangedMembers: false,
+    }
   })
 }
 

@@ -53,7 +53,13 @@ export async function judgeService(
   for (const view of views) {
     const cluster = views.filter((other) => other === view || calls(view, other))
     for (const asked of [[view], cluster]) {
-      if (endpointFaults(asked.map(({ status }) => status)).length > 0) continue
+      if (
+        endpointFaults(
+          asked.map(({ status }) => status),
+          true,
+        ).length > 0
+      )
+        continue
       if (asked.every((each) => sideOf(view).includes(each))) continue
       const names = asked.map(({ machine }) => machine.process.name).join()
       violations.push(`status exits with 0 for ${names}, which do not serve one store`)

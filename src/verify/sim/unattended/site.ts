@@ -1,8 +1,10 @@
 import { ArchiveError, describeOlderBackups, surveyBackups } from '../../../backup/archive/index.ts'
 import { ChangeArchive, takeSnapshot } from '../../../backup/changes/index.ts'
 import { LeaderBackups } from '../../../backup/schedule/index.ts'
-import { sleep, type MemberNetwork } from '../../../base/index.ts'
-import { MEMBER_DEFAULTS, type MemberOptions, type RunningMember } from '../../../member/index.ts'
+import { descendFrom, sleep, type MemberNetwork } from '../../../base/index.ts'
+import { DataDirError, MEMBER_DEFAULTS, restoreMember } from '../../../member/index.ts'
+import type { MemberOptions, RunningMember } from '../../../member/index.ts'
+import { sha1 } from '../../../os/index.ts'
 import { CLUSTER_VERSION, STORAGE_VERSION } from '../../../server/index.ts'
 import { between } from '../draw.ts'
 import type { SimHost } from '../host.ts'
@@ -49,6 +51,8 @@ export interface SimSiteOptions {
 export class SimSite {
   readonly machines: SimMachine[] = []
   readonly options: SimSiteOptions
+  /** Whether a member has stopped to make way for another store. */
+  hasYielded = false
   readonly #world: SimWorld
 
   constructor(world: SimWorld, options: SimSiteOptions) {
@@ -79,6 +83,16 @@ export class SimSite {
     const machine = { name, process, options, isOn: false, member: undefined, isReady: false }
     this.machines.push(machine)
     return machine
+  }
+
+  /**
+   * Restores an empty backup on all machines. That gives another cluster id than their flags do.
+   */
+  async restore(): Promise<void> {
+    const content = { hash: 1n, lineage: descendFrom('restored', { revision: 1 }) }
+    for (const { options, process } of this.machines) {
+      await restoreMember(process.disk, sha1, options, content, async () => {})
+    }
   }
 
   /** The client URL of a machine, as the world outside the site knows it. */
@@ -117,6 +131,7 @@ export class SimSite {
       mayRefuse: true,
       ended: (reason) => {
         this.#world.note(`${machine.process.name} ends: ${reason.message}`)
+        this.hasYielded ||= reason instanceof DataDirError && reason.code === 'otherStore'
         this.#crash(machine)
         this.#world.clock.after(RESTART_MS, () => {
           if (machine.isOn) this.turnOn(machine)

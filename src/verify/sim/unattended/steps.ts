@@ -15,8 +15,9 @@ export interface SiteLife {
   readonly site: SimSite
   readonly copies: CopyJudge
   readonly images: Map<SimMachine, MemoryDiskImage>
-  /** No disk was lost or set back, and no member was added or removed. */
-  isUnharmed: boolean
+  /** A disk or a part of it was lost, or was set back. */
+  hasLostData: boolean
+  hasChangedMembers: boolean
 }
 
 /** The things that happen to a site while no operator watches. */
@@ -24,16 +25,23 @@ export const STEPS = {
   restart: (life) => restart(life, someOf(life)),
   powerCut: (life) => restart(life, life.site.machines),
   loseDisks: (life) => {
-    life.isUnharmed = false
+    life.hasLostData = true
     const lost = someOf(life)
     return replaceDisks(life, lost, () => undefined)
+  },
+  loseLog: async (life) => {
+    const machine = pick(life.random, life.site.machines)
+    life.hasLostData = true
+    life.site.turnOff(machine)
+    life.copies.around(() => machine.process.disk.lose('log'))
+    life.site.turnOn(machine)
   },
   copyDisks: async (life) => {
     for (const machine of life.site.machines) life.images.set(machine, machine.process.disk.image())
   },
   setDisksBack: (life) => {
     const chosen = someOf(life).filter((machine) => life.images.has(machine))
-    life.isUnharmed &&= chosen.length === 0
+    life.hasLostData ||= chosen.length > 0
     return replaceDisks(life, chosen, (machine) => life.images.get(machine))
   },
   partition: async (life) => cutOff(life, someOf(life)),
@@ -45,7 +53,7 @@ export const STEPS = {
   grow: async (life) => {
     const { site } = life
     if (site.machines.length >= MACHINES_MAX) return
-    life.isUnharmed = false
+    life.hasChangedMembers = true
     const name = `m${site.machines.length + 1}`
     const request = { type: 'add', peerURLs: [peerUrl(name)], isLearner: false } as const
     const names = site.machines.map((machine) => machine.name)
@@ -140,7 +148,7 @@ async function changeMembers(
 ): Promise<void> {
   const member = anyMember(life)
   if (member === undefined) return
-  life.isUnharmed = false
+  life.hasChangedMembers = true
   void requestFor(member)
     .then((request) => member.changeMembers(request, new AbortController().signal))
     .catch(() => {})
