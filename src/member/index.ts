@@ -48,13 +48,13 @@ export {
   markMoved,
   readIdentity,
   readStoreIdentity,
-  removeUnfinished,
   type DataDirErrorCode,
 } from './disk/data-dir.ts'
 export { DEBUG_SOCKET, serveDebugSocket, type DebugTarget } from './debug/debug-socket.ts'
 export { createLevelDisk, logDeviceOf } from './disk/level/level-disk.ts'
 export { namesIn } from './disk/level/files.ts'
 export { linkedFolder, placeLog } from './disk/level/log-folder.ts'
+export { removeUnfinished } from './disk/unfinished.ts'
 export { noteCut } from './disk/cut-marker.ts'
 export { describeForeign } from './identity/foreign-members.ts'
 export { LIMITS } from './limits.ts'

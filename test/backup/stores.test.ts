@@ -106,11 +106,11 @@ void test("a recovered store keeps its parent's backups, and is the one that is 
 })
 
 void test('a store whose disks were set back keeps the changes that it has lost', async (t) => {
-  const terms: TermStart[] = [[2, 2, at(0).time, at(0).revision]]
+  const terms: TermStart[] = [[2, 2, at(0).time, at(0).revision, 0]]
   const { place, save, names } = bucket(terms)
   await save(at(0), 0, at(1))
   const lost = await save(at(1), 0, at(9))
-  terms.push([3, 7, at(19).time, at(5).revision])
+  terms.push([3, 7, at(19).time, at(5).revision, at(5).time])
   // No name shows the loss, because the revision has passed the old one by the next backup.
   await save(at(30), 1, at(31))
   const last = await save(at(31), 1, at(32))

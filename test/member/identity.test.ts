@@ -96,19 +96,19 @@ void test('proposers whose messages are lost and interleaved never choose two id
 })
 
 void test('two histories have parted if they have other leaders at one index', (t) => {
-  const first = [2, 4, 100, 1] as const
-  const ours = { applied: 20, term: 3, terms: [first, [3, 10, 200, 5]] } as const
+  const first = [2, 4, 100, 1, 0] as const
+  const ours = { applied: 20, term: 3, terms: [first, [3, 10, 200, 5, 0]] } as const
   const parted = (applied: number, term: number, ...terms: TermStart[]): boolean => {
     const theirs = { applied, term, terms }
     t.equal(haveParted(theirs, ours), haveParted(ours, theirs))
     return haveParted(ours, theirs)
   }
   t.notOk(parted(9, 2, first), 'a member that is behind')
-  t.notOk(parted(10, 3, first, [3, 10, 0, 5]), 'an undated term')
-  t.notOk(parted(90, 9, [9, 80, 900, 50]), 'a list that is too short')
+  t.notOk(parted(10, 3, first, [3, 10, 0, 5, 0]), 'an undated term')
+  t.notOk(parted(90, 9, [9, 80, 900, 50, 0]), 'a list that is too short')
   t.ok(parted(12, 2, first), 'a term that went on')
-  t.ok(parted(8, 3, first, [3, 7, 0, 3]), 'a term that began earlier')
-  t.ok(parted(11, 3, first, [3, 10, 201, 5]), 'a term that recurs')
+  t.ok(parted(8, 3, first, [3, 7, 0, 3, 0]), 'a term that began earlier')
+  t.ok(parted(11, 3, first, [3, 10, 201, 5, 0]), 'a term that recurs')
   t.same(
     [parted(9, 2), parted(12, 2), parted(30, 2), parted(30, 3)],
     [false, true, true, false],
@@ -321,4 +321,34 @@ void test('a store without an identity gets one, also at a member that returns l
   await world.runFor(2_000)
   t.same([idOf(2), idOf(3), has(3, 'k')], [idOf(1), idOf(1), true])
   t.equal(member(3).storeIdentity?.origin, 'upgraded')
+})
+
+void test('a start does not erase a member that has lost only its small files', async (t) => {
+  for (const alsoLost of ['birth', 'log', 'state-1']) {
+    const { world, site, at, start, stop, put, logged } = setUp(1)
+    await start(1)
+    await put(1, 'k')
+    stop(1)
+    const { disk } = at(1).process
+    for (const file of ['member.json', 'member.json.copy', 'promises', alsoLost]) disk.lose(file)
+    const { stores } = disk
+    site.turnOn(at(1))
+    await world.runFor(5_000)
+    t.ok(logged('member.json and its copy are missing'), `without ${alsoLost}`)
+    t.same([at(1).isReady, disk.stores], [false, stores])
+  }
+})
+
+void test('a learner whose leader has ended says that it has none', async (t) => {
+  const { world, site, member, start, stop } = setUp(1)
+  await start(1)
+  const request = { type: 'add', peerURLs: [peerUrl('m2')], isLearner: true } as const
+  await world.settle(member(1).changeMembers(request, new AbortController().signal))
+  site.add('m2', ['m1', 'm2'], 'existing')
+  await start(2)
+  await world.runFor(5_000)
+  t.notOk(member(2).status().raft.isLeaderSilent)
+  stop(1)
+  await world.runFor(5_000)
+  t.ok(member(2).status().raft.isLeaderSilent)
 })

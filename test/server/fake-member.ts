@@ -68,6 +68,7 @@ export class FakeMember {
       vote: 0n,
       transferee: 0n,
       cutTerm: 0,
+      isLeaderSilent: false,
       term: 7,
       commit: 21,
       applied: 20,

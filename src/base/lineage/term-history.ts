@@ -1,9 +1,18 @@
-/**
- * The start of a leader's term in the log: the term, the index of its first entry, the leader's
- * time in its first dated entry, which is 0 until there is one, and the revision that the term
- * began at.
- */
-export type TermStart = readonly [term: number, index: number, time: number, revision: number]
+/** The start of a leader's term in the log. */
+export type TermStart = readonly [
+  term: number,
+  /** Of its first entry. */
+  index: number,
+  /** The leader's time in its first dated entry; 0 until there is one. */
+  time: number,
+  /** The store's revision when the term began. */
+  revision: number,
+  /** When that revision was written; 0 if that is not known. */
+  revisionTime: number,
+]
+
+/** The revision of an empty store. */
+const FIRST_REVISION = 1
 
 /** Which leaders wrote the entries that a member has applied. It is plain JSON. */
 export interface TermHistory {
@@ -41,8 +50,12 @@ export function lostAfter(
   { time, revision }: { readonly time: number; readonly revision: number },
   terms: readonly TermStart[],
 ): number | undefined {
-  return terms.find(([, , began, first], at) => {
+  for (const [at, [, , began, first, firstTime]] of terms.entries()) {
     const isLater = began === 0 ? at === terms.length - 1 : began > time
-    return isLater && first < revision
-  })?.[3]
+    if (!isLater) continue
+    if (first < revision) return first
+    // The store had already passed that revision, so an even older copy has run in between.
+    if (first > revision && firstTime > 0 && firstTime < time) return FIRST_REVISION
+  }
+  return undefined
 }

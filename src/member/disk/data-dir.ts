@@ -2,7 +2,6 @@ import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../../base/
 import type { MemberDataDisk, StoreIdentity, StoreLineage } from '../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
 import { copiesOf, readChecksummed, readMirrored, writeMirrored } from './checksummed-file.ts'
-import { lockErrorOf } from './log-lock.ts'
 import { VOTE_FILE } from './vote-file.ts'
 
 /**
@@ -22,7 +21,6 @@ const FORMAT_SUMMED = 4
 const FORMAT_READ = 2
 /** The file that identifies the member. */
 export const IDENTITY = 'member.json'
-const OWN_FOLDER = /^(forced|log|state-\d+)$/
 
 /** The ids of a data directory's member, written once everything else in it is ready. */
 export interface DataDirIdentity {
@@ -138,36 +136,6 @@ export async function isMarkedMoved(disk: MemberDataDisk): Promise<boolean> {
 export async function markMoved(disk: MemberDataDisk): Promise<void> {
   const record = parseRecord((await readLine(disk)) ?? '')
   if (record.format === FORMAT) await writeIdentity(disk, record, FORMAT_MOVED)
-}
-
-/**
- * Empties a directory that was never fully initialised, and so holds no acknowledged data. Throws
- * `foreign` for another program's data, and `damaged` if a member has run there.
- */
-export async function clearUnfinished(disk: MemberDataDisk): Promise<void> {
-  const foreign = (await disk.list('')).find((name) => !OWN_FOLDER.test(name))
-  if (foreign !== undefined) {
-    throw new DataDirError(
-      'foreign',
-      `the data directory holds "${foreign}", which is not Keelson's: give an empty --data-dir`,
-    )
-  }
-  await removeUnfinished(disk)
-}
-
-/** Like {@link clearUnfinished}, but leaves the folders of other programs where they are. */
-export async function removeUnfinished(disk: MemberDataDisk): Promise<void> {
-  const names = (await disk.list('')).filter((name) => OWN_FOLDER.test(name))
-  if (names.includes('log')) await refuseLockedLog(disk)
-  // The vote file is written only after the identity.
-  if (names.length > 0 && (await disk.exists(VOTE_FILE))) throw damaged()
-  for (const name of names) await disk.remove(name)
-}
-
-/** A member that waits for the other initial members has no identity yet, but holds its log. */
-async function refuseLockedLog(disk: MemberDataDisk): Promise<void> {
-  const error = await lockErrorOf(disk)
-  if (error !== undefined) throw error
 }
 
 async function readLine(disk: MemberDataDisk): Promise<string | undefined> {

@@ -38,7 +38,9 @@ export async function openState(
   hasRun: boolean,
 ): Promise<OpenedStateMachine> {
   const { path, receivedAt } = await readCurrent(disk)
-  if (hasRun && !(await disk.exists(path))) {
+  // Another state shows that `CURRENT` is lost, and that state must not be taken for a leftover.
+  const hasAny = hasRun || (await disk.list('')).some((name) => name.startsWith('state-'))
+  if (hasAny && !(await disk.exists(path))) {
     throw new DiskError('damaged', `the state in member/${path} is gone; ${DAMAGE_ADVICE}`)
   }
   await removeOthers(disk, path)

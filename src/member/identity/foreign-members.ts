@@ -5,12 +5,17 @@ import type { MemberDeps } from '../options.ts'
 /** Peers probe each other at least three times within this time. */
 const REMEMBERED_MS = 15_000
 
-/** Says what is wrong between this member and a foreign one. */
-export function describeForeign({ id, urls, why }: ForeignMember): string {
-  const member = `member ${id.toString(16)} at ${printable(urls.join())}`
-  return why === 'partedHistory'
-    ? `${member} has another history, as after disks were replaced by older copies`
-    : `${member} belongs to another store, as after members started on empty or foreign disks`
+/** Says which members are foreign, and why. */
+export function describeForeign(members: readonly ForeignMember[]): string {
+  const texts = Array.from(
+    Map.groupBy(members, ({ why }) => why),
+    ([why, some]) => {
+      const urls = printable([...new Set(some.flatMap((member) => member.urls))].join(', '))
+      const what = why === 'partedHistory' ? 'another history of this store' : 'another store'
+      return `${what} runs at ${urls}`
+    },
+  )
+  return texts.join('; ')
 }
 
 /** The members of another store that this member has met lately. */
@@ -39,7 +44,7 @@ export class ForeignMembers {
     this.#met.set(member.id, { member, at })
     if (at - this.#loggedAt < warnEveryMs) return
     this.#loggedAt = at
-    const members = this.list().map(describeForeign).join('; ')
+    const members = describeForeign(this.list())
     this.#deps.log.error(`${TWO_STORES}, and neither changes the other`, {
       members,
       remedy: KEEP_ONE_STORE,

@@ -21,8 +21,8 @@ const FORCED = 'forced'
 /**
  * etcd's --force-new-cluster, for when the other members are lost. It takes effect only if the
  * previous start did not have it: left in a unit file, it would otherwise split the cluster after a
- * power cut. It is also ignored while another member of the store is running. Returns the member's
- * record after the change.
+ * power cut. It is also ignored while a member runs at a peer's address, whichever store that
+ * belongs to. Returns the member's record after the change.
  */
 export async function forceNewCluster(
   deps: MemberDeps,
@@ -38,7 +38,7 @@ export async function forceNewCluster(
     const urls = others.flatMap(({ ID, peerURLs }) => (ID === self ? [] : peerURLs))
     if (await disk.exists(FORCED)) {
       log.warn('--force-new-cluster is ignored, since the last start had it too: leave it out')
-    } else if ((await findCluster(deps, urls, false, ASK_MS, identity)) !== undefined) {
+    } else if ((await findCluster(deps, urls, false, ASK_MS)) !== undefined) {
       const text = '--force-new-cluster is ignored, since another member runs: leave it out'
       log.warn(`${text}, or stop the others and use keelson recover`)
     } else {

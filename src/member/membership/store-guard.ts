@@ -146,6 +146,9 @@ export class StoreGuard {
     const { voters } = storage.machine.confState
     await nameAtUpgrade(identityKeeper, transport.peers(), voters, mayPropose)
     const { id } = identityKeeper.identity ?? {}
-    if (id !== undefined) deps.log.info('the store has got its identity', { 'store-id': id })
+    if (id === undefined) return
+    // Only now can the peers compare their histories with this member's.
+    transport.reintroduce()
+    deps.log.info('the store has got its identity', { 'store-id': id })
   }
 }

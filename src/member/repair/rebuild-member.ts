@@ -25,7 +25,7 @@ import { identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
 import { withStoppedMember } from '../disk/open-stopped.ts'
 import { setAside } from '../disk/set-aside.ts'
 import { ForeignMembers } from '../identity/foreign-members.ts'
-import { remainingHistories } from './remaining-history.ts'
+import { readStoredHistory } from '../disk/stored-history.ts'
 import { DIFFERS } from './divergence-check.ts'
 import { findCluster } from '../membership/find-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from '../disk/cut-marker.ts'
@@ -101,13 +101,8 @@ export async function rebuildMember(
   log.warn('found damage that cannot be repaired locally: rebuilding from peers', {
     error: damageText(fault),
   })
-  const commit = raftLog?.hardState().commit ?? 0
-  const committed = raftLog && { index: commit, term: raftLog.term(commit) ?? 0 }
   // The history of data that is set aside need not go on.
-  const histories =
-    fault.message === DIFFERS
-      ? []
-      : await remainingHistories(disk, [committed, voteRecord?.committed])
+  const histories = fault.message === DIFFERS ? [] : await historiesLeft(disk, raftLog, voteRecord)
   const handlers = new RebuildPeerHandlers(deps, options, identity, { ...wanted, histories })
   const transport = createPeerTransport({
     network,
@@ -135,6 +130,28 @@ export async function rebuildMember(
   } finally {
     await transport.close()
   }
+}
+
+/** What the remains of a member still say of the entries that it knew to be committed. */
+async function historiesLeft(
+  disk: MemberDataDisk,
+  raftLog: DurableRaftLog | undefined,
+  voteRecord: RaftVoteRecord | undefined,
+): Promise<readonly TermHistory[]> {
+  const commit = raftLog?.hardState().commit ?? 0
+  const positions = [
+    voteRecord?.committed ?? [],
+    { index: commit, term: raftLog?.term(commit) ?? 0 },
+  ].flat()
+  const histories: TermHistory[] = positions.map(({ index, term }) => ({
+    applied: index,
+    term,
+    terms: [],
+  }))
+  for (const path of await disk.list('')) {
+    if (path.startsWith('state-')) histories.push(await readStoredHistory(disk, path))
+  }
+  return histories
 }
 
 /** Data that only differs may be right, and may be the last copy of some writes. */

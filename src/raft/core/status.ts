@@ -8,6 +8,7 @@ export function statusOf(node: RaftNode): RaftStatus {
     id: node.id,
     role: node.role,
     leader: node.leader,
+    isLeaderSilent: node.electionElapsed > 2 * node.config.electionTicks,
     term: node.term,
     vote: node.vote,
     commit: node.log.committed,

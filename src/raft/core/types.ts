@@ -199,6 +199,8 @@ export interface RaftStatus {
   readonly id: MemberId
   readonly role: RaftRole
   readonly leader: MemberId
+  /** A member that cannot campaign goes on naming a leader that it has not heard for long. */
+  readonly isLeaderSilent: boolean
   readonly term: number
   readonly vote: MemberId
   readonly commit: number

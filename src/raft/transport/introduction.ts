@@ -35,5 +35,5 @@ function parseHistory(line = ''): TermHistory | undefined {
 }
 
 function isTermStart(value: unknown): value is TermStart {
-  return Array.isArray(value) && value.length === 4 && value.every(Number.isFinite)
+  return Array.isArray(value) && value.length === 5 && value.every(Number.isFinite)
 }

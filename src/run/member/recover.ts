@@ -81,7 +81,8 @@ export async function look(dir: string): Promise<RecoveryCandidateDir | Unreadab
 
 /** The log may be intact on an unmounted device, and a start without it has left an empty one. */
 function notMounted(logFolder: string): RecoverError {
-  const advice = `mount its --wal-dir; if that is gone permanently, ${STATE_ALONE}`
+  const ifGone = `${STATE_ALONE}, and start it without --wal-dir`
+  const advice = `mount its --wal-dir; if that is gone permanently, ${ifGone}`
   return new RecoverError('unreadable', `there is no log in ${logFolder}: ${advice}`)
 }
 

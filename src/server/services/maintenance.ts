@@ -83,8 +83,9 @@ export function createMaintenanceService(
 function statusReply(member: Member): Init<StatusResponse> {
   const status = member.status()
   const { raft, dbSize, dbSizeInUse, quotaBytes, learner, downgrade } = status
-  const noLeader = raft.leader === 0n ? ['etcdserver: no leader'] : []
-  const foreign = status.foreign.map((other) => `${TWO_STORES}: ${describeForeign(other)}`)
+  const noLeader = raft.leader === 0n || raft.isLeaderSilent ? ['etcdserver: no leader'] : []
+  const foreign =
+    status.foreign.length > 0 ? [`${TWO_STORES}: ${describeForeign(status.foreign)}`] : []
   return {
     header: headerOf(member, member.store.revision),
     version: API_VERSION,

@@ -289,7 +289,7 @@ export class StateMachine {
     const time = Math.max(leaderTime, this.#clock.time, newest?.time ?? 0)
     const start = this.#clock.term === term ? undefined : this.#terms.at(-1)
     if (start?.[0] === term) {
-      this.#terms = [...this.#terms.slice(0, -1), [term, start[1], leaderTime, start[3]]]
+      this.#terms = [...this.#terms.slice(0, -1), [term, start[1], leaderTime, start[3], start[4]]]
     }
     this.#clock = { term, time }
     // From now on a time can name the current state, even if its revision has no time.
@@ -316,7 +316,9 @@ export class StateMachine {
     assert(index === this.#position.index + 1, 'entries are applied without a gap')
     assert(term >= this.#position.term, 'terms never fall along the log')
     if (term > this.#position.term) {
-      this.#terms = [...this.#terms.slice(1 - TERMS_KEPT), [term, index, 0, this.store.revision]]
+      const { revision, stamps } = this.store
+      const written = stamps.newest?.last === revision ? stamps.newest.time : 0
+      this.#terms = [...this.#terms.slice(1 - TERMS_KEPT), [term, index, 0, revision, written]]
     }
     this.#within = true
     return true

@@ -5,7 +5,7 @@ import { remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts
 import { endpointFaults } from '../../../kube/health/quorum.ts'
 import { checkLoad } from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
-import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
+import { CLUSTER, listMembers } from '../cluster-endpoints.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import type { GoJsonObject } from '../output/go-json.ts'
@@ -49,7 +49,8 @@ export const statusCommand = command('status', {
     'Shows the status of each endpoint, including unresponsive ones, and why the store is slow',
   flags: CLUSTER,
   run: async ({ flags, given, ctl }) => {
-    const endpoints = await clusterEndpoints(ctl, flags.cluster, false)
+    const members = flags.cluster ? await listMembers(ctl, false) : undefined
+    const endpoints = members?.flatMap(({ clientURLs }) => clientURLs) ?? (await ctl.endpoints())
     const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
     const rows = reports.map((report) => reportRow(report, ctl.io.colors))
     const [metrics, findings] = await Promise.all([
@@ -75,7 +76,10 @@ export const statusCommand = command('status', {
     // Scripts read stdout as one line for each endpoint.
     if (ctl.globals.writeOut !== 'json') ctl.io.warn((findings ?? []).map(findingText).join(''))
     const silent = reports.filter(({ status }) => status === undefined)
-    const faults = endpointFaults(reports, flags.cluster)
+    const unstarted = (members ?? [])
+      .filter(({ clientURLs }) => clientURLs.length === 0)
+      .map(({ peerURLs }) => `the member at ${peerURLs.join()} has never served in this store`)
+    const faults = [...unstarted, ...endpointFaults(reports, flags.cluster)]
     if (faults.length === 0) return
     const cause = new AggregateError(silent.map((report) => report.cause))
     throw new CtlError('failed', faults.map((fault) => printable(fault)).join('\n'), { cause })

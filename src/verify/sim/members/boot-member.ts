@@ -82,7 +82,7 @@ function isGoodReason(error: unknown, mendsDisk: boolean): error is Error {
 }
 
 function isRefusal(error: unknown): error is Error {
-  if (error instanceof DataDirError) return error.code === 'otherStore'
+  if (error instanceof DataDirError) return ['otherStore', 'damaged'].includes(error.code)
   return error instanceof InitialClusterError
 }
 
