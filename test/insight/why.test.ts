@@ -186,7 +186,7 @@ void test('why does not take a forbidden object for a missing one, and fails on 
   const objects = [waiting('ContainerCreating')]
   t.equal((await why(objects)).code, 'NodeMissing')
   const refused = await why(objects, { '/api/v1/nodes/n1': 403 })
-  t.same([refused.code, refused.unread], ['InProgress', ['nodes/n1']])
+  t.same([refused.verdict, refused.unread], ['undecided', ['nodes/n1']])
   await t.rejects(why(objects, { '/api/v1/nodes/n1': 500 }), /HTTP 500/)
 })
 

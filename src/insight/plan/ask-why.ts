@@ -19,7 +19,8 @@ export async function askWhy(
   for (const namespace of isWhole ? [undefined] : copy.own) {
     try {
       const { findings = [] } = await clock.run(survey(asUser, { namespace }, { now }))
-      all.push(...findings)
+      // A plan has its own list of what it could not read.
+      all.push(...findings.filter(({ code }) => code !== 'NotChecked'))
     } catch (error) {
       // The change creates or deletes this namespace.
       if (!(error instanceof WhyError)) throw error

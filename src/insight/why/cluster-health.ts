@@ -75,14 +75,15 @@ export function withFindings(
   if (worst !== undefined && worst !== known[0]) return { ...joined, ...headlineOf(worst) }
   if (report.verdict !== 'healthy' || gaps.length === 0) return joined
   // The store of another machine's cluster is out of reach by design, which is no failure.
-  if (gaps.every((gap) => WITHOUT_STATUS.includes(gap))) {
+  if (gaps.every(({ remedy }) => remedy === WITHOUT_STATUS[0]?.remedy)) {
+    const rest =
+      ofStatus === WITHOUT_STATUS ? 'the store was not checked' : 'keelson status checks more'
     return {
       ...joined,
-      summary:
-        'No finding: the Kubernetes objects passed their checks, but the store was not checked.',
+      summary: `No finding: the Kubernetes objects passed their checks, but ${rest}.`,
     }
   }
-  const summary = `No finding so far, but some checks could not run, so the health of the cluster is unknown.`
+  const summary = 'Cannot tell whether the cluster is healthy, because some checks could not run.'
   return { ...joined, verdict: 'undecided', summary }
 }
 

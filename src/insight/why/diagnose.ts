@@ -206,7 +206,6 @@ function misplacedSocket(
   })
 }
 
-/** Not among the checks of `kinds.ts`, without which a survey has no verdict: few may read it. */
 function ofHelmChart(
   object: KubeObject,
   evidence: DiagnosisClusterView,

@@ -21,7 +21,7 @@ export interface DiagnosisClusterView extends InformerCacheReader {
   readonly deletedPod: (at: ObjectName) => Pod | undefined
   /** Notes for the report what was not checked. */
   readonly skip: (what: string) => undefined
-  /** Like `ifReadable`, for a check without which there is still a verdict. */
+  /** Like `ifReadable`, for a check that a finding can do without. "Healthy" needs all checks. */
   readonly ifAllowed: <Value>(check: () => Value) => Value | undefined
   /** The result of a check, or undefined if it needs what the user may not read. */
   readonly ifReadable: <Value>(check: () => Value) => Value | undefined

@@ -12,7 +12,7 @@ import { resolveHost } from './connection/hosts.ts'
 import { pathOf, type PodConnectionTrace } from './connection/path.ts'
 import { coverOf, objectFinding, readyPodsOf } from './diagnose.ts'
 import type { DiagnosisClusterView } from './evidence.ts'
-import { findingOf, nameOf, someOf, worstOf, type TracedFinding } from './finding.ts'
+import { findingOf, IN_PROGRESS, nameOf, someOf, worstOf, type TracedFinding } from './finding.ts'
 import { deepened } from './inside/deepen.ts'
 import { ownChecksOf } from './objects/kinds.ts'
 import { oneOfEach } from './objects/origin.ts'
@@ -95,7 +95,9 @@ export async function survey(
   const reader = readerOf(client, options)
   if (targets !== undefined) {
     const { value: objects = [], ...rest } = await reader.run((seen) => {
-      return targets.map((one) => existing(one.resource, one, seen))
+      return targets.flatMap(
+        (one) => seen.ifReadable(() => existing(one.resource, one, seen)) ?? [],
+      )
     })
     return judgeStock(reader, { objects, ...rest }, 'that you named', options.kubectlFlags)
   }
@@ -223,14 +225,15 @@ async function investigate(
 ): Promise<WhyReport> {
   const { history, kubectlFlags } = options
   const reader = readerOf(client, options)
-  const { value, unread, unchecked } = await reader.run(diagnose)
+  const { value, unread, lacking, unchecked } = await reader.run(diagnose)
   const { steps = [], finding, ifHealthy = '', checked, remedy, risks = [] } = value ?? {}
-  if (finding === undefined) {
+  // "Under way" says that nothing has failed, which holds only if all could be read.
+  if (finding === undefined || (finding.code === IN_PROGRESS && unread.length > 0)) {
     const verdict = withoutFinding(ifHealthy, unread, reader.unanswered)
     return {
       ...verdict,
       ...(unread.length === 0 && { checked, unchecked }),
-      chain: steps,
+      chain: [...steps, ...(finding?.chain ?? [])],
       ...(risks.length > 0 && { risks }),
       ...(remedy && { remedy }),
       unread,
@@ -245,6 +248,6 @@ async function investigate(
     ...proposalOf(finding, kubectlFlags),
     change: history && (await changeBefore(finding, history)),
     ...(code === 'Crashes' && unchecked.includes(UNREAD_LOGS) && { unchecked: [UNREAD_LOGS] }),
-    unread,
+    unread: lacking,
   }
 }

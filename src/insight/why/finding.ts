@@ -51,6 +51,8 @@ const HARMLESS_CODES = [IN_PROGRESS, 'Suspended', 'NodeCordoned', 'NoConsumer', 
 /** The checks whose warnings break nothing yet: of references, and of Events and idle settings. */
 export const REFERENCES_CHECK = 'references'
 export const WARNINGS_CHECK = 'warnings'
+/** The check of an object that does not work yet, and whose state could not be read. */
+export const UNREAD_CHECK = 'reads'
 
 /** A missing object of a kind that the table of codes lacks has a code such as `RoleMissing`. */
 export type ObjectFindingCode = FindingCode | `${string}Missing`
@@ -68,7 +70,7 @@ export function findingOf(
 const LEVELS: readonly HealthFinding['level'][] = ['failure', 'warning', 'ok']
 
 /** Warnings of these checks follow all other warnings, in this order. */
-const LATE_CHECKS = [REFERENCES_CHECK, WARNINGS_CHECK]
+const LATE_CHECKS = [REFERENCES_CHECK, WARNINGS_CHECK, UNREAD_CHECK]
 
 /** Sorts findings by their level, and warnings by their check. */
 export function worstFirst(a: HealthFinding, b: HealthFinding): number {

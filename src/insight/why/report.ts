@@ -6,7 +6,7 @@ import { FINDING_CODES } from '../../kube/health/codes.ts'
 import type { HealthFinding } from '../../kube/health/finding.ts'
 import type { SuspectedUserWrite } from './change.ts'
 import { commandText, isComplete } from './commands.ts'
-import { REFERENCES_CHECK, WARNINGS_CHECK, type TracedFinding } from './finding.ts'
+import { REFERENCES_CHECK, someOf, WARNINGS_CHECK, type TracedFinding } from './finding.ts'
 import type { WhyFixKind } from './fixes/kinds.ts'
 import { ifPrintable, withoutPasswords } from './passwords.ts'
 
@@ -141,15 +141,16 @@ export function withoutFinding(
 ): Pick<WhyReport, 'verdict' | 'summary' | 'unanswered'> {
   if (unanswered.length > 0) {
     const gap = `${unanswered.join(', ')} did not answer in time`
-    const summary = `No finding so far, but ${gap}, so the logs and sockets of pods were not checked.`
+    const summary = `Cannot tell: ${gap}, so the logs and sockets of pods were not checked.`
     return { verdict: 'undecided', summary, unanswered }
   }
-  if (unread.length > 0)
-    return {
-      verdict: 'undecided',
-      summary: 'No finding so far, but some objects could not be read, so the check is incomplete.',
-    }
+  if (unread.length > 0) return { verdict: 'undecided', summary: cannotTell(unread) }
   return { verdict: 'healthy', summary: `No finding: ${ifHealthy}.` }
+}
+
+/** The sentence that stands in place of "nothing has failed" if anything could not be read. */
+export function cannotTell(unread: readonly string[]): string {
+  return `Cannot tell whether anything has failed, because ${someOf(unread)} could not be read.`
 }
 
 /** A report for a terminal. The first line is the cause. */

@@ -10,12 +10,21 @@ import {
 import { groupResource } from '../../kube/client/discovery.ts'
 import { inTurns } from '../../kube/client/in-turns.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
+import { NOT_CHECKED, notChecked } from '../../kube/health/finding.ts'
 import { findingsOf } from './diagnose.ts'
 import type { DiagnosisClusterView } from './evidence.ts'
-import { findingOf, IN_PROGRESS, nameOf, worstFirst, type TracedFinding } from './finding.ts'
+import {
+  findingOf,
+  IN_PROGRESS,
+  nameOf,
+  UNREAD_CHECK,
+  worstFirst,
+  type TracedFinding,
+} from './finding.ts'
 import { ownChecksOf } from './objects/kinds.ts'
 import type { DiagnosisRunResult, LiveDiagnosisRunner } from './reading/reader.ts'
 import {
+  cannotTell,
   headlineOf,
   proposalOf,
   surveyFinding,
@@ -40,7 +49,7 @@ interface ObjectWithFinding {
 }
 
 /** The objects of a scope, and what could not be listed. */
-export interface WhyScannedObjects extends Omit<DiagnosisRunResult<never>, 'value'> {
+export interface WhyScannedObjects extends Pick<DiagnosisRunResult<never>, 'unread' | 'unchecked'> {
   readonly objects: readonly KubeObject[]
 }
 
@@ -57,8 +66,7 @@ export async function takeStock(
   const wanted = kinds ?? (all ?? []).filter((one) => !UNUSED.test(groupResource(one)))
   const lists = await inTurns(wanted, (resource) =>
     tolerant(reader, resource.plural, (seen) => {
-      const list = () => seen.list(resource, resource.isNamespaced ? namespace : undefined)
-      const objects = kinds || ownChecksOf(resource) ? list() : seen.ifAllowed(list)
+      const objects = seen.list(resource, resource.isNamespaced ? namespace : undefined)
       return kinds || !RECORDS.includes(groupResource(resource)) ? objects : []
     }),
   )
@@ -68,11 +76,11 @@ export async function takeStock(
     const owner = /^(Pod|ReplicaSet|Job)$/.test(object.kind) ? controllerOf(object) : undefined
     return Boolean(owner && owner.kind !== 'Node' && ownChecksOf(owner) && uids.has(owner.uid))
   }
-  const down = served?.unavailable.map((version) => `the API ${version}, which does not answer`)
+  const down = served?.unavailable.map((version) => `the API ${version} (it does not answer)`)
   return {
     objects: objects.filter((one) => isDeleting(one) || !isCovered(one)),
-    unread: [...unread, ...lists.flatMap((one) => one.unread)],
-    unchecked: [...(down ?? []), ...lists.flatMap((one) => one.unchecked)],
+    unread: [...unread, ...(down ?? []), ...lists.flatMap((one) => one.unread)],
+    unchecked: lists.flatMap((one) => one.unchecked),
   }
 }
 
@@ -91,7 +99,7 @@ export async function judgeStock(
     ),
   )
   const findings = eachCauseOnce(
-    outcomes.flatMap(({ value }) => value ?? []),
+    outcomes.flatMap(({ value = [], unread }) => value.map((one) => unlessUnread(one, unread))),
     kubectlFlags,
   )
   const unread = [...new Set([stock, ...outcomes].flatMap((one) => one.unread))]
@@ -108,7 +116,8 @@ export async function judgeStock(
   ]
   const rest = { chain: [], findings, checked, unchecked, unread }
   const [worst] = findings
-  if (worst && worst.level !== 'ok') return { ...rest, ...headlineOf(worst) }
+  if (worst && worst.level !== 'ok' && worst.code !== NOT_CHECKED)
+    return { ...rest, ...headlineOf(worst) }
   return {
     ...withoutFinding(
       `everything ${place} passed the checks that were run`,
@@ -117,6 +126,15 @@ export async function judgeStock(
     ),
     ...rest,
   }
+}
+
+/** "Under way" says that nothing has failed, which holds only if all could be read. */
+function unlessUnread(found: ObjectWithFinding, unread: readonly string[]): ObjectWithFinding {
+  const { object, finding } = found
+  if (finding.code !== IN_PROGRESS || unread.length === 0) return found
+  const advice = 'Ask again as a user that may read these objects.'
+  const unknown = notChecked(UNREAD_CHECK, advice, cannotTell(unread))
+  return { object, finding: { ...unknown, chain: finding.chain } }
 }
 
 function eachCauseOnce(
@@ -189,6 +207,7 @@ function tolerant<Value>(
 ): Promise<DiagnosisRunResult<Value>> {
   return reader.run(diagnose).catch((error: unknown) => {
     if (hasStatus(error, 401)) throw error
-    return { value: undefined, unread: [`${what} (${errorText(error)})`], unchecked: [] }
+    const unread = [`${what} (${errorText(error)})`]
+    return { value: undefined, unread, lacking: unread, unchecked: [] }
   })
 }

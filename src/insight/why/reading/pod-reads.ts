@@ -52,12 +52,19 @@ export class DiagnosisPodReader {
     return admitted.has(pod.metadata.uid)
   }
 
-  async log(pod: Pod, container: string, isPrevious: boolean): Promise<string[] | undefined> {
+  /** `refused` if the user may not read the log or its node fails; undefined if there is none. */
+  async log(
+    pod: Pod,
+    container: string,
+    isPrevious: boolean,
+  ): Promise<string[] | 'refused' | undefined> {
     const revision = this.#revisions.get(pod.metadata.uid)
     const run = isReady(pod) && !isPrevious ? `sinceSeconds=${RECENT_S}` : `previous=${isPrevious}`
     const which = revision === undefined ? run : `${REVISION_PARAMETER}=${revision}`
     const patienceMs = isReady(pod) ? PATIENCE_MS : FAILING_LOG_MS
-    const log = await this.#get(`${logPath(pod, container)}&${which}&${TAIL}`, pod, patienceMs)
+    const path = `${logPath(pod, container)}&${which}&${TAIL}`
+    const { status = 0, body: log } = await this.#get(path, pod, patienceMs)
+    if (status === 403 || status >= 500) return 'refused'
     // A kubelet sends this with the status 200.
     if (log?.startsWith('unable to retrieve container logs')) return undefined
     return log?.split('\n').map((line) => line.slice(0, LINE_LENGTH_MAX))
@@ -66,7 +73,7 @@ export class DiagnosisPodReader {
   async observations(pod: Pod): Promise<PodObservations | undefined> {
     const path = logPath(pod, pod.spec.containers[0]?.name ?? '')
     // Another server answers with the log, which these limits keep from passing for a record.
-    const body = await this.#get(
+    const { body } = await this.#get(
       `${path}&${OBSERVATIONS_PARAMETER}=true&tailLines=0&limitBytes=1`,
       pod,
     )
@@ -78,21 +85,26 @@ export class DiagnosisPodReader {
     if (last?.type !== 'deleted') return undefined
     const revision = last.revision - 1
     const exact = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' }
-    const list = await this.#get(collectionPath(Pod, selectionByName(at), exact))
+    const { body: list } = await this.#get(collectionPath(Pod, selectionByName(at), exact))
     const [pod] = (parseRecord(list ?? '')?.['items'] ?? []) as readonly Pod[]
     if (pod !== undefined) this.#revisions.set(pod.metadata.uid, revision)
     return pod && { ...pod, apiVersion: Pod.apiVersion, kind: Pod.kind }
   }
 
-  async #get(path: string, pod?: Pod, patienceMs = PATIENCE_MS): Promise<string | undefined> {
+  /** Only a success has a body. */
+  async #get(
+    path: string,
+    pod?: Pod,
+    patienceMs = PATIENCE_MS,
+  ): Promise<{ status?: number; body?: string }> {
     const signal = AbortSignal.timeout(patienceMs)
     try {
       const { status, body } = await this.#transport({ method: 'GET', path, headers: {}, signal })
       const answer = await text(body as AsyncIterable<Uint8Array>)
-      return status === 200 ? answer : undefined
+      return status === 200 ? { status, body: answer } : { status }
     } catch {
       if (signal.aborted && pod?.spec.nodeName) this.#unanswered.add(`node/${pod.spec.nodeName}`)
-      return undefined
+      return {}
     }
   }
 }

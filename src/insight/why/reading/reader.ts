@@ -15,7 +15,10 @@ import { secretMetadata } from './secrets.ts'
 export interface DiagnosisRunResult<Value> {
   /** Undefined also if the diagnosis could not do without a refused read. */
   readonly value: Value | undefined
+  /** All that could not be read. With any of it, the absence of a fault proves nothing. */
   readonly unread: readonly string[]
+  /** The part of `unread` that may also hide the cause of a fault that was found. */
+  readonly lacking: readonly string[]
   readonly unchecked: readonly string[]
 }
 
@@ -70,11 +73,12 @@ export class LiveDiagnosisRunner {
   ): Promise<DiagnosisRunResult<Value>> {
     for (;;) {
       const unread = new Set<string>()
+      const lacking = new Set<string>()
       const unchecked = new Set<string>()
-      const evidence = this.#evidence(unread, unchecked)
+      const evidence = this.#evidence(unread, lacking, unchecked)
       try {
         const value = evidence.ifReadable(() => diagnose(evidence))
-        return { value, unread: [...unread], unchecked: [...unchecked] }
+        return { value, unread: [...unread], lacking: [...lacking], unchecked: [...unchecked] }
       } catch (error) {
         if (!(error instanceof NotFetched)) throw error
         await error.fetching
@@ -82,7 +86,11 @@ export class LiveDiagnosisRunner {
     }
   }
 
-  #evidence(unread: Set<string>, unchecked: Set<string>): DiagnosisClusterView {
+  #evidence(
+    unread: Set<string>,
+    lacking: Set<string>,
+    unchecked: Set<string>,
+  ): DiagnosisClusterView {
     const skip = (what: string): undefined => void unchecked.add(what)
     let isNeeded = true
     const guarded = <Value>(check: () => Value, needs: boolean): Value | undefined => {
@@ -92,9 +100,9 @@ export class LiveDiagnosisRunner {
         return check()
       } catch (error) {
         if (!(error instanceof Unreadable)) throw error
-        return isNeeded
-          ? void unread.add(error.message)
-          : skip(`${error.message} (permission denied)`)
+        unread.add(error.message)
+        if (isNeeded) lacking.add(error.message)
+        return undefined
       } finally {
         isNeeded = wasNeeded
       }
@@ -106,7 +114,7 @@ export class LiveDiagnosisRunner {
       find: ({ resource, termsOf }, term) =>
         this.#list(resource).filter((object) => termsOf(object).includes(term)),
       discover: () => this.#answer('discovery', () => discoverResources(this.#client.api)),
-      ...this.#ofPods(skip),
+      ...this.#ofPods(skip, unread),
       skip,
       ifReadable: (check) => guarded(check, true),
       ifAllowed: (check) => guarded(check, false),
@@ -115,6 +123,7 @@ export class LiveDiagnosisRunner {
 
   #ofPods(
     skip: DiagnosisClusterView['skip'],
+    unread: Set<string>,
   ): Pick<DiagnosisClusterView, 'logOf' | 'observe' | 'deletedPod'> {
     const pods = this.#pods
     const tooMany = (): undefined => skip(`the logs and sockets of more than ${PODS_MAX} pods`)
@@ -123,7 +132,9 @@ export class LiveDiagnosisRunner {
         if (pods?.admits(pod) === false) return tooMany() ?? []
         const key = `log ${pod.metadata.uid} ${container} ${isPrevious}`
         const log = pods && this.#answer(key, () => pods.log(pod, container, isPrevious))
-        return log ?? skip(UNREAD_LOGS) ?? []
+        if (log !== 'refused') return log ?? skip(UNREAD_LOGS) ?? []
+        unread.add(`pods/log${scopeText(pod.metadata.namespace)}`)
+        return skip(UNREAD_LOGS) ?? []
       },
       observe: (pod) => {
         if (pods?.admits(pod) === false) return tooMany()

@@ -146,7 +146,7 @@ export const COMMAND: Breakages = {
     const path = await why(scene, ['--from=pod/web', '--to=service/web:80'], file)
     t.match(path, {
       code: 1,
-      lines: [/^No finding so far, but some objects could not be read/, /services\/web in/],
+      lines: [/^Cannot tell .* could not be read/, /services\/web in/],
     })
 
     const log = `/api/v1/namespaces/${box.namespace}/pods/web/log`
