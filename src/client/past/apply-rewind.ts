@@ -38,6 +38,14 @@ export interface RewindOutcome {
   readonly transactions: number
 }
 
+/** Options of a plan's `apply`. */
+export interface ApplyRewindOptions {
+  /** Stops the rewind once the transactions under way have ended, so that no outcome is unknown. */
+  readonly signal?: AbortSignal | undefined
+  /** Called after each transaction, with the numbers of keys so far. */
+  readonly onProgress?: ((keys: { rewound: number; skipped: number }) => void) | undefined
+}
+
 /** Writes the steps of one rewind, and reads each transaction's keys back. */
 export class RewindWriter {
   readonly #store: StoreReader
@@ -53,18 +61,30 @@ export class RewindWriter {
   }
 
   /** Rejects with `unfinished` or `mismatch` if it may have written anything. */
-  async run(pages: AsyncIterable<readonly RewindStep[]>): Promise<RewindOutcome> {
+  async run(
+    pages: AsyncIterable<readonly RewindStep[]>,
+    { signal, onProgress }: ApplyRewindOptions = {},
+  ): Promise<RewindOutcome> {
     const inFlight: Promise<unknown>[] = []
+    const write = async (batch: readonly GuardedWrite[]): Promise<void> => {
+      await this.#write(batch)
+      onProgress?.({ rewound: this.#rewound, skipped: this.#skipped.length })
+    }
+    let isStopped = false
     try {
       for await (const batch of batchesOf(pages)) {
         if (inFlight.length === BATCHES_IN_FLIGHT) await inFlight.shift()
         if (this.#failures.length > 0) break
-        inFlight.push(this.#write(batch).catch((error: unknown) => this.#failures.push(error)))
+        isStopped = signal?.aborted === true
+        if (isStopped) break
+        inFlight.push(write(batch).catch((error: unknown) => this.#failures.push(error)))
       }
     } catch (error) {
       this.#failures.push(error)
     }
     await Promise.all(inFlight)
+    // Last, so that it does not hide the failure of a transaction that was under way.
+    if (isStopped) this.#failures.push(signal?.reason)
     if (this.#failures.length > 0) throw this.#failure()
     const skipped = this.#skipped.toSorted((a, b) => Buffer.compare(a.key, b.key))
     return { rewound: this.#rewound, skipped, transactions: this.#transactions }

@@ -3,7 +3,7 @@ import { toSpan, type Keys } from '../keys.ts'
 import type { LeaseClient } from '../lease.ts'
 import { withTextForm } from '../text-form.ts'
 import { alignPages } from './align-pages.ts'
-import { RewindWriter, type RewindOutcome } from './apply-rewind.ts'
+import { RewindWriter, type ApplyRewindOptions, type RewindOutcome } from './apply-rewind.ts'
 import { EndedLeases } from './ended-leases.ts'
 import { locate } from './locate.ts'
 import { ObjectKeyError, PastError } from './past-error.ts'
@@ -38,7 +38,7 @@ export interface KeyRewind extends AsyncDisposable {
   /** The steps, in key order. */
   steps(): AsyncGenerator<RewindStep, void, void>
   /** Writes each key that has not changed since `plannedAt`. It can be repeated after a failure. */
-  apply(): Promise<RewindOutcome>
+  apply(options?: ApplyRewindOptions): Promise<RewindOutcome>
   /** Releases the archive. A plan without one needs no `close`. */
   close(): Promise<void>
 }
@@ -79,7 +79,7 @@ export async function callPlanRewind(
       async *steps() {
         for await (const steps of pagesOfSteps()) for (const step of steps) yield withTextForm(step)
       },
-      apply: () => new RewindWriter(reader, leases).run(pagesOfSteps()),
+      apply: (control) => new RewindWriter(reader, leases).run(pagesOfSteps(), control),
       close,
       [Symbol.asyncDispose]: close,
     }

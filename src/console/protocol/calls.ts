@@ -1,3 +1,4 @@
+import type { ConsoleActionCalls } from './action-calls.ts'
 import type { ConsoleInsightCalls } from './insight-calls.ts'
 import type { ConsoleKeyPastCalls } from './key-past-calls.ts'
 import type { ConsoleLoadCalls } from './load-calls.ts'
@@ -26,7 +27,8 @@ export interface ConsoleKubeCalls {
 export type ConsoleStoreCalls = ConsolePresentStoreCalls & ConsoleKeyPastCalls & ConsoleLoadCalls
 
 /** All calls by name. Each answers with a stream of items; most have exactly one. */
-export type ConsoleCalls = ConsoleKubeCalls &
+export type ConsoleCalls = ConsoleActionCalls &
+  ConsoleKubeCalls &
   ConsoleInsightCalls &
   ConsoleStoreCalls &
   ConsoleUpFaultCalls

@@ -1,12 +1,16 @@
 /** Why a call failed. */
 export interface ConsoleCallFailure {
-  /** `unavailable` is worth another try; `expired` means that the history is compacted. */
-  readonly code: 'forbidden' | 'invalid' | 'notFound' | 'expired' | 'unavailable'
+  /**
+   * `unavailable` is worth another try; `expired` means that the history is compacted;
+   * `unauthenticated` means that the session's password or token is no longer accepted.
+   */
+  readonly code:
+    'forbidden' | 'unauthenticated' | 'invalid' | 'notFound' | 'expired' | 'unavailable'
   readonly message: string
 }
 
 const CODES: Readonly<Record<number, ConsoleCallFailure['code']>> = {
-  401: 'forbidden',
+  401: 'unauthenticated',
   403: 'forbidden',
   404: 'notFound',
   410: 'expired',
@@ -30,6 +34,9 @@ export type ConsoleServerMessage =
   | { readonly type: 'welcome' }
   | { readonly type: 'item'; readonly id: number; readonly item: unknown }
   | { readonly type: 'end'; readonly id: number; readonly failure?: ConsoleCallFailure | undefined }
+
+/** The most that the page may send in one frame. "Apply YAML" sends each object twice. */
+export const FRAME_BYTES_MAX: number = 16 << 20
 
 /** The WebSocket's close code for a session that is unknown or has ended. */
 export const SIGNED_OUT = 4401

@@ -3,6 +3,7 @@
 //
 // The page keeps a session token, and sends it with each request. It is no cookie, because a
 // browser sends cookies to every port of a host, and pods publish ports on the same host.
+export * from './action-calls.ts'
 export * from './calls.ts'
 export * from './frames.ts'
 export * from './insight-calls.ts'

@@ -26,8 +26,9 @@ export interface ConsolePlanText {
 /** What `keelson why` has found. */
 export interface ConsoleWhyCause {
   readonly summary: string
-  /** Nothing has failed yet. */
-  readonly isUnderWay: boolean
+  /** `underWay`: nothing has failed yet. `undecided`: nothing was found in what could be read. */
+  readonly verdict: 'fault' | 'underWay' | 'undecided'
+  readonly unread: readonly string[]
   /** From the symptom to the cause. */
   readonly chain: readonly string[]
   /** The change after which the symptom began. */
@@ -52,8 +53,9 @@ export interface ConsoleWhyAllReport {
   readonly findings: readonly ConsoleWhyFinding[]
   readonly checked: readonly string[]
   readonly unchecked: readonly string[]
-  /** The reads that the API refused. */
   readonly unread: readonly string[]
+  /** Set if the lack of a finding proves nothing. It says why. */
+  readonly doubt?: string | undefined
 }
 
 /** One revision of a Helm release. */
@@ -91,9 +93,10 @@ export interface RewindDiff {
   readonly digest: string
 }
 
-type RewindCallParams = { readonly target: ConsoleObjectRef; readonly revision: number }
+/** The object to restore, and the revision to go back to. */
+export type RewindCallParams = { readonly target: ConsoleObjectRef; readonly revision: number }
 
-/** `keelson plan`, `why` and `rewind`, and a drain. The server runs them as the session's user. */
+/** `keelson plan`, `why` and the diff of `rewind`. The server runs them as the session's user. */
 export interface ConsoleInsightCalls {
   'kube.plan': {
     params:
@@ -102,7 +105,7 @@ export interface ConsoleInsightCalls {
       | { readonly rewind: RewindCallParams }
     item: ConsolePlanText
   }
-  /** Null if nothing is wrong. Reading the history for `since` costs many requests. */
+  /** Null if all was read and nothing is wrong. The history for `since` costs many requests. */
   'kube.why': {
     params: { readonly target: ConsoleObjectRef; readonly wantsSince: boolean }
     item: ConsoleWhyCause | null
@@ -135,11 +138,4 @@ export interface ConsoleInsightCalls {
     }[]
   }
   'kube.rewindDiff': { params: RewindCallParams; item: RewindDiff }
-  /** Writes nothing unless the diff is still the same. */
-  'kube.rewind': {
-    params: RewindCallParams & { readonly digest: string }
-    item: readonly RewindChange[]
-  }
-  /** What the drain waits for, until the node is empty. Its cancellation ends the evictions. */
-  'kube.drain': { params: { readonly node: string }; item: string }
 }

@@ -66,7 +66,8 @@ export interface KeyRewindOutcome {
   readonly skippedCount: number
 }
 
-interface KeyRewindParams {
+/** The keys to rewind, and the revision to go back to. */
+export interface KeyRewindParams {
   readonly prefix: ByteString
   readonly revision: number
 }
@@ -83,9 +84,4 @@ export interface ConsoleKeyPastCalls {
     item: RevisionsOfKeys
   }
   'store.rewindPlan': { params: KeyRewindParams; item: KeyRewindPlan }
-  /** Writes each key of a plan that has not changed since. */
-  'store.rewind': {
-    params: KeyRewindParams & { readonly plannedAt: number }
-    item: KeyRewindOutcome
-  }
 }

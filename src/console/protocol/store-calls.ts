@@ -110,6 +110,14 @@ export interface ConsoleStoreLeaseInfo {
   /** The first attached keys, and the number of all, if they were asked for. */
   readonly keys: readonly ByteString[]
   readonly keyCount: number
+  /** Names the set of all attached keys to `store.revoke`. */
+  readonly keysDigest: string
+}
+
+/** Keys that a user may read. `end` is as in etcd: empty for one key, a zero byte for no end. */
+export interface ReadableKeyRange {
+  readonly key: ByteString
+  readonly end: ByteString
 }
 
 interface KeyCallParams {
@@ -136,8 +144,8 @@ export interface ConsolePresentStoreCalls {
   }
   /** Batches of the keys that were created or deleted. Null, as at first, stands for any key. */
   'store.changes': { params: { readonly prefix: ByteString }; item: readonly ByteString[] | null }
-  /** Where the ranges begin that a user's roles allow it to read. */
-  'store.readable': { params: { readonly user: string }; item: readonly ByteString[] }
+  /** The ranges that a user's roles allow it to read. Null for a user with the role `root`. */
+  'store.readable': { params: { readonly user: string }; item: readonly ReadableKeyRange[] | null }
 
   /** A key, at once and after changes; or once, at a revision. Null while it does not exist. */
   'store.key': {
@@ -160,5 +168,6 @@ export interface ConsolePresentStoreCalls {
     params: { readonly id: HexId; readonly withKeys: boolean }
     item: ConsoleStoreLeaseInfo | null
   }
-  'store.revoke': { params: { readonly id: HexId }; item: null }
+  /** Whether the lease was revoked. It is not if its keys are no longer those of the digest. */
+  'store.revoke': { params: { readonly id: HexId; readonly keysDigest: string }; item: boolean }
 }

@@ -1,6 +1,12 @@
 import { errorText, KeelsonError, type Clock } from '../../base/index.ts'
 import { ClientError, isCompacted, PastError, type Client } from '../../client/index.ts'
-import type { ConsoleCallFailure, ConsoleHealthFinding } from '../protocol/index.ts'
+import type {
+  ConsoleActionParams,
+  ConsoleActionReport,
+  ConsoleActionType,
+  ConsoleCallFailure,
+  ConsoleHealthFinding,
+} from '../protocol/index.ts'
 
 /** What every handler gets besides its parameters. */
 export interface ConsoleCallContext {
@@ -38,12 +44,52 @@ export type ConsoleCallHandlers<Group, Access> = {
     : never
 }
 
+/** A long action whose parameters are checked, and that has not begun. */
+export interface PreparedAction<Report> {
+  readonly report: Report
+  /**
+   * After an abort it starts no further write, waits for those under way, reports them, and rejects
+   * with the signal's reason. It resolves only if it has done everything.
+   */
+  readonly run: (tell: (report: Report) => void, signal: AbortSignal) => Promise<void>
+}
+
+/** Prepares an action. The parameters come unchecked from the page. */
+export type ConsoleActionHandler<Type extends ConsoleActionType, Access> = (
+  params: ConsoleActionParams<Type>,
+  context: Access & { readonly clock: Clock },
+) => PreparedAction<ConsoleActionReport<Type>>
+
 /** Ends a call with this failure. */
 export class CallError extends KeelsonError<ConsoleCallFailure['code']> {}
 
+/** etcd's texts say nothing of what to do, and a refused watch has only them and no status. */
+const REFUSALS: readonly (readonly [string, ConsoleCallFailure])[] = [
+  [
+    'authentication failed, invalid user ID or password',
+    {
+      code: 'unauthenticated',
+      message: 'The store no longer accepts the password of this session.',
+    },
+  ],
+  [
+    'user name is empty',
+    {
+      code: 'forbidden',
+      message: 'The store requires a login. Sign out, and sign in as a user of the store.',
+    },
+  ],
+  [
+    'etcdserver: permission denied',
+    { code: 'forbidden', message: 'Your roles in the store do not allow this.' },
+  ],
+]
+
 /** The failure that the page gets for a handler's error. */
 export function failureOf(error: unknown): ConsoleCallFailure {
-  return { code: codeOf(error), message: errorText(error) }
+  const message = errorText(error)
+  const refusal = error instanceof ClientError && REFUSALS.find(([text]) => message.includes(text))
+  return refusal ? refusal[1] : { code: codeOf(error), message }
 }
 
 function codeOf(error: unknown): ConsoleCallFailure['code'] {
@@ -55,8 +101,10 @@ function codeOf(error: unknown): ConsoleCallFailure['code'] {
   if (error.code !== 'refused') return 'unavailable'
   if (error.status === 'NotFound') return 'notFound'
   const isDenied = error.status === 'PermissionDenied' || error.status === 'Unauthenticated'
-  // A refused watch has only etcd's text, and no status.
-  return isDenied || /user name is empty|permission denied/.test(error.message)
-    ? 'forbidden'
-    : 'invalid'
+  return isDenied ? 'forbidden' : 'invalid'
+}
+
+/** Whether a failure is about the session's user, and says nothing of the server's health. */
+export function isDenial({ code }: ConsoleCallFailure): boolean {
+  return code === 'forbidden' || code === 'unauthenticated'
 }

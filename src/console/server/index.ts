@@ -5,6 +5,7 @@
  * - session/: signing in, and the rights that each way of signing in gives.
  * - kube/: the proxy of the Kubernetes API, its streams and terminals.
  * - store/: the calls to the store.
+ * - actions/: runs the actions that take more than one write, apart from any page.
  *
  * A session acts only with its own credentials. No link, token or password reaches a log.
  */

@@ -3,13 +3,11 @@ import type { Duplex } from 'node:stream'
 import type { WebSocket, WebSocketServer } from 'ws'
 import type { Clock } from '../../base/index.ts'
 import { loadPackage } from '../../base/packages/index.ts'
-import { SIGNED_OUT } from '../protocol/index.ts'
+import { FRAME_BYTES_MAX, SIGNED_OUT } from '../protocol/index.ts'
 import { ConsoleCallSocket } from './call-socket.ts'
 import { fieldsOf } from './http/messages.ts'
 import type { OpenConsoleSession, ConsoleSessions } from './session/sessions.ts'
 
-/** Holds the largest value of the store in base64. */
-const FRAME_BYTES_MAX = 4 << 20
 const HELLO_MS = 10_000
 /** All that a client may send before it has shown a session's token. */
 const HELLO_BYTES_MAX = 4096

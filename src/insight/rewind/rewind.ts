@@ -66,6 +66,12 @@ export interface PreparedRewind {
   readonly steps: readonly RewindWrite[]
 }
 
+/** Follows the writes of a rewind. After an abort, no further object is written. */
+export interface RewindControl {
+  readonly signal?: AbortSignal
+  readonly onProgress?: (changes: readonly RewindObjectChange[], total: number) => void
+}
+
 /** Finds the writes that put the target back, and has the API check them by dry runs. */
 export async function prepareRewind(order: RewindRequest): Promise<PreparedRewind> {
   const { client, clock, target, backup } = order
@@ -113,6 +119,7 @@ export async function prepareRewind(order: RewindRequest): Promise<PreparedRewin
 export async function performRewind(
   order: Omit<RewindRequest, 'when'>,
   { revision, digest }: Pick<RewindReport, 'revision' | 'digest'>,
+  control: RewindControl = {},
 ): Promise<RewindResult> {
   const { client, target, backup } = order
   const live = await ApiHistorySource.open(client)
@@ -123,17 +130,24 @@ export async function performRewind(
     const text = `${labelOf(target)} has changed since the diff was made; nothing was written`
     throw new RewindError('changed', text)
   }
-  return { changes: await linkOwners(order, steps, await writeSteps(order, steps)), undoRevision }
+  const written = await writeSteps(order, steps, control)
+  const changes = await linkOwners(order, steps.slice(0, written.length), written)
+  return { changes, undoRevision }
 }
 
 /** A step fails if its object has changed since the decision, which does not stop the others. */
 export async function writeSteps(
   { client, clock }: Pick<RewindRequest, 'client' | 'clock'>,
   steps: readonly RewindWrite[],
+  { signal, onProgress }: RewindControl = {},
 ): Promise<readonly RewindObjectChange[]> {
   const writer = new RewindStepWriter(client, clock)
   const changes: RewindObjectChange[] = []
-  for (const step of steps) changes.push(await attempt(writer, step))
+  for (const step of steps) {
+    onProgress?.(changes, steps.length)
+    if (signal?.aborted) break
+    changes.push(await attempt(writer, step))
+  }
   return changes
 }
 

@@ -273,3 +273,12 @@ test("the console's object summary hides Secret values and tolerates odd custom 
   t.match(facts.conditionsOf(custom), [{ type: 'Ready', message: /^$/, since: undefined }])
   t.end()
 })
+
+test('a rollout whose pods cannot be found does not count as under way', async (t) => {
+  const rolling = make(Deployment, 'web', {
+    spec: { replicas: 1 },
+    status: { replicas: 1, updatedReplicas: 1 },
+  })
+  t.match(verdict(rolling, { unread: ['Jobs'] }), /^Rolling out/)
+  t.match(verdict(rolling, { unread: ['ReplicaSets'] }), /^Cannot tell .* ReplicaSets could not be/)
+})

@@ -5,9 +5,8 @@ import {
   type ConsoleSearchIndex,
 } from '../../../src/console/page/search/catalog.ts'
 import { isPrerequisite, manifestsOf } from '../../../src/console/page/object/edit/manifests.ts'
-import { overwrittenFields } from '../../../src/console/page/object/edit/overwritten-fields.ts'
+import { fieldsUnder, overwrittenFields, warningsIn } from '../../../src/console/writes/index.ts'
 import { mergePatch } from '../../../src/kube/api/history/merge-patch.ts'
-import { warningsIn } from '../../../src/console/page/object/edit/warnings.ts'
 import { changeBetween } from '../../../src/kube/api/history/changes.ts'
 import * as search from '../../../src/kube/api/history/revision-search.ts'
 import { LOG_LIMITS, PodLogBuffer } from '../../../src/console/page/object/pod/log-buffer.ts'
@@ -42,9 +41,41 @@ void test('the console unpacks manifests from a List, and rejects one without a 
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'a-' } }
   const [first, second] = manifestsOf([{ kind: 'List', items: [zoo, pod] }], 'zoo')
   t.match(second, { kind: 'Pod', namespace: 'zoo' })
-  t.ok(first && second && isPrerequisite(first, second) && !isPrerequisite(second, first))
+  const refusal = { code: 'notFound', message: 'namespaces "zoo" not found' } as const
+  t.ok(
+    first &&
+      second &&
+      isPrerequisite(first, second, refusal) &&
+      !isPrerequisite(second, first, refusal),
+  )
   t.throws(() => manifestsOf([zoo, { ...pod, metadata: {} }], ''), /Object 2 has no metadata.name/)
   t.throws(() => manifestsOf([], ''), /no object/)
+})
+
+void test('a refused dry run waits only for the object that the refusal misses', async (t) => {
+  const waits = (kind: string, metadata: JsonObject, reason: string) => {
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' } }
+    const [first, second] = manifestsOf([{ apiVersion: 'v1', kind, metadata }, pod], 'shop')
+    const refusal = { code: 'forbidden', message: `pods "web" is forbidden: ${reason}` } as const
+    return first && second && isPrerequisite(first, second, refusal)
+  }
+  const noAccount = 'error looking up service account shop/app: serviceaccount "app" not found'
+  t.ok(waits('ServiceAccount', { name: 'app' }, noAccount))
+  t.ok(waits('PriorityClass', { name: 'high' }, 'no PriorityClass with name high was found'))
+  t.ok(waits('RuntimeClass', { name: 'vm' }, 'pod rejected: RuntimeClass "vm" not found'))
+  t.notOk(waits('ServiceAccount', { name: 'web' }, noAccount))
+  t.notOk(waits('ServiceAccount', { name: 'app', namespace: 'other' }, noAccount))
+  t.notOk(waits('Service', { name: 'app' }, noAccount))
+  t.notOk(waits('ServiceAccount', { name: 'app' }, 'serviceaccount "app" may not run pods'))
+})
+
+void test("the console writes a Secret's stringData as data", async (t) => {
+  const bodyOf = (fields: JsonObject) =>
+    manifestsOf([{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' }, ...fields }], '')[0]
+      ?.body
+  const body = bodyOf({ data: { a: 'eA==', b: 'eA==' }, stringData: { b: 'é' } })
+  t.strictSame([body?.['data'], body?.['stringData']], [{ a: 'eA==', b: 'w6k=' }, undefined])
+  t.has(bodyOf({ stringData: { port: 80 } }), { stringData: { port: 80 } }, 'the API refuses it')
 })
 
 void test('a console edit conflicts only with concurrent changes to the fields that it writes', async (t) => {
@@ -52,7 +83,10 @@ void test('a console edit conflicts only with concurrent changes to the fields t
   const patch = mergePatch(base, { spec: { a: 2, b: 1, list: [1, 2] }, status: { ready: 5 } })
   t.strictSame(patch, { spec: { a: 2, gone: null, list: [1, 2], map: null }, status: { ready: 5 } })
   const against = (spec: JsonObject) =>
-    overwrittenFields(patch, base, { spec: { ...base.spec, ...spec }, status: { ready: 1 } })
+    overwrittenFields(patch, fieldsUnder(patch, base), {
+      spec: { ...base.spec, ...spec },
+      status: { ready: 1 },
+    })
   t.strictSame(against({ b: 2, added: 1 }), [])
   t.strictSame(against({ a: 2 }), [], 'both have made the same change')
   t.strictSame(against({ a: 3, list: [0], map: { x: 1, y: 1 } }), [

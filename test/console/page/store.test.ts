@@ -3,6 +3,7 @@ import { test } from 'tap'
 import { pick, seededRandom } from '../../../src/base/index.ts'
 import { encodeText, keyText, parseKey } from '../../../src/console/page/store/bytes.ts'
 import { isSecretKey } from '../../../src/console/protocol/index.ts'
+import { rangeParams } from '../../../src/console/page/store/keys/readable-range.ts'
 import { moveIn } from '../../../src/console/page/store/keys/tree-moves.ts'
 import { ConsoleKeyTree } from '../../../src/console/page/store/keys/tree.ts'
 import {
@@ -225,4 +226,14 @@ test('a chart of load has the five rows that are largest in its own measure', (t
   )
   t.strictSame([0, 0.0167, 2.54, 1234.5].map(rateText), ['0', '0.017', '2.5', '1,235'])
   t.end()
+})
+
+test('the link to a readable range asks for no key outside it', async (t) => {
+  t.strictSame(rangeParams({ key: '/a/', end: '/a0' }), { prefix: '/a/' })
+  t.strictSame(rangeParams({ key: '/a', end: '' }), { key: '/a' })
+  t.strictSame(rangeParams({ key: 'a', end: 'c' }), { prefix: 'a' })
+  t.strictSame(rangeParams({ key: 'a', end: 'a5' }), { key: 'a' })
+  t.strictSame(rangeParams({ key: '\xff', end: '\xff5' }), { key: '\\xff' })
+  t.strictSame(rangeParams({ key: 'm', end: '\0' }), { prefix: 'm' })
+  t.strictSame(rangeParams({ key: '\0', end: '\0' }), { prefix: '' })
 })

@@ -4,11 +4,15 @@ import { test, type Test } from 'tap'
 import type { ConsoleLink } from '../../../src/run/console/links.ts'
 import { connect, type Client } from '../../../src/client/index.ts'
 import type {
+  ConsoleAction,
   ConsoleCredentials,
   ConsoleUpMemberOrNode,
 } from '../../../src/console/protocol/index.ts'
-import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
-import { findProgram, freePorts } from '../../../src/os/index.ts'
+import { openKube } from '../../../src/console/server/kube/access.ts'
+import { INSIGHT_HANDLERS, restoreObject } from '../../../src/console/server/kube/insight.ts'
+import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
+import { ConfigMap, Namespace } from '../../../src/kube/api/generated/core.ts'
+import { findProgram, freePorts, realClock } from '../../../src/os/index.ts'
 import { method } from '../../../src/proto/index.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { freeAddress } from '../../harness/store/address.ts'
@@ -82,15 +86,30 @@ void test('keelson up serves a web console with a sign-in link', async (t) => {
         calls.start('kube.stream', { path: '/api/v1/secrets?watch=true' }),
         calls.start('kube.exec', { path: '/api/v1/namespaces/default/pods/a/exec?command=sh' }),
         calls.start('kube.rewindDiff', { target, revision: 1 }),
-        calls.start('kube.rewind', { target, revision: 1, digest: '' }),
-        calls.start('kube.drain', { node: 'a' }),
+        calls.start('actions.start', { type: 'store.rewind', params: {} }),
         calls.start('kube.helmRevision', { namespace: 'default', secret: 'a' }),
         calls.start('store.members'),
         calls.start('local.parts'),
         calls.start('local.act', { name: 'm1', fault: 'kill' }),
       ]
       for (const { ended } of refused) t.match(await ended, { code: 'forbidden' })
+      const actions = calls.start('actions.list')
+      calls.start('actions.start', {
+        type: 'kube.rewind',
+        params: { target, revision: 1, digest: '' },
+      })
+      calls.start('actions.start', { type: 'kube.drain', params: { node: 'a' } })
+      const failed = () =>
+        (actions.items.at(-1) as ConsoleAction[] | undefined)?.filter(
+          ({ failure }) => failure?.code === 'forbidden',
+        )
+      await until('the API has refused both actions', () => failed()?.length === 2)
+      const others = (await client.connect(t, owner.token)).start('actions.list')
+      t.strictSame(await until('it is listed', () => others.items[0]), [], 'another user sees none')
       const malformed = [
+        calls.start('actions.start', { type: 'kube.drain', params: { node: '' } }),
+        calls.start('actions.start', { type: 'kube.apply', params: { isForced: false } }),
+        calls.start('actions.start', { type: 'constructor' }),
         calls.start('kube.rewindDiff', { target: { ...target, namespace: '..' }, revision: 1 }),
         calls.start('kube.rewindDiff', { target, revision: 'last' }),
         calls.start('kube.why', { target: { ...target, name: 'a/log' } }),
@@ -100,6 +119,33 @@ void test('keelson up serves a web console with a sign-in link', async (t) => {
         calls.start('kube.helmRevision', { namespace: 'default' }),
       ]
       for (const { ended } of malformed) t.match(await ended, { code: 'invalid' })
+    },
+  )
+
+  await t.test(
+    'a cancelled restore writes no further object, and says how far it came',
+    async (t) => {
+      const namespace = 'restored'
+      await kube.create(Namespace, { metadata: { name: namespace } })
+      const maps = ['a', 'b', 'c'].map((name) => ({ namespace, name, labels: { ours: '' } }))
+      for (const metadata of maps) await kube.create(ConfigMap, { metadata })
+      const { revision } = await store.getPrefix('/none')
+      for (const metadata of maps) await kube.delete(ConfigMap, metadata)
+      const stop = new AbortController()
+      const access = openKube(await loadKubeconfig({ file: record.kubeconfig, env: {} }))
+      const context = { ...access, clock: realClock, signal: stop.signal } as never
+      const order = { target: { apiVersion: 'v1', kind: 'Namespace', name: namespace }, revision }
+      let digest = ''
+      for await (const diff of INSIGHT_HANDLERS['kube.rewindDiff'](order, context))
+        digest = diff.digest
+      let last: unknown
+      const restoring = restoreObject({ ...order, digest }, context).run((report) => {
+        last = report
+        if (report.changes.length === 1) stop.abort()
+      }, stop.signal)
+      await t.rejects(restoring, { name: 'AbortError' })
+      t.match(last, { changes: { length: 1 }, total: 3 })
+      t.equal((await kube.list(ConfigMap, { namespace, labelSelector: 'ours' })).items.length, 1)
     },
   )
 

@@ -2,6 +2,7 @@ import t, { test, type Test } from 'tap'
 import { latin1ToBytes } from '../../../src/base/index.ts'
 import { op, prefix as withPrefix, type Client, type Login } from '../../../src/client/index.ts'
 import type {
+  ConsoleActionParams,
   ConsoleCallItem,
   AllMembersSample,
   ConsoleCallParams,
@@ -12,6 +13,7 @@ import { failureOf } from '../../../src/console/server/call.ts'
 import { ConsoleServerCall } from '../../../src/console/server/open-call.ts'
 import { openStore } from '../../../src/console/server/session/store-access.ts'
 import { storeHandlers } from '../../../src/console/server/store/index.ts'
+import { rewindKeys } from '../../../src/console/server/store/past/index.ts'
 import { ratesBetween, readingOf } from '../../../src/console/server/store/member-metrics.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
 import { AlarmAction, AlarmType, method, PermissionType } from '../../../src/proto/index.ts'
@@ -49,7 +51,17 @@ function openSession(t: Test, url: string, login?: Login) {
       () => 'none',
       (error: unknown) => failureOf(error).code,
     )
-  return { url, client: access.client, follow, call, failure }
+  /** Resolves with the last report, or else with the code of the failure. */
+  const rewind = async (params: ConsoleActionParams<'store.rewind'>): Promise<unknown> => {
+    try {
+      let last: unknown
+      await rewindKeys(params, context).run((report) => (last = report), open.signal)
+      return last
+    } catch (error) {
+      return failureOf(error).code
+    }
+  }
+  return { url, client: access.client, follow, call, failure, rewind }
 }
 
 async function putAll(client: Client, keys: readonly string[]): Promise<void> {
@@ -146,7 +158,13 @@ async function leases(t: Test, { client, call }: Session): Promise<void> {
   })
   t.equal((await call('store.leases', null)).at(-1), id)
   t.has(await call('store.lease', { id, withKeys: true }), { grantedTtl: 600, keys: ['leased'] })
-  await call('store.revoke', { id })
+  const revoke = async (meanwhile?: () => Promise<unknown>) => {
+    const { keysDigest = '' } = (await call('store.lease', { id, withKeys: true })) ?? {}
+    await meanwhile?.()
+    return call('store.revoke', { id, keysDigest })
+  }
+  t.equal(await revoke(() => client.put('unseen', '', { lease: BigInt(`0x${id}`) })), false)
+  t.equal(await revoke(), true)
   t.equal(await call('store.lease', { id, withKeys: false }), null)
   t.equal(await client.get('leased'), undefined)
 }
@@ -216,7 +234,7 @@ async function revisions(t: Test, { client, call }: Session): Promise<void> {
   t.match(await list(0, deleted + 2), { revisions: { length: 2 }, end: 'compacted' })
 }
 
-async function rewinds(t: Test, { client, call, failure }: Session): Promise<void> {
+async function rewinds(t: Test, { client, call, failure, rewind }: Session): Promise<void> {
   const prefix = 'back/'
   const { id } = await client.lease.grant(600)
   await client.put('back/session', '', { lease: id })
@@ -237,7 +255,8 @@ async function rewinds(t: Test, { client, call, failure }: Session): Promise<voi
   t.match(plan, { keys: { length: 500 }, leaseEnded: ['back/session'] })
   t.match(plan.keys[1], { key: 'back/config', before: { bytes: 'new' }, after: { bytes: 'old' } })
   await client.put('back/config', 'after the plan')
-  t.strictSame(await call('store.rewind', { prefix, revision, plannedAt: plan.plannedAt }), {
+  t.hasStrict(await rewind({ prefix, revision, plannedAt: plan.plannedAt }), {
+    total: 602,
     rewound: 601,
     skipped: [{ key: 'back/config', reason: 'changed' }],
     skippedCount: 1,
@@ -293,7 +312,6 @@ async function badParams(t: Test, { failure }: Session): Promise<void> {
     ['store.revisions', { prefix: 'a', since: 1.5, until: 0 }],
     ['store.rewindPlan', { prefix: 'a', revision: 0 }],
     ['store.rewindPlan', { prefix: 'a', revision: 1e9 }],
-    ['store.rewind', { prefix: 'a', revision: 1 }],
     ['store.disarm', { member: '1', type: 'NONE' }],
     ['store.revoke', { id: '-1' }],
     ['store.load', { seconds: -1 }],
@@ -317,10 +335,10 @@ async function roles(t: Test, { url, client }: Session, kind: string): Promise<v
   await client.call(method(service, 'AuthEnable'), {})
   const root = openSession(t, url, { user: 'root', password: 'root' }).client
   const { revision } = await root.put('t/b/c/0', 'changed')
-  const { call, failure } = openSession(t, url, { user: 'team', password: 'team' })
+  const { call, failure, rewind } = openSession(t, url, { user: 'team', password: 'team' })
   t.equal(await failure('store.changes', { prefix: '' }), 'forbidden')
   t.equal(await failure('store.folder', { prefix: '', from: '' }), 'forbidden')
-  t.strictSame(await call('store.readable', { user: 'team' }), ['t/b/'])
+  t.strictSame(await call('store.readable', { user: 'team' }), [{ key: 't/b/', end: 't/b0' }])
   t.equal(await call('store.changes', { prefix: 't/b/' }), null)
   t.same(await call('store.folder', { prefix: 't/b/', from: 't/b/' }), {
     entries: [{ key: 't/b/c/', count: 250 }],
@@ -341,9 +359,9 @@ async function roles(t: Test, { url, client }: Session, kind: string): Promise<v
     [kind === 'keelson' ? 'root' : undefined],
   )
   t.equal(await failure('store.revisions', { prefix: 't/', ...bounds }), 'forbidden')
-  const rewind = { prefix: 't/b/', revision: revision - 1, plannedAt: revision }
-  t.equal(await failure('store.rewindPlan', { ...rewind, prefix: 't/' }), 'forbidden')
-  t.equal(await failure('store.rewind', rewind), 'forbidden', 'it may read, but not write')
+  const goal = { prefix: 't/b/', revision: revision - 1, plannedAt: revision }
+  t.equal(await failure('store.rewindPlan', { ...goal, prefix: 't/' }), 'forbidden')
+  t.equal(await rewind(goal), 'forbidden', 'it may read, but not write')
   t.equal(await failure('store.put', { key: 't/b/new', modRevision: 0, value: '' }), 'forbidden')
   t.equal(
     await openSession(t, url).failure('store.changes', { prefix: '' }),

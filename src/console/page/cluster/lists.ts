@@ -4,10 +4,11 @@ import { Job } from '../../../kube/api/generated/batch.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { LOADING, valueOf, type Loadable } from '../connection/loadable.ts'
-import type { LiveListContents } from '../kube/live-list.ts'
+import type { LiveListContents, LiveListSelection } from '../kube/live-list.ts'
 import { namespace } from '../kube/scope.ts'
 import { useObjects } from '../kube/use-objects.ts'
 import { podSelectorOf, WORKLOAD_KINDS, type ConsoleWorkload } from './model/kinds.ts'
+import type { WorkloadDependents } from './model/revisions.ts'
 import { rolloutOf, type ConsoleWorkloadOverview } from './model/rollout.ts'
 
 /** A live list of anything. */
@@ -40,12 +41,12 @@ export function allItemsOf<Item>(data: LiveListItems<Item>): readonly Item[] | u
   return valueOf(data)?.isComplete === true ? itemsOf(data) : undefined
 }
 
-/** The names of the lists that the user may not read. */
-export function refusedOf(
+/** The names of the lists that could not be read. */
+export function unreadOf(
   lists: Readonly<Record<string, LiveListItems<unknown>>>,
 ): readonly string[] {
   return Object.entries(lists)
-    .filter(([, list]) => list.state === 'failed' && list.failure.code === 'forbidden')
+    .filter(([, list]) => list.state === 'failed')
     .map(([name]) => name)
 }
 
@@ -62,16 +63,14 @@ export function mapItems<From, To>(
 export function useRollouts(scope: string = namespace.value): ConsoleWorkloadOverviews {
   const selection = { namespace: scope }
   const lists = WORKLOAD_KINDS.map((resource) => useObjects(resource, selection))
-  const pods = itemsOf(useObjects(Pod, selection))
-  const replicaSets = itemsOf(useObjects(ReplicaSet, selection))
-  const jobs = itemsOf(useObjects(Job, selection))
+  const { dependents } = useDependents(selection)
   return useMemo(() => {
     const missing = WORKLOAD_KINDS.filter((_, at) => lists[at]?.state === 'failed')
     const data = mapItems(joined(lists), (workloads) =>
-      workloads.map((workload) => rolloutOf(workload, { pods, replicaSets, jobs })),
+      workloads.map((workload) => rolloutOf(workload, dependents)),
     )
     return { data, missing: data.state === 'ready' ? missing.map(({ kind }) => `${kind}s`) : [] }
-  }, [...lists, pods, replicaSets])
+  }, [...lists, dependents])
 }
 
 /** The rollout of one workload, and the list in which its pods were looked for. */
@@ -83,10 +82,22 @@ export function useRollout(workload: ConsoleWorkload): {
     namespace: workload.metadata.namespace,
     labelSelector: podSelectorOf(workload),
   }
+  const { dependents, pods } = useDependents(selection)
+  return { rollout: rolloutOf(workload, dependents), pods }
+}
+
+function useDependents(selection: LiveListSelection): {
+  dependents: WorkloadDependents
+  pods: LiveListItems<Pod>
+} {
   const pods = useObjects(Pod, selection)
-  const replicaSets = itemsOf(useObjects(ReplicaSet, selection))
-  const jobs = itemsOf(useObjects(Job, selection))
-  return { rollout: rolloutOf(workload, { pods: itemsOf(pods), replicaSets, jobs }), pods }
+  const sets = useObjects(ReplicaSet, selection)
+  const jobs = useObjects(Job, selection)
+  const dependents = useMemo(() => {
+    const unread = unreadOf({ Pods: pods, ReplicaSets: sets, Jobs: jobs })
+    return { pods: itemsOf(pods), replicaSets: itemsOf(sets), jobs: itemsOf(jobs), unread }
+  }, [pods, sets, jobs])
+  return { dependents, pods }
 }
 
 function joined<Item>(lists: readonly LiveListItems<Item>[]): LiveListItems<Item> {

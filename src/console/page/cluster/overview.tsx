@@ -9,6 +9,7 @@ import { SurvivalCard } from '../insight/survival-card.tsx'
 import { countText } from '../kit/format.ts'
 import { Card, Heading } from '../kit/layout.tsx'
 import { Await, Empty } from '../kit/states.tsx'
+import { isApiDown } from '../kube/api-readiness.tsx'
 import { moment, namespace } from '../kube/scope.ts'
 import { linkTo } from '../shell/router.ts'
 import { useMemberHealth } from '../store/members/use-member-health.ts'
@@ -19,6 +20,7 @@ import {
   useRollouts,
   useScoped,
   type ConsoleWorkloadOverviews,
+  type LiveListItems,
 } from './lists.ts'
 import { useCurrentUsage } from './current-usage.ts'
 import { newestFirst, WARNINGS } from './model/events.ts'
@@ -72,12 +74,22 @@ function Health({ rollouts }: { rollouts: ConsoleWorkloadOverviews }): VNode {
   return (
     <div class="health">
       {session.value?.hasStore === true && moment.value === undefined && <StoreTile />}
-      <HealthTile title="Nodes" icon="node" statuses={nodes} />
-      <HealthTile title="Workloads" icon="workload" statuses={rollouts.data} />
-      <HealthTile title="Pods" icon="pod" statuses={pods} />
-      <HealthTile title="Services" icon="service" statuses={services} />
+      <HealthTile title="Nodes" icon="node" statuses={ifCurrent(nodes)} />
+      <HealthTile
+        title="Workloads"
+        icon="workload"
+        statuses={ifCurrent(rollouts.data)}
+        unread={rollouts.missing}
+      />
+      <HealthTile title="Pods" icon="pod" statuses={ifCurrent(pods)} />
+      <HealthTile title="Services" icon="service" statuses={ifCurrent(services)} />
     </div>
   )
+}
+
+function ifCurrent<Item>(list: LiveListItems<Item>): LiveListItems<Item> {
+  const failure = { code: 'unavailable', message: 'The Kubernetes API is not ready.' } as const
+  return isApiDown.value ? { state: 'failed', failure } : list
 }
 
 function StoreTile(): VNode {
@@ -89,11 +101,13 @@ function StoreTile(): VNode {
   return <HealthTile title="Store" view="members" icon="member" statuses={statuses} />
 }
 
-function NodesCard(): VNode {
+function NodesCard(): VNode | null {
   const nodes = useScoped(Node)
   const pods = useScoped(Pod)
   const usage = useCurrentUsage(NodeMetrics)
   const count = itemsOf(nodes).length
+  // The tile above says so already.
+  if (nodes.state === 'failed' && nodes.failure.code === 'forbidden') return null
   const more = count > SHOWN.nodes && <a href={linkTo('nodes')}>All {countText(count)}</a>
   return (
     <Card title="Nodes" actions={[count > 0 && <PodLegend />, more]}>

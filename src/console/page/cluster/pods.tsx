@@ -14,11 +14,11 @@ import { NodeLink, StatusBadge } from './parts/labels.tsx'
 import { ListView } from './parts/list-view.tsx'
 
 const STATUS_COLUMNS: readonly DataTableColumn<Pod>[] = [
-  ...nameColumns((pod: Pod) => pod, '3fr'),
-  { title: 'Ready', width: '56px', cell: (pod) => podStatus(pod).ready },
+  ...nameColumns((pod: Pod) => pod, 'minmax(216px, 4fr)'),
+  { title: 'Ready', width: '40px', cell: (pod) => podStatus(pod).ready },
   {
     title: 'Status',
-    width: '180px',
+    width: 'minmax(140px, 2fr)',
     cell: (pod) => (
       <span title={podStatus(pod).problem}>
         <StatusBadge status={podStatus(pod)} />
@@ -28,13 +28,13 @@ const STATUS_COLUMNS: readonly DataTableColumn<Pod>[] = [
   },
   {
     title: 'Restarts',
-    width: '72px',
+    width: '60px',
     cell: (pod) => podStatus(pod).restarts,
     sortBy: (pod) => podStatus(pod).restarts,
   },
 ]
 const PLACEMENT_COLUMNS: readonly DataTableColumn<Pod>[] = [
-  { title: 'IP', width: '120px', cell: ({ status }) => status.podIP },
+  { title: 'IP', width: '104px', cell: ({ status }) => status.podIP },
   {
     title: 'Node',
     cell: ({ spec }) => <NodeLink name={spec.nodeName} />,
@@ -80,7 +80,7 @@ function usageColumns(byKey: ConsoleLatestResourceUsage['byKey']): readonly Data
     }
     return {
       title,
-      width: '76px',
+      width: '64px',
       cell,
       sortBy: (pod) => amountOf(pod) ?? -1,
       isLargestFirst: true,

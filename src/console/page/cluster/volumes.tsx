@@ -4,7 +4,7 @@ import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import { now } from '../kit/now.ts'
 import { PlainTable } from '../kit/plain-table.tsx'
 import { moment, namespace } from '../kube/scope.ts'
-import { itemsOf, mapItems, refusedOf, useScoped } from './lists.ts'
+import { itemsOf, mapItems, unreadOf, useScoped } from './lists.ts'
 import { storagesOf, type ClaimVolumeRow } from './model/volumes.ts'
 import { Missing, NameLink, NodeLink, StatusBadge } from './parts/labels.tsx'
 import { ListView } from './parts/list-view.tsx'
@@ -20,7 +20,7 @@ export function Volumes(): VNode {
   const own = itemsOf(volumes).filter(({ spec }) => !scope || spec.claimRef?.namespace === scope)
   const claims = useScoped(PersistentVolumeClaim)
   const time = moment.value?.time ?? now.value
-  const refused = refusedOf({ PersistentVolumes: volumes, VolumePlacements: placements })
+  const refused = unreadOf({ PersistentVolumes: volumes, VolumePlacements: placements })
   return (
     <ListView
       title="Volumes"

@@ -41,11 +41,24 @@ export async function signIn(credentials: ConsoleCredentials): Promise<void> {
   }
 }
 
-/** Ends the session, on the server too if it answers. */
-export async function signOut(): Promise<void> {
+/** Ends the session, on the server too if it answers. The sign-in form then shows `problem`. */
+export async function signOut(problem = ''): Promise<void> {
   const ended = send(ROUTES.session, { method: 'DELETE', headers: authorization() })
-  forgetSession('')
+  forgetSession(problem)
   await ended.catch(() => undefined)
+}
+
+/** Signs out if the API refuses the session itself. A pod behind its proxy may answer 401 too. */
+export async function checkKubeLogin(): Promise<void> {
+  const asked = session.peek()
+  if (asked === undefined) return
+  try {
+    await send(`${ROUTES.kube}/api`, { headers: authorization() })
+  } catch (error) {
+    if (failureOf(error).code === 'unauthenticated' && session.peek() === asked) {
+      await signOut('The session has ended, or its token has expired. Sign in again.')
+    }
+  }
 }
 
 /** Shows the sign-in form. */

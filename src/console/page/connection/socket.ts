@@ -1,5 +1,6 @@
 import { effect, signal } from '@preact/signals'
 import {
+  FRAME_BYTES_MAX,
   ROUTES,
   SIGNED_OUT,
   type ConsoleCallName,
@@ -10,7 +11,7 @@ import {
   type ConsoleServerMessage,
 } from '../../protocol/index.ts'
 import { CallError, disconnected } from './failure.ts'
-import { forgetSession, session } from './session.ts'
+import { checkKubeLogin, forgetSession, session, signOut } from './session.ts'
 
 const RECONNECT_MS = 1000
 
@@ -53,17 +54,27 @@ export function open<Name extends ConsoleCallName>(
   const ended = new Promise<void>((resolve, reject) => {
     signal?.throwIfAborted()
     if (connection.peek() !== 'open') throw disconnected()
+    const start = { type: 'start', id, call, params } as const
+    // The server would close the socket, and the call would be repeated for ever.
+    if (new Blob([JSON.stringify(start)]).size > FRAME_BYTES_MAX) {
+      throw new Error('This is too large for the console. Use kubectl or keelson instead.')
+    }
     const cancel = (): void => end(signal?.reason)
     const end = (error?: unknown): void => {
       receivers.delete(id)
       signal?.removeEventListener('abort', cancel)
       if (error === undefined) return resolve()
       sendFrame({ type: 'cancel', id })
+      if (error instanceof CallError && error.code === 'unauthenticated') {
+        void (call.startsWith('kube.')
+          ? checkKubeLogin()
+          : signOut(`${error.message} Sign in again.`))
+      }
       reject(error)
     }
     signal?.addEventListener('abort', cancel)
     receivers.set(id, { onItem, end })
-    sendFrame({ type: 'start', id, call, params })
+    sendFrame(start)
   })
   return { ended, send: (input) => sendFrame({ type: 'input', id, input }) }
 }

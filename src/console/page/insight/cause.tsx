@@ -7,12 +7,14 @@ import { useFollow, type LiveDataSource } from '../connection/follow.ts'
 import { call } from '../connection/socket.ts'
 import { whileVisible } from '../connection/while-visible.ts'
 import { Icon } from '../kit/icon.tsx'
+import { Limit } from '../kit/limit.tsx'
 import { toast } from '../kit/toasts.tsx'
 
 /** An object changes many times in a row, and only its last state is worth explaining. */
 const SETTLE_MS = 300
 /** A cause often lies in other objects, whose changes no watch of this one reports. */
 const AGAIN_MS = 10_000
+const TONES = { fault: 'bad', underWay: 'info', undecided: 'warn' }
 
 /** Why an object does not work. Null if nothing is wrong, and undefined until that is known. */
 function useCause(object: KubeObject): ConsoleWhyCause | null | undefined {
@@ -27,22 +29,31 @@ function useCause(object: KubeObject): ConsoleWhyCause | null | undefined {
   const cause = useFollow(whileVisible(source), [metadata.uid, metadata.resourceVersion])
   // The last answer stays on the screen while a newer one loads.
   const shown = useRef<ConsoleWhyCause | null | undefined>(undefined)
-  if (cause.state !== 'loading') shown.current = cause.state === 'ready' ? cause.value : null
+  const failure =
+    cause.state === 'failed' ? cause.failure : cause.state === 'ready' && cause.staleBy
+  if (failure) shown.current = failure.code === 'notFound' ? null : undecided(failure.message)
+  else if (cause.state === 'ready') shown.current = cause.value
   return shown.current
+}
+
+function undecided(reason: string): ConsoleWhyCause {
+  const summary = `Cannot tell whether anything has failed: ${reason}`
+  return { summary, verdict: 'undecided', chain: [], unread: [] }
 }
 
 /** The way from an object's symptom to its cause, and its fix; nothing if all is well. */
 export function CauseCard({ object }: { readonly object: KubeObject }): VNode | null {
   const cause = useCause(object)
   if (!cause) return null
-  const { summary, isUnderWay } = cause
+  const { summary, verdict, unread } = cause
   return (
-    <section class={`card cause ${isUnderWay ? 'info' : 'bad'}`} aria-label="Cause">
+    <section class={`card cause ${TONES[verdict]}`} aria-label="Cause">
       <h2>
-        <Icon name={isUnderWay ? 'clock' : 'warning'} />
+        <Icon name={verdict === 'underWay' ? 'clock' : 'warning'} />
         {summary}
       </h2>
       <CauseSteps {...cause} />
+      <Limit title="Could not read" items={unread} tone="warn" />
     </section>
   )
 }
@@ -58,7 +69,7 @@ export function CauseSteps({
   fix,
   notes = [],
   look,
-}: Omit<ConsoleWhyCause, 'isUnderWay' | 'summary'>): VNode {
+}: Omit<ConsoleWhyCause, 'verdict' | 'summary' | 'unread'>): VNode {
   return (
     <dl class="cause-steps">
       {chain.length > 0 && [

@@ -1,8 +1,6 @@
 import type { VNode } from 'preact'
-import { useEffect, useMemo, useState } from 'preact/hooks'
-import { open } from '../connection/socket.ts'
+import { startAction } from '../actions/actions.ts'
 import { Dialog } from '../kit/dialog.tsx'
-import { toast } from '../kit/toasts.tsx'
 import { PlanView } from './plan-view.tsx'
 
 interface DrainDialogProps {
@@ -10,15 +8,9 @@ interface DrainDialogProps {
   readonly onClose: () => void
 }
 
-/** Shows the plan of a drain, and then its progress. Closing it ends the evictions. */
+/** Shows the plan of a drain, and starts it. */
 export function DrainDialog({ node, onClose }: DrainDialogProps): VNode {
-  const [state, setState] = useState('')
-  const closing = useMemo(() => new AbortController(), [])
-  useEffect(() => () => closing.abort(), [])
-  const drain = async (): Promise<void> => {
-    await open('kube.drain', { node }, setState, closing.signal).ended.finally(() => setState(''))
-    toast(`Drained ${node}`)
-  }
+  const drain = () => startAction('kube.drain', { node })
   const title = `Drain ${node}?`
   return (
     <Dialog title={title} action="Drain" isDestructive isWide onConfirm={drain} onClose={onClose}>
@@ -27,11 +19,6 @@ export function DrainDialog({ node, onClose }: DrainDialogProps): VNode {
         allow, except those of DaemonSets. A pod without an owner does not come back.
       </p>
       <PlanView change={{ drain: node }} />
-      {state !== '' && (
-        <p class="banner info" role="status">
-          Draining: {state}
-        </p>
-      )}
     </Dialog>
   )
 }

@@ -183,11 +183,16 @@ function Subject(object: ConsoleObjectRef): VNode {
 }
 
 /** The only place that says "no finding", so that those words never stand alone. */
-function Limits({ findings, checked, unchecked, unread }: ConsoleWhyAllReport): VNode {
+function Limits({ findings, checked, unchecked, unread, doubt }: ConsoleWhyAllReport): VNode {
   return (
     <div class="limits">
-      {findings.length === 0 && (
-        <strong>No finding in what {unread.length > 0 ? 'could be read' : 'was checked'}.</strong>
+      {doubt !== undefined && (
+        <p class="banner warn" role="status">
+          {doubt}
+        </p>
+      )}
+      {findings.length === 0 && doubt === undefined && (
+        <strong>No finding in what was checked.</strong>
       )}
       {findings.length === 0 && <Limit title="Checked" items={checked} tone="muted" />}
       <Limit title="Not checked" items={unchecked} tone="muted" />

@@ -7,6 +7,7 @@ import { call } from '../connection/socket.ts'
 import { whileVisible } from '../connection/while-visible.ts'
 import { Card } from '../kit/layout.tsx'
 import { useFirst } from '../kit/show-more.tsx'
+import { isApiDown } from '../kube/api-readiness.tsx'
 import { useMemberHealth } from '../store/members/use-member-health.ts'
 
 const SHOWN = 5
@@ -41,13 +42,15 @@ export function SurvivalCard(): VNode | null {
   const verdict = useFollow(whileVisible(verdicts), [])
   const [shown, more] = useFirst(valueOf(verdict)?.needed ?? [], SHOWN)
   const members = valueOf(useMemberHealth()) ?? []
-  if (verdict.state !== 'ready' || verdict.staleBy) return null
+  if (verdict.state !== 'ready' || verdict.staleBy || isApiDown.value) return null
   const { needed, knowsStore } = verdict.value
   // The verdict may be older than a member's failure, and must not contradict "What is wrong".
   if (needed.length === 0 && members.some(({ tone }) => tone !== 'good')) return null
   return (
     <Card title="What the cluster would survive" actions={more}>
-      {needed.length === 0 && <p>The cluster would survive the loss of any one machine.</p>}
+      {needed.length === 0 && (
+        <p>The {knowsStore ? 'cluster' : 'workloads'} would survive the loss of any one machine.</p>
+      )}
       {shown.map(({ name, reasons, isLasting }) => (
         <p key={name}>
           <strong>
@@ -58,7 +61,11 @@ export function SurvivalCard(): VNode | null {
           {reasons.join('; ')}.
         </p>
       ))}
-      {!knowsStore && <p class="muted">This session cannot check the quorum of the store.</p>}
+      {!knowsStore && (
+        <p class="muted">
+          Cannot tell whether the store would keep its quorum, because this session cannot read it.
+        </p>
+      )}
     </Card>
   )
 }

@@ -1,7 +1,11 @@
 import { effect, signal } from '@preact/signals'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
-import type { ConsoleWhyAllReport, ConsoleWhyFinding } from '../../protocol/index.ts'
+import type {
+  ConsoleHealthFinding,
+  ConsoleWhyAllReport,
+  ConsoleWhyFinding,
+} from '../../protocol/index.ts'
 import {
   allItemsOf,
   itemsOf,
@@ -14,7 +18,8 @@ import { podStatus } from '../cluster/model/pod-status.ts'
 import { failureOf } from '../connection/failure.ts'
 import { LOADING, valueOf, type Loadable } from '../connection/loadable.ts'
 import { session } from '../connection/session.ts'
-import { call } from '../connection/socket.ts'
+import { call, connection } from '../connection/socket.ts'
+import { isApiDown } from '../kube/api-readiness.tsx'
 import { namespace } from '../kube/scope.ts'
 import type { MemberHealth } from '../store/members/member-health.ts'
 import { useMemberHealth } from '../store/members/use-member-health.ts'
@@ -62,7 +67,9 @@ effect(() => {
 /** Runs `keelson why` on the chosen namespace whenever it is due, while the tab is visible. */
 export function useSurvey(): ConsoleDiagnosisState {
   const symptoms = useRef<string | undefined>(undefined)
-  const members = valueOf(useMemberHealth())
+  const health = useMemberHealth()
+  const members = valueOf(health)
+  const doubt = doubtOf(health)
   const ofMembers = useMemberFindings(members)
   const membersChangedAt = useMemo(() => Date.now(), [members])
   symptoms.current = useSymptoms(members ?? []) ?? latest.value?.symptoms
@@ -77,17 +84,36 @@ export function useSurvey(): ConsoleDiagnosisState {
   const result = latest.value
   const data = result?.data ?? LOADING
   const isCurrent = (result?.began ?? 0) >= membersChangedAt
+  const isOutdated = result !== undefined && result.symptoms !== symptoms.current
+  const reason = doubt ?? (isOutdated ? 'the cluster has changed since the last check' : undefined)
+  const present = (report: ConsoleWhyAllReport): ConsoleWhyAllReport => {
+    const joined = ofMembers ? withMemberFindings(report, ofMembers, isCurrent) : report
+    const hasFault = joined.findings.some(
+      ({ level, code }) => level !== 'ok' && code !== 'NotChecked',
+    )
+    if (hasFault) return { ...joined, doubt: undefined }
+    return reason
+      ? { ...joined, doubt: `Cannot tell whether anything has failed, because ${reason}.` }
+      : joined
+  }
   return {
-    data:
-      data.state === 'ready' && ofMembers !== undefined
-        ? { ...data, value: withMemberFindings(data.value, ofMembers, isCurrent) }
-        : data,
+    data: data.state === 'ready' ? { ...data, value: present(data.value) } : data,
     ofMembers: ofMembers ?? [],
     time: result?.began,
-    isOutdated: result !== undefined && result.symptoms !== symptoms.current,
+    isOutdated,
     isRunning: running.value !== undefined,
     repeat,
   }
+}
+
+/** Why an earlier "no finding" may not hold now, if anything has become unreadable since. */
+function doubtOf(members: Loadable<readonly MemberHealth[]>): string | undefined {
+  if (connection.value !== 'open') return 'the console’s server does not answer'
+  if (isApiDown.value) return 'the Kubernetes API is not ready'
+  if (members.state !== 'ready') return undefined
+  if (members.staleBy) return 'the members of the store could not be read'
+  const isWell = members.value.every(({ tone }) => tone === 'good')
+  return isWell ? undefined : 'not all members of the store are healthy'
 }
 
 /** Names what is failing, by the lists that the overview watches anyway, once they have loaded. */
@@ -105,7 +131,7 @@ function useSymptoms(members: readonly MemberHealth[]): string | undefined {
   // A survey without a quorum has read no object, so it is due again when the quorum is back.
   const hasNoQuorum = members.length > 0 && members.every(({ text }) => NOT_SERVING.includes(text))
   const uids = [...nodes, ...pods].map(({ metadata }) => metadata.uid)
-  return [...uids, ...states, hasNoQuorum].join()
+  return [...uids, ...states, hasNoQuorum || isApiDown.value].join()
 }
 
 function isDue(last: ConsoleDiagnosisResult | undefined, symptoms: string): boolean {
@@ -115,9 +141,12 @@ function isDue(last: ConsoleDiagnosisResult | undefined, symptoms: string): bool
 }
 
 async function survey(scope: string, ending: AbortSignal): Promise<ConsoleWhyAllReport> {
-  // The survey says that the members were not checked, if this session cannot ask them.
-  const ofStore =
-    scope === '' ? await call('store.findings', null, ending).catch(() => undefined) : undefined
+  const asksStore = scope === '' && session.peek()?.hasStore === true
+  const unread = (error: unknown): ConsoleHealthFinding[] => {
+    const remedy = failureOf(error).message
+    return [{ check: 'members', level: 'warning', code: 'NotChecked', message: '', remedy }]
+  }
+  const ofStore = asksStore ? await call('store.findings', null, ending).catch(unread) : undefined
   return call('kube.survey', { namespace: scope, ofStore }, ending)
 }
 

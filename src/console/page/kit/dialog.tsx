@@ -16,7 +16,10 @@ interface ModalDialogProps {
   readonly children?: ComponentChildren
 }
 
-/** A modal question, open for as long as it is drawn. Escape closes it. */
+/**
+ * A modal question, open for as long as it is drawn. Cancel and Escape close it, but not once it is
+ * confirmed: a request that has been sent cannot be taken back.
+ */
 export function Dialog(props: ModalDialogProps): VNode {
   const { title, action, isDestructive, isWide, isDisabled, onConfirm, onClose, children } = props
   const dialog = useRef<HTMLDialogElement>(null)
@@ -29,13 +32,21 @@ export function Dialog(props: ModalDialogProps): VNode {
   const submit = (event: Event): void => {
     event.preventDefault()
     setBusy(true)
+    setProblem('')
     onConfirm().then(close, (error: unknown) => {
       setBusy(false)
       setProblem(failureOf(error).message)
     })
   }
   return (
-    <dialog ref={dialog} class={isWide ? 'wide' : ''} aria-labelledby={titleId} onClose={onClose}>
+    <dialog
+      ref={dialog}
+      class={isWide ? 'wide' : ''}
+      aria-labelledby={titleId}
+      closedby={isBusy ? 'none' : 'closerequest'}
+      onCancel={(event) => isBusy && event.preventDefault()}
+      onClose={onClose}
+    >
       <form onSubmit={submit}>
         <h2 id={titleId}>{title}</h2>
         {children}
@@ -45,7 +56,7 @@ export function Dialog(props: ModalDialogProps): VNode {
           </p>
         )}
         <footer class="row">
-          <button type="button" onClick={close}>
+          <button type="button" disabled={isBusy} onClick={close}>
             Cancel
           </button>
           <button class={isDestructive ? 'danger' : 'primary'} disabled={isBusy || isDisabled}>

@@ -13,24 +13,26 @@ export function PlainTable({ label, columns, rows }: PlainTableProps): VNode {
   const used = [...columns.entries()].filter(([at]) => rows.some((row) => row[at] !== undefined))
   return (
     <>
-      <table class="plain-table" aria-label={label}>
-        <thead>
-          <tr>
-            {used.map(([, title]) => (
-              <th scope="col">{title}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {shown.map((row) => (
+      <div class="table-frame">
+        <table class="plain-table" aria-label={label}>
+          <thead>
             <tr>
-              {used.map(([at, title]) => (
-                <td data-title={title}>{row[at]}</td>
+              {used.map(([, title]) => (
+                <th scope="col">{title.split(/(?=\/)/).map((part) => [part, <wbr />])}</th>
               ))}
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {shown.map((row) => (
+              <tr>
+                {used.map(([at, title]) => (
+                  <td data-title={title}>{row[at]}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
       {more}
     </>
   )

@@ -6,6 +6,7 @@ import { Icon, type IconName } from './icon.tsx'
 
 const TITLES: Readonly<Record<ConsoleCallFailure['code'], string>> = {
   forbidden: 'You lack permission to see this',
+  unauthenticated: 'Your credentials were refused',
   notFound: 'Not found',
   expired: 'The store no longer keeps this history',
   unavailable: 'Unavailable; trying again',

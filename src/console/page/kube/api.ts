@@ -1,7 +1,8 @@
 import type { Resource } from '../../../kube/api/objects/resource.ts'
 import { ROUTES } from '../../protocol/index.ts'
+import { failureOf } from '../connection/failure.ts'
 import { send } from '../connection/http.ts'
-import { authorization } from '../connection/session.ts'
+import { authorization, checkKubeLogin } from '../connection/session.ts'
 import { open } from '../connection/socket.ts'
 import { exactText, parseExact } from '../../../kube/api/numbers/exact-json.ts'
 
@@ -58,11 +59,13 @@ export function kubeResponse(path: string, request: ConsoleKubeRequest = {}): Pr
   const { method = 'GET', body, contentType = JSON_TYPE, accept = JSON_TYPE, signal } = request
   const headers = { ...authorization(), accept }
   const init = { method, headers, signal: signal ?? null }
-  if (body === undefined) return send(ROUTES.kube + path, init)
-  return send(ROUTES.kube + path, {
-    ...init,
+  const content = body !== undefined && {
     headers: { ...headers, 'content-type': contentType },
     body: typeof body === 'string' ? body : exactText(body),
+  }
+  return send(ROUTES.kube + path, { ...init, ...content }).catch((error: unknown) => {
+    if (failureOf(error).code === 'unauthenticated') void checkKubeLogin()
+    throw error
   })
 }
 

@@ -1,4 +1,5 @@
 import type { KubeObject, ObjectName } from '../../../kube/api/objects/resource.ts'
+import { endedActions } from '../actions/actions.ts'
 import { useLoad } from '../connection/follow.ts'
 import type { Loadable } from '../connection/loadable.ts'
 import { kubeJson, nameSelector, pathOf } from '../kube/api.ts'
@@ -30,7 +31,7 @@ export function useObject(
       object: needsGet ? await kubeJson<KubeObject>(path, { signal }) : undefined,
       isWatched: false,
     }),
-    [needsGet, path, writeCount.value],
+    [needsGet, path, writeCount.value, endedActions.value],
   )
   if (needsGet) return got
   if (list.state !== 'ready') return list

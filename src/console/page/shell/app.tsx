@@ -1,18 +1,25 @@
 import type { VNode } from 'preact'
-import { useEffect, useErrorBoundary } from 'preact/hooks'
+import { useEffect, useErrorBoundary, useState } from 'preact/hooks'
 import type { ConsoleSessionInfo } from '../../protocol/index.ts'
+import { ActionList } from '../actions/action-list.tsx'
 import { failureOf } from '../connection/failure.ts'
 import { session } from '../connection/session.ts'
 import { connection } from '../connection/socket.ts'
 import { Empty, Failed, Loading } from '../kit/states.tsx'
 import { Toasts } from '../kit/toasts.tsx'
+import { ApiReadiness } from '../kube/api-readiness.tsx'
 import { NamespacePicker } from '../kube/namespace-picker.tsx'
+import { namespace } from '../kube/scope.ts'
 import { CLUSTER_TIMELINE } from '../object/history/cluster-timeline.ts'
 import { TimeControl } from '../time/time-control.tsx'
-import { route } from './router.ts'
+import { findFirstView, type FirstView } from './first-view.ts'
+import { replaceRoute, route } from './router.ts'
 import { Sidebar } from './sidebar.tsx'
 import { SignIn } from './sign-in.tsx'
 import type { ConsoleView } from './view.ts'
+
+/** After this, the usual first view opens, and shows what is wrong. */
+const FIRST_VIEW_MS = 5000
 
 /** The whole page. */
 export function App({ views }: { readonly views: readonly ConsoleView[] }): VNode {
@@ -36,7 +43,7 @@ function Console({
   useEffect(() => {
     document.querySelector('main')?.scrollTo(0, 0)
   }, [path, params['kind'], params['name'], params['revision']])
-  const isConnecting = connection.value === 'connecting'
+  const isConnecting = !useFirstView(user, path)
   return (
     <div class="shell">
       <Sidebar views={views} current={view} user={user} />
@@ -46,6 +53,10 @@ function Console({
             Disconnected. What you see may be out of date. Reconnecting…
           </p>
         )}
+        {view?.half === 'cluster' && !isConnecting && connection.value === 'open' && (
+          <ApiReadiness />
+        )}
+        <ActionList />
         {view?.half === 'cluster' && !isConnecting && (
           <div class="scope">
             <NamespacePicker />
@@ -62,6 +73,24 @@ function Console({
       <Toasts />
     </div>
   )
+}
+
+/** Whether a view can be drawn. A page that opens without one first finds one for its user. */
+function useFirstView(user: ConsoleSessionInfo, path: string): boolean {
+  const [isFound, setFound] = useState(path !== '')
+  const isConnecting = connection.value === 'connecting'
+  useEffect(() => {
+    if (isFound || isConnecting) return
+    void findFirstView(user, namespace.peek(), AbortSignal.timeout(FIRST_VIEW_MS))
+      .catch((): FirstView => ({}))
+      .then((found) => {
+        if (session.peek() !== user) return
+        namespace.value = found.namespace ?? namespace.peek()
+        if (found.link !== undefined && route.peek().path === '') replaceRoute(found.link)
+        setFound(true)
+      })
+  }, [isConnecting])
+  return !isConnecting && (isFound || path !== '')
 }
 
 /** An object that a view cannot draw must not take the navigation with it. */

@@ -22,7 +22,11 @@ export function linkTo(path: string, params: ConsoleRouteParams = {}): string {
 /** Changes parameters of the current view, without a new entry in the browser's history. */
 export function setParams(changes: ConsoleRouteParams): void {
   const { path, params } = route.peek()
-  const link = linkTo(path, { ...params, ...changes })
+  replaceRoute(linkTo(path, { ...params, ...changes }))
+}
+
+/** Opens a link in place of the current entry of the browser's history. */
+export function replaceRoute(link: string): void {
   history.replaceState(null, '', link)
   route.value = routeOf(link)
 }

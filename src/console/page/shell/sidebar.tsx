@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type { ConsoleSessionInfo } from '../../protocol/index.ts'
 import { signOut } from '../connection/session.ts'
 import { Icon, IconButton } from '../kit/icon.tsx'
-import { linkTo } from './router.ts'
+import { linkTo, replaceRoute } from './router.ts'
 import { theme, toggleTheme } from './theme.ts'
 import type { ConsoleView } from './view.ts'
 
@@ -48,10 +48,16 @@ export function Sidebar({ views, current, user }: SidebarProps): VNode {
           label={isDark ? 'Light theme' : 'Dark theme'}
           onClick={toggleTheme}
         />
-        <IconButton icon="signOut" label="Sign out" onClick={() => void signOut()} />
+        <IconButton icon="signOut" label="Sign out" onClick={leave} />
       </footer>
     </aside>
   )
+}
+
+/** The next user may have no right to this view. */
+function leave(): void {
+  void signOut()
+  replaceRoute(linkTo(''))
 }
 
 function Group({ title, views, current }: Omit<SidebarProps, 'user'> & { title: string }): VNode {

@@ -1,6 +1,6 @@
 // The page's plans, causes and rewinds. Their code loads on first use, since a plan has a whole
 // control plane.
-import { errorText, KeyedLock } from '../../../base/index.ts'
+import { errorText, KeyedLock, unlessAborted } from '../../../base/index.ts'
 import type { ChangeImpactPlan } from '../../../insight/plan/index.ts'
 import type { PreparedRewind, RewindRequest } from '../../../insight/rewind/index.ts'
 import { Secret } from '../../../kube/api/generated/core.ts'
@@ -16,13 +16,20 @@ import {
   type ConsoleInsightCalls,
   type ConsoleWhyCause,
   type ConsoleCallItem,
+  type RewindChange,
 } from '../../protocol/index.ts'
 import type { ConsoleObjectRef, ConsoleCallParams } from '../../protocol/index.ts'
-import { CallError, type ConsoleCallContext, type ConsoleCallHandlers } from '../call.ts'
+import {
+  CallError,
+  type ConsoleActionHandler,
+  type PreparedAction,
+  type ConsoleCallContext,
+  type ConsoleCallHandlers,
+} from '../call.ts'
 import { revisionNumber } from '../store/params.ts'
 import { checkPath, type ConsoleKubeAccess } from './access.ts'
 
-type InsightCallContext = ConsoleKubeAccess & ConsoleCallContext
+type InsightCallContext = ConsoleKubeAccess & Pick<ConsoleCallContext, 'signal' | 'clock'>
 
 const NAME = /^[^/%?#\s]+$/
 const API_VERSION = /^([\w.-]+\/)?\w+$/
@@ -54,7 +61,8 @@ export const INSIGHT_HANDLERS: ConsoleCallHandlers<ConsoleInsightCalls, ConsoleK
       namespace === '' ? surveyCluster(client, sources) : sources.survey(),
     )
     const { findings = [], checked = [], unchecked = [], unread } = report
-    return { findings, checked, unchecked, unread }
+    const doubt = report.verdict === 'undecided' ? report.summary : undefined
+    return { findings, checked, unchecked, unread, doubt }
   }),
   'kube.helmRevision': once(async (params, context) => {
     const { decodeRevision } = await import('./helm.ts')
@@ -68,27 +76,58 @@ export const INSIGHT_HANDLERS: ConsoleCallHandlers<ConsoleInsightCalls, ConsoleK
     return (await readSurvival(clientOf(context), { votes })).needed
   }),
   'kube.rewindDiff': once(async (params, context) => (await prepare(params, context)).report),
-  'kube.rewind': once(async (params, context) => {
-    const { performRewind } = await import('../../../insight/rewind/index.ts')
-    const { obstacleIn } = await import('../../../insight/rewind/plan/index.ts')
-    // A plan can stop a rewind, but is not required: it needs more rights, and may fail.
-    const made = await plans
-      .hold([''], () => planOf({ rewind: params }, context))
-      .catch(() => undefined)
-    context.signal.throwIfAborted()
-    const obstacle = made && obstacleIn(made)
-    if (obstacle !== undefined) throw new CallError('invalid', obstacle)
-    // A page that closes must not leave the rewind half done.
-    const order = await orderOf(params, { ...context, signal: new AbortController().signal })
-    return (await performRewind(order, params)).changes
-  }),
-  async *'kube.drain'({ node }, context) {
-    try {
-      yield* draining(clientOf(context, EVICTION_MS), checkName(node), context.clock)
-    } catch (error) {
-      throw callError(error)
-    }
-  },
+}
+
+/** The restore of an object, as a long action. */
+export const restoreObject: ConsoleActionHandler<'kube.rewind', ConsoleKubeAccess> = (
+  params,
+  access,
+) => {
+  const { apiVersion, kind, namespace, name } = params.target
+  const target = { apiVersion, kind, namespace, name: checkName(name) }
+  return {
+    report: { target, changes: [], total: undefined },
+    run: explaining(async (tell, signal) => {
+      const { performRewind } = await import('../../../insight/rewind/index.ts')
+      const { obstacleIn } = await import('../../../insight/rewind/plan/index.ts')
+      // A plan can stop a rewind, but is not required: it needs more rights, and may fail.
+      const planning = plans.hold([''], () => planOf({ rewind: params }, { ...access, signal }))
+      const made = await unlessAborted(
+        planning.catch(() => undefined),
+        signal,
+      )
+      const obstacle = made && obstacleIn(made)
+      if (obstacle !== undefined) throw new CallError('invalid', obstacle)
+      // One object may take several requests, so a cancel takes effect only between two objects.
+      const order = await orderOf(params, { ...access, signal: new AbortController().signal })
+      let total = 0
+      const onProgress = (written: readonly RewindChange[], planned: number): void => {
+        total = planned
+        const changes = written.map(({ object, error, remark }) => ({ object, error, remark }))
+        tell({ target, changes, total })
+      }
+      const { changes } = await performRewind(order, params, { signal, onProgress })
+      onProgress(changes, total)
+      if (changes.length < total) signal.throwIfAborted()
+      const failed = changes.filter(({ error }) => error !== undefined).length
+      if (failed > 0) throw new CallError('invalid', `${failed} of ${total} writes failed.`)
+    }),
+  }
+}
+
+/** The drain of a node, as a long action. */
+export const drainNode: ConsoleActionHandler<'kube.drain', ConsoleKubeAccess> = (
+  params,
+  access,
+) => {
+  const node = checkName(params.node)
+  return {
+    report: { node },
+    run: explaining(async (tell, signal) => {
+      const client = clientOf({ ...access, signal }, EVICTION_MS)
+      for await (const waitsFor of draining(client, node, access.clock)) tell({ node, waitsFor })
+    }),
+  }
 }
 
 async function plan(
@@ -136,14 +175,15 @@ async function why(
     transport: transportOf(context),
     history: params.wantsSince ? (resource, at) => historyOf(client, resource, at) : undefined,
   })
-  const { verdict, summary, code, change } = report
-  if (verdict !== 'finding') return null
+  const { verdict, summary, code, change, unread } = report
+  if (verdict === 'healthy') return null
   const [, since] = reportLines({ verdict, summary, change, chain: [], unread: [] }, now)
-  const isUnderWay = code === 'InProgress'
-  const { chain, remedy, fix, notes, look }: Omit<ConsoleWhyCause, 'isUnderWay'> = report
+  const ofFinding = code === 'InProgress' ? 'underWay' : 'fault'
+  const { chain, remedy, fix, notes, look }: Omit<ConsoleWhyCause, 'verdict'> = report
   return {
     summary,
-    isUnderWay,
+    verdict: verdict === 'finding' ? ofFinding : verdict,
+    unread,
     chain,
     since: since?.replace(/^\w+: +/, ''),
     remedy,
@@ -170,7 +210,11 @@ async function orderOf(
   return { client, clock: context.clock, target: await targetOf(client, params.target), when }
 }
 
-async function targetOf({ api }: KubeClient, ref: ConsoleObjectRef): Promise<UserNamedObject> {
+/** Looks up the kind of an object. Throws `notFound` if the API does not serve it. */
+export async function targetOf(
+  { api }: KubeClient,
+  ref: ConsoleObjectRef,
+): Promise<UserNamedObject> {
   const { apiVersion, kind, namespace, name } = ref
   const resource = API_VERSION.test(apiVersion) && (await discoverKind(api, apiVersion, kind))
   if (!resource) throw new CallError('notFound', 'the API has no such kind')
@@ -178,7 +222,8 @@ async function targetOf({ api }: KubeClient, ref: ConsoleObjectRef): Promise<Use
   return { resource, namespace: home, name: checkName(name) }
 }
 
-function checkName(name: unknown): string {
+/** Throws unless a name can stand in a path. */
+export function checkName(name: unknown): string {
   if (typeof name === 'string' && NAME.test(name)) return name
   throw new CallError('invalid', 'a name is missing or malformed')
 }
@@ -191,7 +236,8 @@ function transportOf({ transport, signal }: InsightCallContext): KubeTransport {
   }
 }
 
-function clientOf(context: InsightCallContext, callMs = 60_000): KubeClient {
+/** A client that sends nothing once the signal has aborted. */
+export function clientOf(context: InsightCallContext, callMs = 60_000): KubeClient {
   const options = { transport: transportOf(context), clock: context.clock, callMs }
   return new KubeClient(new ApiClient({ ...options, name: 'keelson-console' }))
 }
@@ -204,6 +250,16 @@ function once<Params, Item>(work: (params: Params, context: InsightCallContext) 
   ): AsyncGenerator<Item, void, void> {
     yield await work(params, context).catch((error: unknown) => Promise.reject(callError(error)))
   }
+}
+
+/** The work of an action, with the errors of a call. A cancel stays what it is. */
+export function explaining<Report>(
+  run: PreparedAction<Report>['run'],
+): PreparedAction<Report>['run'] {
+  return (tell, signal) =>
+    run(tell, signal).catch((error: unknown) => {
+      throw signal.aborted && error === signal.reason ? error : callError(error)
+    })
 }
 
 /** The page repeats a call that is `unavailable`, which only a fault of the network deserves. */

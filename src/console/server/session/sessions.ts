@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../../base/index.ts'
 import type { ConsoleCredentials } from '../../protocol/index.ts'
+import { ConsoleActionRunner } from '../actions/action-runner.ts'
 import type { ConsoleStoreAccess } from '../call.ts'
 import { HttpRefusal } from '../http/messages.ts'
 import type { ConsoleKubeAccess } from '../kube/access.ts'
@@ -27,16 +28,20 @@ export interface OpenConsoleSession extends ConsoleUserAccess {
   /** Aborts when the session ends. */
   readonly signal: AbortSignal
   readonly end: () => void
+  /** The same for all sessions. */
+  readonly actions: ConsoleActionRunner
 }
 
 /** The open sessions of a console. They live in memory only. */
 export class ConsoleSessions {
   readonly #clock: Clock
+  readonly #actions: ConsoleActionRunner
   /** By the hash of their token, so that the time of a look-up reveals nothing about it. */
   readonly #open = new Map<string, OpenConsoleSession & { readonly endsAt: number }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.#actions = new ConsoleActionRunner(clock)
   }
 
   /** Returns the new session's token. The session closes the store's client when it ends. */
@@ -50,17 +55,18 @@ export class ConsoleSessions {
       throw new HttpRefusal(503, 'the console has too many sessions; try again later')
     }
     const token = randomBytes(32).toString('base64url')
+    const actions = this.#actions
     const ending = new AbortController()
     setMaxListeners(0, ending.signal)
     const end = (): void => {
       timer.cancel()
       this.#open.delete(hashOf(token))
       ending.abort()
-      rights.store?.client.close()
+      void actions.endSession(ending.signal).then(() => rights.store?.client.close())
     }
     const timer = this.#clock.after(SESSION_MS, end)
     const endsAt = this.#clock.wallTime() + SESSION_MS
-    this.#open.set(hashOf(token), { ...rights, signal: ending.signal, end, endsAt })
+    this.#open.set(hashOf(token), { ...rights, signal: ending.signal, end, actions, endsAt })
     return token
   }
 

@@ -1,5 +1,6 @@
 // The calls to the store. They use etcd's public API and `/metrics`, so any etcd serves them. Only
 // times, authors and load need Keelson.
+import { hash } from 'node:crypto'
 import type { MemberInfo } from '../../../client/index.ts'
 import { leftToStatus } from '../../../kube/health/finding.ts'
 import { hasQuorum, nameOf } from '../../../kube/health/members.ts'
@@ -12,6 +13,7 @@ import type { ConsoleStoreCalls } from '../../protocol/index.ts'
 import {
   CallError,
   failureOf,
+  isDenial,
   type ConsoleCallContext,
   type ConsoleCallHandlers,
   type ConsoleStoreAccess,
@@ -30,7 +32,7 @@ import {
   valueBytes,
 } from './params.ts'
 import { keyPastHandlers } from './past/index.ts'
-import { readableStarts } from './readable.ts'
+import { readableRanges } from './readable.ts'
 import { readHistory, readVersion } from './versions.ts'
 
 const alarmMethod = method('etcdserverpb.Maintenance', 'Alarm')
@@ -84,7 +86,7 @@ export const storeHandlers: ConsoleCallHandlers<ConsoleStoreCalls, ConsoleStoreA
 
   async *'store.readable'({ user }, { client, signal }) {
     if (typeof user !== 'string') throw invalid('the user', 'a name')
-    yield await readableStarts(client, user, signal)
+    yield await readableRanges(client, user, signal)
   },
 
   async *'store.key'(params, context) {
@@ -131,15 +133,27 @@ export const storeHandlers: ConsoleCallHandlers<ConsoleStoreCalls, ConsoleStoreA
   async *'store.lease'({ id, withKeys }, { client, signal }) {
     const options = { keys: flag(withKeys, 'withKeys'), signal }
     const { ttl, grantedTtl, keys } = await client.lease.timeToLive(leaseId(id), options)
-    const names = keys.map((key) => bytesToLatin1(key)).toSorted()
+    const names = sortedNames(keys)
     const lease = { ttl, grantedTtl, keys: names.slice(0, LEASE_KEYS_MAX), keyCount: keys.length }
-    yield ttl < 0 ? null : lease
+    yield ttl < 0 ? null : { ...lease, keysDigest: digestOf(names) }
   },
 
-  async *'store.revoke'({ id }, { client, signal }) {
-    await client.lease.revoke(leaseId(id), { signal })
-    yield null
+  // etcd has no conditional revoke, so the keys are compared just before it.
+  async *'store.revoke'({ id, keysDigest }, { client, signal }) {
+    const { ttl, keys } = await client.lease.timeToLive(leaseId(id), { keys: true, signal })
+    if (ttl < 0) throw new CallError('notFound', 'The lease has expired or was revoked meanwhile.')
+    const isSame = digestOf(sortedNames(keys)) === keysDigest
+    if (isSame) await client.lease.revoke(leaseId(id), { signal })
+    yield isSame
   },
+}
+
+function sortedNames(keys: readonly Uint8Array[]): string[] {
+  return keys.map((key) => bytesToLatin1(key)).toSorted()
+}
+
+function digestOf(names: readonly string[]): string {
+  return hash('sha256', JSON.stringify(names))
 }
 
 function createsOrDeletes({ type, kv }: WatchEvent): boolean {
@@ -165,7 +179,7 @@ async function askMembers(
       return { ...known, status: await own.status(endpoint, { signal, timeoutMs: STATUS_MS }) }
     } catch (error) {
       // A member that refuses this user is not down.
-      if (failureOf(error).code === 'forbidden') throw error
+      if (isDenial(failureOf(error))) throw error
       return known
     } finally {
       own.close()

@@ -1,7 +1,7 @@
 import { showId, sleep, type Clock } from '../../../base/index.ts'
 import type { Client, MemberInfo } from '../../../client/index.ts'
 import type { ConsoleMemberSample, AllMembersSample } from '../../protocol/index.ts'
-import { CallError, type ConsoleCallContext, type ConsoleStoreAccess } from '../call.ts'
+import { CallError, isDenial, type ConsoleCallContext, type ConsoleStoreAccess } from '../call.ts'
 import { MemberStatusProbe } from './probe.ts'
 
 const SAMPLE_MS = 1000
@@ -96,9 +96,9 @@ class ConsoleStoreMemberSampler {
     if (this.#areMetricsDue) void this.#readMetrics()
     await this.#askAll()
     const probes = [...this.#probes.values()]
-    const denial = probes.find(({ failure }) => failure?.code === 'forbidden')?.failure
+    const denial = probes.find(({ failure }) => failure && isDenial(failure))?.failure
     if (denial !== undefined && probes.every(({ report }) => report === undefined)) {
-      throw new CallError('forbidden', denial.message)
+      throw new CallError(denial.code, denial.message)
     }
     const alarms = probes.flatMap((probe) => probe.alarms)
     return {

@@ -7,7 +7,7 @@ import type {
   MemberRates,
   ConsoleMemberStatus,
 } from '../../protocol/index.ts'
-import { failureOf, type ConsoleStoreAccess } from '../call.ts'
+import { failureOf, isDenial, type ConsoleStoreAccess } from '../call.ts'
 import { ratesBetween, readingOf, type MemberMetricsReading } from './member-metrics.ts'
 
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
@@ -99,7 +99,8 @@ export class MemberStatusProbe {
       this.#status = undefined
       const failure = failureOf(error)
       // The client wraps the cause in words about the call, which a member's card does not need.
-      this.failure = { ...failure, message: errorText((error as Error).cause ?? error) }
+      const message = errorText((error as Error).cause ?? error)
+      this.failure = isDenial(failure) ? failure : { ...failure, message }
     }
   }
 }

@@ -1,25 +1,27 @@
 import { bytesToLatin1 } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { method, PermissionType } from '../../../proto/index.ts'
-import type { ByteString } from '../../protocol/index.ts'
+import type { ReadableKeyRange } from '../../protocol/index.ts'
 
 const userGetMethod = method('etcdserverpb.Auth', 'UserGet')
 const roleGetMethod = method('etcdserverpb.Auth', 'RoleGet')
 
-/** Where the ranges begin that a user may read. etcd tells that to the user itself, and to root. */
-export async function readableStarts(
+/** The ranges that a user may read, or null for root. etcd tells them to the user itself. */
+export async function readableRanges(
   client: Client,
   name: string,
   signal: AbortSignal,
-): Promise<ByteString[]> {
+): Promise<ReadableKeyRange[] | null> {
   const options = { kind: 'read', signal } as const
   const { roles } = await client.call(userGetMethod, { name }, options)
-  const starts = new Set<ByteString>()
+  if (roles.includes('root')) return null
+  const ranges = new Map<string, ReadableKeyRange>()
   for (const role of roles) {
     const { perm } = await client.call(roleGetMethod, { role }, options)
-    for (const { permType, key } of perm) {
-      if (permType !== PermissionType.WRITE) starts.add(bytesToLatin1(key))
+    for (const { permType, key, rangeEnd } of perm) {
+      const range = { key: bytesToLatin1(key), end: bytesToLatin1(rangeEnd) }
+      if (permType !== PermissionType.WRITE) ranges.set(JSON.stringify(range), range)
     }
   }
-  return [...starts].toSorted()
+  return [...ranges.values()].toSorted((a, b) => Number(a.key > b.key) - Number(a.key < b.key))
 }

@@ -5,6 +5,7 @@ import { CLUSTER_SCENARIOS } from './cluster.ts'
 import { INSPECT_SCENARIOS } from './inspect.ts'
 import { KIND_SCENARIOS } from './kinds.ts'
 import { OBJECT_SCENARIOS } from './object.ts'
+import { RIGHTS_SCENARIOS } from './rights.ts'
 import { launchBrowser, runScenario, type Scenarios } from './run-scenario.ts'
 import { SESSION_SCENARIOS } from './session.ts'
 import { STORE_SCENARIOS } from './store.ts'
@@ -19,6 +20,7 @@ const SCENARIOS: readonly Scenarios[] = [
   OBJECT_SCENARIOS,
   KIND_SCENARIOS,
   INSPECT_SCENARIOS,
+  RIGHTS_SCENARIOS,
 ]
 const wanted = new RegExp(process.env['SCENARIO'] ?? '')
 

@@ -64,6 +64,29 @@ export const INSPECT_SCENARIOS: Scenarios = {
     await kube.delete(Namespace, { name: 'top' })
   },
 
+  async 'pods with a long common prefix can be told apart in a window of 1280 pixels'(rig) {
+    const { t, page, kube } = rig
+    await page.setViewportSize({ width: 1280, height: 800 })
+    await enter(rig, 'narrow', '/pods')
+    const names = ['x7k2p', 'q9z4m'].map(
+      (end) => `checkout-payment-gateway-worker-7d9f8c6b5d-${end}`,
+    )
+    for (const name of [...names, 'short']) {
+      await kube.create(Pod, {
+        metadata: { namespace: 'narrow', name },
+        spec: { containers: [APP] },
+      })
+      await page.getByRole('link', { name }).waitFor()
+    }
+    const hidden = await page
+      .locator('[data-title=Name], .table .scroller')
+      .evaluateAll((all) =>
+        all.map((one) => one.scrollWidth - one.clientWidth + one.scrollHeight - one.clientHeight),
+      )
+    t.strictSame(hidden, [0, 0, 0, 0])
+    await kube.delete(Namespace, { name: 'narrow' })
+  },
+
   async 'the search finds any kind, and names the kinds that it could not read'(rig) {
     const { t, page, kube } = rig
     const metadata = { namespace: 'default', name: 'haystack' }

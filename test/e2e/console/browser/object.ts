@@ -1,6 +1,6 @@
 import type { Locator, Page } from 'playwright-core'
 import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
-import { ConfigMap, Secret } from '../../../../src/kube/api/generated/core.ts'
+import { ConfigMap, Pod, Secret } from '../../../../src/kube/api/generated/core.ts'
 import { until } from '../../../harness/until.ts'
 import type { BrowserSession, Scenarios } from './run-scenario.ts'
 
@@ -109,6 +109,79 @@ export const OBJECT_SCENARIOS: Scenarios = {
     t.same(await stored(), { colour: 'blue', size: 'huge' })
   },
 
+  async "a Secret's stringData does not overwrite another client's change"(rig) {
+    const { t, page, kube } = rig
+    const metadata = { namespace, name: 'contested' }
+    const dialog = page.getByRole('dialog')
+    const stored = async () => atob((await kube.get(Secret, metadata))?.data?.['key'] ?? '')
+    const change = (key: string) => kube.patch(Secret, metadata, { stringData: { key } })
+    await kube.create(Secret, { metadata, stringData: { key: 'first' } })
+    await rig.signIn(routeOf('Secret', 'contested', 'yaml'))
+    await button(page, 'Show values and edit').click()
+    await edit(page, 'kind: Secret', 'kind: Secret\nstringData: {key: mine}')
+    await dialog.locator('.added').waitFor()
+    await change('theirs')
+    await button(dialog, 'Save').click()
+    t.match(await dialog.getByRole('alert').innerText(), /Not saved.*data\.key/)
+    await confirm(page, 'Cancel')
+    await button(page, 'Discard').click()
+
+    await rig.open('/apply')
+    const manifest = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { key: 'mine' } }
+    await write(page, 'YAML to apply', JSON.stringify(manifest))
+    await button(page, 'Dry run').click()
+    await button(page, 'Dry run, taking over these fields').click()
+    await page.getByText('To be changed').waitFor()
+    await change('theirs again')
+    await button(page, 'Apply by force').click()
+    t.match(await page.getByRole('alert').innerText(), /Applied 0 of 1.*Not saved.*data\.key/)
+    t.equal(await stored(), 'theirs again')
+  },
+
+  async 'a pod is applied together with its ServiceAccount and its PriorityClass'(rig) {
+    const { t, page, kube } = rig
+    const pod = (name: string, spec: object) => {
+      const containers = [{ name, image: 'app:1' }]
+      return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers, ...spec } }
+    }
+    const documents = [
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'runner' } },
+      pod('with-account', { serviceAccountName: 'runner' }),
+      pod('before-class', { priorityClassName: 'urgent' }),
+      {
+        apiVersion: 'scheduling.k8s.io/v1',
+        kind: 'PriorityClass',
+        metadata: { name: 'urgent' },
+        value: 7,
+      },
+    ]
+    await rig.signIn('/apply')
+    await write(page, 'YAML to apply', documents.map((one) => JSON.stringify(one)).join('\n---\n'))
+    await button(page, 'Dry run').click()
+    await button(page, 'Apply').click()
+    await page.getByRole('link', { name: 'Pod default/before-class' }).waitFor()
+    await page.getByText('Applied 4 objects').waitFor()
+    t.equal((await kube.get(Pod, { namespace, name: 'before-class' }))?.spec.priority, 7)
+    for (const name of ['with-account', 'before-class']) await kube.delete(Pod, { namespace, name })
+  },
+
+  async 'a dialog offers no Cancel once its write has been sent'(rig) {
+    const { t, page, kube } = rig
+    await kube.create(ConfigMap, { metadata: { namespace, name: 'doomed' } })
+    await rig.signIn(routeOf('ConfigMap', 'doomed'))
+    const held = Promise.withResolvers<void>()
+    await page.route(/configmaps\/doomed/, (route) => held.promise.then(() => route.continue()))
+    const dialog = page.getByRole('dialog')
+    await button(page, 'Delete').click()
+    await button(dialog, 'Delete').click()
+    await dialog.getByRole('button', { name: 'Cancel', disabled: true }).waitFor()
+    await page.keyboard.press('Escape')
+    await page.keyboard.press('Escape')
+    t.ok(await dialog.isVisible())
+    held.resolve()
+    await page.getByText('Deleting doomed').waitFor()
+  },
+
   async 'the YAML editor keeps fast keystrokes in order, and can recreate a deleted object'(rig) {
     const { t, page, kube } = rig
     const { metadata } = await kube.create(ConfigMap, { metadata: { namespace, name: 'revived' } })
@@ -159,11 +232,11 @@ export const OBJECT_SCENARIOS: Scenarios = {
     await plan.getByText(/default\/planned: 1 restarted/).waitFor()
     t.match(await dialog.locator('.removed, .added').allTextContents(), ['app:2', 'app:1'])
     await change('app:3')
-    await button(dialog, 'Restore').click()
-    t.match(await dialog.getByRole('alert').innerText(), 'has changed since the diff was made')
-    await confirm(page, 'Cancel')
+    await confirm(page, 'Restore')
+    t.match(await page.getByRole('alert').innerText(), 'has changed since the diff was made')
     await button(page, 'Restore this version').click()
     await confirm(page, 'Restore')
+    await page.getByText('Restored 1 object').waitFor()
     t.equal(await image(), 'app:1')
 
     await change('app:4')

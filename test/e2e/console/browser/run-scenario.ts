@@ -1,6 +1,9 @@
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { Namespace } from '../../../../src/kube/api/generated/core.ts'
+import type { ConsoleAction } from '../../../../src/console/protocol/index.ts'
+import { byLink, ConsoleClient, type CallsClient } from '../../../console/server/console-client.ts'
+import { until } from '../../../harness/until.ts'
 import type { RunningUp } from '../running-up.ts'
 import { launchChromium } from './chromium.ts'
 
@@ -40,12 +43,32 @@ export async function runScenario(
   up: RunningUp,
   scenario: Scenarios[string],
 ): Promise<void> {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
+  try {
+    await withPage(t, browser, up.address, (page) => scenario(rigOf(t, page, up)))
+  } finally {
+    // The results of actions outlive a browser, and the next scenario has the same user.
+    const calls = await ownerCalls(t, up)
+    const { items } = calls.start('actions.list')
+    const actions = (await until('the actions are listed', () => items[0])) as ConsoleAction[]
+    for (const { id } of actions) await calls.start('actions.dismiss', { id }).ended
+  }
+}
+
+/** Runs some steps on a page of a new profile, with the checks of {@link runScenario}. */
+export async function withPage(
+  t: Test,
+  browser: Browser,
+  address: string,
+  steps: (page: Page) => Promise<void>,
+): Promise<void> {
+  const viewport = { width: 1440, height: 900 }
+  // Chromium does not know the tests' certificate authority.
+  const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true })
   context.setDefaultTimeout(WAIT_MS)
-  const faults = await watchForFaults(context, up.address)
+  const faults = await watchForFaults(context, address)
   const page = await context.newPage()
   try {
-    await scenario(rigOf(t, page, up))
+    await steps(page)
   } catch (error) {
     t.comment(`${page.url()} shows: ${(await page.innerText('body')).slice(0, 2000)}`)
     throw error
@@ -53,6 +76,12 @@ export async function runScenario(
     await context.close()
     t.strictSame(faults, [], 'no page error, no policy violation, no request to another origin')
   }
+}
+
+/** A session of the administrator, beside the browser's. */
+export async function ownerCalls(t: Test, up: RunningUp): Promise<CallsClient> {
+  const client = new ConsoleClient(up.address)
+  return client.connect(t, (await client.signIn(byLink(await up.newLink()))).token)
 }
 
 /** Signs in, and chooses a new namespace. */

@@ -60,7 +60,9 @@ export const SESSION_SCENARIOS: Scenarios = {
       await page.locator('main .loading').first().waitFor({ state: 'hidden' })
     }
     await open('/why')
-    await page.getByText('No finding in what could be read').waitFor()
+    await page
+      .getByText(/^Cannot tell whether anything has failed, because .* could not be read/)
+      .waitFor()
     await page.getByText('Could not read:').waitFor()
     t.notMatch((await Promise.all(received)).join(), /classified|sim-1|kube-root-ca/)
   },

@@ -1,7 +1,7 @@
 // What `keelson rewind` does about volumes, against a cluster's own controllers.
 import { join } from 'node:path'
 import t, { test, type Test } from 'tap'
-import { INSIGHT_HANDLERS } from '../../../../src/console/server/kube/insight.ts'
+import { INSIGHT_HANDLERS, restoreObject } from '../../../../src/console/server/kube/insight.ts'
 import { prepareRewind } from '../../../../src/insight/rewind/index.ts'
 import { VolumeSnapshot } from '../../../../src/kube/addons/snapshots/resources.ts'
 import { CustomResourceDefinition } from '../../../../src/kube/api/generated/apiextensions.ts'
@@ -171,8 +171,12 @@ void test("rewind refuses to run if its plan would delete a volume's data", asyn
   const order = { target: { ...Tenant, name: 'hoarder' }, revision }
   let digest = ''
   for await (const diff of INSIGHT_HANDLERS['kube.rewindDiff'](order, context)) digest = diff.digest
-  const restoring = INSIGHT_HANDLERS['kube.rewind']({ ...order, digest }, context)
-  await t.rejects(restoring[Symbol.asyncIterator]().next(), { message: err }, 'in the console too')
+  const restoring = restoreObject({ ...order, digest }, context)
+  await t.rejects(
+    restoring.run(() => {}, new AbortController().signal),
+    { message: err },
+    'in the console too',
+  )
   t.ok(await kube.get(Tenant, { name: 'hoarder' }))
 })
 

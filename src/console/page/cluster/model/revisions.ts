@@ -13,6 +13,8 @@ export interface WorkloadDependents {
   readonly pods: readonly Pod[]
   readonly replicaSets: readonly ReplicaSet[]
   readonly jobs: readonly Job[]
+  /** The kinds whose list above is empty only because it could not be read. */
+  readonly unread?: readonly string[]
 }
 
 /** The pods that a workload has made from one template, or in one run of a CronJob. */

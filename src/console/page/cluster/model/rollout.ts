@@ -1,3 +1,4 @@
+import { Deployment } from '../../../../kube/api/generated/apps.ts'
 import { CronJob, Job } from '../../../../kube/api/generated/batch.ts'
 import type { Pod } from '../../../../kube/api/generated/core.ts'
 import { conditionOf, isTrue } from '../../../../kube/api/objects/conditions.ts'
@@ -27,6 +28,8 @@ interface RolloutDisplayStatus extends DisplayStatus {
 export interface ConsoleWorkloadOverview extends RolloutDisplayStatus {
   readonly workload: ConsoleWorkload
   readonly revisions: readonly WorkloadRevision[]
+  /** The kinds that lead to its pods, and that could not be read. */
+  readonly unread: readonly string[]
 }
 
 /** The state of a workload. A pod's problem shows at once, long before any progress deadline. */
@@ -44,7 +47,21 @@ export function rolloutOf(
     : isKind(workload, Job)
       ? jobVerdict(workload, trouble)
       : replicatedVerdict(workload, trouble)
-  return { workload, revisions, ...verdict }
+  const between = isKind(workload, Deployment) ? 'ReplicaSets' : isKind(workload, CronJob) && 'Jobs'
+  const unread = (dependents.unread ?? []).filter((kind) => kind === 'Pods' || kind === between)
+  // The workload's own status proves a failure, a rest and availability, but no mere progress.
+  const isProven = ['bad', 'muted'].includes(verdict.tone) || verdict.text === 'Available'
+  if (isProven || unread.length === 0) return { workload, revisions, unread, ...verdict }
+  const reason = `Its ${unread.join(' and ')} could not be read.`
+  return {
+    workload,
+    revisions,
+    unread,
+    text: 'Cannot tell',
+    tone: 'warn',
+    detail: verdict.detail,
+    reason,
+  }
 }
 
 /** Whether a workload is changing, or is not as it should be. */

@@ -16,7 +16,7 @@ export function nameColumns<Item>(
       cell: (item) => <NameLink object={objectOf(item)} />,
       sortBy: (item) => objectOf(item).metadata.name,
     },
-    { title: 'Namespace', cell: namespaceOf, sortBy: namespaceOf },
+    { title: 'Namespace', width: 'minmax(84px, 1fr)', cell: namespaceOf, sortBy: namespaceOf },
   ]
 }
 

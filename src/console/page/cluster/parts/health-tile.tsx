@@ -11,12 +11,20 @@ interface HealthTileProps {
   readonly view?: string
   readonly icon: IconName
   readonly statuses: LiveListItems<DisplayStatus>
+  /** The kinds that the counts lack. */
+  readonly unread?: readonly string[]
 }
 
 /** The number of objects of one sort, and how many of them have each status. */
-export function HealthTile({ title, view, icon, statuses }: HealthTileProps): VNode {
-  const tallies = tally(itemsOf(statuses))
-  const failure = statuses.state === 'failed' ? statuses.failure : undefined
+export function HealthTile({ title, view, icon, statuses, unread = [] }: HealthTileProps): VNode {
+  // Old counts in green would say that all is well.
+  const failure =
+    statuses.state === 'failed'
+      ? statuses.failure
+      : statuses.state === 'ready'
+        ? statuses.staleBy
+        : undefined
+  const tallies = failure ? [] : tally(itemsOf(statuses))
   const count = statuses.state === 'ready' ? countText(itemsOf(statuses).length) : ''
   return (
     <a class="card health-tile" href={linkTo(view ?? title.toLowerCase())} title={failure?.message}>
@@ -34,12 +42,13 @@ export function HealthTile({ title, view, icon, statuses }: HealthTileProps): VN
       </div>
       <p>
         {failure &&
-          (failure.code === 'forbidden' ? 'You lack permission to see this' : 'Unavailable')}
+          (failure.code === 'forbidden' ? 'You lack permission to see this' : 'Cannot tell')}
         {tallies.map(({ text, tone, count }) => (
           <span key={text}>
             <b class={tone}>{countText(count)}</b> {text.toLowerCase()}{' '}
           </span>
         ))}
+        {unread.length > 0 && <span>Cannot tell about {unread.join(', ')}</span>}
       </p>
     </a>
   )

@@ -29,5 +29,5 @@ export function StatusBadge({ status }: { readonly status: DisplayStatus }): VNo
 /** Says which kinds a view lacks, because they could not be listed. */
 export function Missing({ kinds }: { readonly kinds: readonly string[] }): VNode | null {
   if (kinds.length === 0) return null
-  return <p class="banner muted">Not shown, because you cannot list them: {kinds.join(', ')}.</p>
+  return <p class="banner muted">Not shown, because they could not be read: {kinds.join(', ')}.</p>
 }

@@ -41,10 +41,10 @@ export function ServicePods({ service }: { readonly service: Service }): VNode {
 
 /** The rollout of a workload. */
 export function WorkloadPods({ workload }: { readonly workload: ConsoleWorkload }): VNode {
-  const { pods, rollout } = useRollout(workload)
+  const { rollout } = useRollout(workload)
   return (
     <Card title={workload.kind === 'CronJob' ? 'Runs' : 'Rollout'} actions={<PodLegend />}>
-      <Missing kinds={pods.state === 'failed' ? ['Pods'] : []} />
+      <Missing kinds={rollout.unread} />
       <RolloutPanel rollout={rollout} />
     </Card>
   )

@@ -17,7 +17,7 @@ import { now } from '../../kit/now.ts'
 import { nameSelector } from '../../kube/api.ts'
 import { moment } from '../../kube/scope.ts'
 import { useObjects } from '../../kube/use-objects.ts'
-import { allItemsOf, itemsOf, refusedOf } from '../lists.ts'
+import { allItemsOf, itemsOf, unreadOf } from '../lists.ts'
 import { storagesOf } from '../model/volumes.ts'
 import { Missing } from '../parts/labels.tsx'
 import { bindingTable, ruleTable, type SummarySheetRoleBinding } from '../sheets/access.ts'
@@ -30,7 +30,7 @@ export function GrantedRules({ binding }: { readonly binding: SummarySheetRoleBi
   const selection = { namespace: binding.metadata.namespace, fieldSelector: nameSelector(name) }
   const roles = useObjects<ClusterRole>(kind === Role.kind ? Role : ClusterRole, selection)
   const [role] = itemsOf(roles)
-  if (role === undefined) return <Missing kinds={refusedOf({ [`${kind}s`]: roles })} />
+  if (role === undefined) return <Missing kinds={unreadOf({ [`${kind}s`]: roles })} />
   return <TableCard {...ruleTable(role)} title={`Rules of ${name}`} />
 }
 
@@ -48,7 +48,7 @@ export function Bindings({ object }: { readonly object: KubeObject }): VNode {
   return (
     <>
       <TableCard {...bindingTable(object, bindings)} />
-      <Missing kinds={refusedOf(needed)} />
+      <Missing kinds={unreadOf(needed)} />
     </>
   )
 }
@@ -56,12 +56,21 @@ export function Bindings({ object }: { readonly object: KubeObject }): VNode {
 /** Where a claim's data is, and which pods use it. */
 export function ClaimUse({ claim }: { readonly claim: PersistentVolumeClaim }): VNode {
   const selection = { fieldSelector: nameSelector(claim.spec.volumeName ?? '') }
-  const volumes = itemsOf(useObjects(PersistentVolume, selection))
-  const placements = itemsOf(useObjects(VolumePlacement, selection))
-  const [storage] = storagesOf([claim], volumes, placements, moment.value?.time ?? now.value)
-  const pods = allItemsOf(useObjects(Pod, { namespace: claim.metadata.namespace }))
+  const volumes = useObjects(PersistentVolume, selection)
+  const placements = useObjects(VolumePlacement, selection)
+  const [storage] = storagesOf(
+    [claim],
+    itemsOf(volumes),
+    itemsOf(placements),
+    moment.value?.time ?? now.value,
+  )
+  const listed = useObjects(Pod, { namespace: claim.metadata.namespace })
+  const pods = allItemsOf(listed)
   return (
     <>
+      <Missing
+        kinds={unreadOf({ PersistentVolumes: volumes, VolumePlacements: placements, Pods: listed })}
+      />
       {storage && <TableCard {...copyTable(storage)} />}
       {pods && <TableCard {...mountTable(claim, pods)} />}
     </>

@@ -1,24 +1,24 @@
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { isSecret } from '../../../../kube/api/history/hide-values.ts'
+import type { ConsoleAction } from '../../../protocol/index.ts'
+import { actions, isRunning, startAction } from '../../actions/actions.ts'
 import { PlanView } from '../../insight/plan-view.tsx'
 import { Editor } from '../../kit/editor.tsx'
-import { plural } from '../../kit/format.ts'
 import { Card, Heading } from '../../kit/layout.tsx'
 import { Await, Empty } from '../../kit/states.tsx'
-import { toast } from '../../kit/toasts.tsx'
 import { moment, namespace } from '../../kube/scope.ts'
 import { RevealButton } from '../secret-values.tsx'
 import { useYaml, type YamlTextModule } from '../use-yaml.ts'
-import { applySteps, checkSteps, type ApplyYamlStep } from './apply-steps.ts'
+import { checkSteps, objectToApply, type ApplyYamlStep } from './apply-steps.ts'
 import { useDraft } from './drafts.ts'
 import { manifestsOf } from './manifests.ts'
 import { Problem } from './notices.tsx'
 import { plannedManifest } from './planned.ts'
-import { StepCard } from './step-card.tsx'
+import { AppliedCard, StepCard } from './step-card.tsx'
 import { isOwnershipConflict } from './write.ts'
 
-/** The result of a dry run or an apply. It counts only for the input that it was made from. */
+/** The result of a dry run. It counts only for the input that it was made from. */
 interface ApplyYamlResult {
   readonly text: string
   readonly home: string
@@ -26,12 +26,16 @@ interface ApplyYamlResult {
   readonly steps: readonly ApplyYamlStep[]
   /** Why the text has no steps. */
   readonly error?: unknown
+  /** The action that applies the steps. */
+  readonly actionId?: string
 }
 
 /** The state of the form, and what its buttons do. */
 interface ApplyYamlForm {
   readonly text: string
   readonly result: ApplyYamlResult | undefined
+  /** Undefined until the result is applied, and once the user has closed its action. */
+  readonly action: ConsoleAction<'kube.apply'> | undefined
   readonly isBusy: boolean
   readonly setText: (text: string) => void
   readonly check: (isForced: boolean) => void
@@ -66,31 +70,46 @@ function useForm(yaml: YamlTextModule, home: string): ApplyYamlForm {
   const [typed, setTyped] = useState('')
   const text = draft?.text ?? typed
   const result = last?.text === text && last.home === home ? last : undefined
-  const run = (isForced: boolean, work: () => Promise<readonly ApplyYamlStep[]>): void => {
+  const action = actions.value.find(({ id }) => id === result?.actionId) as ApplyYamlForm['action']
+  useEffect(() => {
+    if (action?.state !== 'done') return
+    setTyped(text)
+    setDraft()
+  }, [action?.state])
+  const run = (
+    isForced: boolean,
+    work: () => Promise<Pick<ApplyYamlResult, 'steps' | 'actionId'>>,
+  ): void => {
     const input = { text, home, isForced }
     setBusy(true)
     void work()
-      .then((steps) => setResult({ ...input, steps }))
+      .then((made) => setResult({ ...input, ...made }))
       .catch((error: unknown) => setResult({ ...input, steps: [], error }))
       .finally(() => setBusy(false))
   }
   const check = (isForced: boolean): void =>
-    run(isForced, async () => checkSteps(manifestsOf(yaml.fromYaml(text), home), isForced))
+    run(isForced, async () => ({
+      steps: await checkSteps(manifestsOf(yaml.fromYaml(text), home), isForced),
+    }))
   const apply = ({ steps, isForced }: ApplyYamlResult): void =>
     run(isForced, async () => {
-      const done = await applySteps(steps, isForced)
-      if (done.some(({ state }) => state !== 'applied')) return done
-      toast(`Applied ${plural(done.length, 'object')}`)
-      setTyped((newer) => newer || text)
-      setDraft()
-      return done
+      const objects = steps.map(objectToApply)
+      return { steps: [], actionId: await startAction('kube.apply', { objects, isForced }) }
     })
   const setText = (changed: string): void => {
     setTyped(changed)
     setDraft(changed === '' ? undefined : { text: changed })
   }
   const isReady = result !== undefined && isApplicable(result)
-  return { text, result, isBusy, setText, check, apply: isReady ? () => apply(result) : undefined }
+  return {
+    text,
+    result,
+    action,
+    isBusy: isBusy || (action !== undefined && isRunning(action)),
+    setText,
+    check,
+    apply: isReady ? () => apply(result) : undefined,
+  }
 }
 
 function isApplicable({ steps }: ApplyYamlResult): boolean {
@@ -98,8 +117,8 @@ function isApplicable({ steps }: ApplyYamlResult): boolean {
 }
 
 function Panes({ yaml, home }: { yaml: YamlTextModule; home: string }): VNode {
-  const { text, result, isBusy, setText, check, apply } = useForm(yaml, home)
-  const actions = (
+  const { text, result, action, isBusy, setText, check, apply } = useForm(yaml, home)
+  const buttons = (
     <>
       <button disabled={isBusy} onClick={() => check(false)}>
         Dry run
@@ -111,11 +130,13 @@ function Panes({ yaml, home }: { yaml: YamlTextModule; home: string }): VNode {
   )
   return (
     <div class="apply">
-      <Card fills title="YAML" actions={actions}>
+      <Card fills title="YAML" actions={buttons}>
         <Editor label="YAML to apply" text={text} isYaml onChange={setText} />
       </Card>
       <section class="steps" aria-label="Result" aria-busy={isBusy}>
-        {result === undefined ? (
+        {action ? (
+          action.report.applied.map((object) => <AppliedCard object={object} />)
+        ) : result === undefined || result.actionId !== undefined ? (
           <Empty title="Start with a dry run">The server then says what would change.</Empty>
         ) : (
           <Steps result={result} onForce={() => check(true)} />

@@ -1,16 +1,11 @@
 import { objectsOf, partOf, textIn, valueAt } from '../../../../kube/api/json.ts'
 import type { JsonObject } from '../../../../proto/index.ts'
+import type { ConsoleCallFailure, ObjectToApply } from '../../../protocol/index.ts'
+import { namesMissingObject } from '../../../writes/index.ts'
+import { withoutStringData } from '../secrets.ts'
 
-/** An object to apply. */
-export interface ApplyYamlManifest {
-  readonly apiVersion: string
-  readonly kind: string
-  /** Counts only if the kind is namespaced. */
-  readonly namespace: string
-  /** Empty if the server is to generate it. */
-  readonly name: string
-  readonly body: JsonObject
-}
+/** An object to apply, before its dry run. */
+export type ApplyYamlManifest = Omit<ObjectToApply, 'reviewed'>
 
 /** The objects of some documents, with lists unpacked. Throws if one cannot be addressed. */
 export function manifestsOf(
@@ -23,7 +18,7 @@ export function manifestsOf(
       : [one],
   )
   if (objects.length === 0) throw new Error('The YAML contains no object.')
-  return objects.map((body, at) => {
+  return objects.map(withoutStringData).map((body, at) => {
     const metadata = partOf(body, 'metadata')
     const name = textIn(metadata, 'name')
     const apiVersion = textIn(body, 'apiVersion')
@@ -35,12 +30,31 @@ export function manifestsOf(
   })
 }
 
-/** Whether `first` is the namespace of `second`, or defines its kind. */
-export function isPrerequisite(first: ApplyYamlManifest, second: ApplyYamlManifest): boolean {
-  if (first.kind === 'Namespace') return first.name === second.namespace
-  return (
-    first.kind === 'CustomResourceDefinition' &&
-    valueAt(first.body, 'spec.names.kind') === second.kind &&
-    valueAt(first.body, 'spec.group') === second.apiVersion.split('/')[0]
-  )
+/**
+ * Whether the dry run of `second` was refused for the lack of `first`: its namespace, its CRD, or
+ * an object that admission looks up, such as a ServiceAccount or a PriorityClass.
+ */
+export function isPrerequisite(
+  first: ApplyYamlManifest,
+  second: ApplyYamlManifest,
+  refusal: ConsoleCallFailure,
+): boolean {
+  const { code, message } = refusal
+  if (first.kind === 'CustomResourceDefinition') {
+    return (
+      code === 'notFound' &&
+      valueAt(first.body, 'spec.names.kind') === second.kind &&
+      valueAt(first.body, 'spec.group') === second.apiVersion.split('/')[0]
+    )
+  }
+  if (first.kind === 'Namespace' && code === 'notFound') return first.name === second.namespace
+  const isElsewhere =
+    /^(ServiceAccount|Role)$/.test(first.kind) && first.namespace !== second.namespace
+  if (isElsewhere || !namesMissingObject(message)) return false
+  // The last clause names what is missing, and the first the object that is refused.
+  const words = (message.split(': ').at(-1) ?? '').split(/[\s"]+/)
+  // Such as `serviceaccount`, `PriorityClass` or `roles.rbac.authorization.k8s.io`.
+  const kinds = ['', 's', 'es'].map((ending) => first.kind.toLowerCase() + ending)
+  const isKind = (word: string): boolean => kinds.includes(word.toLowerCase().replace(/\..*/, ''))
+  return words.includes(first.name) && words.some(isKind)
 }

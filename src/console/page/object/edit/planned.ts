@@ -1,8 +1,8 @@
 import { partOf, withFields } from '../../../../kube/api/json.ts'
 import { nameOf, withMetadata } from '../../../../kube/api/metadata.ts'
 import type { JsonObject } from '../../../../proto/index.ts'
+import type { ObjectWriteOutcome } from '../../../writes/index.ts'
 import type { ApplyYamlStep } from './apply-steps.ts'
-import type { ObjectWriteOutcome } from './write.ts'
 
 /** What a plan gets for a changed object: all of it, with the fields of its other managers. */
 export function wholeManifest({ after }: ObjectWriteOutcome): JsonObject {

@@ -1,21 +1,21 @@
 import type { VNode } from 'preact'
 import { mergePatch } from '../../../../kube/api/history/merge-patch.ts'
 import { partOf, withFields } from '../../../../kube/api/json.ts'
+import {
+  conflictsOf,
+  type ConsoleObjectWrite,
+  type ObjectWriteOutcome,
+} from '../../../writes/index.ts'
 import { PlanView } from '../../insight/plan-view.tsx'
 import { Dialog } from '../../kit/dialog.tsx'
 import { toast } from '../../kit/toasts.tsx'
 import { ObjectDiff } from '../object-diff.tsx'
+import { withoutStringData } from '../secrets.ts'
 import type { YamlTextModule } from '../use-yaml.ts'
 import type { YamlEditDraft } from './drafts.ts'
 import { Warnings } from './notices.tsx'
 import { wholeManifest } from './planned.ts'
-import {
-  commit,
-  conflictsOf,
-  dryRun,
-  type ObjectWriteOutcome,
-  type ConsoleObjectWrite,
-} from './write.ts'
+import { commit, dryRun } from './write.ts'
 
 /** An edit after its dry run. */
 export interface ObjectEditReview {
@@ -36,7 +36,10 @@ export async function reviewEdit(
     throw new Error('The YAML must contain exactly one object.')
   const { base = {} } = draft
   const metadata = withFields(partOf(base, 'metadata'), { managedFields: undefined })
-  const write = { verb: 'patch', path, body: mergePatch({ ...base, metadata }, edited) } as const
+  // A patch needs no kind, so the text may have lost it.
+  const type = withFields({}, { apiVersion: base['apiVersion'], kind: base['kind'] })
+  const body = mergePatch({ ...base, metadata }, withoutStringData({ ...type, ...edited }))
+  const write = { verb: 'patch', path, body } as const
   const outcome = await dryRun(write)
   return { write, outcome, conflicts: conflictsOf(write, base, outcome.before) }
 }

@@ -1,13 +1,12 @@
 import type { VNode } from 'preact'
-import { isSameJson, withFields, partOf } from '../../../../kube/api/json.ts'
 import { keyOf, type KubeObject } from '../../../../kube/api/objects/resource.ts'
-import type { JsonObject } from '../../../../proto/index.ts'
+import type { AppliedObject } from '../../../protocol/index.ts'
+import { effectOf } from '../../../writes/index.ts'
 import { Badge, Card, type ColorTone } from '../../kit/layout.tsx'
 import { objectLink } from '../../kube/links.ts'
 import { ObjectDiff } from '../object-diff.tsx'
 import type { ApplyYamlStep } from './apply-steps.ts'
 import { Problem, Warnings } from './notices.tsx'
-import type { ObjectWriteOutcome } from './write.ts'
 
 /** One object of "Apply YAML": its diff, or why the server refuses it. */
 export function StepCard({
@@ -22,41 +21,33 @@ export function StepCard({
     <Card title={titleOf(step)} actions={<Badge tone={tone}>{status}</Badge>}>
       {step.state === 'failed' && <Problem error={step.error} />}
       {step.state === 'waiting' && (
-        <p class="muted">The server can check this only once its namespace or its kind exists.</p>
+        <p class="muted">The server can check this only once the objects above it exist.</p>
       )}
-      {'outcome' in step && <Warnings texts={step.outcome.warnings} />}
-      {step.state === 'checked' && !isUnchanged(step.outcome) && (
+      {step.state === 'checked' && <Warnings texts={step.outcome.warnings} />}
+      {step.state === 'checked' && effectOf(step.outcome) !== 'Unchanged' && (
         <ObjectDiff {...step.outcome} isRevealed={isRevealed} />
       )}
     </Card>
   )
 }
 
-function titleOf(step: ApplyYamlStep): VNode | string {
+/** One object that "Apply YAML" has written. */
+export function AppliedCard({ object }: { object: AppliedObject }): VNode {
+  const { kind, effect } = object
+  const link = <a href={objectLink(object, object)}>{`${kind} ${keyOf(object)}`}</a>
+  const badge = <Badge tone={effect === 'Unchanged' ? 'muted' : 'good'}>{effect}</Badge>
+  return <Card title={link} actions={badge} />
+}
+
+function titleOf(step: ApplyYamlStep): string {
   const { kind, name } = step.manifest
-  if (!('outcome' in step)) return `${kind} ${name}`
-  const { metadata } = step.outcome.after as unknown as KubeObject
-  const title = `${kind} ${keyOf(metadata)}`
-  return step.state === 'applied' ? (
-    <a href={objectLink(step.manifest, metadata)}>{title}</a>
-  ) : (
-    title
-  )
+  if (step.state !== 'checked') return `${kind} ${name}`
+  return `${kind} ${keyOf((step.outcome.after as unknown as KubeObject).metadata)}`
 }
 
 function statusOf(step: ApplyYamlStep): readonly [ColorTone, string] {
   if (step.state === 'failed') return ['bad', 'Refused']
   if (step.state === 'waiting') return ['muted', 'Not checked']
-  if (isUnchanged(step.outcome)) return ['muted', 'Unchanged']
-  const done = step.outcome.before === undefined ? 'Created' : 'Changed'
-  return step.state === 'applied' ? ['good', done] : ['info', `To be ${done.toLowerCase()}`]
-}
-
-/** An apply of the same values still adds its manager. */
-function isUnchanged({ before, after }: ObjectWriteOutcome): boolean {
-  const content = (object: JsonObject): JsonObject => {
-    const left = { managedFields: undefined, resourceVersion: undefined }
-    return { ...object, metadata: withFields(partOf(object, 'metadata'), left) }
-  }
-  return before !== undefined && isSameJson(content(before), content(after))
+  const effect = effectOf(step.outcome)
+  return effect === 'Unchanged' ? ['muted', effect] : ['info', `To be ${effect.toLowerCase()}`]
 }

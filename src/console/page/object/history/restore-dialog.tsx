@@ -1,16 +1,15 @@
 import type { VNode } from 'preact'
 import type { JsonObject } from '../../../../proto/index.ts'
 import type { ConsoleObjectRef, RewindChange, RewindDiff } from '../../../protocol/index.ts'
+import { startAction } from '../../actions/actions.ts'
 import { useLoad } from '../../connection/follow.ts'
 import { valueOf } from '../../connection/loadable.ts'
 import { call } from '../../connection/socket.ts'
 import { PlanView } from '../../insight/plan-view.tsx'
 import { Dialog } from '../../kit/dialog.tsx'
-import { plural } from '../../kit/format.ts'
 import { Icon } from '../../kit/icon.tsx'
 import { Badge } from '../../kit/layout.tsx'
 import { Await, Empty } from '../../kit/states.tsx'
-import { toast } from '../../kit/toasts.tsx'
 import { ObjectDiff } from '../object-diff.tsx'
 
 const BADGES = {
@@ -31,18 +30,7 @@ export function RestoreDialog({ target, revision, onClose }: RewindDialogProps):
   const diff = valueOf(loaded)
   const restore = async (): Promise<void> => {
     if (diff === undefined) return
-    const changes = await call('kube.rewind', {
-      target,
-      revision: diff.revision,
-      digest: diff.digest,
-    })
-    const told = (part: 'error' | 'remark'): string[] =>
-      changes.flatMap((one) => (one[part] === undefined ? [] : `${one.object}: ${one[part]}`))
-    const errors = told('error')
-    if (errors.length > 0) {
-      throw new Error(`${errors.length} of ${changes.length} writes failed. ${errors.join('; ')}`)
-    }
-    toast([`Restored ${plural(changes.length, 'object')}`, ...told('remark')].join('. '))
+    await startAction('kube.rewind', { target, revision: diff.revision, digest: diff.digest })
   }
   return (
     <Dialog

@@ -32,7 +32,14 @@ export function WorkloadLogs({ workload }: { readonly workload: ConsoleWorkload 
   if (moment.value !== undefined)
     return <Empty title="Logs are not available in a view of the past" icon="clock" />
   const all = streamsOf(rollout.revisions.flatMap((revision) => revision.pods))
-  const none = <Empty title="No started container was found" icon="pod" />
+  const none =
+    rollout.unread.length === 0 ? (
+      <Empty title="No started container was found" icon="pod" />
+    ) : (
+      <Empty title="Cannot tell which pods it has" icon="lock">
+        Its {rollout.unread.join(' and ')} could not be read.
+      </Empty>
+    )
   return (
     <Await data={pods}>
       {() => (all.length > 0 ? <Logs namespace={workload.metadata.namespace} all={all} /> : none)}

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { ByteString, ConsoleCallFailure } from '../../../protocol/index.ts'
+import { endedActions } from '../../actions/actions.ts'
 import { useFollow, useLoad, type LiveDataSource } from '../../connection/follow.ts'
 import { valueOf } from '../../connection/loadable.ts'
 import { session } from '../../connection/session.ts'
@@ -8,15 +9,15 @@ import { call, open } from '../../connection/socket.ts'
 import { whileVisible } from '../../connection/while-visible.ts'
 import { Search, Tabs } from '../../kit/controls.tsx'
 import { Card, Heading } from '../../kit/layout.tsx'
-import { Await, Empty, Failed } from '../../kit/states.tsx'
+import { Await, Empty, Failed, Loading } from '../../kit/states.tsx'
 import { linkTo, setParams, type ConsoleRouteParams } from '../../shell/router.ts'
-import { keyText, parseKey } from '../bytes.ts'
+import { parseKey } from '../bytes.ts'
 import { ChangeList } from '../past/change-list.tsx'
-import { KeyRewindDialog, KeyRewindNotice } from '../past/rewind-dialog.tsx'
-import type { FinishedKeyRewind, KeyRewindGoal } from '../past/rewind-dialog.tsx'
+import { KeyRewindDialog, type KeyRewindGoal } from '../past/rewind-dialog.tsx'
 import { storeMoment } from '../past/store-timeline.ts'
 import { KeyPanel } from './key-panel.tsx'
 import { NewKey } from './new-key.tsx'
+import { rangeParams, rangeText } from './readable-range.ts'
 import { TreeList } from './tree-list.tsx'
 import { ConsoleKeyTree } from './tree.ts'
 
@@ -31,12 +32,7 @@ export function KeysView({ params }: { readonly params: ConsoleRouteParams }): V
   const past = storeMoment.value
   const [isCreating, setCreating] = useState(false)
   const [goal, setGoal] = useState<KeyRewindGoal | undefined>(undefined)
-  const [finished, setFinished] = useState<FinishedKeyRewind | undefined>(undefined)
   const rewindTo = (to: KeyRewindGoal['to']): void => setGoal({ prefix: parseKey(prefix), to })
-  const onRewound = (outcome: FinishedKeyRewind): void => {
-    setFinished(outcome)
-    storeMoment.value = undefined
-  }
   const folder = key.slice(0, key.lastIndexOf('/') + 1)
   const actions = (
     <>
@@ -49,13 +45,6 @@ export function KeysView({ params }: { readonly params: ConsoleRouteParams }): V
   return (
     <>
       <Heading title="Keys" actions={actions} />
-      {finished && (
-        <KeyRewindNotice
-          finished={finished}
-          onUndo={() => setGoal(finished.undo)}
-          onClose={() => setFinished(undefined)}
-        />
-      )}
       <Tabs
         tabs={TABS}
         current={tab}
@@ -63,7 +52,7 @@ export function KeysView({ params }: { readonly params: ConsoleRouteParams }): V
       />
       {tab === 'changes' ? (
         <ChangeList
-          key={[past?.revision, finished?.undo.to.revision, prefix].join()}
+          key={[past?.revision, endedActions.value, prefix].join()}
           prefix={parseKey(prefix)}
           since={past}
           onRewind={rewindTo}
@@ -72,7 +61,7 @@ export function KeysView({ params }: { readonly params: ConsoleRouteParams }): V
         <TreeAndPanel key={past?.revision} prefix={prefix} shown={key} revision={past?.revision} />
       )}
       {isCreating && <NewKey start={folder || prefix} onClose={() => setCreating(false)} />}
-      {goal && <KeyRewindDialog {...goal} onDone={onRewound} onClose={() => setGoal(undefined)} />}
+      {goal && <KeyRewindDialog {...goal} onClose={() => setGoal(undefined)} />}
     </>
   )
 }
@@ -162,14 +151,16 @@ function readAt(tree: ConsoleKeyTree, revision: number): LiveDataSource<null> {
 /** The store refuses a range unless all of it is allowed, so the user gets links to its ranges. */
 function Readable({ failure }: { failure: ConsoleCallFailure }): VNode {
   const user = session.value?.user ?? ''
-  const starts = valueOf(useLoad((signal) => call('store.readable', { user }, signal), [])) ?? []
-  if (starts.length === 0) return <Failed failure={failure} />
+  const loaded = useLoad((signal) => call('store.readable', { user }, signal), [])
+  if (loaded.state === 'loading') return <Loading />
+  const ranges = valueOf(loaded) ?? []
+  if (ranges.length === 0) return <Failed failure={failure} />
   return (
     <Empty title="You may not see all of these keys" icon="lock">
-      Your roles let you read the key ranges that start at:
-      {starts.map(keyText).map((prefix) => (
-        <a class="mono readable" href={linkTo('keys', { prefix })}>
-          {prefix}
+      Your roles let you read:
+      {ranges.map((range) => (
+        <a class="mono readable" href={linkTo('keys', rangeParams(range))}>
+          {rangeText(range)}
         </a>
       ))}
     </Empty>

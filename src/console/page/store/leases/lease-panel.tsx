@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { HexId } from '../../../protocol/index.ts'
+import type { ConsoleStoreLeaseInfo, HexId } from '../../../protocol/index.ts'
+import { useLoad } from '../../connection/follow.ts'
 import { valueOf } from '../../connection/loadable.ts'
 import { call } from '../../connection/socket.ts'
 import { DataTable, type DataTableColumn } from '../../kit/data-table.tsx'
@@ -14,6 +15,8 @@ import { linkTo } from '../../shell/router.ts'
 import { keyText } from '../bytes.ts'
 import { countdownText } from './pacing.ts'
 import { useLease, type TimedStoreLeaseInfo } from './sampled.ts'
+
+const DIALOG_KEYS = 8
 
 const KEY_COLUMNS: readonly DataTableColumn<string>[] = [
   {
@@ -47,11 +50,6 @@ export function LeasePanel({ id, onRevoked }: LeasePanelProps): VNode {
   const data = useLease(id, true)
   const lease = valueOf(data)
   const [isAsking, setAsking] = useState(false)
-  const revoke = async (): Promise<void> => {
-    await call('store.revoke', { id })
-    toast('Revoked the lease')
-    onRevoked()
-  }
   const actions = lease && <button onClick={() => setAsking(true)}>Revoke</button>
   return (
     <Card fills title={<span class="mono">{id}</span>} actions={actions}>
@@ -64,19 +62,61 @@ export function LeasePanel({ id, onRevoked }: LeasePanelProps): VNode {
           )
         }
       </Await>
-      {isAsking && (
-        <Dialog
-          title="Revoke this lease?"
-          action="Revoke"
-          isDestructive
-          onConfirm={revoke}
-          onClose={() => setAsking(false)}
-        >
-          <p class="mono">{id}</p>
-          <p>Its keys are deleted with it. It has {plural(lease?.keyCount ?? 0, 'key')}.</p>
-        </Dialog>
-      )}
+      {isAsking && <RevokeDialog id={id} onRevoked={onRevoked} onClose={() => setAsking(false)} />}
     </Card>
+  )
+}
+
+/** The panel's sample may be half a minute old, so the dialog reads the keys itself. */
+function RevokeDialog({
+  id,
+  onRevoked,
+  onClose,
+}: LeasePanelProps & { onClose: () => void }): VNode {
+  const [refusals, setRefusals] = useState(0)
+  const data = useLoad((stop) => call('store.lease', { id, withKeys: true }, stop), [refusals])
+  const lease = valueOf(data)
+  const revoke = async (): Promise<void> => {
+    if (!(await call('store.revoke', { id, keysDigest: lease?.keysDigest ?? '' }))) {
+      setRefusals(refusals + 1)
+      throw new Error('The keys of the lease have changed meanwhile, so it was not revoked.')
+    }
+    toast('Revoked the lease')
+    onRevoked()
+  }
+  return (
+    <Dialog
+      title="Revoke this lease?"
+      action="Revoke"
+      isDestructive
+      isDisabled={!lease}
+      onConfirm={revoke}
+      onClose={onClose}
+    >
+      <p class="mono">{id}</p>
+      <Await data={data}>
+        {(found) =>
+          found ? <DoomedKeys {...found} /> : <p>This lease has expired or was revoked.</p>
+        }
+      </Await>
+    </Dialog>
+  )
+}
+
+function DoomedKeys({ keys, keyCount }: ConsoleStoreLeaseInfo): VNode {
+  const named = keys.slice(0, DIALOG_KEYS)
+  return (
+    <div>
+      <p>It has {plural(keyCount, 'key')}. Its keys are deleted with it.</p>
+      {named.map((key) => (
+        <p class="mono">
+          <bdi>{keyText(key)}</bdi>
+        </p>
+      ))}
+      {keyCount > named.length && (
+        <p class="muted">and {countText(keyCount - named.length)} more</p>
+      )}
+    </div>
   )
 }
 

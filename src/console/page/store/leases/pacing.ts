@@ -12,7 +12,9 @@ export function listPauseMs(count: number): number {
 }
 
 /** The pause before a lease is read again. A renewal shows long before the countdown ends. */
-export function leasePauseMs(lease: ConsoleStoreLeaseInfo | null): number {
+export function leasePauseMs(
+  lease: Pick<ConsoleStoreLeaseInfo, 'ttl' | 'keyCount'> | null,
+): number {
   if (lease === null) return LEASE_MS.most
   const half = Math.min(Math.max(500 * lease.ttl, LEASE_MS.least), LEASE_MS.most)
   return half + PER_ITEM_MS * lease.keyCount

@@ -1,5 +1,7 @@
 import type { VNode } from 'preact'
-import type { ByteString, KeyRewindOutcome, KeyRewindPlan } from '../../../protocol/index.ts'
+import type { ByteString, KeyRewindPlan } from '../../../protocol/index.ts'
+import { SKIP_REASONS } from '../../actions/action-text.ts'
+import { startAction } from '../../actions/actions.ts'
 import { useLoad } from '../../connection/follow.ts'
 import { valueOf } from '../../connection/loadable.ts'
 import { call } from '../../connection/socket.ts'
@@ -11,16 +13,12 @@ import { pointText } from '../../time/time-text.ts'
 import type { PastPoint } from '../../time/timeline.ts'
 import { keyText } from '../bytes.ts'
 import { KeyDifferences } from './key-differences.tsx'
+import { storeMoment } from './store-timeline.ts'
 
 const BADGES = {
   create: <Badge tone="good">To be created</Badge>,
   update: <Badge tone="info">To be changed</Badge>,
   delete: <Badge tone="bad">To be deleted</Badge>,
-}
-const REASONS = {
-  changed: 'it has changed since the plan',
-  leaseEnded: 'its lease has ended',
-  tooLarge: "it exceeds the store's request limit",
 }
 
 /** The keys to rewind, and the point to go back to. */
@@ -29,26 +27,19 @@ export interface KeyRewindGoal {
   readonly to: PastPoint
 }
 
-/** A rewind that has run, and the one that would undo it. */
-export interface FinishedKeyRewind extends KeyRewindOutcome {
-  readonly undo: KeyRewindGoal
-}
-
 interface KeyRewindDialogProps extends KeyRewindGoal {
-  readonly onDone: (finished: FinishedKeyRewind) => void
   readonly onClose: () => void
 }
 
 /** `keelson rewind --prefix`: its plan, and the question. */
-export function KeyRewindDialog({ prefix, to, onDone, onClose }: KeyRewindDialogProps): VNode {
+export function KeyRewindDialog({ prefix, to, onClose }: KeyRewindDialogProps): VNode {
   const { revision } = to
   const loaded = useLoad((stop) => call('store.rewindPlan', { prefix, revision }, stop), [])
   const plan = valueOf(loaded)
   const rewind = async (): Promise<void> => {
     if (plan === undefined) return
-    const { plannedAt } = plan
-    const outcome = await call('store.rewind', { prefix, revision, plannedAt })
-    onDone({ ...outcome, undo: { prefix, to: { revision: plannedAt, time: undefined } } })
+    await startAction('store.rewind', { prefix, revision, plannedAt: plan.plannedAt })
+    storeMoment.value = undefined
   }
   return (
     <Dialog
@@ -79,12 +70,7 @@ function Plan({ plan, revision }: { plan: KeyRewindPlan; revision: number }): VN
     .map(([what, count]) => `${plural(count, 'key')} will be ${what}`)
   return (
     <>
-      {counts.leaseEnded > 0 && (
-        <LeftOut
-          count={counts.leaseEnded}
-          keys={leaseEnded.map((key) => ({ key, reason: 'leaseEnded' }))}
-        />
-      )}
+      {counts.leaseEnded > 0 && <LeftOut count={counts.leaseEnded} keys={leaseEnded} />}
       {keys.length === 0 ? (
         <Empty title="There is nothing to rewind" icon="clock" />
       ) : (
@@ -107,39 +93,14 @@ function Plan({ plan, revision }: { plan: KeyRewindPlan; revision: number }): VN
   )
 }
 
-interface KeyRewindNoticeProps {
-  readonly finished: FinishedKeyRewind
-  readonly onUndo: () => void
-  readonly onClose: () => void
-}
-
-/** What a rewind has done. It stays until it is closed, because it is the way back. */
-export function KeyRewindNotice({ finished, onUndo, onClose }: KeyRewindNoticeProps): VNode {
-  const { rewound, skipped, skippedCount, undo } = finished
-  return (
-    <>
-      <div class="banner good store-alarm" role="status">
-        <span>
-          Rewound {plural(rewound, 'key')}. A rewind to {pointText(undo.to)} undoes that.
-        </span>
-        <span class="row">
-          <button onClick={onUndo}>Undo</button>
-          <button onClick={onClose}>Close</button>
-        </span>
-      </div>
-      {skippedCount > 0 && <LeftOut count={skippedCount} keys={skipped} />}
-    </>
-  )
-}
-
-function LeftOut({ count, keys }: { count: number; keys: KeyRewindOutcome['skipped'] }): VNode {
+function LeftOut({ count, keys }: { count: number; keys: readonly ByteString[] }): VNode {
   return (
     <div class="banner warn notice left-out">
       <strong>Left out: {plural(count, 'key')}</strong>
       <ul>
-        {keys.map(({ key, reason }) => (
+        {keys.map((key) => (
           <li>
-            <bdi class="mono">{keyText(key)}</bdi>: {REASONS[reason]}
+            <bdi class="mono">{keyText(key)}</bdi>: {SKIP_REASONS.leaseEnded}
           </li>
         ))}
         {count > keys.length && <li>and {countText(count - keys.length)} more</li>}

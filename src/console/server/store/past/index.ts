@@ -1,12 +1,17 @@
 // The calls for the past of keys. Like the others, they have only the rights of the session.
-import { latin1ToBytes } from '../../../../base/index.ts'
+import { latin1ToBytes, unlessAborted } from '../../../../base/index.ts'
 import { ObjectKeyError, prefix as withPrefix, type KeySpan } from '../../../../client/index.ts'
 import type { ConsoleKeyPastCalls } from '../../../protocol/index.ts'
-import { CallError, type ConsoleCallHandlers, type ConsoleStoreAccess } from '../../call.ts'
+import {
+  CallError,
+  type ConsoleActionHandler,
+  type ConsoleCallHandlers,
+  type ConsoleStoreAccess,
+} from '../../call.ts'
 import { byteString, revisionNumber, wholeNumber } from '../params.ts'
 import { findRevision } from './revision-at.ts'
 import { readRevisions } from './revisions.ts'
-import { applyPlan, describePlan } from './rewind.ts'
+import { describeOutcome, describePlan } from './rewind.ts'
 
 /** The handlers of those calls. */
 export const keyPastHandlers: ConsoleCallHandlers<ConsoleKeyPastCalls, ConsoleStoreAccess> = {
@@ -27,12 +32,34 @@ export const keyPastHandlers: ConsoleCallHandlers<ConsoleKeyPastCalls, ConsoleSt
     const plan = client.planRewind(spanOf(prefix), revisionNumber(revision), { signal })
     yield await describePlan(await plan.catch(explainObjects))
   },
+}
 
-  async *'store.rewind'({ prefix, revision, plannedAt }, { client, signal }) {
-    const options = { plannedAt: revisionNumber(plannedAt), signal }
-    const plan = client.planRewind(spanOf(prefix), revisionNumber(revision), options)
-    yield await applyPlan(await plan.catch(explainObjects))
-  },
+/** The rewind of a prefix, as a long action. */
+export const rewindKeys: ConsoleActionHandler<'store.rewind', ConsoleStoreAccess> = (
+  params,
+  { client },
+) => {
+  const { prefix } = params
+  const span = spanOf(prefix)
+  const revision = revisionNumber(params.revision)
+  const plannedAt = revisionNumber(params.plannedAt)
+  const report = { prefix, plannedAt, total: undefined, rewound: 0, skipped: [], skippedCount: 0 }
+  return {
+    report,
+    async run(tell, signal) {
+      // The plan's own signal would also abort its transactions, and leave their outcome unknown.
+      const planning = client.planRewind(span, revision, { plannedAt }).catch(explainObjects)
+      const plan = await unlessAborted(planning, signal)
+      const total = plan.counts.create + plan.counts.update + plan.counts.delete
+      tell({ ...report, total })
+      const outcome = await plan.apply({
+        signal,
+        onProgress: ({ rewound, skipped }) =>
+          tell({ ...report, total, rewound, skippedCount: skipped }),
+      })
+      tell({ ...report, total, ...describeOutcome(outcome) })
+    },
+  }
 }
 
 function spanOf(prefix: unknown): KeySpan {

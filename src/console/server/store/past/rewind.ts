@@ -1,4 +1,4 @@
-import type { KeyRewind } from '../../../../client/index.ts'
+import type { KeyRewind, RewindOutcome } from '../../../../client/index.ts'
 import type { KeyDifference, KeyRewindOutcome, KeyRewindPlan } from '../../../protocol/index.ts'
 import { differenceOf, listedKey } from './difference.ts'
 
@@ -23,9 +23,8 @@ export async function describePlan(plan: KeyRewind): Promise<KeyRewindPlan> {
   return { plannedAt, counts, transactions, keys, leaseEnded }
 }
 
-/** Carries a plan out. */
-export async function applyPlan(plan: KeyRewind): Promise<KeyRewindOutcome> {
-  const { rewound, skipped } = await plan.apply()
+/** An outcome with its first skipped keys. */
+export function describeOutcome({ rewound, skipped }: RewindOutcome): KeyRewindOutcome {
   const first = skipped
     .slice(0, KEYS_MAX)
     .map(({ key, reason }) => ({ key: listedKey(key), reason }))

@@ -1,3 +1,6 @@
+// Both Node and browsers have it, and this folder has the types of neither.
+declare const TextDecoder: new () => { decode(bytes: Uint8Array): string }
+
 /** The texts in a response's `Warning` headers, which `fetch` joins with commas. */
 export function warningsIn(header: string | null): readonly string[] {
   const quoted = [...(header ?? '').matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g)]

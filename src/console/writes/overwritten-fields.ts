@@ -1,5 +1,5 @@
-import { entryOf, isObject, isSameJson } from '../../../../kube/api/json.ts'
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { entryOf, isObject, isSameJson } from '../../kube/api/json.ts'
+import type { JsonObject, JsonValue } from '../../proto/index.ts'
 
 type EditedFieldValue = JsonValue | undefined
 
@@ -24,4 +24,15 @@ export function overwrittenFields(
     if (isObject(wanted) && isObject(now)) return overwrittenFields(wanted, old, now, `${path}.`)
     return isSameJson(wanted, now ?? null) ? [] : [path]
   })
+}
+
+/** The part of `base` that {@link overwrittenFields} needs to judge this patch. */
+export function fieldsUnder(patch: JsonObject, base: JsonObject): JsonObject {
+  return Object.fromEntries(
+    Object.entries(patch).flatMap(([name, wanted]) => {
+      const old = entryOf(base, name)
+      if (old === undefined) return []
+      return [[name, isObject(wanted) && isObject(old) ? fieldsUnder(wanted, old) : old]]
+    }),
+  )
 }
