@@ -1,6 +1,4 @@
-import { Readable } from 'node:stream'
-import { errorText } from '../../base/index.ts'
-import { ArchiveError, readAll } from './place.ts'
+import { ArchiveError } from './place.ts'
 import type {
   BackupFileRange,
   BackupFileChunks,
@@ -9,7 +7,7 @@ import type {
   UnfinishedBackupWrite,
 } from './place.ts'
 import type { S3Address } from './s3-address.ts'
-import type { S3Client, S3Request } from './s3-client.ts'
+import { isMissing, type S3Client, type S3Request } from './s3-client.ts'
 import { elements, textOf } from './s3-xml.ts'
 
 /** Cloudflare R2 wants parts of one size, and S3 takes 10,000 of them: 78 GiB in all. */
@@ -18,6 +16,8 @@ const PARTS_MAX = 10_000
 const REMOVALS_AT_ONCE = 8
 /** Each bucket of Backblaze B2 has versions. */
 const ALWAYS_VERSIONED = /^https?:\/\/[^/]+\.backblazeb2\.com[:/]/
+
+type S3Query = NonNullable<S3Request['query']>
 
 /** Backups under a prefix of a bucket. An upload holds one part in memory. */
 export class S3BackupStorage implements BackupStorage {
@@ -38,11 +38,9 @@ export class S3BackupStorage implements BackupStorage {
 
   async list(): Promise<readonly BackupLocationFile[]> {
     const { prefix } = this.#address
-    const files: BackupLocationFile[] = []
-    let token = ''
-    do {
-      const page = token === '' ? {} : { 'continuation-token': token }
-      const xml = await this.#askBucket({ 'list-type': '2', prefix, delimiter: '/', ...page })
+    const files = new Map<string, BackupLocationFile>()
+    const query = { prefix, delimiter: '/' }
+    for await (const xml of this.#pages(query, { 'list-type': '2' }, nextObjectsPage)) {
       if (elements(xml, 'ListBucketResult').length === 0) {
         throw new ArchiveError(
           'refused',
@@ -50,37 +48,20 @@ export class S3BackupStorage implements BackupStorage {
         )
       }
       for (const item of elements(xml, 'Contents')) {
-        files.push({
-          name: textOf(item, 'Key').slice(prefix.length),
-          bytes: Number(textOf(item, 'Size')),
-          modified: Date.parse(textOf(item, 'LastModified')),
-        })
+        const name = textOf(item, 'Key').slice(prefix.length)
+        const bytes = Number(textOf(item, 'Size'))
+        files.set(name, { name, bytes, modified: Date.parse(textOf(item, 'LastModified')) })
       }
-      token = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : ''
-    } while (token !== '')
-    return files
+    }
+    return [...files.values()]
   }
 
   async *read(name: string): AsyncGenerator<Uint8Array, void, void> {
-    const response = await this.#client.open(this.#request('GET', name))
-    try {
-      yield* response
-    } catch (cause) {
-      const text = `the download of ${this.locate(name)} was interrupted: ${errorText(cause)}`
-      throw new ArchiveError('unreachable', text, { cause })
-    }
+    yield* (await this.#client.download(this.#request('GET', name), 0, Infinity)).stream
   }
 
-  async readPart(name: string, start: number, end: number): Promise<BackupFileRange | undefined> {
-    const last = end === Infinity ? '' : end - 1
-    const range = start === 0 && last === '' ? undefined : `bytes=${start}-${last}`
-    const request = { ...this.#request('GET', name), range, mayBeMissing: true }
-    const stream = await this.#client.open(request)
-    if (stream.statusCode === 404) return void stream.resume()
-    const length = stream.headers['content-length']
-    if (length !== undefined) return { bytes: Number(length), stream }
-    const whole = await readAll(stream)
-    return { bytes: whole.length, stream: Readable.from([whole]) }
+  readPart(name: string, start: number, end: number): Promise<BackupFileRange | undefined> {
+    return this.#client.download(this.#request('GET', name), start, end).catch(unlessMissing)
   }
 
   /** A file below the size of a part takes one request. */
@@ -116,9 +97,11 @@ export class S3BackupStorage implements BackupStorage {
 
   async remove(name: string): Promise<void> {
     const request = { ...this.#request('DELETE', name), signal: undefined }
-    const { headers } = await this.#client.call(request)
+    // Amazon answers 204 for a missing object, and Google 404.
+    const response = await this.#client.call(request).catch(unlessMissing)
     this.keepsRemoved ||=
-      headers['x-amz-delete-marker'] === 'true' || ALWAYS_VERSIONED.test(this.#address.bucketUrl)
+      response?.headers['x-amz-delete-marker'] === 'true' ||
+      ALWAYS_VERSIONED.test(this.#address.bucketUrl)
   }
 
   below(name: string): BackupStorage {
@@ -137,8 +120,15 @@ export class S3BackupStorage implements BackupStorage {
 
   async unfinished(): Promise<readonly UnfinishedBackupWrite[]> {
     const { prefix } = this.#address
-    // rclone answers 404 until the bucket has had an upload in parts.
-    const uploads = elements(await this.#askBucket({ uploads: '', prefix }, true), 'Upload')
+    const uploads: string[] = []
+    try {
+      for await (const xml of this.#pages({ uploads: '', prefix }, {}, nextUploadsPage)) {
+        uploads.push(...elements(xml, 'Upload'))
+      }
+    } catch (error) {
+      // rclone answers 404 until the bucket has had an upload in parts.
+      unlessMissing(error)
+    }
     return uploads.map((upload) => {
       const name = textOf(upload, 'Key').slice(prefix.length)
       return { name, discard: () => this.#abortUpload(name, textOf(upload, 'UploadId')) }
@@ -152,17 +142,55 @@ export class S3BackupStorage implements BackupStorage {
   /** Like `remove`, it ignores the signal, since it cleans up after that has aborted. */
   async #abortUpload(name: string, uploadId: string): Promise<void> {
     const request = this.#request('DELETE', name)
-    await this.#client.call({ ...request, query: { uploadId }, signal: undefined })
+    await this.#client
+      .call({ ...request, query: { uploadId }, signal: undefined })
+      .catch(unlessMissing)
   }
 
-  async #askBucket(query: Readonly<Record<string, string>>, mayBeMissing = false): Promise<string> {
-    const request = { method: 'GET', key: '', query, mayBeMissing, signal: this.#signal } as const
-    return (await this.#client.call(request)).xml
+  /** Yields each page of a listing. Throws rather than end before the last one. */
+  async *#pages(
+    query: S3Query,
+    first: S3Query,
+    nextAfter: (xml: string) => S3Query,
+  ): AsyncGenerator<string, void, void> {
+    const asked = new Set<string>()
+    for (let page = first; !asked.has(JSON.stringify(page));) {
+      asked.add(JSON.stringify(page))
+      const request = { ...this.#request('GET', ''), key: '', query: { ...page, ...query } }
+      const { xml } = await this.#client.call(request)
+      yield xml
+      if (textOf(xml, 'IsTruncated').toLowerCase() !== 'true') return
+      page = nextAfter(xml)
+    }
+    const text = `the server cuts the listing of ${this.locate('')} short, and does not continue it`
+    throw new ArchiveError('refused', text)
   }
 
   #request(method: S3Request['method'], name: string): S3Request {
     return { method, key: this.#address.prefix + name, signal: this.#signal }
   }
+}
+
+/**
+ * A server that knows only the first version of ListObjects sends no token. That version goes on
+ * after `NextMarker`, or else after the last key.
+ */
+function nextObjectsPage(xml: string): S3Query {
+  const token = textOf(xml, 'NextContinuationToken')
+  if (token !== '') return { 'list-type': '2', 'continuation-token': token }
+  const last = elements(xml, 'Contents').at(-1) ?? ''
+  return { marker: textOf(xml, 'NextMarker') || textOf(last, 'Key') }
+}
+
+function nextUploadsPage(xml: string): S3Query {
+  return {
+    'key-marker': textOf(xml, 'NextKeyMarker'),
+    'upload-id-marker': textOf(xml, 'NextUploadIdMarker'),
+  }
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error
 }
 
 /** Yields at least one part. Parts share a buffer, so each is valid until the next is asked for. */

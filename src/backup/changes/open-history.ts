@@ -14,7 +14,7 @@ import { generationAt, generationsOf, refuseUnrelated } from './choose-store.ts'
 import { planHistory, rivalDoubt } from './plan.ts'
 import type { BackupPoint } from './position.ts'
 import { backupsInOrder, lastBefore } from './reach.ts'
-import { stageSnapshot, writeReplayed, type BackupSource } from './stage.ts'
+import { keepDownloads, stageSnapshot, writeReplayed, type BackupSource } from './stage.ts'
 
 /** The history in backups. The caller closes it. */
 export interface BackupHistory extends StampedHistory {
@@ -54,10 +54,13 @@ export async function openHistory(
     const backups = reader.isNamed
       ? await namedBackups(source, place, scheduled, reader.store, [from, to])
       : (await generationAt(place, generationsOf(reader.store, scheduled), from, to))?.backups
-    const plan = await planHistory(place, backups ?? [], from, to)
-    history = await openStaged((stage) => writeReplayed(source, place, plan, stage, 0))
-    owner = plan.base.owner
-    lostAfter = plan.base.lostAfter ?? Infinity
+    history = await openStaged(async (stage) => {
+      keepDownloads(source, place, stage)
+      const plan = await planHistory(place, backups ?? [], from, to)
+      owner = plan.base.owner
+      lostAfter = plan.base.lostAfter ?? Infinity
+      return writeReplayed(source, place, plan, stage, 0)
+    })
   }
   const sharedUntil = Math.min(sharedRevision(reader.store, owner), lostAfter)
   if (sharedUntil === 0 && owner !== undefined) {

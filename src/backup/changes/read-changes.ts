@@ -76,14 +76,19 @@ export async function* loadAhead(
   load: ChainFileLoader,
 ): AsyncGenerator<{ readonly name: ChainFileName; readonly bytes: Buffer | undefined }> {
   const loading: Promise<Buffer | undefined>[] = []
-  for (const [at, name] of files.entries()) {
-    for (const later of files.slice(at + loading.length, at + FILES_AHEAD)) {
-      const bytes = load(folder, chainFileText(later))
-      // A failure counts only when its file is reached.
-      bytes.catch(() => undefined)
-      loading.push(bytes)
+  try {
+    for (const [at, name] of files.entries()) {
+      for (const later of files.slice(at + loading.length, at + FILES_AHEAD)) {
+        const bytes = load(folder, chainFileText(later))
+        // A failure counts only when its file is reached.
+        bytes.catch(() => undefined)
+        loading.push(bytes)
+      }
+      yield { name, bytes: await loading.shift() }
     }
-    yield { name, bytes: await loading.shift() }
+  } finally {
+    // A load may write into a folder that the caller removes next.
+    await Promise.allSettled(loading)
   }
 }
 

@@ -1,7 +1,7 @@
 // Turns what a user names as a backup into a plain snapshot file on this machine.
-import { createWriteStream } from 'node:fs'
+import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { counted } from '../../base/index.ts'
 import { ifExists, makeFolder, realClock } from '../../os/index.ts'
@@ -25,6 +25,7 @@ import type { ChainFileLoader } from './read-changes.ts'
 import { replay, type ReplayedSnapshot } from './replay.ts'
 
 const CLOCK_SKEW_MS = 60_000
+const READ_BYTES = 1024 * 1024
 
 /** A snapshot file or a place of backups, and how to read it. */
 export interface BackupSource {
@@ -69,6 +70,7 @@ export async function stageSnapshot(
   const { location, env, signal, tell } = source
   const found = await findBackups(location, env, signal, source.isFileFirst)
   const { place } = found
+  if (found.name === undefined || to !== undefined) keepDownloads(source, place, stage)
   const all = found.name === undefined || to !== undefined ? await backupsInOrder(place) : []
   if (found.name === undefined) {
     await refuseUnrelated(
@@ -107,6 +109,32 @@ export async function stageSnapshot(
   const isLast = staged.replayed?.time === end?.time && staged.replayed?.revision === end?.revision
   const highestRevision = Math.max(0, ...backups.map(({ origin }) => origin?.revision ?? 0))
   return { ...staged, place, name, isLast, highestRevision }
+}
+
+/**
+ * Makes a bucket keep the last file that it has read in `stage`. A snapshot is read to check it
+ * before it is chosen, and must not be downloaded again.
+ */
+export function keepDownloads(source: BackupSource, place: BackupStorage, stage: string): void {
+  if (!isS3Url(source.location.url)) return
+  const download = place.read.bind(place)
+  let kept: string | undefined
+  place.read = async function* (name) {
+    const file = downloadPath(stage, name)
+    if (kept !== file) {
+      if (kept !== undefined) await rm(kept, { force: true })
+      kept = undefined
+      source.tell(`downloading ${place.locate(name)}`)
+      await makeFolder(stage)
+      await save(download(name), file)
+      kept = file
+    }
+    yield* createReadStream(file, { highWaterMark: READ_BYTES })
+  }
+}
+
+function downloadPath(stage: string, name: string): string {
+  return join(stage, `download-${basename(name)}`)
 }
 
 function toFlag(point: BackupPoint | undefined): string {
@@ -205,10 +233,14 @@ async function plainCopy(
       `${place.locate(name)} is encrypted; pass --password-file`,
     )
   }
-  source.tell(`${isRemote ? 'downloading' : 'decrypting'} ${place.locate(name)}`)
+  const download = downloadPath(stage, name)
+  if (password === undefined && existsSync(download)) return download
+  const isLocal = !isRemote || existsSync(download)
+  source.tell(`${isLocal ? 'decrypting' : 'downloading'} ${place.locate(name)}`)
   await makeFolder(stage)
-  const file = join(stage, 'download.db')
+  const file = join(stage, 'plain.db')
   await save(password ? decryptSnapshot(place, name, password) : place.read(name), file)
+  await rm(download, { force: true })
   return file
 }
 

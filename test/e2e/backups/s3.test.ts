@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'tap'
+import { test, type Test } from 'tap'
 import { backupName } from '../../../src/backup/archive/catalog.ts'
 import {
   listBackups,
@@ -20,12 +20,17 @@ import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { present } from '../../harness/values.ts'
 import { startUp } from '../../harness/up.ts'
-import { startS3Server, WITHOUT_S3 } from './s3-server.ts'
+import { S3_SERVERS, startS3Server, withoutS3 } from './s3-server.ts'
 
 const MIB = 1024 * 1024
 
-test('backups are written to and read from a real S3 server', { skip: WITHOUT_S3 }, async (t) => {
-  const { dir, env, s3Endpoint } = await startS3Server(t)
+for (const server of S3_SERVERS) {
+  const title = `backups are written to and read from the S3 server of ${server}`
+  void test(title, { skip: withoutS3(server) }, (t) => tryServer(t, server))
+}
+
+async function tryServer(t: Test, server: (typeof S3_SERVERS)[number]): Promise<void> {
+  const { dir, env, s3Endpoint } = await startS3Server(t, server)
   const open = (url: string, more = {}) =>
     openPlace({ url, s3Endpoint, s3Region: 'test-1' }, { ...env, ...more })
 
@@ -49,10 +54,9 @@ test('backups are written to and read from a real S3 server', { skip: WITHOUT_S3
     { skip: lacks },
     async (t) => {
       const cwd = temporaryDir(t)
-      mkdirSync(join(dir, 's3/other'))
       writeFileSync(join(cwd, 'password'), 'correct horse')
       writeFileSync(join(cwd, 'data'), 'rows')
-      const location = { url: 's3://other/prod', s3Endpoint, s3Region: 'test-1' }
+      const location = { url: 's3://bucket/prod', s3Endpoint, s3Region: 'test-1' }
       const repository = await repositoryAt(location, join(cwd, 'password'), env)
       await prepareRepository(repository, NEVER)
       const tags = engine.tagsFor({
@@ -64,7 +68,7 @@ test('backups are written to and read from a real S3 server', { skip: WITHOUT_S3
       })
       await engine.restic(repository, ['backup', ...tags, 'data'], { cwd })
       t.match(await engine.listSaved(repository), [{ backup: 'b', volume: 'v', group: ['v', 'w'] }])
-      t.ok(existsSync(join(dir, 's3/other/prod/volumes/config')))
+      t.match(await open(`${location.url}/volumes`).list(), [{ name: 'config' }])
       t.same(await listBackups(open(location.url)), [], "it is none of the store's backups")
       const wrong = prepareRepository({ ...repository, password: 'wrong' }, NEVER)
       await t.rejects(wrong, /wrong password/)
@@ -84,6 +88,8 @@ test('backups are written to and read from a real S3 server', { skip: WITHOUT_S3
       }
       async function* broken(): AsyncGenerator<Uint8Array> {
         yield Buffer.alloc(9 * MIB)
+        // MinIO lists no uploads by prefix, and deletes abandoned ones itself.
+        if (server === 'minio') return
         t.match(await place.unfinished(), [{ name: backupName(at(2)) }], 'the upload has begun')
       }
       await t.rejects(
@@ -167,4 +173,4 @@ test('backups are written to and read from a real S3 server', { skip: WITHOUT_S3
       t.equal(got.out, 'greeting\nhello\n')
     },
   )
-})
+}
