@@ -158,7 +158,7 @@ export interface Member {
   status(): MemberStatus
   /**
    * Pins a consistent view of all state records while writes continue. The caller closes it. Reads
-   * fail once a snapshot replaces the state.
+   * fail once a snapshot replaces the state. A read that meets damage also starts the repair.
    */
   pinState(): Promise<DiskStoreReadView>
   /** All that metrics show, read at one moment. */

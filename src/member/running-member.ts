@@ -14,6 +14,7 @@ import type {
   ProposedRequest,
 } from './api.ts'
 import type { MemberContext } from './context.ts'
+import { isDamage } from './disk/open-member.ts'
 import { stateMeta, type OpenedStateMachine } from './disk/state.ts'
 import type { MemberStorage } from './disk/storage.ts'
 import { LoadLedger } from './load/ledger.ts'
@@ -66,6 +67,7 @@ export class RunningMember implements Member {
   readonly #floodBrake: FloodBrake
   readonly #storeGuard: StoreGuard
   #closed: Promise<void> | undefined
+  #resignedForDamage: Promise<void> | undefined
 
   /** `onFatal` is called once if the member cannot continue; the process should then exit. */
   constructor(context: MemberContext, raft: Raft, onFatal: (error: Error) => void) {
@@ -264,8 +266,27 @@ export class RunningMember implements Member {
     return this.#loadReports.cluster(periodMs)
   }
 
-  pinState(): Promise<DiskStoreReadView> {
-    return this.#storage.state.backend.snapshot()
+  async pinState(): Promise<DiskStoreReadView> {
+    const pinned = await this.#storage.state.backend.snapshot()
+    return {
+      scan: (range) => this.#reportingDamage(pinned.scan(range)),
+      close: () => pinned.close(),
+    }
+  }
+
+  async *#reportingDamage<Slice>(slices: AsyncIterable<Slice>): AsyncGenerator<Slice, void, void> {
+    try {
+      yield* slices
+    } catch (error) {
+      if (isDamage(error)) {
+        // The quorum may need this member, so that its repair waits. Another one then takes the
+        // backups. It resigns only once, or two damaged members would hand over for ever.
+        const report = (): void => this.fail(error)
+        this.#resignedForDamage ??= this.resign()
+        this.#resignedForDamage.then(report, report)
+      }
+      throw error
+    }
   }
 
   figures(): MemberMetrics {

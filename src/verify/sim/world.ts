@@ -153,21 +153,28 @@ export class SimWorld {
     this.#scheduler.advanceTo(until)
   }
 
-  /** Lets time pass until `predicate`, asked after every event, holds; throws after `limitMs`. */
-  async runUntil(predicate: () => boolean, limitMs = 60_000): Promise<void> {
+  /**
+   * Lets time pass until `predicate`, asked after every event, holds. Throws after `limitMs`, with
+   * `what` it has waited for, or else with the predicate's source.
+   */
+  async runUntil(predicate: () => boolean, limitMs = 60_000, what?: string): Promise<void> {
     if (await this.#run(this.clock.now() + limitMs, predicate)) return
-    throw this.#failed(`the awaited condition did not hold within ${limitMs} ms`)
+    throw this.#failed(`waited ${limitMs} ms in vain for ${what ?? String(predicate)}`)
   }
 
-  /** Lets time pass until `promise` settles and returns its value; throws after `limitMs`. */
-  async settle<Value>(promise: PromiseLike<Value>, limitMs = 60_000): Promise<Value> {
+  /** Lets time pass until `promise` settles, and returns its value. Throws as `runUntil` does. */
+  async settle<Value>(
+    promise: PromiseLike<Value>,
+    limitMs = 60_000,
+    what = 'a promise to settle',
+  ): Promise<Value> {
     const state = { settled: false }
     const done = (): void => {
       state.settled = true
     }
     const awaited = Promise.resolve(promise)
     awaited.then(done, done)
-    await this.runUntil(() => state.settled, limitMs)
+    await this.runUntil(() => state.settled, limitMs, what)
     return awaited
   }
 

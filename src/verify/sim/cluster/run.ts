@@ -98,7 +98,7 @@ class KubeSimRun {
     if (this.#user === undefined) throw new SimFailure('the users did not start')
     const users = (this.users = new RandomKubeUserWorkload(this.#user, this.#options.users))
     const reconnect = await this.#disturb()
-    await this.#world.settle(users.finish(), SETTLE_MS)
+    await this.#world.settle(users.finish(), SETTLE_MS, 'the users to finish')
     if (reconnect !== undefined) await this.#evacuate()
     reconnect?.()
     const healedAt = clock.wallTime()
@@ -150,7 +150,7 @@ class KubeSimRun {
       const limit = world.events + STEP_EVENTS_MAX
       let isDue = false
       world.clock.after(STEP_MS, () => (isDue = true))
-      await world.runUntil(() => isDue || world.events > limit)
+      await world.runUntil(() => isDue || world.events > limit, undefined, 'the next check')
       const problems = [...this.#cluster.errors.slice(0, 1), ...this.judge.violations]
       if (world.events > limit) problems.push(`${STEP_EVENTS_MAX} events in one second`)
       if (problems.length > 0) throw new SimFailure(problems.slice(0, 6).join('\n'))

@@ -16,6 +16,12 @@ const LOOK_MS = 10
 const REVISIONS = 4
 const MOMENTS = 2
 
+/** The store at one look. */
+interface SeenState extends StoreStateText {
+  /** The revision of the first change of leases or users since the look before; 0 if unknown. */
+  readonly firstChangeAt: number
+}
+
 /** Watches the store's states through a run, and compares restores with them. */
 export class RestoreJudge {
   /** The number of restores that were compared. */
@@ -24,7 +30,7 @@ export class RestoreJudge {
   readonly #cluster: SimMemberCluster
   readonly #random: Random
   /** In the order of the log. */
-  readonly #states: StoreStateText[] = []
+  readonly #states: SeenState[] = []
   #appliedIndex = 0
 
   constructor(world: SimWorld, cluster: SimMemberCluster) {
@@ -59,8 +65,9 @@ export class RestoreJudge {
         return chain && chain.start.revision <= revision && revision < chain.end.revision
       })
       if (!isSaved || next?.revision === revision) return []
-      // Between two looks, it is unknown whether a lease has changed before or after a write.
-      return next?.records === records ? { revision, keys, records } : { revision, keys }
+      // A lease may have come before the next write, and have gone again before the next look.
+      const isLastOfRevision = next !== undefined && next.firstChangeAt > revision
+      return isLastOfRevision ? { revision, keys, records } : { revision, keys }
     })
   }
 
@@ -95,7 +102,10 @@ export class RestoreJudge {
       const last = this.#states.at(-1)
       try {
         const keys = last?.revision === revision ? last.keys : keysOfMember(member)
-        this.#states.push({ revision, keys, records: recordsOfMember(member) })
+        const changes = member.journal.after(this.#appliedIndex)
+        const first = changes?.find(({ isCheckpoint }) => !isCheckpoint)
+        const firstChangeAt = changes === undefined ? 0 : (first?.revision ?? Infinity)
+        this.#states.push({ revision, keys, records: recordsOfMember(member), firstChangeAt })
         this.#appliedIndex = index
       } catch {
         // The disk of this member has a fault, so another member or a later look must do.

@@ -96,7 +96,7 @@ export async function runMemberSeed(
     onStarted: (member, host) => backups?.start(member, host),
   })
   const restoreJudge = backups && new RestoreJudge(world, cluster)
-  await world.runUntil(() => cluster.leader() !== undefined, FIRST_ELECTION_MS)
+  await world.runUntil(() => cluster.leader() !== undefined, FIRST_ELECTION_MS, 'the first leader')
   for (let more = 0; more < added; more++) await grow(world, cluster)
   const observer = new MemberSimObserver(world, cluster)
   const load = new MemberSimWorkload(world, cluster, options.load)
@@ -106,12 +106,14 @@ export async function runMemberSeed(
   backups?.heal()
   const ended = load.end()
   const recovery = await recover(world, cluster, load)
-  const evidence = await world.settle(ended, QUIET_MS)
+  const evidence = await world.settle(ended, QUIET_MS, 'the clients to finish')
   // A put whose client has given up may still be on its way.
   if (options.load.workloads.includes('deadlines')) await world.runFor(STRAGGLER_MS)
-  await world.runUntil(() => agreed(cluster) && noLeases(cluster), QUIET_MS)
-  const starved = load.neighbours && (await world.settle(load.neighbours.contend(), QUIET_MS))
-  await world.settle(observer.hash(), QUIET_MS)
+  await world.runUntil(() => agreed(cluster) && noLeases(cluster), QUIET_MS, 'all leases to expire')
+  const starved =
+    load.neighbours &&
+    (await world.settle(load.neighbours.contend(), QUIET_MS, 'the requests of the neighbours'))
+  await world.settle(observer.hash(), QUIET_MS, "the members' hashes")
   const revision = await watched(world, cluster, load)
   const { compactedAt, compactions, events } = evidence.archive
   const members = await Promise.all(
@@ -120,15 +122,17 @@ export async function runMemberSeed(
         const found = await readMember(name, load.channel(name), revision, DEADLINE_MS, events)
         return { ...found, access: accessOf(cluster.member(name)) }
       }
-      return world.settle(onceThere(world.clock, read), QUIET_MS)
+      return world.settle(onceThere(world.clock, read), QUIET_MS, `the keys of ${name}`)
     }),
   )
-  const objects = load.objects && (await world.settle(load.objects.evidence(revision), QUIET_MS))
+  const objects =
+    load.objects &&
+    (await world.settle(load.objects.evidence(revision), QUIET_MS, 'the list of objects'))
   const isSaved = (): boolean =>
     backups?.isSavedBy(cluster.member(cluster.leader() ?? 'm1')) ?? true
-  await world.runUntil(isSaved, QUIET_MS)
+  await world.runUntil(isSaved, QUIET_MS, "the leader's backup to save all changes")
   const ofRestores =
-    restoreJudge && (await world.settle(restoreJudge.violations(backups), QUIET_MS))
+    restoreJudge && (await world.settle(restoreJudge.violations(backups), QUIET_MS, 'the restores'))
   const { records } = load
   const watches = load.tapes.map((tape) => tape.record(revision))
   const { hashes, revisions } = observer
@@ -184,17 +188,17 @@ async function grow(world: SimWorld, cluster: SimMemberCluster): Promise<void> {
   const name = `m${cluster.names.length + 1}`
   const request = { type: 'add', peerURLs: [cluster.peerUrl(name)], isLearner: false } as const
   const changed = cluster.member('m1')?.changeMembers(request, new AbortController().signal)
-  await world.settle(Promise.resolve(changed), START_MS)
+  await world.settle(Promise.resolve(changed), START_MS, `the addition of ${name}`)
   cluster.join(name)
-  await world.runUntil(() => cluster.settled, START_MS)
+  await world.runUntil(() => cluster.settled, START_MS, `${name} to become a voter`)
 }
 
 /** Measures the recovery times. Waits beyond the limit, which a judge checks. */
 async function recover(world: SimWorld, cluster: SimMemberCluster, load: MemberSimWorkload) {
   const healedAt = world.clock.now()
-  await world.settle(lastPut(load, 'chaos/end'), QUIET_MS)
+  await world.settle(lastPut(load, 'chaos/end'), QUIET_MS, 'a put after the last fault')
   const servedMs = world.clock.now() - healedAt
-  await world.runUntil(() => agreed(cluster), QUIET_MS)
+  await world.runUntil(() => agreed(cluster), QUIET_MS, 'all members to run at one revision')
   return { servedMs, agreedMs: world.clock.now() - healedAt }
 }
 
@@ -216,10 +220,14 @@ async function watched(
     world.clock.now() >= end &&
     load.sharedTapes.some(isTold) &&
     load.tapes.every((tape) => isTold(tape) || load.sharedTapes.includes(tape))
-  await world.runUntil(() => told() || mayBeHeld(), QUIET_MS)
+  await world.runUntil(
+    () => told() || mayBeHeld(),
+    QUIET_MS,
+    `the watches to reach revision ${revision}`,
+  )
   if (told()) return revision
-  await world.settle(lastPut(load, KEYS[0]), QUIET_MS)
-  await world.runUntil(() => agreed(cluster), QUIET_MS)
+  await world.settle(lastPut(load, KEYS[0]), QUIET_MS, 'a put that wakes the watches')
+  await world.runUntil(() => agreed(cluster), QUIET_MS, 'all members to run at one revision')
   return watched(world, cluster, load)
 }
 

@@ -41,7 +41,7 @@ async function live(world: SimWorld): Promise<readonly string[]> {
   const user = world.addMember('user')
   user.start(() => {})
   for (const life of lives) {
-    if (chance(random, 0.2)) await world.settle(life.site.restore())
+    if (chance(random, 0.2)) await world.settle(life.site.restore(), undefined, 'a restore')
     for (const machine of life.site.machines) life.site.turnOn(machine)
     keepWriting(life)
   }
@@ -59,7 +59,11 @@ async function live(world: SimWorld): Promise<readonly string[]> {
     world.heal()
     await world.runFor(SETTLE_MS)
     for (const { site, hasChangedMembers, hasLostData } of lives) {
-      const verdict = await world.settle(judgeService(site, user.host, round))
+      const verdict = await world.settle(
+        judgeService(site, user.host, round),
+        undefined,
+        `the requests to the site ${site.options.name}`,
+      )
       violations.push(...verdict.violations, ...(await judgeBackups(site)))
       const isWhole = hasChangedMembers || verdict.servingCount === site.machines.length
       if (!hasLostData && (!isWhole || verdict.isReported || site.hasYielded)) {

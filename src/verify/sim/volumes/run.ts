@@ -63,7 +63,7 @@ const SCENES = {
   },
   async stopAgent(cluster) {
     const { holder, world } = cluster
-    await world.settle(holder.stopAgent())
+    await world.settle(holder.stopAgent(), undefined, 'the agent to stop')
     await cluster.run(OUTAGE_MS, () => !holder.isPodRunning)
     if (!holder.isPodRunning) throw new Error('a graceful stop of the agent has stopped the pod')
     holder.agent.restart()
@@ -83,12 +83,12 @@ const SCENES = {
     const { holder, links, backups, world } = cluster
     const end = links.disturb('cut', (from, to) => from === holder.name && to !== API)
     await cluster.run(OUTAGE_MS)
-    await world.settle(backups.take(holder))
+    await world.settle(backups.take(holder), undefined, 'a backup')
     await cluster.run(OUTAGE_MS)
     const bringBack = declareOff(cluster, holder)
     end()
     await cluster.run(LATE_FAILOVER_MS)
-    await world.settle(bringBack())
+    await world.settle(bringBack(), undefined, 'the node to return')
   },
   /** The store goes back to before all that the storms have done. */
   async restoreFirstStore(cluster) {
@@ -126,7 +126,7 @@ export async function runStorms(seed: number): Promise<VolumeSimResult> {
   let kind = 'start'
   try {
     await recover(cluster)
-    await world.settle(cluster.backups.take(cluster.holder))
+    await world.settle(cluster.backups.take(cluster.holder), undefined, 'a backup')
     for (const scene of [...storms, last, 'moveFromDead' as const, worst]) {
       world.note((kind = scene))
       await SCENES[scene](cluster)
