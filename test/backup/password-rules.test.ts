@@ -28,6 +28,7 @@ function after(
   { repository, archives }: PasswordChangeState,
   step: PasswordChangeStep,
 ): PasswordChangeState {
+  if (step.type === 'copyArchive') return { repository, archives }
   if (step.type === 'encryptArchive') {
     const rewritten = { name: step.name, opensWith: 'new' } as const
     return {
@@ -48,7 +49,7 @@ function after(
 void test('after each step of a password change, one password fully opens each backup', async (t) => {
   let state: PasswordChangeState = {
     repository: { user: { old: 'a', new: undefined }, nodes: { old: 'b', new: undefined } },
-    archives: ['first', 'second'].map((name) => ({ name, opensWith: 'old' })),
+    archives: ['first.db', 'second.db'].map((name) => ({ name, opensWith: 'old' })),
   }
   for (let left = 6; left > 0; left--) {
     const steps = planPasswordChange(state) ?? []

@@ -14,7 +14,7 @@ export const STORE: BackupOwner = {
 const START = Date.parse('2026-01-02T03:00:00Z')
 
 /** A file that ends with the right checksum. Its content is no database. */
-export function summed(bytes: number, fill = 'backup'): Buffer {
+export function summed(bytes: number, fill: string | Buffer = 'backup'): Buffer {
   const content = Buffer.alloc(bytes, fill)
   return Buffer.concat([content, createHash('sha256').update(content).digest()])
 }

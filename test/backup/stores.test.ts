@@ -58,7 +58,8 @@ void test("a store neither counts, continues nor prunes another's backups with i
     t.match(found, { newest: undefined, warnings: [/also holds backups of (the|a) store/] })
     t.equal(await new ChangeArchive(place, async () => undefined).findTail(fresh(10)), undefined)
     for (const minute of [10, 11, 12]) await save(fresh(minute), 1)
-    t.same([...files.keys()], [...before, backupName(fresh(12))])
+    const head = `head-${fresh(12).clusterId}-${fresh(12).identity?.id}.json`
+    t.same([...files.keys()], [...before, head, backupName(fresh(12))])
   }
 })
 

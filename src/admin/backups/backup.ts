@@ -42,7 +42,6 @@ export interface BackupDestination {
   readonly passwordFile: string
   readonly hasKeys: boolean
   readonly hasVolumes: boolean
-  readonly encryptsSnapshot: boolean
 }
 
 /** The JSON of `keelson backup`. */
@@ -85,8 +84,7 @@ export async function chooseTarget(
   const hasKeys = choice.keys ?? (isAsScheduled ? settings.backupKeys : !!passwordFile)
   const hasVolumes = choice.volumes ?? (isAsScheduled ? settings.backupVolumes : !!passwordFile)
   if (hasVolumes && !passwordFile) throw new UsageError('--volumes needs --password-file')
-  const encryptsSnapshot = settings.backupEncrypt && passwordFile !== ''
-  return { location, passwordFile, hasKeys, hasVolumes, encryptsSnapshot }
+  return { location, passwordFile, hasKeys, hasVolumes }
 }
 
 /** Takes a backup, and deletes none. It works without a quorum too, but then saves no volume. */
@@ -98,11 +96,9 @@ export async function backUp(
   const { tell, signal } = progress
   const access = await storeAccess(cluster)
   const target = await chooseTarget(cluster, choice)
-  const { location, passwordFile, encryptsSnapshot } = target
+  const { location, passwordFile } = target
   await checkAccess(target, process.env, { to: 'to', passwordFile: 'password-file' })
-  const isEncrypted =
-    passwordFile !== '' && (target.hasKeys || target.hasVolumes || encryptsSnapshot)
-  const repository = isEncrypted ? await repositoryAt(location, passwordFile) : undefined
+  const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
   const place = openPlace(location, process.env, signal)
   const endpoint = await newestMember(access)
   return withStore({ ...access, endpoints: [endpoint] }, async (store) => {
@@ -121,7 +117,6 @@ export async function backUp(
     const order = {
       origin,
       passwordFile,
-      encryptsSnapshot,
       checkPassword,
       keysDir: hasKeys ? cluster.keysDir : undefined,
     }

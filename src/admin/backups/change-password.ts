@@ -5,7 +5,13 @@ import {
   encryptSnapshot,
   fitsPassword,
 } from '../../backup/archive/index.ts'
-import { encrypt, isEncrypted, listEncryptable, overwrite } from '../../backup/archive/index.ts'
+import {
+  encrypt,
+  isEncrypted,
+  listEncryptable,
+  NEW_PASSWORD_SUFFIX,
+  overwrite,
+} from '../../backup/archive/index.ts'
 import {
   readBackError,
   readIfPresent,
@@ -14,13 +20,18 @@ import {
   tryDecrypt,
   type BackupStorage,
 } from '../../backup/archive/index.ts'
-import { errorText, never, UsageError } from '../../base/index.ts'
+import { errorText, isTextPassword, never, passwordText, UsageError } from '../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../kube/addons/local-volumes/backups/orders.ts'
-import { idOf, restic, WrongPassword } from '../../kube/addons/local-volumes/backups/restic.ts'
+import {
+  idOf,
+  NEEDS_TEXT,
+  restic,
+  WrongPassword,
+} from '../../kube/addons/local-volumes/backups/restic.ts'
 import { ifExists } from '../../os/index.ts'
 import { listIds } from '../../run/backups/repository/files.ts'
 import { changeLedger } from '../../run/backups/repository/ledger-file.ts'
-import { planPasswordChange } from '../../run/backups/repository/password-rules.ts'
+import { isSnapshot, planPasswordChange } from '../../run/backups/repository/password-rules.ts'
 import type {
   PasswordChangeState,
   PasswordChangeStep,
@@ -77,6 +88,7 @@ export async function changePassword(
       const cause = isEmpty ? 'there is no encrypted backup' : 'wrong password for the backups'
       throw new Error(`the password was not changed: ${cause} in ${location.url}`)
     }
+    if (state.repository && !isTextPassword(password)) throw new UsageError(NEEDS_TEXT)
     if (steps.length === 0) return finish(change, location.url, state)
     await performAll(change, steps)
   }
@@ -92,6 +104,9 @@ async function finish(
     // A verification during the change may have noted a key that is now removed.
     const keys = (await listIds(folderIn(after, 'keys', signal))).toSorted()
     await changeLedger(place, () => ({ keys }))
+  }
+  for (const { name } of (await ifExists(place.list())) ?? []) {
+    if (name.endsWith(NEW_PASSWORD_SUFFIX)) await place.remove(name)
   }
   const namesOf = (password: 'new' | 'neither'): readonly string[] =>
     archives.filter(({ opensWith }) => opensWith === password).map(({ name }) => name)
@@ -185,8 +200,10 @@ async function perform(
         return
       }
       await restic(before, ['unlock'], { signal })
-      await restic(before, ['key', 'add'], { input: `${after.password}\n`, signal })
+      await restic(before, ['key', 'add'], { input: `${passwordText(after.password)}\n`, signal })
       return
+    case 'copyArchive':
+      return encryptAgain(change, step.name, step.name + NEW_PASSWORD_SUFFIX)
     case 'encryptArchive':
       tell(`encrypting ${step.name} with the new password`)
       return (isSnapshot(step.name) ? encryptSnapshotAgain : encryptAgain)(change, step.name)
@@ -208,15 +225,16 @@ async function perform(
 async function encryptAgain(
   { place, before, after }: BackupPasswordChangeTarget,
   name: string,
+  target = name,
 ): Promise<void> {
   const archive = await readIfPresent(place, name)
   const plain = archive && (await tryDecrypt(archive, before.password))
   // Its backup has expired meanwhile.
   if (plain === undefined) return
   const encrypted = await encrypt(plain, after.password)
-  await overwrite(place, name, () => [encrypted])
-  if ((await readIfPresent(place, name))?.equals(encrypted) === false)
-    throw readBackError(place, name)
+  await overwrite(place, target, () => [encrypted])
+  if ((await readIfPresent(place, target))?.equals(encrypted) === false)
+    throw readBackError(place, target)
 }
 
 /** A damaged snapshot stops the change before its file is replaced. */
@@ -229,8 +247,4 @@ async function encryptSnapshotAgain(
     return encryptSnapshot(decryptSnapshot(place, name, before.password), after.password)
   })
   await checksumOf(decryptSnapshot(place, name, after.password))
-}
-
-function isSnapshot(name: string): boolean {
-  return name.endsWith('.db')
 }

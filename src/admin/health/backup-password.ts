@@ -18,10 +18,8 @@ export async function checkBackupPassword(
   const { warning, failure } = verdictsOf('backups')
   try {
     const settings = await backupSettingsOf(cluster)
-    const { backupTo, backupPasswordFile: passwordFile, backupKeys, backupVolumes } = settings
-    const isUsed =
-      backupKeys || backupVolumes || settings.backupEncrypt || settings.backupChanges > 0
-    if (!backupTo || !passwordFile || !isUsed) return []
+    const { backupTo, backupPasswordFile: passwordFile } = settings
+    if (!backupTo || !passwordFile) return []
     adoptKeys((await serviceVariablesIfInstalled()) ?? {})
     const location = locationOf(backupTo, settings)
     const repository = await repositoryAt(location, passwordFile)

@@ -8,7 +8,12 @@ import { CLUSTER_SETTINGS, type InitCommandSettings } from '../../run/settings/m
 import { flagsOf, type GivenSettingTexts } from '../../run/settings/setting.ts'
 import { FILES, readUnfinishedRestore } from '../../run/layout/machine-dir.ts'
 import type { MachineRecord } from '../../run/layout/machine.ts'
-import { memberGivenOf, rangesOf } from '../../run/machine/member-flags.ts'
+import {
+  assertKeysDecided,
+  memberSetup,
+  memberGivenOf,
+  rangesOf,
+} from '../../run/machine/member-flags.ts'
 import { apiAddressOf, checkNewMember, claimNewMachine, prepare } from './prepare.ts'
 import type { PreparedMachine } from '../../run/machine/open-machine.ts'
 import type { MachineSetupFlags } from './prepare.ts'
@@ -100,12 +105,14 @@ async function createCluster(
     ...valuesIn(CLUSTER_SETTINGS, rangesGiven(ranges)),
   }
   const machine = withSettings({ ...opened, member }, { ...NO_SETTINGS, asked, pending })
+  const variables = flags.install ? await serviceVariables() : process.env
+  assertKeysDecided((await memberSetup(dir, machine.member, {}, variables)).flags)
   await claimNewMachine(machine)
   await backup?.restoreKeys()
   await checkNewMember(machine, flags)
   if (backup === undefined && !existsSync(join(dir, FILES.store))) {
     const { refuseOlderBackups } = await import('./older-backups.ts')
-    await refuseOlderBackups(machine, flags.install ? await serviceVariables() : process.env)
+    await refuseOlderBackups(machine, variables)
   }
   await backup?.restoreStore()
   await createKeys(dir)

@@ -19,6 +19,8 @@ import {
   type MachineMemberRecord,
 } from '../../run/layout/machine.ts'
 import {
+  assertKeysDecided,
+  memberSetup,
   checkMemberHere,
   memberGivenOf,
   rangesOf,
@@ -182,6 +184,12 @@ async function resumeMember(
   if (flags.install || !isDeepStrictEqual(machine.member.given, record.given)) {
     // Without --install this may be the service itself, which backups must not keep from starting.
     await checkMemberHere(dir, machine.member, flags.install && (await serviceVariables()))
+  }
+  if (
+    flags.install &&
+    !isDeepStrictEqual(machine.member.given['backup-to'], record.given['backup-to'])
+  ) {
+    assertKeysDecided((await memberSetup(dir, machine.member, {}, await serviceVariables())).flags)
   }
   return machine
 }

@@ -23,7 +23,12 @@ import { REPORT } from '../../run/machine/certificates/order.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import { readCa, readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
 import type { MachineMemberRecord } from '../../run/layout/machine.ts'
-import { checkMemberHere, memberSetup, rangesOf } from '../../run/machine/member-flags.ts'
+import {
+  assertKeysDecided,
+  checkMemberHere,
+  memberSetup,
+  rangesOf,
+} from '../../run/machine/member-flags.ts'
 import { assertFree, familiesOf, RANGE_FLAGS, unfitRanges } from '../../run/layout/ranges.ts'
 import { serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
 import { publishSettings, settingsIn } from '../../run/machine/settings/stored.ts'
@@ -148,12 +153,9 @@ export async function changeSettings(
   )
   const known = withOwnBackups({ ...current, pending: changes }, valuesIn(TABLE, own.member.given))
   const check = (wanted: ClusterSettings): Promise<void> => checkChange(own, wanted, changes, tell)
-  const { changedAt, values } = await publishSettings(own.client, { ...own, known }, check)
+  const { changedAt } = await publishSettings(own.client, { ...own, known }, check)
   for (const [name, text] of Object.entries(known.pending)) {
     if (!(name in changes)) tell(`this member's ${name}=${text} now applies to all members too`)
-  }
-  if (changes['backup-to'] && !values['backup-keys']) {
-    tell("warning: without backup-keys=true, these backups lack the Kubernetes API's keys")
   }
   tell('the cluster has stored the settings; waiting for the machines')
   // The API servers restart for some settings.
@@ -240,10 +242,11 @@ async function checkChange(
   const hasBackups = Object.keys(changes).some(isOfBackups)
   const backups = hasBackups && ((await serviceVariablesIfInstalled()) ?? 'here')
   await checkMemberHere(dir, { ...member, given }, backups)
-  if (!PLACE_SETTINGS.some((name) => name in changes)) return
+  if (!hasBackups) return
   const env = typeof backups === 'object' ? backups : process.env
   const { flags } = await memberSetup(dir, { ...member, given }, {}, env)
-  if (!isS3Url(flags.backupTo)) return
+  assertKeysDecided(flags)
+  if (!PLACE_SETTINGS.some((name) => name in changes) || !isS3Url(flags.backupTo)) return
   const problem = await askServer(locationOf(flags.backupTo, flags), env)
   if (problem === undefined) return
   tell(`warning: could not check ${flags.backupTo}: ${problem}; try it with keelson backup`)

@@ -17,13 +17,6 @@ export interface NamedBackups {
   readonly name: string | undefined
 }
 
-/** A backup to restore. */
-export interface ChosenBackup {
-  readonly name: string
-  /** What the user should know about the choice. */
-  readonly warnings: readonly string[]
-}
-
 /**
  * Tells a file from a folder. An S3 URL is a file if it ends with `.db`, or with `isFileFirst` if
  * there is such an object.
@@ -57,29 +50,34 @@ function isObject({ place, name }: { place: BackupStorage; name: string }): Prom
   )
 }
 
-/**
- * The newest intact one of a place's backups, which are of related stores. Throws `noBackup`, also
- * rather than pass over a file that it cannot read.
- */
-export async function chooseBackup(
+/** The newest of a place's manual snapshots. Throws `noBackup` unless that is intact. */
+export async function chooseManual(
   { url, place }: NamedBackups,
-  all: readonly BackupCatalogEntry[],
-): Promise<ChosenBackup> {
-  const { backups, ...candidates } = candidatesAmong(all, url)
-  const warnings = [...candidates.warnings]
-  for (const { name } of backups.toReversed()) {
-    const fault = await findFault(place, name)
-    if (fault === undefined) return { name, warnings }
-    if (!fault.isDamaged) throw new ArchiveError('noBackup', fault.text)
-    warnings.push(`${fault.text}; using an older backup`)
+  backups: readonly BackupCatalogEntry[],
+): Promise<string> {
+  const newest = backups.at(-1)
+  if (newest === undefined) throw new ArchiveError('noBackup', `${url} holds no backup (*.db)`)
+  const fault = await findFault(place, newest.name)
+  if (fault === undefined) return newest.name
+  const way = fault.isDamaged ? `; ${await olderChoice(place, backups.slice(0, -1))}` : ''
+  throw new ArchiveError('noBackup', fault.text + way)
+}
+
+/** What a user can restore in place of a damaged backup. Takes the oldest first. */
+export async function olderChoice(
+  place: BackupStorage,
+  older: readonly BackupCatalogEntry[],
+): Promise<string> {
+  for (const { name } of older.toReversed()) {
+    if ((await findFault(place, name)) !== undefined) continue
+    return `to restore the last intact backup before it, name ${place.locate(name)}`
   }
-  const text = backups.length === 0 ? 'holds no backup (*.db)' : 'holds only damaged backups'
-  throw new ArchiveError('noBackup', `${url} ${text}`)
+  return 'there is no intact backup before it'
 }
 
 /**
- * The backups among which a restore chooses, the oldest first. Throws `noBackup` if the newest may
- * be that of a store that has lost its data, unless `allowsLoss`.
+ * The scheduled backups, among which a restore chooses, the oldest first. Throws `noBackup` if the
+ * newest may be that of a store that has lost its data, unless `allowsLoss`.
  */
 export function candidatesAmong(
   all: readonly BackupCatalogEntry[],
@@ -93,15 +91,8 @@ export function candidatesAmong(
     const advice = 'name the file to restore, or a time with --to'
     throw new ArchiveError('noBackup', `in ${url} ${loss}, ${cause}; ${advice}`)
   }
-  // Any other file is dated by its last change, which may be the day on which it was copied.
-  const scheduled = all.filter(({ origin }) => origin !== undefined)
-  const backups = scheduled.length > 0 ? scheduled : all
+  const backups = all.filter(({ origin }) => origin !== undefined)
   const warnings: string[] = []
-  if (backups.length < all.length)
-    warnings.push(
-      `only the scheduled backups in ${url} are considered; to restore a manual backup, ` +
-        'name its file',
-    )
   const { length: stores } = ownersAmong(backups)
   if (stores > 1) {
     warnings.push(`${url} holds backups of ${stores} stores; using the newest backup among them`)

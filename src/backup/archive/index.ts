@@ -24,7 +24,13 @@ export {
   type StoreMoment,
 } from './catalog.ts'
 export { checksumOf, findFault } from './checksum.ts'
-export { candidatesAmong, chooseBackup, findBackups, readKeysBeside } from './choose-backup.ts'
+export {
+  candidatesAmong,
+  chooseManual,
+  findBackups,
+  olderChoice,
+  readKeysBeside,
+} from './choose-backup.ts'
 export type { NamedBackups } from './choose-backup.ts'
 export { hasKeyFile, unpackKeys } from './keys-archive.ts'
 export { isS3Url, openPlace, splitLocation, type BackupLocationConfig } from './open-place.ts'
@@ -42,6 +48,7 @@ export {
   encryptSnapshot,
   fitsPassword,
   isEncrypted,
+  NEW_PASSWORD_SUFFIX,
   readPassword,
   readStart,
   tryDecrypt,

@@ -1,13 +1,34 @@
 import { ifExists } from '../../os/index.ts'
-import { assert, errorText } from '../../base/index.ts'
+import { errorText } from '../../base/index.ts'
 import { BackupError } from '../errors.ts'
-import { ownerKey } from '../owner.ts'
-import { backupName, expiredFiles, isLeftover, isOwn, keysName } from './catalog.ts'
+import { ownerKey, owns } from '../owner.ts'
+import {
+  backupName,
+  backupsAmong,
+  chainKeyName,
+  expiredFiles,
+  isLeftover,
+  isOwn,
+  keysName,
+} from './catalog.ts'
 import type { BackupCatalogEntry, StoreMoment } from './catalog.ts'
 import { SnapshotFileHasher, checksumOf, findFault } from './checksum.ts'
 import { packKeys } from './keys-archive.ts'
-import { encrypt, encryptSnapshot, readPassword } from './password.ts'
-import { readBackError, writeChecked, type BackupFileChunks, type BackupStorage } from './place.ts'
+import {
+  encrypt,
+  encryptSnapshot,
+  fitsPassword,
+  isEncrypted,
+  readPassword,
+  readStart,
+} from './password.ts'
+import {
+  ArchiveError,
+  readBackError,
+  writeChecked,
+  type BackupFileChunks,
+  type BackupStorage,
+} from './place.ts'
 import { listBackups, recordIdentity, sharedPlaceWarnings } from './stores.ts'
 
 /** The clocks of two members may differ by this much. */
@@ -34,10 +55,8 @@ export interface BackupWriteOptions {
   readonly origin: StoreMoment
   /** The folder of the Kubernetes API's keys, if they are kept too. */
   readonly keysDir: string | undefined
-  /** The file with the password that encrypts them. Without one they are plain. */
+  /** The file with the password that encrypts them and the snapshot. Without one all is plain. */
   readonly passwordFile?: string | undefined
-  /** Whether that password encrypts the snapshot too. */
-  readonly encryptsSnapshot?: boolean | undefined
   /** Rejects if a backup with this password does not belong in the place. */
   readonly checkPassword?: ((password: string) => Promise<void>) | undefined
 }
@@ -104,26 +123,25 @@ export async function addBackup(
   signal: AbortSignal,
 ): Promise<VerifiedBackup> {
   const name = backupName(order.origin)
-  const { keysDir, passwordFile, encryptsSnapshot, checkPassword } = order
+  const { keysDir, passwordFile } = order
   const plain = keysDir === undefined ? undefined : await packKeys(keysDir)
-  const needsPassword = plain || encryptsSnapshot || checkPassword
-  const password = passwordFile && needsPassword ? await readPassword(passwordFile) : undefined
-  assert(!encryptsSnapshot || password !== undefined, 'an encrypted snapshot has a password')
-  if (password) await checkPassword?.(password)
+  const password = passwordFile ? await readPassword(passwordFile) : undefined
+  if (password === undefined) await refusePlain(place, order.origin)
   const keys = plain && password ? await encrypt(plain, password) : plain
+  const confirmPassword = passwordCheck(place, order, password, keys)
+  await confirmPassword()
   await recordIdentity(place, order.origin)
   const sent = new SnapshotFileHasher()
   try {
     // The keys come first, so that no backup is ever seen without them.
     if (keys !== undefined) await writeChecked(place, keysName(name), [keys])
-    // A change of the password that has ended meanwhile has not seen these keys.
-    if (keys && password) await checkPassword?.(password)
-    const stored =
-      encryptsSnapshot && password
-        ? encryptSnapshot(checked(snapshot, new SnapshotFileHasher()), password)
-        : snapshot
-    await place.write(name, checked(stored, sent))
+    const stored = password
+      ? encryptSnapshot(checked(snapshot, new SnapshotFileHasher()), password)
+      : snapshot
+    await place.write(name, checked(stored, sent, confirmPassword))
     if ((await checksumOf(place.read(name))).sum !== sent.sum) throw readBackError(place, name)
+    // A change of the password that has ended meanwhile has not seen this snapshot.
+    await confirmPassword()
   } catch (error) {
     const written = keys === undefined ? [name] : [name, keysName(name)]
     const mayCount = signal.aborted && sent.sum !== undefined
@@ -135,10 +153,56 @@ export async function addBackup(
   return { name, time: order.origin.time, bytes: sent.bytes }
 }
 
-/** Throws before its end if the snapshot is incomplete, so that the file never gets its name. */
+/**
+ * Returns the check that the password opens all that the backup has besides its snapshot. The key
+ * of its chain was written first, and the password may change at any time.
+ */
+function passwordCheck(
+  place: BackupStorage,
+  { origin, checkPassword }: BackupWriteOptions,
+  password: string | undefined,
+  keys: Buffer | undefined,
+): () => Promise<void> {
+  // Each try of a password is slow by design.
+  const opened = keys === undefined ? [] : [keys]
+  return async () => {
+    if (password === undefined) return
+    await checkPassword?.(password)
+    for (const name of [chainKeyName(backupName(origin)), keysName(backupName(origin))]) {
+      const start = await readStart(place, name)
+      if (start === undefined || opened.some((one) => one.indexOf(start) === 0)) continue
+      if (isEncrypted(start) && (await fitsPassword(start, password)) === false) {
+        throw new ArchiveError('noCredentials', 'the password has changed during the backup')
+      }
+      opened.push(start)
+    }
+  }
+}
+
+/** One member that lacks the password must not turn the encryption off for its store. */
+async function refusePlain(place: BackupStorage, store: StoreMoment): Promise<void> {
+  const all = backupsAmong((await ifExists(place.list())) ?? [])
+  const own = all.filter(({ origin }) => owns(store, origin))
+  if (own.length === 0) return
+  for (const { name } of own.toReversed()) {
+    const start = await readStart(place, name)
+    if (start === undefined || !isEncrypted(start)) return
+  }
+  const text = `nothing was saved: the backups in ${place.locate('')} are encrypted`
+  throw new ArchiveError(
+    'noCredentials',
+    `${text}; give their password file, or choose another location`,
+  )
+}
+
+/**
+ * Throws before its end if the snapshot is incomplete or `confirm` rejects, so that the file never
+ * gets its name.
+ */
 async function* checked(
   snapshot: BackupFileChunks,
   sent: SnapshotFileHasher,
+  confirm?: () => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, void> {
   for await (const piece of snapshot) {
     sent.add(piece)
@@ -146,6 +210,7 @@ async function* checked(
   }
   if (sent.sum === undefined)
     throw new BackupError('damaged', 'the transfer of the snapshot was interrupted')
+  await confirm?.()
 }
 
 async function deleteExpired(

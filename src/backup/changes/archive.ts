@@ -6,6 +6,7 @@ import { BackupError } from '../errors.ts'
 import { makeChainFile, openChainFile, type ChainExtension, type ChainTail } from './chain-file.ts'
 import { listChain } from './chain-list.ts'
 import { readChainKey, writeChainStart, type ChainOrigin, type ChainStart } from './chain-start.ts'
+import { writeHead, type BackupHead } from './head.ts'
 import { chainFileText, chainFolderName, hasChain } from './names.ts'
 
 /** All I/O of a member that saves changes. Arguments and results can pass between processes. */
@@ -16,6 +17,7 @@ export interface ChangeArchiveCalls {
   begin(origin: ChainOrigin): Promise<ChainTail>
   /** Adds a file and reads it back. Undefined if the chain's snapshot is gone. */
   append(extension: ChainExtension): Promise<ChainTail | undefined>
+  writeHead(head: BackupHead): Promise<void>
 }
 
 /** The chains in one place. */
@@ -60,6 +62,10 @@ export class ChangeArchive implements ChangeArchiveCalls {
     const file = makeChainFile(extension, this.#keys.get(tail.chainId))
     await writeChecked(this.#place.below(chainFolderName(tail.snapshot)), file.name, file.pieces)
     return file.tail
+  }
+
+  writeHead(head: BackupHead): Promise<void> {
+    return writeHead(this.#place, head)
   }
 
   async #tailOf(snapshot: string, password: string | undefined): Promise<ChainTail | undefined> {

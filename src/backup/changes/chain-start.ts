@@ -86,7 +86,7 @@ export async function readChainKey(
   const name = chainKeyName(snapshot)
   const stored = await readIfPresent(place, name)
   if (stored === undefined) throw withoutChanges(place, snapshot, name, 'is missing')
-  const plain = await tryDecrypt(stored, password)
+  const plain = await tryDecrypt(stored, password, { place, name })
   if (plain?.subarray(0, -KEY_BYTES).equals(CHAIN_KEY_MARK)) return plain.subarray(-KEY_BYTES)
   const causes = 'the password is wrong, or the file is damaged'
   throw new ArchiveError('noCredentials', `cannot decrypt ${place.locate(name)}: ${causes}`)

@@ -6,6 +6,7 @@ export class HistoryHold {
   readonly #clock: Clock
   readonly #onBlocks: () => void
   #pin: RevisionPin | undefined
+  #store: MvccStore | undefined
   #expiry: Timer | undefined
 
   /** `onBlocks` is called when a compaction begins to wait for the hold. */
@@ -20,6 +21,12 @@ export class HistoryHold {
     if (pin !== undefined) pin.onBlocks = this.#onBlocks
     this.release()
     this.#pin = pin
+    this.#store = pin && store
+  }
+
+  /** Undefined if it holds nothing in that store, as after a snapshot from a peer. */
+  revisionIn(store: MvccStore): number | undefined {
+    return store === this.#store ? this.#pin?.revision : undefined
   }
 
   /** Without a limit, a place of backups that is absent would fill the member's disk. */
@@ -31,6 +38,6 @@ export class HistoryHold {
   release(): void {
     this.#expiry?.cancel()
     this.#pin?.release()
-    this.#pin = undefined
+    this.#pin = this.#store = undefined
   }
 }

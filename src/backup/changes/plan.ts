@@ -1,8 +1,9 @@
 // Chooses the snapshot and the chains for a point in time, by the names of the files.
-import { ArchiveError, backupsOf, findFault, ownerKey } from '../archive/index.ts'
+import { ArchiveError, backupsOf, findFault, olderChoice, ownerKey } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupStorage } from '../archive/index.ts'
 import { BackupError } from '../errors.ts'
 import type { ListedChain } from './chain-list.ts'
+import { readHeads, refuseMissingEnd } from './head.ts'
 import { comparePositions, compareToPoint, pointText } from './position.ts'
 import type { BackupPoint } from './position.ts'
 import { chainBeyond, furthestOf, lastBefore, reach, startOf, withMissing } from './reach.ts'
@@ -24,16 +25,23 @@ export interface ReplayPlan {
   readonly doubt?: string | undefined
 }
 
+/** A plan of a restore. */
+export interface RestorePlan extends ReplayPlan {
+  /** The backup that has the point, or else the newest state. */
+  readonly last: ReachableBackup
+}
+
 /**
  * Plans the restore of a point, or of the newest state. `present` are scheduled backups of related
  * stores, the oldest first. Throws `notSaved` for a point that they lack, and names the nearest
- * ones that they have.
+ * ones that they have. Throws `brokenChain` if the files that had it are missing.
  */
 export async function planRestore(
   place: BackupStorage,
   present: readonly BackupCatalogEntry[],
   to: BackupPoint | undefined,
-): Promise<ReplayPlan> {
+): Promise<RestorePlan> {
+  const heads = await readHeads(place, present)
   const backups = await withMissing(place, present)
   const newest = await lastBefore(place, backups, to)
   if (newest === undefined) throw await tooEarly(place, backups)
@@ -42,6 +50,11 @@ export async function planRestore(
   const furthest = await furthestOf(place, newest, own.slice(0, at), to)
   const successor = backups.find(({ time }) => to !== undefined && 'time' in to && time > to.time)
   const next = own[at + 1] ?? successor
+  const isEndAsked = to === undefined || (!next && compareToPoint(furthest.end, to) < 0)
+  // The replay names a missing file that others follow.
+  if (isEndAsked && furthest.chain?.stray === undefined) {
+    refuseMissingEnd(place, heads, backups, furthest)
+  }
   const warnings = to === undefined ? [] : await checkReach(place, furthest, next, to)
   const plan = await fromIntactBase(place, own, furthest)
   const doubt =
@@ -50,7 +63,18 @@ export async function planRestore(
     (await rivalDoubt(place, backups, newest, to))
   const beyond = await chainBeyond(place, furthest, own.slice(0, own.indexOf(furthest.backup)), to)
   const chains = beyond === undefined ? plan.chains : [...plan.chains, beyond]
-  return { ...plan, chains, to, doubt, warnings: [...plan.warnings, ...warnings] }
+  return { ...plan, chains, to, doubt, last: furthest, warnings: [...plan.warnings, ...warnings] }
+}
+
+/** Throws as `planRestore` does if the last snapshots are missing, and reads none of them. */
+export async function checkNewest(
+  place: BackupStorage,
+  present: readonly BackupCatalogEntry[],
+): Promise<void> {
+  const newest = present.at(-1)
+  if (newest === undefined) return
+  const heads = await readHeads(place, present)
+  refuseMissingEnd(place, heads, present, await reach(place, newest))
 }
 
 /** The revision falls if a store's disks are set back, or one without an identity starts empty. */
@@ -185,10 +209,9 @@ async function fromIntactBase(
     if (!fault.isDamaged) throw new ArchiveError('noBackup', fault.text)
     const before = await lastWithChain(place, older)
     if (before === undefined || !continues(before, first)) {
-      const end = before && pointText(before.end)
-      const way = end
-        ? `the last point before it that can be restored is ${end}`
-        : 'name another file'
+      const way = before
+        ? `the last point before it that can be restored is ${pointText(before.end)}`
+        : await olderChoice(place, backups.slice(0, backups.indexOf(first.backup)))
       throw new BackupError('brokenChain', `${fault.text}; ${way}`)
     }
     warnings.push(`${fault.text}; using an older snapshot and the changes since then`)

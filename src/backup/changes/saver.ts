@@ -1,13 +1,15 @@
 import { backoffMs, errorText, nap, showId, unlessAborted } from '../../base/index.ts'
 import { TimeSliceScheduler, type Clock, type DiskStoreReadView } from '../../base/index.ts'
 import { assert, loadRange, type Log } from '../../base/index.ts'
-import type { Member } from '../../member/index.ts'
+import type { RunningMember } from '../../member/index.ts'
 import type { ChainPosition } from '../../proto/index.ts'
 import { readStateMeta, readStateMoment, STATE_META_KEYS } from '../../state/apply/index.ts'
 import { ownerOf } from '../owner.ts'
 import type { ChangeArchiveCalls } from './archive.ts'
 import type { ChainTail } from './chain-file.ts'
 import { HistoryHold } from './history-hold.ts'
+import { askProgress, serveProgress } from './leader-progress.ts'
+import { comparePositions, type NamedPosition } from './position.ts'
 import { readBatch, revisionTimeOf, type UnsavedChanges } from './read-batch.ts'
 
 /** How long a compaction waits for changes that cannot be saved, beyond one interval. */
@@ -15,13 +17,15 @@ const HOLD_MS = 60_000
 const RETRY = { firstMs: 250, maxMs: 5000 }
 /** Checkpoints of leases make no file by themselves, unless there are this many. */
 const CHECKPOINTS_MAX = 10_000
+/** How often a follower asks the leader what is saved, and how often while a compaction waits. */
+const ASK_MS = 1000
+const HURRIED_ASK_MS = 100
+/** While each interval adds a file, the head is written only this often: requests cost money. */
+const HEAD_MS = 10_000
 
 /** What a saver works with. */
 export interface ChangeSaverParts {
-  readonly member: Pick<
-    Member,
-    'identity' | 'journal' | 'linearizable' | 'move' | 'store' | 'storeIdentity' | 'time'
-  >
+  readonly member: RunningMember
   readonly archive: ChangeArchiveCalls
   readonly intervalMs: number
   readonly clock: Clock
@@ -30,10 +34,15 @@ export interface ChangeSaverParts {
   readonly onBroken: () => void
 }
 
-/** Saves a member's changes while it leads, as the chain of the newest snapshot. */
+/**
+ * Saves a member's changes while it leads, as the chain of the newest snapshot. While it follows,
+ * it keeps the history that the leader has not saved, since it may lead next.
+ */
 export class ChangeSaver {
   /** The attempts that have failed since this member started. */
   failures = 0
+  /** When the last of them failed, in Unix milliseconds. */
+  failedAt = 0
   /** Whether the last attempt has failed. */
   isFailing = false
   /** When the last attempt began that succeeded, by the monotonic clock. */
@@ -47,8 +56,12 @@ export class ChangeSaver {
   readonly #hold: HistoryHold
   /** The chain of a snapshot that has just been completed. */
   #next: { readonly tail: ChainTail; readonly hold: HistoryHold } | undefined
-  /** The latest state that is known to be saved, in any chain. */
-  #saved: ChainPosition | undefined
+  /** Of the snapshot that is being written, or else of the last one. */
+  #snapshotHold: HistoryHold | undefined
+  /** The latest state that is known to be saved, in any chain and by any leader. */
+  #saved: NamedPosition | undefined
+  /** The tail that the head names, and when the next busy interval may write another. */
+  #head: { readonly tail: ChainTail; readonly restsUntil: number } | undefined
   #isFinishing = false
   /** Whether a compaction waits for the next save. */
   #isHurried = false
@@ -59,6 +72,8 @@ export class ChangeSaver {
     this.#turns = new TimeSliceScheduler(parts.clock)
     this.#hold = new HistoryHold(parts.clock, () => this.#hurry())
     parts.member.journal.keep()
+    this.#advanceHold()
+    serveProgress(parts.member, () => ({ saved: this.#saved, heldRevision: this.#heldRevision() }))
   }
 
   /** The snapshot whose chain has the latest changes, and which must not expire yet. */
@@ -86,8 +101,8 @@ export class ChangeSaver {
 
   /** Saves changes until the signal aborts, or until it has saved all after `finish`. */
   async lead(signal: AbortSignal): Promise<void> {
-    const { clock, intervalMs, log, member } = this.#parts
-    this.#holdFrom(member.store.keptRevision)
+    const { clock, intervalMs, log } = this.#parts
+    this.#advanceHold()
     this.caughtUpAt = clock.now()
     for (let failures = 0; !signal.aborted;) {
       const isLast = this.#isFinishing
@@ -95,13 +110,16 @@ export class ChangeSaver {
       this.#isHurried = false
       try {
         // A place that hangs must not keep this member from leading again.
+        const before = this.#tail
         await unlessAborted(this.#saveAll(isLast, signal), signal)
+        await unlessAborted(this.#writeHead(this.#tail !== before && !isLast), signal)
         if (failures > 0) log.info('changes are saved again')
         failures = 0
         this.caughtUpAt = began
       } catch (error) {
         if (signal.aborted) break
         this.failures += 1
+        this.failedAt = clock.wallTime()
         if (++failures === 1)
           log.error('cannot save changes; retrying', { error: errorText(error) })
       }
@@ -113,6 +131,26 @@ export class ChangeSaver {
       if (!isDue) await nap(clock, Math.max(pauseMs, 0), signal, (wake) => (this.#wake = wake))
     }
     this.#forget()
+  }
+
+  /** Keeps up with the leader's saving until the signal aborts, or until `finish`. */
+  async follow(signal: AbortSignal): Promise<void> {
+    const { clock, member } = this.#parts
+    while (!signal.aborted && !this.#isFinishing) {
+      const progress = await unlessAborted(askProgress(member, clock), signal).catch(
+        () => undefined,
+      )
+      if (progress !== undefined) this.#saved = progress.saved
+      this.#advanceHold(progress?.heldRevision)
+      const pauseMs = this.#heldRevision() < member.store.compactRevision ? HURRIED_ASK_MS : ASK_MS
+      await nap(clock, pauseMs, signal, (wake) => (this.#wake = wake))
+    }
+  }
+
+  /** Call it once `lead` and `follow` have returned. */
+  close(): void {
+    this.#hold.release()
+    this.#saved = undefined
   }
 
   /** Makes `lead` save what is left, and return. */
@@ -132,7 +170,7 @@ export class ChangeSaver {
     signal: AbortSignal,
   ): Promise<Result> {
     const { archive, clock, intervalMs, member } = this.#parts
-    const hold = new HistoryHold(clock)
+    const hold = (this.#snapshotHold = new HistoryHold(clock))
     // No compaction may pass the state's revision while that is read.
     hold.moveTo(member.store, member.store.keptRevision)
     try {
@@ -187,11 +225,13 @@ export class ChangeSaver {
     // The former leader may have applied more than this member had.
     await member.linearizable()
     signal.throwIfAborted()
+    this.#saved = tail?.position
     if (tail === undefined) return this.#giveUp('there is no snapshot with changes to continue')
     const { revision, revisionTime } = tail.position
     const { store } = member
     if (revision < store.keptRevision) return this.#giveUp('unsaved changes were compacted')
     if (revision > store.revision || revisionTimeOf(store, revision) !== revisionTime) {
+      this.#saved = undefined
       return this.#giveUp("the saved changes are not from this store's history")
     }
     this.#moveTo(tail)
@@ -217,11 +257,28 @@ export class ChangeSaver {
       const attempt = `${showId(member.identity.id)}-${clock.wallTime()}`
       const appended = await archive.append({ tail, to, batch, attempt })
       signal.throwIfAborted()
-      if (appended === undefined) return this.#giveUp(`the snapshot ${tail.snapshot} is gone`)
+      if (appended === undefined) {
+        this.#saved = undefined
+        return this.#giveUp(`the snapshot ${tail.snapshot} is gone`)
+      }
       this.#moveTo(appended)
       // Behind a slow place there is always more, and a new snapshot has made it needless.
       if (!hasMore || to.revision > until || (until === Infinity && this.#next)) return
     }
+  }
+
+  /** The changes are saved without it, so a place that refuses to replace a file is no failure. */
+  async #writeHead(isBusy: boolean): Promise<void> {
+    const { archive, clock, log } = this.#parts
+    const tail = this.#tail
+    if (tail === undefined || (isBusy && clock.now() < (this.#head?.restsUntil ?? 0))) return
+    const isNew = tail !== this.#head?.tail
+    this.#head = { tail, restsUntil: isBusy ? clock.now() + HEAD_MS : 0 }
+    if (!isNew) return
+    const { revision, index, time } = tail.position
+    await archive.writeHead({ snapshot: tail.snapshot, revision, index, time }).catch((error) => {
+      log.debug('cannot record how far the changes reach', { error: errorText(error) })
+    })
   }
 
   #unsavedAfter(from: ChainPosition): UnsavedChanges | undefined {
@@ -236,8 +293,23 @@ export class ChangeSaver {
   #moveTo(tail: ChainTail): void {
     const { position } = tail
     this.#tail = tail
-    if (position.revision >= (this.#saved?.revision ?? 0)) this.#saved = position
+    if (comparePositions(position, this.#saved ?? position) >= 0) this.#saved = position
     this.#holdFrom(position.revision)
+  }
+
+  /** The next leader may continue the chain of a snapshot that is still being written. */
+  #heldRevision(): number {
+    const { store } = this.#parts.member
+    const holds = [this.#hold, this.#next?.hold, this.#snapshotHold]
+    return Math.min(...holds.map((hold) => hold?.revisionIn(store) ?? store.revision))
+  }
+
+  /** While a compaction waits, only progress renews the time limit, and a new leader does not. */
+  #advanceHold(revision = -Infinity): void {
+    const { store } = this.#parts.member
+    const held = this.#hold.revisionIn(store)
+    if (held !== undefined && revision <= held && held < store.compactRevision) return
+    this.#holdFrom(Math.max(revision, held ?? store.keptRevision))
   }
 
   #holdFrom(revision: number): void {
@@ -255,9 +327,11 @@ export class ChangeSaver {
   }
 
   #forget(): void {
-    this.#hold.release()
+    const held = this.#heldRevision()
+    const own = this.#hold.revisionIn(this.#parts.member.store)
+    if (own !== undefined && held < own) this.#holdFrom(held)
     this.#next?.hold.release()
-    this.#tail = this.#next = this.#saved = undefined
+    this.#tail = this.#next = this.#head = undefined
     this.needsSnapshot = this.isFailing = false
   }
 }

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { counted } from '../../base/index.ts'
 import { ifExists, makeFolder, realClock } from '../../os/index.ts'
-import { ArchiveError, candidatesAmong, chooseBackup } from '../archive/index.ts'
+import { ArchiveError, candidatesAmong, chooseManual } from '../archive/index.ts'
 import { decryptSnapshot, findBackups, isEncrypted, isS3Url } from '../archive/index.ts'
 import { originOf, readIfPresent, readPassword, readStart } from '../archive/index.ts'
 import type { BackupEnvironmentVariables, BackupLocationConfig } from '../archive/index.ts'
@@ -16,7 +16,7 @@ import { EtcdDatabaseReader } from '../etcd-backup.ts'
 import { writeSnapshot } from '../write-backup.ts'
 import { readChainKey } from './chain-start.ts'
 import { refuseUnrelated } from './choose-store.ts'
-import { chainedSnapshots } from './names.ts'
+import { refuseNewerManual } from './manual-snapshots.ts'
 import { backupsInOrder, lastBefore } from './reach.ts'
 import { listChain } from './chain-list.ts'
 import { planRestore, type ReplayPlan } from './plan.ts'
@@ -80,16 +80,15 @@ export async function stageSnapshot(
       ({ name }, point) => `name ${place.locate(name)}${toFlag(point)}`,
     )
   }
-  const hasChains = found.name === undefined && chainedSnapshots(await place.list()).length > 0
-  if (to === undefined && !hasChains) {
-    const { name, warnings } =
-      found.name === undefined ? await chooseBackup(found, all) : { name: found.name, warnings: [] }
-    for (const warning of [...warnings, ...(await leftOut(place, name))]) tell(warning)
+  if (to === undefined && all.every(({ origin }) => origin === undefined)) {
+    const name = found.name ?? (await chooseManual(found, all))
+    for (const warning of await leftOut(place, name)) tell(warning)
     return { file: await plainCopy(source, place, name, stage), place, name, replayed: undefined }
   }
   const backups = scheduledAmong(found, all, to, tell)
   const plan = await planRestore(place, backups, to)
   if (plan.doubt !== undefined) throw new ArchiveError('noBackup', plan.doubt)
+  if (to === undefined) await refuseNewerManual(place, all, plan.last, !isS3Url(location.url))
   const end = plan.chains.at(-1)?.end
   const soon = Math.max(realClock.wallTime(), end?.time ?? 0) + CLOCK_SKEW_MS
   if (to && 'time' in to && to.time > soon) {
@@ -200,7 +199,7 @@ function scheduledAmong(
     // A time is clear even where the revisions have begun again.
     const { backups, warnings } = candidatesAmong(all, url, to !== undefined && 'time' in to)
     if (to === undefined) for (const warning of warnings) tell(warning)
-    return backups.filter(({ origin }) => origin !== undefined)
+    return backups
   }
   const named = all.filter((one) => one.name === name && one.origin !== undefined)
   if (named.length > 0) return named

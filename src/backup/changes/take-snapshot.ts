@@ -1,8 +1,9 @@
 import { errorText, type TermStart } from '../../base/index.ts'
 import { ifExists } from '../../os/index.ts'
-import { takeBackup, type BackupStorage } from '../archive/index.ts'
+import { backupName, takeBackup, type BackupStorage } from '../archive/index.ts'
 import type { BackupFileChunks, BackupLocationScanResult } from '../archive/index.ts'
 import { pruneChains } from './chain-list.ts'
+import { writeHead } from './head.ts'
 import { markLostHistory } from './lost-history.ts'
 
 /**
@@ -28,6 +29,10 @@ export async function takeSnapshot(
     if (!signal.aborted) await prune(origin.time, 'empty')
     throw error
   })
+  const { revision, time } = origin
+  await writeHead(place, { snapshot: backupName(origin), revision, index: 0, time }).catch(
+    (error: unknown) => faults.add(`cannot record how far the backups reach: ${errorText(error)}`),
+  )
   await prune(origin.time, 'all')
   return { ...taken, warnings: [...taken.warnings, ...faults] }
 }

@@ -6,7 +6,7 @@ import {
   type DiskStoreReadView,
   type Log,
 } from '../../base/index.ts'
-import type { Member } from '../../member/index.ts'
+import type { Member, RunningMember } from '../../member/index.ts'
 import { backupName } from '../archive/index.ts'
 import type { BackupLocationScanResult, StoreMoment } from '../archive/index.ts'
 import { ChangeSaver, type ChangeArchiveCalls } from '../changes/index.ts'
@@ -31,7 +31,7 @@ export interface LeaderBackupParts extends Pick<
   BackupSchedulerOperations,
   'keysChangedAt' | 'remember'
 > {
-  readonly member: Member
+  readonly member: RunningMember
   readonly schedule: BackupSchedule
   readonly last: LastBackup
   /** Undefined unless the changes between snapshots are saved too. */
@@ -58,8 +58,8 @@ export class LeaderBackups {
   readonly saver: ChangeSaver | undefined
   readonly #parts: LeaderBackupParts
   readonly #unsubscribe: () => void
-  /** `since` is by the store's clock. */
-  #leading: { readonly stop: AbortController; readonly since: number } | undefined
+  /** What this member does now. Undefined before it has begun. */
+  #role: { readonly isLeading: boolean; readonly stop: AbortController } | undefined
   #saving: Promise<void> = Promise.resolve()
 
   constructor(parts: LeaderBackupParts) {
@@ -78,16 +78,16 @@ export class LeaderBackups {
     this.#setLeading(leads(member))
   }
 
-  /** The age of the oldest change that a loss of all disks would lose now. 0 on a follower. */
+  /**
+   * The age of the oldest change that a loss of all disks would lose now. It errs upwards while
+   * this member does not know what is saved. 0 while another member leads.
+   */
   unsavedMs(): number {
     const { saver, scheduler } = this
-    if (this.#leading === undefined) return 0
-    const { since } = this.#leading
-    // A new leader needs a moment to find out what its predecessor has saved.
-    const isAsking = saver !== undefined && !saver.isFailing && !saver.needsSnapshot
-    const guess = isAsking ? since : scheduler.last.time || since
-    const oldest = saver?.unsavedSince() ?? guess
-    const ageMs = this.#parts.member.time() - oldest
+    const { member } = this.#parts
+    if (member.leader() !== 0n && !leads(member)) return 0
+    const oldest = saver?.unsavedSince() ?? (scheduler.last.time || oldestTimeOf(member))
+    const ageMs = member.time() - oldest
     if (ageMs >= 0 || oldest === Infinity || saver === undefined) return Math.max(ageMs, 0)
     // A wrong clock has dated the change in the future.
     return this.#parts.clock.now() - saver.caughtUpAt
@@ -98,20 +98,23 @@ export class LeaderBackups {
     const patience = new AbortController()
     this.saver?.finish()
     const waited = sleep(this.#parts.clock, FINISH_MS, patience.signal).catch(() => undefined)
-    await Promise.race([this.#saving, waited])
+    if (this.#role?.isLeading) await Promise.race([this.#saving, waited])
     patience.abort()
     this.#unsubscribe()
-    this.#setLeading(false)
+    this.#role?.stop.abort()
     await Promise.all([this.scheduler.close(), this.#saving])
+    this.saver?.close()
   }
 
   #setLeading(isLeading: boolean): void {
-    if (isLeading === (this.#leading !== undefined)) return
-    this.#leading?.stop.abort()
-    const since = this.#parts.member.time()
-    this.#leading = isLeading ? { stop: new AbortController(), since } : undefined
-    const signal = this.#leading?.stop.signal
-    if (signal !== undefined) this.#saving = this.#saving.then(() => this.saver?.lead(signal))
+    if (isLeading === this.#role?.isLeading) return
+    this.#role?.stop.abort()
+    this.#role = { isLeading, stop: new AbortController() }
+    const { signal } = this.#role.stop
+    const { saver } = this
+    this.#saving = this.#saving.then(() =>
+      isLeading ? saver?.lead(signal) : saver?.follow(signal),
+    )
     this.scheduler.setLeading(isLeading)
   }
 
@@ -171,6 +174,13 @@ export class LeaderBackups {
     await member.linearizable()
     if (last !== undefined && leads(member)) yield last
   }
+}
+
+/** Without a backup all would be lost, back to the first moment that the store still knows of. */
+function oldestTimeOf(member: Member): number {
+  const ofTerms = member.termHistory.terms.map(([, , time]) => time)
+  const times = [...ofTerms, member.store.stamps.firstFrom(0)?.time ?? 0]
+  return Math.min(member.time(), ...times.filter((time) => time > 0))
 }
 
 /** The name of a backup has no finer time. */

@@ -8,7 +8,7 @@ import {
 } from '../../backup/archive/index.ts'
 import { readPassword, type BackupEnvironmentVariables } from '../../backup/archive/index.ts'
 import { parseSchedule, type BackupSchedule } from '../../backup/schedule/index.ts'
-import { errorText } from '../../base/index.ts'
+import { errorText, placeMistake, UsageError } from '../../base/index.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
 import { BACKUP_SETTINGS, type BackupSettings } from '../settings/backups.ts'
 import { changed } from '../settings/setting.ts'
@@ -23,7 +23,6 @@ export interface CheckedBackupSettings {
   readonly keep: number
   /** How often the changes are saved; 0 for never. */
   readonly changesMs: number
-  readonly encryptsSnapshots: boolean
   readonly keepsKeys: boolean
   readonly keepsVolumes: boolean
   /** What the proofs of one day may read. */
@@ -38,7 +37,8 @@ export function locationOf(
   settings: Pick<BackupSettings, 'backupS3Endpoint' | 'backupS3Region'>,
 ): BackupLocationConfig {
   const location = { url, s3Endpoint: settings.backupS3Endpoint, s3Region: settings.backupS3Region }
-  // Refuses another scheme, which would pass as a path once it is resolved.
+  const mistake = placeMistake(url)
+  if (mistake !== undefined) throw new UsageError(`a backup location must be ${mistake}`)
   openPlace(location, {})
   return isS3Url(url) ? location : { ...location, url: resolve(url) }
 }
@@ -57,9 +57,14 @@ export async function planBackups(
   if (keepsVolumes && !hasApi) throw new Error('--backup-volumes needs the Kubernetes API')
   if (keepsVolumes && !passwordFile)
     throw new Error('--backup-volumes needs --backup-password-file')
-  const { backupChanges: changesMs, backupEncrypt: encryptsSnapshots } = settings
-  if (encryptsSnapshots && !passwordFile) {
+  const { backupChanges: changesMs, backupEncrypt } = settings
+  if (backupEncrypt && !passwordFile) {
     throw new Error('--backup-encrypt needs --backup-password-file')
+  }
+  if (!backupEncrypt && passwordFile && 'backup-encrypt' in settings.given) {
+    throw new Error(
+      '--backup-password-file encrypts the snapshots too; drop --backup-encrypt=false',
+    )
   }
   if (changesMs !== 0 && !(changesMs >= CHANGES_MIN_MS && changesMs <= CHANGES_MAX_MS)) {
     throw new Error('--backup-changes: want an interval from 100ms to 1h, or 0')
@@ -67,12 +72,9 @@ export async function planBackups(
   const schedule = await checking('backup-schedule', async () => {
     return parseSchedule(settings.backupSchedule, realClock.wallTime())
   })
-  const location = await checking('backup-to', async () => {
-    if (url.startsWith('-')) throw new Error('want a folder, or s3://BUCKET/PREFIX')
-    return locationOf(url, settings)
-  })
+  const location = await checking('backup-to', async () => locationOf(url, settings))
   const budgetBytes = settings.backupVerifyBudget
-  const contents = { changesMs, encryptsSnapshots, keepsKeys, keepsVolumes }
+  const contents = { changesMs, keepsKeys, keepsVolumes }
   return { ...contents, location, schedule, keep, budgetBytes, passwordFile }
 }
 

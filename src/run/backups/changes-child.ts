@@ -24,6 +24,7 @@ export function runChangesChild(): Promise<never> {
     },
     findTail: (now) => opened().findTail(now),
     begin: (origin) => opened().begin(origin),
+    writeHead: (head) => opened().writeHead(head),
     append: (extension) => opened().append(extension),
   }
   const die = (): void => void process.kill(process.pid, 'SIGKILL')

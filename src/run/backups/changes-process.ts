@@ -45,6 +45,10 @@ export class ChangesProcess implements ChangeArchiveCalls {
     return this.#ask((child) => child.call('append', extension), bytes)
   }
 
+  readonly writeHead: ChangeArchiveCalls['writeHead'] = (head) => {
+    return this.#ask((child) => child.call('writeHead', head))
+  }
+
   /** Ends the child. An exit would wait for a thread that hangs in the file system. */
   kill(): void {
     this.#child?.process.kill('SIGKILL')

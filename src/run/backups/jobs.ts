@@ -52,7 +52,7 @@ export interface BackupContentsSummary {
   readonly like?: string | undefined
 }
 
-/** A scheduled backup of the store. It has a password file only if it encrypts something. */
+/** A scheduled backup of the store. */
 export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'checkPassword'> {
   readonly terms: readonly TermStart[]
   readonly location: BackupLocationConfig

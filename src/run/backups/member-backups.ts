@@ -13,7 +13,7 @@ import {
   UsageError,
   type Log,
 } from '../../base/index.ts'
-import type { Member } from '../../member/index.ts'
+import type { RunningMember } from '../../member/index.ts'
 import { realClock, replaceFile } from '../../os/index.ts'
 import type { BackupPlace } from '../../proto/index.ts'
 import type { BackupMetrics } from '../../server/http/index.ts'
@@ -59,7 +59,7 @@ export interface PreparedBackupSchedule {
   /** See `MemberDeps.findOlderBackups`. A place that cannot be read must not prevent a start. */
   findOlder(clusterId: bigint, log: Log): Promise<string | undefined>
   /** Takes backups whenever the member leads. */
-  start(member: Member, folders: MemberBackupPaths, log: Log): Promise<RunningBackupSchedule>
+  start(member: RunningMember, folders: MemberBackupPaths, log: Log): Promise<RunningBackupSchedule>
 }
 
 /** Rejects as {@link planBackups} does. */
@@ -93,7 +93,7 @@ export async function planMemberBackups(
 }
 
 async function startBackups(
-  member: Member,
+  member: RunningMember,
   plan: CheckedBackupSettings,
   { folder, keysDir, apiUrl }: MemberBackupPaths,
   log: Log,
@@ -166,16 +166,8 @@ async function startBackups(
       return runJob('survey', { location, now, verified }, signal)
     },
     take: async (order, snapshot, signal) => {
-      const { keepsKeys, keepsVolumes, encryptsSnapshots: encryptsSnapshot } = plan
-      const usesPassword = keepsKeys || keepsVolumes || encryptsSnapshot || changesMs > 0
-      const input = {
-        ...order,
-        keep,
-        location,
-        encryptsSnapshot,
-        keysDir: keepsKeys ? keysDir : undefined,
-        passwordFile: usesPassword ? passwordFile : undefined,
-      }
+      const keys = plan.keepsKeys ? keysDir : undefined
+      const input = { ...order, keep, location, passwordFile, keysDir: keys }
       const taken = await runJob('take', input, signal, snapshot)
       if (taken.newest) startVolumes(taken.newest.name, order.origin, signal)
       startProofs(order.origin, signal)
@@ -195,7 +187,8 @@ async function startBackups(
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
       failures: scheduler.failures + volumes.failures + (saver?.failures ?? 0),
-      lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
+      lastFailureSeconds:
+        Math.max(scheduler.failedAt, volumes.failedAt, saver?.failedAt ?? 0) / 1000,
       lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
       damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
       intervalSeconds: schedule.longestGapMs / 1000,

@@ -3,10 +3,16 @@ import { rm } from 'node:fs/promises'
 import {
   decryptKeys,
   findBackups,
+  keysName,
   readKeysBeside,
   splitLocation,
 } from '../../backup/archive/index.ts'
-import { hasKeyFile, unpackKeys, type BackupLocationConfig } from '../../backup/archive/index.ts'
+import {
+  hasKeyFile,
+  unpackKeys,
+  type BackupLocationConfig,
+  type BackupStorage,
+} from '../../backup/archive/index.ts'
 import { snapshotBefore, stageSnapshot, type BackupPoint } from '../../backup/changes/index.ts'
 import { errorText, UsageError } from '../../base/index.ts'
 import type { BackupSettings } from '../settings/backups.ts'
@@ -84,7 +90,7 @@ export async function openBackup(order: OpenBackupOptions): Promise<StagedBackup
   const source = { location: from, env: process.env, passwordFile, tell, signal }
   const { place, name, file, highestRevision = 0 } = await stageSnapshot(source, order.to, stage)
   const archive = order.readsKeys && (await readKeysBeside(place, name))
-  const keys = archive && (await keysOf(name, archive, passwordFile))
+  const keys = archive && (await keysOf(place, name, archive, passwordFile))
   tell(`restoring ${place.locate(name)}`)
   const contents = await runJob('inspect', { file }, signal)
   const hasEncryptionFile = keys ? await hasKeyFile(keys, ENCRYPTION_FILE) : false
@@ -123,9 +129,14 @@ export async function openBackup(order: OpenBackupOptions): Promise<StagedBackup
   }
 }
 
-async function keysOf(name: string, archive: Buffer, passwordFile: string): Promise<Buffer> {
+async function keysOf(
+  place: BackupStorage,
+  name: string,
+  archive: Buffer,
+  passwordFile: string,
+): Promise<Buffer> {
   try {
-    return await decryptKeys(archive, passwordFile)
+    return await decryptKeys(archive, passwordFile, { place, name: keysName(name) })
   } catch (cause) {
     if (passwordFile === '') throw cause
     const advice = `this concerns the backup ${name}; to restore another backup, pass the path of its file`

@@ -109,8 +109,7 @@ export function memberSetup(
   const { ip, apiAddress, given } = record
   const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
   if (record.isVoteOnly) return readServerSetup(joinGiven(DEFAULTS, given, ...own), env)
-  const hasPlace = 'backup-to' in given || Boolean(env['ETCD_BACKUP_TO'])
-  const backups = hasPlace || given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
+  const backups = backupDefaults(given, env)
   // The API server of such a member listens on all addresses, so it must be told its own.
   const advertised = listensEverywhere(record) ? { 'advertise-object-address': [ip] } : {}
   const names = apiAddress === undefined ? {} : { 'tls-san': [`${apiAddress},${ip}`] }
@@ -126,6 +125,24 @@ export function memberSetup(
     ...own,
   )
   return readServerSetup(all, env)
+}
+
+/** A place of the operator's own keeps the keys too, unless they would lie unencrypted in S3. */
+function backupDefaults(given: GivenSettingTexts, env: NodeJS.ProcessEnv): GivenSettingTexts {
+  const place = given['backup-to']?.at(-1) ?? (env['ETCD_BACKUP_TO'] || undefined)
+  if (place === undefined) return given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
+  const hasPassword = given['backup-password-file']?.at(-1) ?? env['ETCD_BACKUP_PASSWORD_FILE']
+  const isSafe = Boolean(hasPassword) || !place.startsWith('s3://')
+  return place !== '' && isSafe && !env['ETCD_BACKUP_KEYS'] ? { 'backup-keys': ['true'] } : {}
+}
+
+/** Throws if a new place would end the saving of the cluster's keys unasked. */
+export function assertKeysDecided({ backupTo, given }: BackupSettings): void {
+  if (backupTo === '' || 'backup-keys' in given) return
+  throw new UsageError(
+    "backups in S3 need backup-password-file, which encrypts the cluster's private keys there; " +
+      'or set backup-keys to true to save them unencrypted, or to false to leave them out',
+  )
 }
 
 /** The member's backup settings for a process that does not run in its directory. */

@@ -1,4 +1,5 @@
 import type { BackupPoint } from '../../backup/changes/index.ts'
+import { placeMistake } from '../../base/index.ts'
 import { absolutePath, bool, count, duration, file, named, want } from './kinds.ts'
 import { declare, grouped, type ParsedSettings } from './setting.ts'
 
@@ -11,7 +12,8 @@ export const S3_HELP = {
 const place = declare({
   form: '<place>',
   parse: (given) => given,
-  absolute: (given) => (given.includes('://') ? given : absolutePath(given)),
+  // A mistake stays as it is, so that `locationOf` still knows it for one.
+  absolute: (given) => (given.includes('://') || placeMistake(given) ? given : absolutePath(given)),
 })
 
 const size = declare({
@@ -43,11 +45,8 @@ export const BACKUP_SETTINGS = grouped('Backups:', {
     'how many bytes a day Keelson may read to test its backups by restoring them; ' +
       '0 turns these tests off',
   ),
-  'backup-password-file': file(
-    '',
-    'file with the password that encrypts saved keys, volumes and changes',
-  ),
-  'backup-encrypt': bool('false', 'encrypt the snapshots with that password too'),
+  'backup-password-file': file('', 'file with the password that encrypts all of a backup'),
+  'backup-encrypt': bool('false', 'refuse to start without that password'),
   'backup-s3-endpoint': named('<url>')('', S3_HELP.endpoint),
   'backup-s3-region': named('<name>')('', S3_HELP.region),
 })

@@ -69,7 +69,7 @@ export function backupMetricDefinitions(
     {
       name: 'keelson_backup_unsaved_seconds',
       type: 'gauge',
-      help: 'Seconds of changes that a loss of all disks would lose now; 0 except on the leader.',
+      help: 'Seconds of changes that a loss of all disks would lose now; 0 on a follower.',
       read: () => read().unsavedSeconds,
     },
   ]

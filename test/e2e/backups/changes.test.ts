@@ -96,6 +96,22 @@ void test('a missing, damaged or foreign file is named, and never skipped', asyn
   }
 })
 
+void test('a restore refuses a place without its last file, or with a newer snapshot', async (t) => {
+  const { place, store, save, ctl } = await startSaving(t)
+  const first = await save('a')
+  await save('b')
+  await ctl('snapshot', 'save', join(place, 'manual.db'))
+  await store.member(0).end('SIGTERM')
+  t.match(await restoreAlone(t, place), { code: 0 }, 'the manual snapshot has nothing newer')
+  rmSync(present(filesIn(place, CHANGES).at(-1)))
+  const missing = new RegExp(`the last files of the backups are missing: .* add --to ${first}\\b`)
+  t.match(await restoreAlone(t, place), { code: 1, err: missing })
+  t.match(await keelson(t, ['backup', 'verify', place]), { code: 1, out: missing })
+  rmSync(present(filesIn(place, /^head-/)[0]))
+  t.match(await restoreAlone(t, place), { code: 1, err: /manual.db may be newer/ })
+  t.equal(await keysOf(await (await restoreAlone(t, place, `--to=${first}`)).serve()), 'a')
+})
+
 void test('an older snapshot stands in for a lost one, and chains expire with theirs', async (t) => {
   const { place, store, save } = await startSaving(t, '--backup-schedule=1s', '--backup-keep=3')
   const [first] = filesIn(place, /\.db$/)
@@ -116,6 +132,8 @@ void test('an older snapshot stands in for a lost one, and chains expire with th
   const restored = await restoreAlone(t, place)
   t.match(restored.err, /is missing or empty; using an older snapshot and the changes since then/)
   t.equal((await keysOf(await restored.serve())).split(',').length, count)
+  const verified = await keelson(t, ['backup', 'verify', place])
+  t.match(verified, { code: 1, out: /^damaged, store, .* is missing or empty/ })
 })
 
 void test('writes go on while the place is absent, and the backup catches up', async (t) => {
@@ -143,7 +161,7 @@ void test('a password encrypts the changes and the snapshots, and can be changed
   const [old, fresh] = [join(dir, 'old'), join(dir, 'fresh')]
   writeFileSync(old, 'correct horse\n')
   writeFileSync(fresh, 'battery staple\n')
-  const flags = [`--backup-password-file=${old}`, '--backup-encrypt', '--backup-schedule=3s']
+  const flags = [`--backup-password-file=${old}`, '--backup-schedule=3s']
   const { place, store, save } = await startSaving(t, ...flags)
   await save('first', 'a secret value')
   await until('a second snapshot has it', () => filesIn(place, /\.db$/).length > 1)

@@ -19,7 +19,9 @@ void test('status reports scheduled trial restores, and damage that backup verif
   }
   await says(/ok +proofs +A backup of the store passed a trial restore/)
 
-  const [name = ''] = readdirSync(place).toSorted()
+  const [name = ''] = readdirSync(place)
+    .filter((one) => one.endsWith('.db'))
+    .toSorted()
   const bytes = readFileSync(join(place, name))
   bytes.writeUInt8(bytes.readUInt8(5000) ^ 1, 5000)
   writeFileSync(join(place, name), bytes)

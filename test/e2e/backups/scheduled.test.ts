@@ -118,7 +118,7 @@ test('a failing backup location is logged once per cause, and backups resume lat
   await until('it resumes', () => saved(leader).length > failed)
   await Promise.all(cluster.processes.members.map((member) => member.end('SIGTERM')))
   t.same(
-    readdirSync(folder).filter((name) => !name.endsWith('.db')),
+    readdirSync(folder).filter((name) => !/^head-.*\.json$|\.db$/.test(name)),
     [],
     'no partial file stays',
   )

@@ -123,7 +123,11 @@ void test(
         await t.rejects(first.keelson('init', '--install', '--backup-schedule=never'), /schedule/)
         await t.rejects(first.keelson('init', '--install', '--addons=no-such'), /addons/)
         // Nothing listens at this port of the machine's own loopback.
-        const toS3 = ['--backup-to=s3://bucket', '--backup-s3-endpoint=http://127.0.0.1:9']
+        const toS3 = [
+          '--backup-to=s3://bucket',
+          '--backup-s3-endpoint=http://127.0.0.1:9',
+          '--backup-keys',
+        ]
         const keys = ['AWS_ACCESS_KEY_ID=id', 'AWS_SECRET_ACCESS_KEY=secret']
         const line = [process.execPath, MAIN, 'init', '--install', ...toS3].join(' ')
         await t.rejects(

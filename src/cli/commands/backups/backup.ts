@@ -86,7 +86,7 @@ export function backupCommand(): Command {
     .option('--to <place>', PLACE, directory)
     .option(
       '--password-file <file>',
-      "encrypt the private keys and the volumes with the password in this file's first line",
+      "encrypt the backup with the password in this file's first line",
     )
     .option('--keys', "include the cluster's private keys, even if no password encrypts them")
     .option('--no-keys', 'do not save the private keys')

@@ -1,5 +1,6 @@
 // Tries a password on what a place of backups already holds.
 import {
+  backupName,
   chainKeyName,
   isEncrypted,
   listBackups,
@@ -8,8 +9,8 @@ import {
 } from '../../../backup/archive/index.ts'
 import {
   fitsPassword,
-  type BackupOwner,
   type BackupStorage,
+  type StoreMoment,
 } from '../../../backup/archive/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, WrongPassword } from '../../../kube/addons/local-volumes/backups/restic.ts'
@@ -39,12 +40,12 @@ export async function checkPassword(
  */
 export function passwordGuard(
   repository: ResticRepositoryAccess,
-  owner: BackupOwner,
+  taken: StoreMoment,
   signal: AbortSignal,
 ): (password: string) => Promise<void> {
   let accepted: string | undefined
   return async (password) => {
-    const encrypted = await readEncrypted(repository, owner, signal)
+    const encrypted = await readEncrypted(repository, taken, signal)
     const state = JSON.stringify([password, encrypted])
     if (state === accepted) return
     const verdict = await verdictOn(encrypted, { ...repository, password }, signal)
@@ -95,10 +96,10 @@ function tryRepository(
 
 async function readEncrypted(
   repository: ResticRepositoryAccess,
-  owner: BackupOwner | undefined,
+  taken: StoreMoment | undefined,
   signal: AbortSignal,
 ): Promise<EncryptedBackupFiles> {
-  const archives = await sampleArchives(placeOf(repository, signal), owner)
+  const archives = await sampleArchives(placeOf(repository, signal), taken)
   return { archives, keyIds: (await listIds(folderIn(repository, 'keys', signal))).toSorted() }
 }
 
@@ -110,12 +111,15 @@ async function readEncrypted(
  */
 async function sampleArchives(
   place: BackupStorage,
-  owner: BackupOwner | undefined,
+  taken: StoreMoment | undefined,
 ): Promise<readonly Buffer[]> {
   const files = (await ifExists(place.list())) ?? []
   const all = (await ifExists(listBackups(place))) ?? []
-  const wanted = owner ?? all.at(-1)?.owner
-  const own = all.filter(({ origin }) => (wanted ? owns(wanted, origin) : origin === undefined))
+  const wanted = taken ?? all.at(-1)?.owner
+  const own = all
+    .filter(({ origin }) => (wanted ? owns(wanted, origin) : origin === undefined))
+    // The backup that is being taken must not vouch for its own password.
+    .filter(({ name }) => name !== (taken && backupName(taken)))
   const chainKeys = own.map(({ name }) => chainKeyName(name))
   const kinds = [
     own.flatMap(({ keys }) => keys ?? []),

@@ -1,4 +1,4 @@
-// One password opens a whole backup: its archive of keys, and the repository with its volumes.
+// One password opens a whole backup: its snapshot, its changes, its keys and its volumes.
 // These rules keep that true when a backup is taken, and while the password is changed. Pure.
 
 /** What one password opens at a place of backups. */
@@ -49,13 +49,15 @@ export interface PasswordChangeState {
 /** One atomic write at the place. */
 export type PasswordChangeStep =
   | { readonly type: 'addKey'; readonly owner: ResticKeyOwner }
+  /** Leaves a copy under the new password beside a small file, which readers try too. */
+  | { readonly type: 'copyArchive'; readonly name: string }
   | { readonly type: 'encryptArchive'; readonly name: string }
   | { readonly type: 'removeKey'; readonly owner: ResticKeyOwner; readonly id: string }
 
 /**
  * The steps that remain of a change, which is complete when there are none. After each step, one
- * of the two passwords opens each backup: the repository accepts both for as long as the archives
- * differ. Undefined if neither password is that of the place.
+ * of the two passwords opens each backup: the repository and the small files accept both for as
+ * long as the snapshots differ. Undefined if neither password is that of the place.
  */
 export function planPasswordChange({
   repository,
@@ -73,8 +75,15 @@ export function planPasswordChange({
     if (keys.new === undefined) additions.push({ type: 'addKey', owner })
     if (keys.old !== undefined) removals.push({ type: 'removeKey', owner, id: keys.old })
   }
-  const rewrites = archives
-    .filter(({ opensWith }) => opensWith === 'old')
-    .map(({ name }): PasswordChangeStep => ({ type: 'encryptArchive', name }))
-  return [...additions, ...rewrites, ...removals]
+  const names = archives.filter(({ opensWith }) => opensWith === 'old').map(({ name }) => name)
+  const small = names.filter((name) => !isSnapshot(name))
+  const copies = small.map((name) => ({ type: 'copyArchive', name }) as const)
+  const rewrites = [...names.filter(isSnapshot), ...small].map((name) => {
+    return { type: 'encryptArchive', name } as const
+  })
+  return [...additions, ...copies, ...rewrites, ...removals]
+}
+
+export function isSnapshot(name: string): boolean {
+  return name.endsWith('.db')
 }

@@ -8,9 +8,14 @@ import {
   readPassword,
 } from '../../../backup/archive/index.ts'
 import { readAll, s3Address, type BackupLocationConfig } from '../../../backup/archive/index.ts'
-import { parseRecord } from '../../../base/index.ts'
+import { isTextPassword, parseRecord, passwordText } from '../../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
-import { idOf, restic, WrongPassword } from '../../../kube/addons/local-volumes/backups/restic.ts'
+import {
+  idOf,
+  NEEDS_TEXT,
+  restic,
+  WrongPassword,
+} from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { checkPassword, wrongPasswordText } from './password-check.ts'
 import { folderIn, REPOSITORY_FOLDER } from './repository-files.ts'
 
@@ -76,6 +81,7 @@ export async function prepareRepository(
         { cause: error },
       )
     }
+    if (!isTextPassword(repository.password)) throw new Error(NEEDS_TEXT, { cause: error })
     // The password file may have changed since the keys of this backup were saved.
     const verdict = await checkPassword(repository, signal).catch(() => undefined)
     if (verdict === 'wrong') throw new Error(wrongPasswordText(repository), { cause: error })
@@ -124,7 +130,13 @@ export function withDerivedPassword(
   id: string,
 ): ResticRepositoryAccess {
   const salt = `keelson volumes ${id}`
-  const password = pbkdf2Sync(repository.password, salt, ITERATIONS, 32, 'sha256').toString('hex')
+  const password = pbkdf2Sync(
+    passwordText(repository.password),
+    salt,
+    ITERATIONS,
+    32,
+    'sha256',
+  ).toString('hex')
   return { ...repository, password, keyId: undefined }
 }
 

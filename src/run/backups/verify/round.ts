@@ -4,6 +4,7 @@ import type { BackupLocationConfig, BackupStorage } from '../../../backup/archiv
 import { familiesAmong, openPlace, originOf, owns } from '../../../backup/archive/index.ts'
 import {
   backupsInOrder,
+  checkNewest,
   hasChain,
   planRestore,
   type ReplayPlan,
@@ -302,15 +303,21 @@ class BackupVerifyRound {
     const source = { location, env: process.env, passwordFile, tell: () => {}, signal }
     const prove = async (): Promise<TestRestoreOutcome | undefined> => {
       const plan = await planOfChanges(place, scheduled)
-      const bytes = (plan?.chains ?? []).reduce((sum, chain) => sum + chain.bytes, backup.bytes)
+      // The changes after an older snapshot may reach further than the newest one.
+      const base = plan?.warnings.length === 0 ? plan.base : backup
+      about.backup = base.name
+      const bytes = (plan?.chains ?? []).reduce((sum, chain) => sum + chain.bytes, base.bytes)
       if (!this.#spend(about, bytes)) return undefined
       const shown = await inScratch(this.#order, STORE_ROOM_FACTOR * bytes, (dir) => {
         if (plan !== undefined) return proveChanges(source, place, plan, { dir, hashAt })
         const url = place.locate(backup.name)
         return proveSnapshot({ ...source, location: { ...location, url } }, dir)
       })
-      await proveKeys(place, backup, passwordFile)
-      const lack = backup.keys === undefined ? "; the Kubernetes API's keys are not saved" : ''
+      if (plan?.warnings.length) {
+        return { outcome: 'damaged', message: [...plan.warnings, shown].join('; ') }
+      }
+      await proveKeys(place, base, passwordFile)
+      const lack = base.keys === undefined ? "; the Kubernetes API's keys are not saved" : ''
       return { outcome: 'proven', message: shown + lack }
     }
     const result = await prove().catch((error: unknown): TestRestoreOutcome => {
@@ -505,7 +512,10 @@ async function planOfChanges(
   scheduled: readonly BackupCatalogEntry[],
 ): Promise<ReplayPlan | undefined> {
   const files = await place.list()
-  if (!scheduled.some(({ name }) => hasChain(files, name))) return undefined
+  if (!scheduled.some(({ name }) => hasChain(files, name))) {
+    await checkNewest(place, scheduled)
+    return undefined
+  }
   const plan = await planRestore(place, scheduled, undefined)
   return plan.chains.length > 0 ? plan : undefined
 }

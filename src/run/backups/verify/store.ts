@@ -136,9 +136,13 @@ export async function proveKeys(
 ): Promise<void> {
   if (keys === undefined) return
   const stored = await readAll(place.read(keys))
-  const archive = await decryptKeys(stored, passwordFile).catch((cause: unknown) => {
-    throw passwordFile ? cause : new Error(`${keys} is encrypted; pass --password-file`, { cause })
-  })
+  const archive = await decryptKeys(stored, passwordFile, { place, name: keys }).catch(
+    (cause: unknown) => {
+      throw passwordFile
+        ? cause
+        : new Error(`${keys} is encrypted; pass --password-file`, { cause })
+    },
+  )
   const text = archive.toString('latin1')
   const parsed = [...text.matchAll(PEM)].filter(([pem, label = '']) => {
     return !/[^ -~\r\n]/.test(pem) && unlessThrown(() => parsePem(pem, label)) !== undefined

@@ -1,4 +1,4 @@
-import { errorText, parseRecord } from '../../../../base/index.ts'
+import { errorText, parseRecord, passwordText } from '../../../../base/index.ts'
 import {
   findProgram,
   ProgramError,
@@ -45,6 +45,9 @@ export interface ResticVolumeSnapshot {
   readonly damage?: string | undefined
 }
 
+/** Why a password of other bytes cannot be that of a repository. */
+export const NEEDS_TEXT = 'saved volumes need a password that is text; save its file as UTF-8'
+
 /** No key of a repository fits the password. */
 export class WrongPassword extends Error {}
 
@@ -62,7 +65,7 @@ export function restic(
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => PASSED_ON.test(name))),
     RESTIC_REPOSITORY: via,
-    RESTIC_PASSWORD: password,
+    RESTIC_PASSWORD: passwordText(password),
     RESTIC_KEY_HINT: keyId,
     ...(s3 && {
       AWS_DEFAULT_REGION: s3.region,
@@ -71,6 +74,8 @@ export function restic(
       AWS_SESSION_TOKEN: s3.sessionToken,
     }),
   }
+  // Node's error for such a variable would quote it.
+  if (env.RESTIC_PASSWORD.includes('\0')) return Promise.reject(new Error(NEEDS_TEXT))
   const cache = cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']
   const command = [...launcher, findProgram('restic') ?? 'restic', ...cache, '--quiet', ...args]
   const run = (signal?: AbortSignal): Promise<string> =>

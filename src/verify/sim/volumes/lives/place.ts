@@ -111,7 +111,9 @@ export class SimBackupLocation {
     for (const step of planPasswordChange({ repository, archives })?.slice(0, stepsMax) ?? []) {
       if (step.type === 'addKey') this.#keys[step.owner].add(next)
       else if (step.type === 'removeKey') this.#keys[step.owner].delete(Number(step.id))
-      else for (const file of this.files) if (file.name === step.name) file.password = next
+      else if (step.type === 'encryptArchive') {
+        for (const file of this.files) if (file.name === step.name) file.password = next
+      }
       this.#checkPasswords()
     }
   }
