@@ -166,7 +166,8 @@ export const COMMAND: Breakages = {
     await t.rejects(read('keelsonObservations=true'), /cannot create resource "pods\/exec"/)
     await t.rejects(read('keelsonRevision=1'), /too old/, 'an earlier namespace of this name')
     const viewed = await why(scene, ['svc/web'], file)
-    t.match([viewed.code, viewed.lines.at(-1)], [0, /permission for pods\/exec/])
+    // The role `view` does not show whether a ready pod's node has just died.
+    t.match([viewed.code, viewed.lines.at(-1)], [1, /^Could not read: .*leases in kube-node-lease/])
   },
 
   async 'why only reads, and requests only the metadata of a Secret'({ box, t, cluster }) {
