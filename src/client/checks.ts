@@ -41,12 +41,3 @@ export function checkedDuration(milliseconds: number, name: string, least = 0): 
   if (typeof milliseconds === 'number' && milliseconds >= least) return milliseconds
   throw new RangeError(`${name} must be a number of milliseconds, and at least ${least}`)
 }
-
-/**
- * Throws TypeError for an option that other clients have, and whose loss would go unnoticed. Other
- * unknown options are ignored, because programs pass on objects that have more.
- */
-export function refuseOption(options: object, name: string, advice: string): void {
-  if (!(options as Record<string, unknown>)[name]) return
-  throw new TypeError(`there is no option ${name}: ${advice}`)
-}

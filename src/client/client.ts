@@ -19,6 +19,7 @@ import type { PastTime } from './past/point.ts'
 import { callPlanRewind, type KeyRewind, type RewindOptions } from './past/rewind.ts'
 import { callSnapshot, type SnapshotPiece } from './cluster/snapshot.ts'
 import { callWire, streamWire, type WireCallOptions } from './calls/wire-call.ts'
+import { checkedOptions } from './options.ts'
 
 /**
  * A client of an etcd v3 cluster. Calls fail over to other endpoints and are retried where that is
@@ -46,26 +47,26 @@ export class Client extends KeyNamespace implements Disposable, AsyncDisposable 
   }
 
   /** Discards the history before `revision`. With `physical`, waits until the space is freed. */
-  compact(
+  async compact(
     revision: number,
     options: RequestOptions & { readonly physical?: boolean | undefined } = {},
   ): Promise<void> {
-    return callCompact(this.#caller, revision, options)
+    return callCompact(this.#caller, revision, checkedOptions('compact', options))
   }
 
   /** Yields the changes of keys with their times and users, the oldest first, and ends. */
   history(keys: Keys, options: HistoryOptions = {}): AsyncGenerator<HistoryEntry, void, void> {
-    return callHistory(this.#caller, keys, options)
+    return callHistory(this.#caller, keys, checkedOptions('history', options))
   }
 
   /** Reads a key or a span of keys as they were at a time or a revision. */
-  getAt(keys: Keys, when: PastTime, options: GetAtOptions = {}): Promise<GetAtResult> {
-    return callGetAt(this.#caller, keys, when, options)
+  async getAt(keys: Keys, when: PastTime, options: GetAtOptions = {}): Promise<GetAtResult> {
+    return callGetAt(this.#caller, keys, when, checkedOptions('getAt', options))
   }
 
   /** Plans how to put keys back as they were. Nothing changes before the plan's `apply`. */
-  planRewind(keys: Keys, to: PastTime, options: RewindOptions = {}): Promise<KeyRewind> {
-    return callPlanRewind(this.#caller, this.lease, keys, to, options)
+  async planRewind(keys: Keys, to: PastTime, options: RewindOptions = {}): Promise<KeyRewind> {
+    return callPlanRewind(this.#caller, this.lease, keys, to, checkedOptions('planRewind', options))
   }
 
   /** Makes any unary etcd call with raw messages, for RPCs that have no method here. */
@@ -87,10 +88,10 @@ export class Client extends KeyNamespace implements Disposable, AsyncDisposable 
   }
 
   /** Lists the members. The read is linearizable unless `serializable` is set. */
-  members(
+  async members(
     options: RequestOptions & { readonly serializable?: boolean | undefined } = {},
   ): Promise<readonly MemberInfo[]> {
-    return callMembers(this.#caller, options)
+    return callMembers(this.#caller, checkedOptions('members', options))
   }
 
   /** Asks the member at `endpoint` for its status, once. It need not be one of the endpoints. */

@@ -5,12 +5,13 @@ import { realClock, realRandom } from '../os/real/index.ts'
 import { Http2Channel } from '../rpc/http2/client/index.ts'
 import type { RpcClientTls } from '../rpc/calls/index.ts'
 import { RetryingCaller } from './calls/caller.ts'
-import { checkedText, refuseOption } from './checks.ts'
+import { checkedText } from './checks.ts'
 import { Client } from './client.ts'
 import { Credentials, type Login } from './calls/credentials.ts'
 import { EndpointSelector, type OpenChannel } from './calls/endpoints.ts'
 import { ATTEMPT_TIMEOUT_MS, TIMEOUT_MS } from './limits.ts'
 import { toText, type Bytes } from './keys.ts'
+import { checkedOptions } from './options.ts'
 
 /** TLS settings. Certificates and keys are PEM contents, not file names. */
 export interface TlsOptions {
@@ -27,7 +28,10 @@ export interface TlsOptions {
 export interface ClientOptions {
   /** Members, as `host:port`, `http://host:port`, `https://host:port` or `unix:path`. */
   readonly endpoints: readonly string[]
-  /** Applies to `https:` and `unixs:` endpoints. With it, a bare `host:port` means https. */
+  /**
+   * Applies to `https:` and `unixs:` endpoints. A bare `host:port` is https, and `http:` is
+   * refused.
+   */
   readonly tls?: TlsOptions | undefined
   /** For a cluster with authentication enabled. */
   readonly login?: Login | undefined
@@ -74,14 +78,18 @@ export function connect(options: ClientOptions): Client {
 
 function checkOptions(options: ClientOptions): void {
   const { endpoints, tls, openChannel, login } = options
-  refuseOption(options, 'auth', 'pass login: { user, password }')
-  refuseOption(options, 'credentials', 'pass tls: { ca, cert, key }')
   if (login !== undefined && !('token' in login)) {
     checkedText(login.user, 'login.user')
     checkedText(login.password, 'login.password')
   }
   if (!Array.isArray(endpoints)) {
     throw new TypeError("endpoints must be an array, such as ['127.0.0.1:2379']")
+  }
+  checkedOptions('connect', options)
+  if (tls !== undefined) checkedOptions('tls', tls)
+  const plain = tls && endpoints.find((url) => /^\s*http:/i.test(url))
+  if (plain !== undefined) {
+    throw new TypeError(`tls has no effect on ${plain}: write https://, or leave tls out`)
   }
   if (tls !== undefined && openChannel !== undefined) {
     throw new TypeError('tls and openChannel exclude each other: set up TLS in openChannel')

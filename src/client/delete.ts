@@ -1,6 +1,5 @@
 import { method, type DeleteRangeRequest, type Init } from '../proto/index.ts'
 import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
-import { refuseOption } from './checks.ts'
 import { KeyValue } from './key-value.ts'
 import { toSpan, type Keys } from './keys.ts'
 
@@ -22,7 +21,6 @@ export interface DeleteResult {
 
 /** Builds the protobuf request. */
 export function deleteRequest(keys: Keys, options: DeleteOptions): Init<DeleteRangeRequest> {
-  refuseOption(options, 'prefix', "pass prefix('a/') as the key")
   const { key, rangeEnd } = toSpan(keys)
   return { key, rangeEnd, prevKv: options.previous }
 }

@@ -12,6 +12,7 @@ import { RevisionBatcher } from './revision-batches.ts'
 import { Txn } from './txn.ts'
 import { RawWatchReader } from './watch-reader.ts'
 import { Watch, type WatchOptions } from './watch.ts'
+import { checkedOptions } from './options.ts'
 
 /** Options for reading one key. */
 export type GetOptions = RequestOptions & Pick<RangeOptions, 'revision' | 'serializable'>
@@ -50,26 +51,30 @@ export class KeyCalls {
 
   /** Reads one key. Resolves with undefined if it does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
-    const { kvs } = await callRange(this.#caller, toBytes(key), options)
+    const { kvs } = await callRange(this.#caller, toBytes(key), checkedOptions('get', options))
     return kvs[0]
   }
 
   /** Reads all keys that begin with `start`. */
   async getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
-    return callRange(this.#caller, prefix(start), options)
+    return callRange(this.#caller, prefix(start), checkedOptions('range', options))
   }
 
   /** Reads a key or a span of keys. */
-  range(keys: Keys, options: RangeCallOptions = {}): Promise<RangeResult> {
-    return callRange(this.#caller, keys, options)
+  async range(keys: Keys, options: RangeCallOptions = {}): Promise<RangeResult> {
+    return callRange(this.#caller, keys, checkedOptions('range', options))
   }
 
-  put(key: Bytes, value: Bytes, options: PutOptions & RequestOptions = {}): Promise<PutResult> {
-    return callPut(this.#caller, key, value, options)
+  async put(
+    key: Bytes,
+    value: Bytes,
+    options: PutOptions & RequestOptions = {},
+  ): Promise<PutResult> {
+    return callPut(this.#caller, key, value, checkedOptions('put', options))
   }
 
-  delete(keys: Keys, options: DeleteOptions & RequestOptions = {}): Promise<DeleteResult> {
-    return callDelete(this.#caller, keys, options)
+  async delete(keys: Keys, options: DeleteOptions & RequestOptions = {}): Promise<DeleteResult> {
+    return callDelete(this.#caller, keys, checkedOptions('delete', options))
   }
 
   /** Starts building a transaction. Its `commit` sends it. */
@@ -79,11 +84,21 @@ export class KeyCalls {
 
   /** Starts watching keys. */
   watch(keys: Keys, options: WatchOptions = {}): Watch {
-    return new Watch(this.#caller, keys, options, new RevisionBatcher(options.startRevision ?? 0))
+    return new Watch(
+      this.#caller,
+      keys,
+      checkedOptions('watch', options),
+      new RevisionBatcher(options.startRevision ?? 0),
+    )
   }
 
   /** Like `watch`, but yields etcd's raw responses, without repeated events. */
   watchResponses(keys: Keys, options: WatchOptions = {}): Watch<WatchResponse> {
-    return new Watch(this.#caller, keys, options, new RawWatchReader(options.startRevision ?? 0))
+    return new Watch(
+      this.#caller,
+      keys,
+      checkedOptions('watch', options),
+      new RawWatchReader(options.startRevision ?? 0),
+    )
   }
 }

@@ -3,12 +3,13 @@ import { RpcError } from '../rpc/calls/index.ts'
 import type { Random } from '../base/index.ts'
 import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
 import { StoreBond } from './calls/store-bond.ts'
-import { checkedId } from './checks.ts'
+import { wrongType, checkedId } from './checks.ts'
 import { withDisposal } from './disposal.ts'
 import { ClientError, ignoreStoreReplaced } from './error.ts'
 import { KeepAlive, type KeepAliveOptions, type LeaseRenewOptions } from './keep-alive.ts'
 import { toText } from './keys.ts'
 import { withTextForm } from './text-form.ts'
+import { checkedOptions } from './options.ts'
 
 const grantMethod = method('etcdserverpb.Lease', 'LeaseGrant')
 const revokeMethod = method('etcdserverpb.Lease', 'LeaseRevoke')
@@ -54,7 +55,8 @@ export class LeaseClient {
     ttl: number,
     options: RequestOptions & { readonly id?: bigint | undefined } = {},
   ): Promise<GrantedLease & AsyncDisposable> {
-    const { id, ...rest } = options
+    const { id, ...rest } = checkedOptions('grant', options)
+    if (!Number.isInteger(ttl)) throw wrongType('ttl', 'a whole number of seconds', ttl)
     const ID = checkedId(id ?? BigInt.asUintN(63, this.#random.next64() | 1n), 'lease')
     const kind = id === undefined ? 'repeatable' : 'write'
     const bound = this.#bound()

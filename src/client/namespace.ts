@@ -12,6 +12,7 @@ import { runLocked, type HeldLock, type LockOptions } from './locks/lock.ts'
 import { values, type ValueFormat } from './values/formats.ts'
 import { transact, type Transaction } from './values/transaction.ts'
 import { TypedKeys } from './values/typed-keys.ts'
+import { checkedOptions } from './options.ts'
 
 /** All that a program does with keys: with those of the whole store, or those under a prefix. */
 export class KeyNamespace extends KeyCalls {
@@ -40,11 +41,11 @@ export class KeyNamespace extends KeyCalls {
    * `work` runs again, so it must have no other effect. After `timeoutMs` of conflicts, the call
    * rejects with a ConflictError.
    */
-  transact<Result>(
+  async transact<Result>(
     work: (transaction: Transaction) => Result | Promise<Result>,
     options: RequestOptions = {},
   ): Promise<Result> {
-    return transact(this.#deps, work, options)
+    return transact(this.#deps, work, checkedOptions('request', options))
   }
 
   /**
@@ -52,12 +53,14 @@ export class KeyNamespace extends KeyCalls {
    * call is exclusive, also within one process. Rejects with LockError `lost` if the lock was lost
    * before `work` ended.
    */
-  lock<Result>(
+  async lock<Result>(
     name: string,
     work: (lock: HeldLock) => Result | Promise<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    return this.#deps.caller.lifetime.track(runLocked(this.#deps, name, work, options))
+    return this.#deps.caller.lifetime.track(
+      runLocked(this.#deps, name, work, checkedOptions('lock', options)),
+    )
   }
 
   /**
@@ -65,18 +68,20 @@ export class KeyNamespace extends KeyCalls {
    * leadership, it campaigns again. Resolves when `lead` returns while it still leads, when
    * `options.signal` aborts, or when the client is closed.
    */
-  elect(
+  async elect(
     name: string,
     value: Bytes,
     lead: (leadership: Leadership) => unknown,
     options: ElectOptions = {},
   ): Promise<void> {
-    return this.#deps.caller.lifetime.track(runElected(this.#deps, name, value, lead, options))
+    return this.#deps.caller.lifetime.track(
+      runElected(this.#deps, name, value, lead, checkedOptions('elect', options)),
+    )
   }
 
   /** The key and value of the election's leader or the lock's holder, if there is one. */
   async leader(name: string, options: RequestOptions = {}): Promise<KeyValue | undefined> {
-    return (await holderOf(this, name, options)).kv
+    return (await holderOf(this, name, checkedOptions('request', options))).kv
   }
 
   /**
@@ -87,7 +92,7 @@ export class KeyNamespace extends KeyCalls {
     name: string,
     options: Pick<RequestOptions, 'signal'> = {},
   ): AsyncGenerator<KeyValue | undefined, void, void> {
-    return observeLeader(this.#deps, name, options.signal)
+    return observeLeader(this.#deps, name, checkedOptions('observe', options).signal)
   }
 
   /** Loads the keys under `prefix`, as text by default, and keeps them current until `close`. */
@@ -97,18 +102,23 @@ export class KeyNamespace extends KeyCalls {
     format: ValueFormat<Value>,
     options?: LiveCopyOptions,
   ): Promise<LiveCopy<Value>>
-  live<Value>(
+  async live<Value>(
     prefix: string,
     format?: ValueFormat<Value>,
     options: LiveCopyOptions = {},
   ): Promise<LiveCopy<Value> | LiveCopy<string>> {
+    checkedOptions('live', options)
     if (format === undefined) return LiveCopy.open(this.#deps, prefix, values.text, options)
     return LiveCopy.open(this.#deps, prefix, format, options)
   }
 
   /** Lists `address` as an endpoint of `service`, until `close` or the end of the process. */
-  register(service: string, address: string, options: RegisterOptions = {}): Promise<Registration> {
-    return Registration.open(this.#deps, service, address, options)
+  async register(
+    service: string,
+    address: string,
+    options: RegisterOptions = {},
+  ): Promise<Registration> {
+    return Registration.open(this.#deps, service, address, checkedOptions('register', options))
   }
 
   /** Loads the endpoints of `service`, and keeps them current until `close`. */
@@ -116,6 +126,11 @@ export class KeyNamespace extends KeyCalls {
     service: string,
     options: LiveCopyOptions = {},
   ): Promise<LiveCopy<ServiceEndpoint>> {
-    return LiveCopy.open(this.#deps, servicePrefix(service), endpointFormat, options)
+    return LiveCopy.open(
+      this.#deps,
+      servicePrefix(service),
+      endpointFormat,
+      checkedOptions('live', options),
+    )
   }
 }

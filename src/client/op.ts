@@ -4,6 +4,7 @@ import { KeyValue, previousOf } from './key-value.ts'
 import type { Bytes, Keys } from './keys.ts'
 import { putRequest, type PutOptions, type PutResult } from './put.ts'
 import { rangeRequest, rangeResult, type RangeOptions, type RangeResult } from './range.ts'
+import { checkedOptions } from './options.ts'
 
 /** One operation of a transaction, made by {@link op}. */
 export interface Op {
@@ -28,15 +29,15 @@ export type OpResult =
 /** Operations for a transaction. */
 export const op = {
   get: (keys: Keys, options: RangeOptions = {}): Op => ({
-    wire: { requestRange: rangeRequest(keys, options) },
+    wire: { requestRange: rangeRequest(keys, checkedOptions('op.get', options)) },
     reads: true,
   }),
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): Op => ({
-    wire: { requestPut: putRequest(key, value, options) },
+    wire: { requestPut: putRequest(key, value, checkedOptions('op.put', options)) },
     reads: false,
   }),
   delete: (keys: Keys, options: DeleteOptions = {}): Op => ({
-    wire: { requestDeleteRange: deleteRequest(keys, options) },
+    wire: { requestDeleteRange: deleteRequest(keys, checkedOptions('op.delete', options)) },
     reads: false,
   }),
   /** A nested transaction. As in etcd, its conditions are evaluated before any write. */

@@ -1,6 +1,6 @@
 import { method, type Init, type PutRequest } from '../proto/index.ts'
 import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
-import { checkedId, refuseOption } from './checks.ts'
+import { checkedId } from './checks.ts'
 import { previousOf, type KeyValue } from './key-value.ts'
 import { toBytes, type Bytes } from './keys.ts'
 
@@ -28,7 +28,6 @@ export interface PutResult {
 /** Builds the protobuf request. */
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<PutRequest> {
   const { previous, ...rest } = options
-  refuseOption(options, 'ttl', 'attach the key to a lease from client.lease.grant(ttl)')
   const lease = rest.lease === undefined ? undefined : checkedId(rest.lease, 'lease')
   const bytes = toBytes(rest.ignoreValue ? (value ?? '') : value, 'value')
   return { key: toBytes(key), value: bytes, prevKv: previous, ...rest, lease }

@@ -7,7 +7,6 @@ import {
   type RangeResponse,
 } from '../proto/index.ts'
 import type { RetryingCaller, ClientCallRetrySpec, RequestOptions } from './calls/caller.ts'
-import { refuseOption } from './checks.ts'
 import { KeyValue } from './key-value.ts'
 import { toSpan, type Keys } from './keys.ts'
 
@@ -64,7 +63,6 @@ export interface RangeResult {
 
 /** Builds the protobuf request. */
 export function rangeRequest(keys: Keys, options: RangeOptions): Init<RangeRequest> {
-  refuseOption(options, 'prefix', "call getPrefix, or pass prefix('a/') to range")
   const { order, sortBy, ...rest } = options
   const { key, rangeEnd } = toSpan(keys)
   return {

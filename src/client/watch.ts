@@ -12,7 +12,6 @@ import type { RetryingCaller } from './calls/caller.ts'
 import { isOvertaken } from './calls/credentials.ts'
 import type { ClientEndpoint } from './calls/endpoints.ts'
 import { StoreBond } from './calls/store-bond.ts'
-import { refuseOption } from './checks.ts'
 import { ClientError, CompactedError } from './error.ts'
 import { toSpan, type Keys } from './keys.ts'
 import type { WatchMessage } from './revision-batches.ts'
@@ -238,7 +237,6 @@ export class Watch<Message = WatchMessage>
 }
 
 function createRequest(keys: Keys, options: WatchOptions): Init<WatchCreateRequest> {
-  refuseOption(options, 'prefix', "pass prefix('a/') as the key")
   const filters = [
     ...(options.withoutPuts === true ? [FilterType.NOPUT] : []),
     ...(options.withoutDeletes === true ? [FilterType.NODELETE] : []),

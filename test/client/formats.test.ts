@@ -100,3 +100,29 @@ void test("a type guard's answer does not become the value", async (t) => {
   t.throws(() => read(values.json(isFlag), 'false'), /returned true/)
   t.throws(() => values.json('schema' as never), TypeError)
 })
+
+void test('JSON is read and written exactly, or not at all', async (t) => {
+  const json = values.json()
+  t.throws(() => read(json, '{"id":7312345678901234567}'), {
+    code: 'invalidValue',
+    message: /2\^53/,
+  })
+  const exact = { id: '7312345678901234567', large: 1e20, share: 0.1234567890123456, none: null }
+  t.strictSame(read(json, encodeValue(json, 'k', { ...exact, absent: undefined })), exact)
+  t.equal(read(json, encodeValue(json, 'k', new Date(0))), '1970-01-01T00:00:00.000Z')
+  const lossy = [
+    new Map([[1, 2]]),
+    new Set([1]),
+    NaN,
+    Infinity,
+    new Date(NaN),
+    [undefined],
+    bytes('a'),
+  ]
+  for (const value of lossy) {
+    t.throws(() => encodeValue(json, 'k', { value }), {
+      code: 'invalidValue',
+      message: /cannot hold/,
+    })
+  }
+})

@@ -107,7 +107,8 @@ export class RetryingCaller {
   async run<T>(plan: ClientCallRetrySpec, attempt: ClientCallAttempt<T>): Promise<T> {
     const end = this.clock.now() + (plan.timeoutMs ?? this.defaults.timeoutMs)
     // No comparison with NaN holds, so such a call would be retried forever.
-    if (Number.isNaN(end)) throw new TypeError('timeoutMs must be a number')
+    if (typeof end !== 'number' || Number.isNaN(end))
+      throw new TypeError('timeoutMs must be a number')
     const call = new ClientCallRetryState(plan)
     for (;;) {
       const { endpoint, waitMs } = this.endpoints.choose()

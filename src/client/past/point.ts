@@ -1,4 +1,4 @@
-import { parseWhen, unlessThrown, type PastTimeSelector } from '../../base/index.ts'
+import { errorText, parseWhen, type PastTimeSelector } from '../../base/index.ts'
 import { wrongType } from '../checks.ts'
 
 /**
@@ -18,12 +18,11 @@ export function selectorOf(when: PastTime): PastTimeSelector {
   if (!(when instanceof Date) && typeof when !== 'string' && typeof when !== 'number') {
     throw wrongType('a time', 'a string, a revision or a Date', when)
   }
-  const selector = unlessThrown(() =>
-    parseWhen(when instanceof Date ? when.toISOString() : String(when)),
-  )
-  if (selector !== undefined) return selector
-  const forms = 'a duration such as 10m, an RFC 3339 time or a revision'
-  throw new TypeError(`a time must be ${forms}, not "${String(when)}"`)
+  try {
+    return parseWhen(when instanceof Date ? when.toISOString() : String(when), 'a time')
+  } catch (cause) {
+    throw new TypeError(errorText(cause), { cause })
+  }
 }
 
 /** A point for people. Its time is exact, so that it names the same revision when it is typed. */

@@ -23,6 +23,7 @@ export class ValueError extends KeelsonError<'invalidValue'> {
 
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i
 const INTEGER = /^[+-]?\d+$/
+const LONG_INTEGER = /\d{16}/
 
 const text: ValueFormat<string> = {
   decode: (bytes) => {
@@ -68,7 +69,7 @@ function json<Value = unknown>(validator?: Validator<Value>): ValueFormat<Value>
       return validator === undefined ? (parsed as Value) : validate(validator, parsed)
     },
     encode: (value) => {
-      const encoded: string | undefined = JSON.stringify(value)
+      const encoded: string | undefined = JSON.stringify(value, refuseLoss)
       if (encoded === undefined) throw wrongType('it', 'a value that JSON can hold', value)
       return encoded
     },
@@ -111,9 +112,29 @@ export function checkFormat<Value>(format: ValueFormat<Value>): void {
 
 function parseJson(source: string): unknown {
   try {
-    return JSON.parse(source)
-  } catch {
+    // A reviver makes the parser several times slower.
+    return JSON.parse(source, LONG_INTEGER.test(source) ? refuseRounding : undefined)
+  } catch (error) {
     // The parser's message quotes the value, which may be a secret.
-    throw new SyntaxError('it is not JSON')
+    throw error instanceof SyntaxError ? new SyntaxError('it is not JSON') : error
   }
+}
+
+function refuseRounding(_name: string, value: unknown, { source = '' } = {}): unknown {
+  const isRounded = INTEGER.test(source) && !Number.isSafeInteger(value) && String(value) !== source
+  if (!isRounded) return value
+  throw new RangeError('it has an integer beyond 2^53, which a number cannot hold exactly')
+}
+
+/** JSON would store a Map as `{}`, and NaN, an invalid Date or a gap in a list as `null`. */
+function refuseLoss(this: Record<string, unknown>, name: string, value: unknown): unknown {
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const isLost =
+    (type === 'Number' && !Number.isFinite(value)) ||
+    (type === 'Null' && this[name] instanceof Date) ||
+    (type === 'Undefined' && Array.isArray(this)) ||
+    (typeof value === 'object' && !['Null', 'Object', 'Array'].includes(type))
+  if (!isLost) return value
+  const what = type === 'Number' ? String(value) : type === 'Null' ? 'invalid Date' : type
+  throw new TypeError(`JSON cannot hold its ${what}`)
 }

@@ -7,6 +7,7 @@ import type { PutOptions } from '../put.ts'
 import { checkFormat, decodeValue, encodeValue, values, type ValueFormat } from './formats.ts'
 import { checkRewrite } from './rewrite-check.ts'
 import { transact } from './transaction.ts'
+import { checkedOptions } from '../options.ts'
 
 /**
  * The keys under a prefix whose values have one format. A name is a key without the prefix. A value
@@ -73,7 +74,7 @@ export class TypedKeys<Value> {
         transaction.put(key, this.#encode(key, after), { ignoreLease: stored !== undefined })
         return after
       },
-      options,
+      checkedOptions('request', options),
     )
   }
 

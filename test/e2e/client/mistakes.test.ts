@@ -22,6 +22,22 @@ void test('an option that would be lost is refused', async (t) => {
   await t.rejects(client.get('a', { timeoutMs: Number.NaN }), /timeoutMs/)
   t.throws(() => connect({ endpoints, auth: { username: 'a' } } as never), /pass login/)
   t.throws(() => connect({ endpoints, login: { username: 'a' } } as never), /login\.user/)
+  const mistakes: [() => unknown, RegExp][] = [
+    [() => client.put('a', '1', { leaseId: 1n } as never), /no option leaseId: write lease/],
+    [() => client.put('a', '1', 1n as never), /options must be an object/],
+    [() => client.put('a', '1', 'EX' as never), /options must be an object/],
+    [() => client.lease.grant(undefined as never), /ttl must be/],
+    [() => client.getPrefix('a', { order: 'desc' } as never), /one of none, ascend, descend/],
+    [() => client.watch('a', { revision: 2 } as never), /no option revision: .*startRevision/],
+    [() => client.lock('l', () => {}, { timeoutMs: 1 } as never), /no option timeoutMs: .*waitMs/],
+    [() => connect({ endpoints, timeoutMs: '5' } as never), /timeoutMs must be of the type number/],
+    [() => connect({ endpoints, tls: { caFile: 'ca.crt' } } as never), /no option caFile/],
+    [() => connect({ endpoints, tls: {} }), /tls has no effect on http:/],
+  ]
+  for (const [make, message] of mistakes) {
+    await t.rejects(Promise.try(make), { name: 'TypeError', message })
+  }
+  t.equal((await client.range('a')).revision, 1, 'nothing was written')
 
   const id = 10 as never
   await t.rejects(client.put('a', '1', { lease: id }), /lease not found/)
