@@ -1,6 +1,5 @@
 import { parseDuration } from '../duration.ts'
-import { UsageError } from '../error.ts'
-import { parseTime } from './timestamp.ts'
+import { unlessThrown, UsageError } from '../error.ts'
 
 /** A point in the past, as a user names it. A `time` is in Unix milliseconds. */
 export type PastTimeSelector =
@@ -12,17 +11,30 @@ export type PastTimeSelector =
  * Reads a duration such as `10m`, an RFC 3339 time, or a revision. Throws `UsageError`, whose text
  * calls the input `name`.
  */
-export function parseWhen(text: string, name = '--to'): PastTimeSelector {
+export function parseWhen(given: string, name = '--to'): PastTimeSelector {
+  const text = given.trim()
   if (/^[1-9]\d{0,14}$/.test(text)) return { type: 'revision', revision: Number(text) }
   const inHours = text.replace(/^[\d.]+d/, (days) => `${Number(days.slice(0, -1)) * 24}h`)
   const milliseconds = parseDuration(inHours) ?? 0
   if (milliseconds > 0) return { type: 'ago', milliseconds }
-  const instant = parseTime(text)
-  // JavaScript would read February 30 as a day in March.
-  const day = text.slice(0, 10)
-  const exists = instant && new Date(`${day}T00:00:00Z`).toISOString().startsWith(day)
-  if (exists) return { type: 'time', time: instant.seconds * 1000 + instant.nanos / 1e6 }
+  // `date` and psql put a space before the zone, and may name it.
+  const stamp = text.replace(/ ?(UTC|GMT)$/i, 'Z').replace(/ (?=[+-][\d:]+$)/, '')
+  const instant = unlessThrown(() => Temporal.Instant.from(stamp))
+  if (instant !== undefined) {
+    return { type: 'time', time: Number(instant.epochNanoseconds / 1000n) / 1000 }
+  }
   const forms = 'a duration (10m, 1d), a time (2026-01-02T15:04:05Z) or a revision'
-  const zone = parseTime(`${text}Z`) ? '; add its zone, such as Z or +01:00' : ''
-  throw new UsageError(`${name} must be ${forms}, not "${text}"${zone}`)
+  throw new UsageError(`${name} must be ${forms}, not "${text}"${mistakeIn(stamp)}`)
+}
+
+function mistakeIn(stamp: string): string {
+  if (/^\d\d?:\d\d/.test(stamp)) return '; add its date and its zone'
+  const [, day] = /^(\d{4}-\d\d-\d\d)/.exec(stamp) ?? []
+  if (day === undefined) return ''
+  if (!unlessThrown(() => Temporal.PlainDate.from(day))) return '; there is no such month or day'
+  if (stamp === day) return '; add its time of day and its zone'
+  // An abbreviation such as CST names several zones.
+  const local = stamp.replace(/ ?[a-z]{2,5}$/i, '')
+  const isLocal = unlessThrown(() => Temporal.Instant.from(`${local}Z`))
+  return isLocal ? '; add its zone, such as Z or +01:00' : '; there is no such time of day'
 }

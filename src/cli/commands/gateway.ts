@@ -58,14 +58,17 @@ function readStart(text: string): string {
 }
 
 function readPlaces(text: string): readonly GatewayTcpAddress[] {
-  return text.split(',').map(readPlace)
+  return text
+    .split(',')
+    .map((part) => part.trim())
+    .map(readPlace)
 }
 
 /** Parses `host:port` or an http(s) URL. */
 function readPlace(text: string): GatewayTcpAddress {
   const url = /^https?:/i.test(text) ? text : `http://${text}`
   try {
-    const endpoint = parseEndpoint(url.trim())
+    const endpoint = parseEndpoint(url)
     if (endpoint.type === 'tcp') return endpoint
   } catch {
     // Reported below.

@@ -124,7 +124,7 @@ function add(text: string, earlier: readonly string[] = []): readonly string[] {
 }
 
 function addHazards(text: string, earlier: readonly string[] = []): readonly string[] {
-  const given = text.split(',')
+  const given = text.split(',').map((part) => part.trim())
   if (given.every((one) => HAZARDS.some((hazard) => hazard === one))) return [...earlier, ...given]
   throw new InvalidArgumentError(`want some of ${HAZARDS.join(',')}`)
 }

@@ -22,7 +22,7 @@ const NO_TOKENS: JwtTokenProvider = {
 
 /** The first error in `--auth-token`, or undefined if there is none. */
 export function refuseAuthFlags(flags: ServerSettings): string | undefined {
-  const [type = '', ...options] = flags.authToken.split(',')
+  const [type = '', ...options] = flags.authToken.split(',').map((part) => part.trim())
   if (!['simple', 'jwt', ''].includes(type)) return '--auth-token must be simple or jwt,OPTIONS'
   const pairs = options.map((option) => option.split('='))
   const names = pairs.map(([name]) => name)
@@ -52,7 +52,7 @@ export async function authOptions(
 }
 
 async function signedTokens(text: string, log: Log): Promise<JwtTokenProvider | undefined> {
-  const [type, ...pairs] = text.split(',')
+  const [type, ...pairs] = text.split(',').map((part) => part.trim())
   if (type === '') return NO_TOKENS
   if (type !== 'jwt') return undefined
   const options = new Map(pairs.map((pair) => pair.split('=') as [string, string]))

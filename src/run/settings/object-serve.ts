@@ -49,11 +49,14 @@ function readUrls(given: string): readonly string[] {
 }
 
 function readOverrides(given: string): ReadonlyMap<string, readonly string[]> {
-  const entries = given.split(',').map((one): [string, readonly string[]] => {
-    const [resource = '', urls = ''] = one.split('#')
-    const isResource = /^[a-z0-9.-]*\/[a-z]+$/.test(resource)
-    if (!isResource) want('group/resource#URL;URL, as in /events#http://a:2379')
-    return [resource, readUrls(urls)]
-  })
+  const entries = given
+    .split(',')
+    .map((part) => part.trim())
+    .map((one): [string, readonly string[]] => {
+      const [resource = '', urls = ''] = one.split('#')
+      const isResource = /^[a-z0-9.-]*\/[a-z]+$/.test(resource)
+      if (!isResource) want('group/resource#URL;URL, as in /events#http://a:2379')
+      return [resource, readUrls(urls)]
+    })
   return new Map(entries)
 }

@@ -90,7 +90,7 @@ export function readFlag(name: string, flag: CtlFlagSpec, given: string, before:
     case 'duration':
       return parseDuration(given) ?? refuse(name, flag, given, `time: invalid duration "${given}"`)
     case 'list': {
-      const values = given === '' ? [] : given.split(',')
+      const values = given === '' ? [] : given.split(',').map((part) => part.trim())
       return before === flag.fallback ? values : [...(before as readonly string[]), ...values]
     }
     case 'text':

@@ -2,9 +2,9 @@ import { CtlError } from '../ctl-error.ts'
 
 /** Parses comma-separated peer URLs. Throws CtlError with etcd's message for an invalid one. */
 export function readPeerUrls(given: string): string[] {
-  const urls = given.split(',')
+  const urls = given.split(',').map((part) => part.trim())
   for (const url of urls) {
-    const [, scheme = '', host = '', path = ''] = /^(\w+):\/\/([^/]*)(.*)$/.exec(url.trim()) ?? []
+    const [, scheme = '', host = '', path = ''] = /^(\w+):\/\/([^/]*)(.*)$/.exec(url) ?? []
     if (scheme === 'unix' || scheme === 'unixs') continue
     if (scheme !== 'http' && scheme !== 'https') {
       throw new CtlError('failed', `URL scheme must be http, https, unix, or unixs: ${url}`)

@@ -38,7 +38,7 @@ export const restoreCommand = command('restore', {
   run: async ({ args, flags, given, ctl }) => {
     const url = onlyArgument(args, 'snapshot restore requires exactly one argument')
     const { name, initialClusterToken, initialAdvertisePeerUrls: urls } = flags
-    const peerUrls = urls.split(',')
+    const peerUrls = urls.split(',').map((part) => part.trim())
     const dataDir = flags.dataDir || `${name}.etcd`
     const initialCluster = flags.initialCluster || peerUrls.map((url) => `${name}=${url}`).join()
     const bump = readBump(flags, given)
