@@ -18,3 +18,4 @@ export { findProgram, ProgramError, runProgram, type RunProgramOptions } from '.
 export { ENDING_SIGNALS, exitOnSignals } from './signals.ts'
 export { stderrLog } from './stderr-log.ts'
 export { realClock, realRandom, sha1 } from './real/index.ts'
+export { processTree } from './process-tree.ts'

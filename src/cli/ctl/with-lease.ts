@@ -10,6 +10,8 @@ export interface CtlKeptAliveLease {
   readonly lease: bigint
   /** Aborts when the user interrupts the command or the lease is lost. */
   readonly signal: AbortSignal
+  /** Aborts when the lease is lost. */
+  readonly lost: AbortSignal
   /** Resolves on interruption. Rejects with `session expired` if the lease is lost. */
   readonly ended: Promise<void>
 }
@@ -38,7 +40,7 @@ export async function withLease(
   })
   ended.catch(() => undefined)
   try {
-    await use({ client, lease, signal, ended })
+    await use({ client, lease, signal, lost: over.signal, ended })
   } catch (error) {
     throw canceled(error, interruption)
   } finally {

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { unlessThrown } from '../../base/index.ts'
-import { textOrEmpty } from '../../os/index.ts'
+import { processTree } from '../../os/index.ts'
 
 /** The user's command that stops etcd. It shares the terminal, so that sudo and ssh can ask. */
 export class EtcdStopCommand {
@@ -23,11 +23,6 @@ export class EtcdStopCommand {
     const { pid } = this.#child
     if (this.state !== 'running' || pid === undefined) return
     this.state = 'failed'
-    for (const each of withChildren(pid)) unlessThrown(() => process.kill(each, 'SIGKILL'))
+    for (const each of processTree(pid)) unlessThrown(() => process.kill(each, 'SIGKILL'))
   }
-}
-
-function withChildren(pid: number): readonly number[] {
-  const children = textOrEmpty(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? []
-  return [pid, ...children.map(Number).flatMap(withChildren)]
 }

@@ -31,6 +31,10 @@ void test('the commands list, read and take back the changes of keys', async (t)
         code: 1,
         err: /nothing was changed/,
       })
+      t.match(await ctl(`rewind --prefix /shpo/ --to ${time} --yes`), {
+        code: 1,
+        err: /no key matches --prefix \/shpo\//,
+      })
       const { out, code } = await ctl(`rewind --prefix /shop/ --to ${time} --yes`)
       t.equal(code, 0)
       t.match(out, '! /shop/session is left out: its lease has ended')

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { EGRESS_SOCKET } from '../../../src/run/up/lan/addresses.ts'
-import { processesBelow } from '../../../src/run/up/lan/processes.ts'
+import { processTree } from '../../../src/os/index.ts'
 import { keelsonCommand } from '../store/contender.ts'
 import { Program } from '../program.ts'
 import type { Launched } from './launched.ts'
@@ -25,7 +25,7 @@ export async function launchUp(
   return {
     kubeconfig: join(dir, 'kubeconfig'),
     egressSocket: join(dir, 'machines', EGRESS_SOCKET),
-    pids: () => processesBelow(up.livePid()),
+    pids: async () => processTree(up.livePid()),
     stop: () => {
       process.off('exit', onExit)
       return up.stop(STOP_MS)

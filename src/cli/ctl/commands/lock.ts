@@ -10,12 +10,16 @@ import { runProgram } from '../run-program.ts'
 import type { CtlCommandContext } from '../session.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
+/** EX_TEMPFAIL of sysexits.h, which few commands use themselves. */
+const LOCK_LOST = 75
 
 /** `lock`: holds a lock while a program runs, or until interrupted. */
 export const lockCommand = command('lock', {
   usage: '<lockname> [exec-command arg1 arg2 ...]',
   about: 'Acquires a named lock',
-  details: 'The command runs with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment.',
+  details:
+    'The command runs with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment.\n' +
+    `If the lock is lost, the command is ended, and the exit status is ${LOCK_LOST}.`,
   flags: { ttl: int('TTL in seconds of the lease that holds the lock', 10) },
   run: async ({ args, flags, ctl }) => {
     const [given, ...program] = args
@@ -28,9 +32,10 @@ export const lockCommand = command('lock', {
       const held = await claim(client, name, lease, { signal })
       try {
         if (program.length === 0) await hold(ctl, session, held.key)
-        else await runLocked(ctl, program, held)
+        else await runLocked(ctl, session, program, held)
       } finally {
-        await release(client, held)
+        // A lost lease has taken the key along, and the store may be out of reach.
+        if (!session.lost.aborted) await release(client, held)
       }
     })
   },
@@ -44,16 +49,33 @@ export function claimName(given: string): string {
   throw badArguments('the name of a lock or an election must be UTF-8')
 }
 
-/** Runs the program to its end. Losing the lock does not stop it. */
+/** Runs the program. Unlike etcdctl, it ends the program if the lock is lost. */
 async function runLocked(
   ctl: CtlCommandContext,
+  { client, lost: leaseLost }: CtlKeptAliveLease,
   program: readonly string[],
   { key, wonAt }: { readonly key: string; readonly wonAt: number },
 ): Promise<void> {
-  const { exitCode, text } = await runProgram(ctl.io, program, {
-    ETCD_LOCK_KEY: key,
-    ETCD_LOCK_REV: String(wonAt),
+  const ended = new AbortController()
+  const deleted = new AbortController()
+  // If the watch fails, the lease still tells of every loss but an operator's delete of the key.
+  const watch = client.watch(key, {
+    startRevision: wonAt + 1,
+    withoutPuts: true,
+    signal: ended.signal,
   })
+  const guard = async (): Promise<void> => {
+    for await (const { type } of watch) if (type === 'events') deleted.abort()
+  }
+  guard().catch(() => undefined)
+  const lost = AbortSignal.any([leaseLost, deleted.signal])
+  const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(wonAt) }
+  const { exitCode, text } = await runProgram(ctl.io, program, variables, lost)
+  ended.abort()
+  if (lost.aborted) {
+    const message = 'the lock was lost, so the command was ended'
+    throw new CtlError('failed', message, { exitCode: LOCK_LOST })
+  }
   if (text !== '') throw new CtlError('failed', text, { exitCode })
 }
 

@@ -1,5 +1,11 @@
 import { counted, errorText } from '../../../base/index.ts'
-import { ObjectKeyError, PastError, type KeyRewind } from '../../../client/index.ts'
+import {
+  ObjectKeyError,
+  PastError,
+  pointText,
+  type Client,
+  type KeyRewind,
+} from '../../../client/index.ts'
 import { bool, text, uint } from '../args/flags.ts'
 import { command, type CtlInvocation } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
@@ -13,6 +19,7 @@ import { backupOptions } from './from-backup.ts'
 import { backupWords, rewindLine, storeWords } from './rewind-line.ts'
 import { outcomeJson, outcomeLines, planJson, printPlan, printSteps } from './rewind-view.ts'
 import { writesOf } from './rewind-view.ts'
+import { shellWord } from './shell-word.ts'
 import { StreamPrinter } from './stream-printer.ts'
 
 const FLAGS = {
@@ -41,6 +48,7 @@ export const rewindCommand = command('rewind', {
     try {
       const plannedAt = flags.plannedAt || undefined
       plan = await client.planRewind(keys.span, to, { ...backupOptions(flags, ctl), plannedAt })
+      await refuseNoMatch(client, plan, keys)
       await carryOut(plan, keys, call, out)
     } catch (error) {
       if (!(error instanceof ObjectKeyError)) throw pastFailure(error)
@@ -52,6 +60,15 @@ export const rewindCommand = command('rewind', {
     }
   },
 })
+
+/** A mistyped prefix would otherwise be reported as rewound. */
+async function refuseNoMatch(client: Client, plan: KeyRewind, keys: ChosenKeys): Promise<void> {
+  if (writesOf(plan) + plan.counts.leaseEnded > 0) return
+  const { count } = await client.range(keys.span, { revision: plan.plannedAt, countOnly: true })
+  if (count > 0) return
+  const named = keys.words.map(shellWord).join(' ')
+  throw new CtlError('failed', `no key matches ${named}, now or at ${pointText(plan.to)}`)
+}
 
 async function carryOut(
   plan: KeyRewind,

@@ -17,7 +17,8 @@ import { containerdConfigFile, writeContainerdConfig } from './containerd-config
 import { initScript, pidFile } from './init-script.ts'
 import { keepRotating } from './log-rotation.ts'
 import { runIp, userFlags, type IsolationNamespaces } from '../../isolation/namespaces.ts'
-import { describeExit, processesBelow } from './processes.ts'
+import { processTree } from '../../../os/index.ts'
+import { describeExit } from './processes.ts'
 import { ScriptProcess, withProgramDirs } from '../../isolation/script.ts'
 
 const NAMESPACES = ['--net', '--mount', '--uts', '--ipc', '--cgroup', '--pid']
@@ -128,7 +129,7 @@ export class LanMachine {
 
   /** The host's pids of all processes of the machine, containers included. */
   async pids(): Promise<readonly number[]> {
-    return this.#boot === undefined ? [] : processesBelow(this.#boot.script.pid)
+    return this.#boot === undefined ? [] : processTree(this.#boot.script.pid)
   }
 
   /** Starts the machine unless it is running. */

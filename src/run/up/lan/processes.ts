@@ -1,22 +1,8 @@
-import { open, readdir, readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 
 const LOG_TAIL_BYTES = 4000
 /** A shell reports a death by signal as this number plus the signal's. */
 const SIGNAL_BASE = 128
-
-/** The pids of a process and all its descendants. */
-export async function processesBelow(root: number): Promise<readonly number[]> {
-  const children = new Map<number, number[]>()
-  for (const name of await readdir('/proc')) {
-    if (!/^\d+$/.test(name)) continue
-    const stat = await readFile(`/proc/${name}/stat`, 'utf8').catch(() => '')
-    const parent = Number(stat.slice(stat.lastIndexOf(')')).split(' ')[2])
-    children.set(parent, [...(children.get(parent) ?? []), Number(name)])
-  }
-  const found = [root]
-  for (const pid of found) found.push(...(children.get(pid) ?? []))
-  return found
-}
 
 /** Says how a service ended, from a shell's exit status and the service's log. */
 export async function describeExit(status: number, log: string): Promise<string> {
