@@ -50,6 +50,9 @@ spec:
             - --advertise-client-urls=http://$(POD).$(DOMAIN):2379
             - --initial-advertise-peer-urls=http://$(POD).$(DOMAIN):2380
             - --initial-cluster=store-0=http://store-0.$(DOMAIN):2380,store-1=http://store-1.$(DOMAIN):2380,store-2=http://store-2.$(DOMAIN):2380
+            - --auto-compaction-retention=1h
+            - --auto-compaction-near-quota=true
+            - --local-origins-only=true
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }

@@ -98,7 +98,7 @@ groups:
           summary: One log sync in 100 takes over {{ $value | humanizeDuration }} on {{ $labels.instance }}.
           action: Move other I/O off its disk, or give the log a faster device with --wal-dir.
 
-      # Above the 80 % at which --auto-compaction-near-quota acts. A negative quota is unlimited.
+      # Above the 80 % from which --auto-compaction-near-quota acts. A negative quota is unlimited.
       - alert: KeelsonQuotaNearlyFull
         expr: |
           max by (cluster) (

@@ -1,5 +1,5 @@
 import { AuthError, importAuth, type AuthStore } from '../state/auth/index.ts'
-import { textToBytes } from '../base/index.ts'
+import { encodeJson, textToBytes } from '../base/index.ts'
 import type { BoltWriter } from './bolt/index.ts'
 import { codec } from '../proto/index.ts'
 import { Bucket, MetaKey, numberBytes } from './buckets.ts'
@@ -14,6 +14,7 @@ export function addAuth(file: BoltWriter, auth: AuthStore): void {
   file.bucket(Bucket.auth)
   file.add(MetaKey.authEnabled, Uint8Array.of(auth.enabled ? 1 : 0))
   file.add(MetaKey.authRevision, numberBytes(auth.revision))
+  if (auth.limits !== undefined) file.add(MetaKey.limits, encodeJson(auth.limits))
   file.bucket(Bucket.authRoles)
   for (const { name, permissions } of auth.roles()) {
     const key = textToBytes(name)

@@ -25,6 +25,8 @@ export const MetaKey = {
   clusterVersion: latin1ToBytes('clusterVersion'),
   confState: latin1ToBytes('confState'),
   index: latin1ToBytes('consistent_index'),
+  /** Keelson's own, which etcd ignores. */
+  limits: latin1ToBytes('keelsonLimits'),
   owner: latin1ToBytes('store'),
   finishedCompaction: latin1ToBytes('finishedCompactRev'),
   scheduledCompaction: latin1ToBytes('scheduledCompactRev'),

@@ -1,4 +1,5 @@
 import { bytesToLatin1, decodeJson, EMPTY_BYTES, equalBytes } from '../base/index.ts'
+import { asLimits, type StoredLimits } from '../state/auth/index.ts'
 import { BoltReader, type BoltItem, type BoltSource } from './bolt/index.ts'
 import type { AlarmMember, KeyValue, Lease, Role, User } from '../proto/generated/messages.ts'
 import type { StampRun } from '../state/mvcc/index.ts'
@@ -20,6 +21,7 @@ export interface BackupKeyWrite {
 export interface BackupAuthBuckets {
   readonly enabled: boolean
   readonly revision: number
+  readonly limits?: StoredLimits | undefined
   readonly users: readonly User[]
   readonly roles: readonly Role[]
 }
@@ -82,11 +84,13 @@ export class EtcdDatabaseReader {
     const items = [...this.#database.items(Bucket.auth)]
     const valueOf = (name: Uint8Array) => items.find(({ key }) => equalBytes(key, name))?.value
     const revision = valueOf(MetaKey.authRevision)
+    const limits = valueOf(MetaKey.limits)
     const values = (bucket: string) => [...this.#database.items(bucket)].map(({ value }) => value)
     return {
       enabled: valueOf(MetaKey.authEnabled)?.[0] === 1,
       // Very old stores have no auth revision.
       revision: revision?.length === 8 ? readNumber(revision) : 1,
+      ...(limits && { limits: asLimits(decodeJson(limits)) }),
       users: values(Bucket.authUsers).map((each) => decodeStored('authpb.User', each, 'a user')),
       roles: values(Bucket.authRoles).map((each) => decodeStored('authpb.Role', each, 'a role')),
     }

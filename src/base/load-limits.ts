@@ -1,10 +1,5 @@
-import { decodeJson, encodeJson, type JsonRecord } from './json-record.ts'
-
-/**
- * The key that holds the operator's limits. As a key they are replicated, backed up and restored
- * with everything else, and an older release simply ignores them.
- */
-export const LOAD_LIMITS_KEY = '__keelson/limits'
+import { textToBytes } from './bytes.ts'
+import { decodeJson, type JsonRecord } from './json-record.ts'
 
 /** The most limits that a store can have. Each request is compared with all of them. */
 export const LOAD_LIMITS_MAX = 256
@@ -37,14 +32,15 @@ export interface DecodedLoadLimits {
   readonly problem?: string
 }
 
-/** The value of {@link LOAD_LIMITS_KEY}. */
-export function encodeLoadLimits(limits: readonly LoadLimit[]): Uint8Array {
-  return encodeJson({ limits })
+/** The limits as they are stored. */
+export function encodeLoadLimits(limits: readonly LoadLimit[]): string {
+  return JSON.stringify({ limits })
 }
 
-/** Reads the value of {@link LOAD_LIMITS_KEY}, which any client may have written. */
-export function decodeLoadLimits(value: Uint8Array): DecodedLoadLimits {
-  const limits: unknown = decodeJson(value)?.['limits']
+/** The inverse of {@link encodeLoadLimits}. An empty text has no limits. */
+export function decodeLoadLimits(json: string): DecodedLoadLimits {
+  if (json === '') return { limits: [] }
+  const limits: unknown = decodeJson(textToBytes(json))?.['limits']
   if (!Array.isArray(limits)) return invalid('it is not a JSON object with a list "limits"')
   if (limits.length > LOAD_LIMITS_MAX) return invalid(`it has over ${LOAD_LIMITS_MAX} limits`)
   for (const [at, limit] of limits.entries()) {

@@ -9,6 +9,19 @@ export function metricValue(metrics: string, name: string): number | undefined {
   return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0)
 }
 
+/** Each series of a metric whose label values have no escapes. */
+export function metricSeries(
+  metrics: string,
+  name: string,
+): readonly { readonly labels: Readonly<Record<string, string>>; readonly value: number }[] {
+  return [...metrics.matchAll(new RegExp(`^${name}{(.*)} (\\S+)$`, 'gm'))].map(
+    ([, labels = '', value]) => ({
+      labels: Object.fromEntries([...labels.matchAll(/(\w+)="([^"]*)"/g)].map((m) => m.slice(1))),
+      value: Number(value),
+    }),
+  )
+}
+
 /** A histogram as pairs of upper bound and cumulative count. */
 export type HistogramBuckets = readonly (readonly [number, number])[]
 

@@ -17,6 +17,8 @@ export interface EmbeddedMember extends AsyncDisposable {
   readonly stopped: Promise<EmbedError | undefined>
   /** Closes the client and stops the member. Resolves once its directory and ports are free. */
   close(): Promise<void>
+  /** The same as `close`. */
+  end(): Promise<void>
 }
 
 /** A client of the member that runs in this program. */
@@ -36,7 +38,9 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedStore> {
   signal?.addEventListener('abort', stop)
   try {
     // Imported only now, so that both threads load their code at the same time.
-    const { connectTo } = await import('./own-client.ts')
+    // Node unloads an add-on with the last thread that has loaded it. LevelDB's own thread outlives
+    // the member's, and would then return into unmapped memory. So this thread loads it too.
+    const [{ connectTo }] = await Promise.all([import('./own-client.ts'), import('level')])
     const clientUrls = await Promise.race([thread.ready, thread.ended.then(() => undefined)])
     if (clientUrls === undefined || thread.isStopping) {
       throw (await thread.ended) ?? startCanceled(signal)
@@ -44,8 +48,9 @@ export async function embed(options: EmbedOptions): Promise<EmbeddedStore> {
     return withMember(connectTo(thread, options), thread, clientUrls)
   } catch (error) {
     stop()
-    await thread.ended
+    const fault = await thread.ended
     if (error instanceof EmbedError) throw error
+    if (fault !== undefined) throw fault
     throw new EmbedError('failed', `cannot create the client: ${errorText(error)}`, {
       cause: error,
     })
@@ -60,13 +65,20 @@ function withMember(
   clientUrls: readonly string[],
 ): EmbeddedStore {
   const closeClient = client.close.bind(client)
+  const endClient = client.end.bind(client)
   const stopped = thread.ended.finally(closeClient)
   const close = async (): Promise<void> => {
-    await client.end()
+    await endClient()
     thread.stop()
     await stopped
   }
-  const member: EmbeddedMember = { clientUrls, stopped, close, [Symbol.asyncDispose]: close }
+  const member: EmbeddedMember = {
+    clientUrls,
+    stopped,
+    close,
+    end: close,
+    [Symbol.asyncDispose]: close,
+  }
   return Object.assign(client, member)
 }
 

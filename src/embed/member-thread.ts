@@ -8,7 +8,7 @@ import type { EmbedLog } from './options.ts'
 const SCRIPT = new URL('../cli/member-thread/main.js', import.meta.url)
 
 /** Variables that are meant for the program, and would also act on the member. */
-const PROGRAM_VARIABLES = /^(NODE_OPTIONS|GOFAIL_\w+|FAILPOINTS_HTTP)$/
+const PROGRAM_VARIABLES = /^(NODE_OPTIONS|GOFAIL_\w+|FAILPOINTS_HTTP|WATCH_REPORT_DEPENDENCIES)$/
 
 /** The worker thread of a member, as the program sees it. */
 export class MemberThread {
@@ -30,7 +30,9 @@ export class MemberThread {
     this.#worker.on('message', (report: MemberThreadReport) => {
       if (report.type === 'ready') ready.resolve(report.clientUrls)
       else if (report.type === 'log') log?.[report.level](report.message, report.fields)
-      else fault = new EmbedError(report.code, report.message, report.options)
+      else if (report.type === 'failed') {
+        fault = new EmbedError(report.code, report.message, report.options)
+      }
     })
     this.#worker.on('error', (cause) => {
       fault ??= new EmbedError('failed', `the member has crashed: ${errorText(cause)}`, { cause })

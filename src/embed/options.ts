@@ -49,7 +49,7 @@ export interface EmbedOptions extends Pick<ClientOptions, 'login' | 'timeoutMs'>
   readonly join?: boolean | undefined
   /** Where the other members reach this one. Default: its URL in `cluster`, or else no port. */
   readonly peerUrl?: string | undefined
-  /** For `https` peer URLs. The certificate serves both to listen and to connect. */
+  /** For `https` peer URLs, with `caFile`. The certificate serves both to listen and to connect. */
   readonly peerTls?: EmbedTlsFiles | undefined
   /** Where other programs, such as etcdctl, reach this member. Default: no port. */
   readonly clientUrl?: string | undefined

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { withDefaults } from '../run/settings/defaults.ts'
 import type { GivenSettingTexts } from '../run/settings/setting.ts'
 import { EmbedError } from './error.ts'
 import { REFUSED_FLAGS, type EmbedFlags, type EmbedOptions } from './options.ts'
@@ -20,14 +21,14 @@ export function serverFlagsOf(options: EmbedOptions): GivenSettingTexts {
   for (const [flag, reason] of Object.entries(REFUSED_FLAGS)) {
     if (flag in flags) throw new EmbedError('badOption', `flags cannot have ${flag}: ${reason}`)
   }
-  return {
+  return withDefaults('embed', {
     ...textsOf(peerFlags(name, options)),
     ...textsOf(clientFlags(options)),
     ...textsOf(flags),
     name: [name],
     // The program may change its working directory later.
     'data-dir': [resolve(options.dataDir)],
-  }
+  })
 }
 
 function peerFlags(name: string, options: EmbedOptions): EmbedFlags {
@@ -41,6 +42,10 @@ function peerFlags(name: string, options: EmbedOptions): EmbedFlags {
   }
   const peerUrl = options.peerUrl ?? cluster?.[name]
   if (peerTls !== undefined) refusePlainUrls('peerTls', [peerUrl, ...Object.values(cluster ?? {})])
+  if (peerTls !== undefined && !(peerTls.caFile ?? options.flags?.['peer-trusted-ca-file'])) {
+    const text = 'peerTls needs caFile: without it, any host could pose as a member'
+    throw new EmbedError('badOption', text)
+  }
   return {
     'listen-peer-urls': peerUrl ?? '',
     'initial-advertise-peer-urls': peerUrl,

@@ -100,3 +100,4 @@ export { readSurvivor, recoverAlone, takeBackSetAside } from './lifecycle/surviv
 export type { Survivor } from './lifecycle/survivor.ts'
 export { switchable, type SwitchableNetwork } from './debug/switchable-network.ts'
 export { resolveOwnMember } from './lifecycle/resolve-urls.ts'
+export { storedLimitsOf } from './load/stored-limits.ts'

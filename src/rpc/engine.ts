@@ -36,8 +36,13 @@ export interface RpcServerOptions {
    * 22.12.
    */
   readonly sharesPorts?: boolean
-  /** Over TCP, only processes of this user and of root may connect. It needs Linux. */
-  readonly isOwnerOnly?: boolean
+  /**
+   * Over TCP, only processes of this user and of root may connect. It needs Linux. `loopback`
+   * guards only an address that other hosts cannot reach, and that asks for no certificate.
+   */
+  readonly isOwnerOnly?: boolean | 'loopback'
+  /** A connection is refused while this thread's servers have so many together. */
+  readonly connectionsMax?: number
   /** Required for `https:` and `unixs:` URLs. */
   readonly tls?: RpcServerTls
   /** Reports connections refused before their first request, and certificate reloads. */

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { test } from 'tap'
 import { embed, type EmbedOptions } from '../../src/embed/index.ts'
 import { serverFlagsOf } from '../../src/embed/server-flags.ts'
+import { withDefaults } from '../../src/run/settings/defaults.ts'
 
 const dataDir = 'never-created'
 const cluster = { a: 'https://a.test:2380', b: 'https://b.test:2380' }
@@ -24,6 +25,7 @@ void test('options of a wrong form are refused before a thread starts', async (t
     [{ dataDir, flags: { 'log-outputs': 'stderr' } }, /log-outputs: use the option log$/],
     [{ dataDir, peerTls: { ...tls, ca: 'ca.crt' } }, /^peerTls must be an object with certFile/],
     [{ dataDir, peerTls: { ...tls, keyFile: '-----BEGIN secret' } }, /^(?!.*secret).*are paths$/],
+    [{ dataDir, peerTls: tls, peerUrl: 'https://a.test:2380' }, /^peerTls needs caFile/],
     [{ dataDir, peerTls: tls, peerUrl: 'http://a.test:2380' }, /^peerTls has no effect on http:/],
     [{ dataDir, clientTls: tls, clientUrl: 'http://a.test:2379' }, /^clientTls has no effect/],
   ]
@@ -42,6 +44,7 @@ test('options become the flags of keelson server, and a flag overrides an option
     flags: { 'listen-peer-urls': ['https://[::1]:1', 'https://[::1]:2'], 'pre-vote': false },
   })
   t.strictSame(given, {
+    ...withDefaults('embed'),
     name: ['b'],
     'data-dir': [resolve(dataDir)],
     'initial-cluster': ['a=https://a.test:2380,b=https://b.test:2380'],

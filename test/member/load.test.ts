@@ -4,7 +4,6 @@ import {
   decodeLoadLimits,
   encodeLoadLimits,
   latin1ToBytes,
-  LOAD_LIMITS_KEY,
   type LoadLimit,
 } from '../../src/base/index.ts'
 import { Measure, spanOfPrefix } from '../../src/member/index.ts'
@@ -22,7 +21,7 @@ class Fixture {
   readonly world = createWorld(1)
   readonly leases = new Set<bigint>()
   readonly ledger: LoadLedger
-  #limits: { value: Uint8Array; modRevision: number } | undefined
+  #limits: { json: string; revision: number } | undefined
 
   constructor(host: Partial<LoadLedgerHost> = {}) {
     this.ledger = new LoadLedger(this.world.clock, {
@@ -36,8 +35,8 @@ class Fixture {
   }
 
   limit(...limits: LoadLimit[]): void {
-    const modRevision = (this.#limits?.modRevision ?? 0) + 1
-    this.#limits = { value: encodeLoadLimits(limits), modRevision }
+    const revision = (this.#limits?.revision ?? 0) + 1
+    this.#limits = { json: encodeLoadLimits(limits), revision }
     this.ledger.refreshLimits()
   }
 
@@ -149,7 +148,6 @@ test('a limit on requests or bytes refuses its subject and no other', async (t) 
   fixture.limit({ user: 'alice', requestsPerSecond: 10 }, { prefix: 'big/', bytesPerSecond: 1000 })
   t.equal(fixture.puts(50, ALICE, 'a'), 10)
   t.equal(fixture.puts(50, BOB, 'a'), 50)
-  t.ok(fixture.put(ALICE, LOAD_LIMITS_KEY), 'the limits can always be changed')
   t.equal(fixture.puts(5, BOB, 'big/1', 3000), 1, 'one large request passes, and leaves a debt')
   const wide = { range: { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) } }
   t.notOk(fixture.ledger.admit(BOB, wide, 0), 'a wider range is no way around')
@@ -237,7 +235,7 @@ test('invalid limits are named without being quoted', async (t) => {
     '{"limits":[{"user":"a"},{"user":"a","watchers":-1}]}': /limit 2 needs a whole number/,
   }
   for (const [text, problem] of Object.entries(problems)) {
-    const decoded = decodeLoadLimits(latin1ToBytes(text))
+    const decoded = decodeLoadLimits(text)
     t.match(decoded, { limits: { length: 0 }, problem })
     t.notMatch(decoded.problem, 'secret')
   }

@@ -1,34 +1,48 @@
 import { test } from 'tap'
 import { aroundStore, latin1ToBytes, sleep, type MemberDataDisk } from '../../src/base/index.ts'
-import { compactionPlan } from '../../src/member/upkeep/auto-compaction.ts'
 import {
   divergentMembers,
   type CorruptionCheckHash,
 } from '../../src/member/repair/corruption-check.ts'
 import type { RunningMember } from '../../src/member/index.ts'
+import type { AutoCompaction } from '../../src/member/options.ts'
 import { SimulatedStore } from './simulated-store.ts'
 
 const FOREVER = { aborted: false }
 const NOSPACE = 1
 const CORRUPT = 2
 
-test("periodic and revision auto-compaction follow etcd's schedule", (t) => {
-  /** One revision a second; answers when it was compacted at what, both in minutes. */
-  const run = (mode: 'periodic' | 'revision', retention: number, minutes: number): string[] => {
-    const plan = compactionPlan({ mode, retention }, 0)
-    const done: string[] = []
-    for (let now = 0; now <= minutes * 60_000; now += plan.everyMs) {
-      const revision = plan.next(now, now / 1000 + 1)
-      if (revision === undefined) continue
-      plan.done(now, revision)
-      done.push(`${now / 60_000}:${(revision - 1) / 60}`)
+test("auto-compaction follows etcd's schedule, and a restart does not begin it anew", async (t) => {
+  /** Writes once a second. Returns how many revisions are kept after each compaction, by second. */
+  const run = async (autoCompaction: AutoCompaction, seconds: number, restartsEvery = Infinity) => {
+    const rig = new SimulatedStore(1, { members: 1, settings: { autoCompaction } })
+    let leader = await rig.led()
+    const kept: number[] = []
+    let compacted = -1
+    for (let second = 1; second <= seconds; second++) {
+      const put = { key: latin1ToBytes('k'), value: latin1ToBytes('v') }
+      await rig.world.settle(leader.propose({ put }, FOREVER))
+      await rig.world.runFor(1000)
+      const { compactRevision, revision } = leader.store
+      if (compactRevision > compacted) kept.push(revision - compactRevision)
+      compacted = compactRevision
+      if (second % restartsEvery !== 0) continue
+      rig.crash('m1')
+      rig.restart('m1')
+      await rig.up('m1')
+      leader = await rig.led()
     }
-    return done
+    return kept
   }
-  t.same(run('periodic', 600_000, 35), ['10:0', '20:9', '30:19'])
-  t.same(run('periodic', 2 * 3_600_000, 250), ['120:0', '180:54', '240:114'])
-  t.same(run('revision', 600, 21), ['10:0', '15:5', '20:10'])
-  t.end()
+  const minute = { mode: 'periodic', retention: 60_000 } as const
+  t.match(await run(minute, 200), { length: 3 }, 'once in each period')
+  const restarted = await run(minute, 200, 40)
+  t.ok(restarted.length >= 3, 'no process lives for a period')
+  t.ok(
+    restarted.every((kept) => kept >= 50 && kept <= 61),
+    `a period is kept: ${restarted.join()}`,
+  )
+  t.match(await run({ mode: 'revision', retention: 100 }, 610), [100, 100])
 })
 
 test('the corruption check names members that differ from the majority, if any', (t) => {
@@ -203,19 +217,35 @@ test('compaction writes bounded batches, and finishes on a slow, busy disk', asy
   t.ok(leader.store.compactFinished, 'while much is put')
 })
 
-test('with compactNearQuota, history is compacted before the quota is reached', async (t) => {
+test('with compactNearQuota, only the oldest history goes, and no write fails', async (t) => {
   const settings = { quotaBackendBytes: 200_000, compactNearQuota: true }
   const rig = new SimulatedStore(2, { settings })
   const leader = await rig.led()
-  const value = new Uint8Array(4_000)
-  for (let at = 0; at < 200; at++) {
-    const put = { key: latin1ToBytes('k'), value }
-    await rig.world.settle(leader.propose({ put }, FOREVER))
-    await rig.world.runFor(100)
+  const put = (key: string) =>
+    rig.world.settle(
+      leader.propose({ put: { key: latin1ToBytes(key), value: new Uint8Array(4_000) } }, FOREVER),
+    )
+  let fewestKept = Infinity
+  for (let round = 0; round < 100; round++) {
+    await Promise.all(Array.from({ length: 10 }, () => put('k')))
+    const { revision, compactRevision } = leader.store
+    fewestKept = Math.min(fewestKept, revision - compactRevision)
   }
+  await rig.world.runFor(1000)
   t.same(alarmsOf(leader), [])
-  t.ok(leader.store.compactRevision > 100, 'more than once')
+  t.ok(fewestKept >= 10, `${fewestKept} revisions were always kept`)
   t.ok(leader.store.historyBytes < 200_000)
+
+  const fill = async () => {
+    for (let at = 0; at < 60; at++) await put(`live/${at}`)
+  }
+  await t.rejects(fill(), { code: 'noSpace' }, 'live data is still limited')
+  t.ok(leader.store.keyCount > 45)
+  const deleteRange = { key: latin1ToBytes('live/'), rangeEnd: latin1ToBytes('live0') }
+  await rig.world.settle(leader.propose({ deleteRange }, FOREVER))
+  await rig.world.runFor(10_000)
+  t.same(alarmsOf(leader), [], 'a delete is enough to end the alarm')
+  t.ok(leader.store.historyBytes < 160_000)
 })
 
 /** Changes a byte of the value that `member` has of the first key put. */

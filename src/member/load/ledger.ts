@@ -1,10 +1,5 @@
-import {
-  decodeLoadLimits,
-  EMPTY_BYTES,
-  type ClientPath,
-  type Clock,
-  type Timer,
-} from '../../base/index.ts'
+import { decodeLoadLimits, type ClientPath, type Clock, type Timer } from '../../base/index.ts'
+import type { StoredLimits } from '../../state/auth/index.ts'
 import type { MvccKeySpan } from '../../state/mvcc/index.ts'
 import {
   ClientConnection,
@@ -32,8 +27,7 @@ export const LARGE_REQUEST_BYTES: number = 16 * 1024
 
 /** What the ledger needs of its member. */
 export interface LoadLedgerHost {
-  /** The current value of the limits' key, and the revision that wrote it. */
-  storedLimits(): { readonly value: Uint8Array; readonly modRevision: number } | undefined
+  storedLimits(): StoredLimits | undefined
   hasLease(id: bigint): boolean
   countKeys(span: MvccKeySpan): number
   /** Whether a user has the permission for these keys, or needs none. */
@@ -169,12 +163,12 @@ export class LoadLedger {
   /** Reads the stored limits now, and enforces them from here on. */
   refreshLimits(): LimitsInForce {
     const stored = this.#host.storedLimits()
-    const revision = stored?.modRevision ?? 0
+    const revision = stored?.revision ?? 0
     if (revision === this.#limits.revision) return this.#limits
-    const { limits, problem } = decodeLoadLimits(stored?.value ?? EMPTY_BYTES)
+    const { limits, problem } = decodeLoadLimits(stored?.json ?? '')
     this.#limiter.set(limits)
     for (const watch of this.watches) this.#countWatcher(watch, 1)
-    return (this.#limits = { revision, problem: stored && problem })
+    return (this.#limits = { revision, problem })
   }
 
   /** The current step and the `count` steps before it, with all that has been counted so far. */

@@ -1,4 +1,4 @@
-import { LOAD_LIMITS_KEY, type Clock, type LoadLimit } from '../../base/index.ts'
+import type { Clock, LoadLimit } from '../../base/index.ts'
 import type { MvccKeySpan } from '../../state/mvcc/index.ts'
 import type { ByteAllowance } from './accounts.ts'
 import { spanOfPrefix } from './prefixes.ts'
@@ -134,9 +134,9 @@ export class LoadLimiter {
     })
   }
 
-  /** The limits that bind a user who uses these keys. None binds a change of the limits. */
+  /** The limits that bind a user who uses these keys. */
   binding(user: string, keys: readonly UsedKeys[]): EnforcedLimit[] {
-    if (this.isEmpty || (keys.length > 0 && keys.every(isLimitsKey))) return []
+    if (this.isEmpty) return []
     return this.#limits.filter(
       (each) => each.limit.user === user || keys.some(({ span }) => each.covers(span)),
     )
@@ -187,8 +187,4 @@ export class LoadLimiter {
   #leaseLimits(user: string): EnforcedLimit[] {
     return this.#limits.filter(({ limit }) => limit.user === user && limit.leases !== undefined)
   }
-}
-
-function isLimitsKey({ span }: UsedKeys): boolean {
-  return span.from === LOAD_LIMITS_KEY && span.to === `${LOAD_LIMITS_KEY}\0`
 }

@@ -1,20 +1,15 @@
-import { LOAD_LIMITS_KEY } from '../../base/index.ts'
-import { ABOVE_ALL_KEYS, countKeys, readKey, type MvccStore } from '../../state/mvcc/index.ts'
-import { ROOT, type AuthStore } from '../../state/auth/index.ts'
+import { ABOVE_ALL_KEYS, countKeys } from '../../state/mvcc/index.ts'
+import { ROOT } from '../../state/auth/index.ts'
 import type { Lessor } from '../../state/lease/index.ts'
 import type { LoadLedgerHost } from './ledger.ts'
+import { storedLimitsOf, type LimitedState } from './stored-limits.ts'
 
-/** A member's state. A snapshot may replace each part, so none is kept. */
-interface CurrentState {
-  readonly store: MvccStore
-  readonly lessor: Lessor
-  readonly auth: AuthStore
-}
+type CurrentState = LimitedState & { readonly lessor: Lessor }
 
 /** What the ledger reads of the replicated state. */
 export function ledgerViewOf(state: CurrentState): Omit<LoadLedgerHost, 'askPeers'> {
   return {
-    storedLimits: () => readKey(state.store, LOAD_LIMITS_KEY, state.store.revision),
+    storedLimits: () => storedLimitsOf(state),
     hasLease: (id) => state.lessor.has(id),
     countKeys: (span) => countKeys(state.store, span, state.store.revision),
     mayUse: (name, { span: { from, to = ABOVE_ALL_KEYS }, isWrite }) => {

@@ -1,92 +1,45 @@
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { errorText, type Clock, type Log, type Timer } from '../../base/index.ts'
-import { MvccError } from '../../state/mvcc/index.ts'
+import { MvccError, revisionAt, type StampedHistory } from '../../state/mvcc/index.ts'
 import type { ProposedRequest } from '../api.ts'
 import type { AutoCompaction } from '../options.ts'
 
 const HOUR_MS = 3_600_000
-/** The revision is sampled this many times per period, or per hour if that is shorter (etcd). */
-const NOTES = 10
+/** A periodic compaction is considered this many times per interval (etcd). */
+const LOOKS_PER_INTERVAL = 10
 /** The interval between compactions in revision mode, as in etcd. */
 const REVISION_MODE_MS = 300_000
 
-/** Decides when to compact history, and at which revision. Times are monotonic. */
-export interface AutoCompactionPolicy {
-  /** How often `next` must be called. */
-  readonly everyMs: number
-  /** The revision to compact at now, if any, given the store's current `revision`. */
-  next(nowMs: number, revision: number): number | undefined
-  /** Records that history is compacted at this revision, by this plan or by an earlier request. */
-  done(nowMs: number, compacted: number): void
-}
-
-/** etcd's plan for a mode and a retention. */
-export function compactionPlan(
-  { mode, retention }: AutoCompaction,
-  nowMs: number,
-): AutoCompactionPolicy {
-  return mode === 'revision'
-    ? new RevisionCompactionPolicy(retention)
-    : new PeriodicCompactionPolicy(retention, nowMs)
-}
-
-class RevisionCompactionPolicy implements AutoCompactionPolicy {
-  readonly everyMs = REVISION_MODE_MS
-  readonly #kept: number
-  #last = 0
-
-  constructor(kept: number) {
-    this.#kept = kept
-  }
-
-  next(_: number, revision: number): number | undefined {
-    const wanted = revision - this.#kept
-    return wanted > 0 && wanted !== this.#last ? wanted : undefined
-  }
-
-  done(_: number, compacted: number): void {
-    this.#last = compacted
-  }
+/** How often a member considers a compaction, and the least time between two. As in etcd. */
+export function compactionTimes({ mode, retention }: AutoCompaction): {
+  readonly lookMs: number
+  readonly intervalMs: number
+} {
+  if (mode === 'revision') return { lookMs: REVISION_MODE_MS, intervalMs: 0 }
+  const intervalMs = Math.min(retention, HOUR_MS)
+  return { lookMs: intervalMs / LOOKS_PER_INTERVAL, intervalMs }
 }
 
 /**
- * Retains the history of one period. Compacts first after a full period, then once per period or
- * once per hour, whichever is shorter.
+ * The revision to compact at, if older history than the retention is left. A period goes by the
+ * stored times of the revisions, so neither a restart nor a change of leader begins it anew.
  */
-class PeriodicCompactionPolicy implements AutoCompactionPolicy {
-  readonly everyMs: number
-  readonly #periodMs: number
-  /** Samples of the store's revision. The first is one period old. */
-  readonly #noted: number[] = []
-  #waitMs: number
-  #doneMs: number
-  #last = 0
-
-  constructor(periodMs: number, nowMs: number) {
-    this.#periodMs = periodMs
-    this.#waitMs = periodMs
-    this.#doneMs = nowMs
-    this.everyMs = Math.min(periodMs, HOUR_MS) / NOTES
-  }
-
-  next(nowMs: number, revision: number): number | undefined {
-    const [wanted = 0] = this.#noted
-    this.#noted.push(revision)
-    if (this.#noted.length > Math.round(this.#periodMs / this.everyMs) + 1) this.#noted.shift()
-    if (nowMs - this.#doneMs < this.#waitMs || wanted === this.#last) return undefined
-    this.#waitMs = Math.min(this.#periodMs, HOUR_MS)
-    return wanted
-  }
-
-  done(nowMs: number, compacted: number): void {
-    this.#doneMs = nowMs
-    this.#last = compacted
-  }
+export function expiredRevision(
+  { mode, retention }: AutoCompaction,
+  history: StampedHistory,
+  wallTime: number,
+): number | undefined {
+  const revision =
+    mode === 'revision'
+      ? history.revision - retention
+      : revisionAt(history, wallTime - retention, wallTime).revision
+  return revision !== undefined && revision > Math.max(history.compactRevision, 0)
+    ? revision
+    : undefined
 }
 
 export interface AutoCompactorHost {
-  revision(): number
-  /** Whether this member leads. Followers only sample the revision. */
+  history(): StampedHistory
   leading(): boolean
   propose(request: ProposedRequest): PromiseLike<ApplyReply>
 }
@@ -96,34 +49,39 @@ export class AutoCompactor {
   readonly #clock: Clock
   readonly #log: Log
   readonly #host: AutoCompactorHost
-  readonly #mode: AutoCompaction['mode']
-  readonly #plan: AutoCompactionPolicy
+  readonly #options: AutoCompaction
   #timer: Timer | undefined
+  #pausedUntil = -Infinity
 
   constructor(clock: Clock, log: Log, options: AutoCompaction, host: AutoCompactorHost) {
     this.#clock = clock
     this.#log = log
     this.#host = host
-    this.#mode = options.mode
-    this.#plan = compactionPlan(options, clock.now())
+    this.#options = options
   }
 
+  /** The first look waits too, so an operator can still correct a retention that is too short. */
   start(): void {
-    this.#timer = this.#clock.after(this.#plan.everyMs, () => this.start())
-    const revision = this.#plan.next(this.#clock.now(), this.#host.revision())
-    if (revision !== undefined && this.#host.leading()) void this.#compact(revision)
+    this.#timer = this.#clock.after(compactionTimes(this.#options).lookMs, () => {
+      this.start()
+      if (this.#host.leading()) void this.#compact()
+    })
   }
 
   stop(): void {
     this.#timer?.cancel()
   }
 
-  /** A failed compaction is retried at the next interval. */
-  async #compact(revision: number): Promise<void> {
-    const what = `auto ${this.#mode} compaction`
+  /** A failed compaction is retried at the next look. */
+  async #compact(): Promise<void> {
+    const what = `auto ${this.#options.mode} compaction`
     const started = this.#clock.now()
-    this.#log.info(`starting ${what}`, { revision })
+    if (started < this.#pausedUntil) return
+    let revision: number | undefined
     try {
+      revision = expiredRevision(this.#options, this.#host.history(), this.#clock.wallTime())
+      if (revision === undefined) return
+      this.#log.info(`starting ${what}`, { revision })
       await this.#host.propose({ compaction: { revision, physical: false } })
     } catch (error) {
       const compacted = error instanceof MvccError && error.code === 'compacted'
@@ -132,8 +90,8 @@ export class AutoCompactor {
         return
       }
     }
+    this.#pausedUntil = started + compactionTimes(this.#options).intervalMs
     const tookMs = Math.round(this.#clock.now() - started)
-    this.#plan.done(this.#clock.now(), revision)
     this.#log.info(`completed ${what}`, { revision, 'took-ms': tookMs })
   }
 }

@@ -10,6 +10,7 @@ import { AlarmAction, AlarmType } from '../../proto/index.ts'
 import { MemberError, type ProposedRequest } from '../api.ts'
 import { LIMITS } from '../limits.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
+import { liveRecordBytes, NEARLY_FULL, trimRevision } from './history-trim.ts'
 import { exceededQuota } from './prefix-quotas.ts'
 
 /**
@@ -22,12 +23,10 @@ const SPACE_IS_BACK = 0.9
  */
 const DISARM_GRACE_MS = 5000
 /**
- * History is compacted when `NEARLY_FULL` of the quota is used and usage has grown by
- * `WORTH_COMPACTING` of it since the last compaction. Data that a compaction cannot free thus does
- * not trigger another.
+ * A member that trims its history admits writes while live data fits, so the history passes the
+ * quota if they outrun a compaction. This bounds it if a reader holds the compaction up.
  */
-const NEARLY_FULL = 0.8
-const WORTH_COMPACTING = 0.1
+const TRIM_BACKLOG_BYTES = 512 * 1024 * 1024
 
 export interface BackendQuotaHost {
   machine(): StateMachine
@@ -71,8 +70,8 @@ export class BackendQuota {
   /** Since when the active alarm has had no cause. */
   #freeSince: number | undefined
   #changing: Promise<void> | undefined
-  /** The lowest usage since the last compaction near the quota. */
-  #leastBytes = 0
+  #isTrimming = false
+  #isWarned = false
 
   constructor(
     options: MemberOptions,
@@ -107,8 +106,8 @@ export class BackendQuota {
 
   /** Called periodically. Raises or clears the alarm, and proposes a compaction if one is due. */
   look(): void {
-    const { alarms, store } = this.#host.machine()
-    const used = store.historyBytes
+    const { alarms } = this.#host.machine()
+    const used = this.#usedBytes()
     if (this.#isOn()) this.#mayCome = false
     else if (!this.#mayCome) this.#raisedAt = undefined
     const isFull = used >= this.#limit || this.#host.diskIsLow()
@@ -116,7 +115,17 @@ export class BackendQuota {
     if (isFull && !alarms.has(AlarmType.NOSPACE)) void this.#raise()
     else if (this.#isEndDue()) void this.#change(AlarmAction.DEACTIVATE)
     else this.#endAbsentMembersAlarm()
-    if (this.#options.compactNearQuota && store.compactFinished) this.#compactNearly(used)
+    if (this.#options.compactNearQuota) this.#trim()
+    else this.#warnInTime(used)
+  }
+
+  /** What counts against the quota. History that the member can drop by itself does not. */
+  #usedBytes(): number {
+    const { store } = this.#host.machine()
+    const { historyBytes } = store
+    const isTrimmed =
+      this.#options.compactNearQuota && historyBytes < this.#limit + TRIM_BACKLOG_BYTES
+    return isTrimmed ? Math.min(historyBytes, liveRecordBytes(store)) : historyBytes
   }
 
   #refuse(request: ProposedRequest): SyncListenerPromise<ApplyReply> | undefined {
@@ -132,7 +141,8 @@ export class BackendQuota {
       )
     }
     const isLow = this.#host.diskIsLow()
-    const fits = store.historyBytes + growth < this.#limit
+    if (this.#options.compactNearQuota) this.#trim()
+    const fits = this.#usedBytes() + growth < this.#limit
     if (fits && !isLow) return undefined
     const why = isLow
       ? 'the disk is nearly full'
@@ -153,7 +163,7 @@ export class BackendQuota {
     if (this.#host.awaitsState()) return Promise.resolve()
     this.#mayCome = true
     // The history size is irrelevant when other files fill the disk.
-    this.#raisedAt = this.#host.diskIsLow() ? Infinity : this.#host.machine().store.historyBytes
+    this.#raisedAt = this.#host.diskIsLow() ? Infinity : this.#usedBytes()
     return this.#change(AlarmAction.ACTIVATE)
   }
 
@@ -207,16 +217,35 @@ export class BackendQuota {
     }
   }
 
-  #compactNearly(used: number): void {
-    this.#leastBytes = Math.min(this.#leastBytes, used)
-    const grown = used - this.#leastBytes
-    if (used < this.#limit * NEARLY_FULL || grown < this.#limit * WORTH_COMPACTING) return
-    this.#leastBytes = used
-    const { revision } = this.#host.machine().store
-    this.#log.info('compacting history since the quota is nearly reached', { revision })
-    const compaction = { revision, physical: false }
-    this.#host.propose({ compaction }).then(undefined, (error: unknown) => {
-      this.#log.debug('failed to compact near the quota', { error: errorText(error) })
+  #trim(): void {
+    const { store } = this.#host.machine()
+    if (this.#isTrimming || !store.compactFinished) return
+    const revision = trimRevision(store, this.#limit)
+    if (revision === undefined) return
+    this.#isTrimming = true
+    void this.#compact(revision).finally(() => {
+      this.#isTrimming = false
     })
+  }
+
+  async #compact(revision: number): Promise<void> {
+    try {
+      await this.#host.propose({ compaction: { revision, physical: false } })
+      this.#log.info('compacted the oldest history, since the quota is near', { revision })
+    } catch (error) {
+      this.#log.debug('failed to compact near the quota', { error: errorText(error) })
+    }
+  }
+
+  #warnInTime(used: number): void {
+    const isNear = used >= this.#limit * NEARLY_FULL
+    if (isNear && !this.#isWarned) {
+      this.#log.warn(
+        'the history nears the quota, at which writes fail: compact it, ' +
+          'or set --auto-compaction-near-quota',
+        { 'used-bytes': used, 'quota-size-bytes': this.#limit },
+      )
+    }
+    this.#isWarned = isNear
   }
 }

@@ -17,8 +17,9 @@ import { writeRebuildMarker } from '../disk/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
 import type { StorageHousekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
+import { unmigratedLimits } from '../load/stored-limits.ts'
 import type { MemberContext } from '../context.ts'
-import { BACKGROUND_CALLER } from '../loop/root-call.ts'
+import { BACKGROUND_CALLER, InternalRootCaller } from '../loop/root-call.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
 import { PeriodicTask } from './periodic-task.ts'
 import { BackendQuota } from './quota.ts'
@@ -95,7 +96,7 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     })
     if (options.autoCompaction.retention > 0) {
       this.#compactor = new AutoCompactor(clock, log, options.autoCompaction, {
-        revision: () => this.#machine.store.revision,
+        history: () => this.#machine.store,
         // During a move, the source's compactions apply.
         leading: () => member.leading && !this.#machine.move.isUnderWay,
         propose,
@@ -235,6 +236,22 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     this.#quietLooks += 1
     this.#isIdle = this.#quietLooks >= QUIET_LOOKS && this.#hasNothingToWatch()
     await this.#agreeOnVersion()
+    await this.#migrateLimits()
+  }
+
+  /** Once the store has an identity, no member that is up is of a release without that record. */
+  async #migrateLimits(): Promise<void> {
+    const { identityKeeper, transport } = this.#context
+    const storeIdentity = identityKeeper.identity
+    if (!this.#member.leading || storeIdentity === undefined) return
+    const { store, auth } = this.#machine
+    const limitsSet = unmigratedLimits({ store, auth, storeIdentity })
+    if (limitsSet === undefined || transport.peers().some(({ upSince }) => upSince === undefined))
+      return
+    await this.#member.propose(
+      { limitsSet },
+      new InternalRootCaller(new AbortController().signal, auth),
+    )
   }
 
   /** Without peers, alarms or a disk that may soon be full, only a write gives upkeep work. */

@@ -69,6 +69,7 @@ const newMemberLoad = zeros['keelson.load.MemberLoad']
 const newDiskLoad = zeros['keelson.load.DiskLoad']
 const newPeerLoad = zeros['keelson.load.PeerLoad']
 const newLaggingWatch = zeros['keelson.load.LaggingWatch']
+const newLimits = zeros['keelson.load.Limits']
 const newMoveRequest = zeros['keelson.move.MoveRequest']
 const newCopiedHistory = zeros['keelson.move.CopiedHistory']
 const newCopiedWrite = zeros['keelson.move.CopiedWrite']
@@ -432,6 +433,9 @@ function readInternalRaftRequest(
           message.expiry ?? newEmptyResponse(),
           reader.lengthEnd(),
         )
+        break
+      case 160034:
+        message.limitsSet = readLimits(reader, message.limitsSet ?? newLimits(), reader.lengthEnd())
         break
       default:
         reader.skip(tag)
@@ -3841,6 +3845,38 @@ function readLaggingWatch(
   return message
 }
 
+function readGetLimitsRequest(
+  reader: WireReader,
+  message: types.GetLimitsRequest,
+  end: number,
+): types.GetLimitsRequest {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    reader.skip(reader.tag())
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readLimits(reader: WireReader, message: Draft<types.Limits>, end: number): types.Limits {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.json = reader.text()
+        break
+      case 16:
+        message.revision = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 function readChangeContext(
   reader: WireReader,
   message: Draft<types.ChangeContext>,
@@ -5559,6 +5595,8 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'keelson.load.DiskLoad': readDiskLoad,
   'keelson.load.PeerLoad': readPeerLoad,
   'keelson.load.LaggingWatch': readLaggingWatch,
+  'keelson.load.GetLimitsRequest': readGetLimitsRequest,
+  'keelson.load.Limits': readLimits,
   'keelson.membership.ChangeContext': readChangeContext,
   'keelson.move.MoveRequest': readMoveRequest,
   'keelson.move.CopiedHistory': readCopiedHistory,

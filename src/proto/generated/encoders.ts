@@ -297,6 +297,9 @@ function sizeInternalRaftRequest(
   if (message.expiry !== undefined) {
     size += 3 + writer.leave(writer.enter(), sizeEmptyResponse(message.expiry, writer))
   }
+  if (message.limitsSet !== undefined) {
+    size += 3 + writer.leave(writer.enter(), sizeLimits(message.limitsSet, writer))
+  }
   return size
 }
 
@@ -450,6 +453,10 @@ function writeInternalRaftRequest(
   if (message.expiry !== undefined) {
     writer.tag(160026).length()
     writeEmptyResponse(message.expiry, writer)
+  }
+  if (message.limitsSet !== undefined) {
+    writer.tag(160034).length()
+    writeLimits(message.limitsSet, writer)
   }
 }
 
@@ -4599,6 +4606,40 @@ function writeLaggingWatch(
   }
 }
 
+function sizeGetLimitsRequest(message: object, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  return 0
+}
+
+function writeGetLimitsRequest(message: object, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) writer.encoded(message)
+}
+
+function sizeLimits(message: EncodableMessage<types.Limits>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.json !== undefined && message.json.length > 0) {
+    size += 1 + lengthSize(textSize(message.json))
+  }
+  if (message.revision !== undefined && message.revision !== 0) {
+    size += 1 + int64Size(message.revision, 'keelson.load.Limits.revision')
+  }
+  return size
+}
+
+function writeLimits(message: EncodableMessage<types.Limits>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.json !== undefined && message.json.length > 0) {
+    writer.tag(10).text(message.json)
+  }
+  if (message.revision !== undefined && message.revision !== 0) {
+    writer.tag(16).count(message.revision)
+  }
+}
+
 function sizeChangeContext(
   message: EncodableMessage<types.ChangeContext>,
   writer: WireWriter,
@@ -6914,6 +6955,8 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
   'keelson.load.DiskLoad': { size: sizeDiskLoad, write: writeDiskLoad },
   'keelson.load.PeerLoad': { size: sizePeerLoad, write: writePeerLoad },
   'keelson.load.LaggingWatch': { size: sizeLaggingWatch, write: writeLaggingWatch },
+  'keelson.load.GetLimitsRequest': { size: sizeGetLimitsRequest, write: writeGetLimitsRequest },
+  'keelson.load.Limits': { size: sizeLimits, write: writeLimits },
   'keelson.membership.ChangeContext': { size: sizeChangeContext, write: writeChangeContext },
   'keelson.move.MoveRequest': { size: sizeMoveRequest, write: writeMoveRequest },
   'keelson.move.CopiedHistory': { size: sizeCopiedHistory, write: writeCopiedHistory },

@@ -254,6 +254,8 @@ export interface InternalRaftRequest {
   readonly time: EntryTime | undefined
   /** Beside a lease_revoke: the lease has expired, so no user is the author of its deletes. */
   readonly expiry: EmptyResponse | undefined
+  /** The limits, with the revision of those that they replace. */
+  readonly limitsSet: Limits | undefined
 }
 
 /** The proposer of the change, and the auth revision that authorized it. */
@@ -1100,6 +1102,17 @@ export interface LaggingWatch {
   readonly isStalled: boolean
 }
 
+/** Message keelson.load.GetLimitsRequest. */
+export interface GetLimitsRequest {}
+
+/** The operator's limits for users and prefixes. */
+export interface Limits {
+  /** An object with the list "limits". Empty if none were ever set. */
+  readonly json: string
+  /** It rises with each change of the limits, and is no revision of the keys. */
+  readonly revision: number
+}
+
 /**
  * The context of a ConfChangeV2. Its first three fields are those of membershippb.Member, which
  * founding entries hold.
@@ -1656,6 +1669,8 @@ export interface MessageTypes {
   readonly 'keelson.load.DiskLoad': DiskLoad
   readonly 'keelson.load.PeerLoad': PeerLoad
   readonly 'keelson.load.LaggingWatch': LaggingWatch
+  readonly 'keelson.load.GetLimitsRequest': GetLimitsRequest
+  readonly 'keelson.load.Limits': Limits
   readonly 'keelson.membership.ChangeContext': ChangeContext
   readonly 'keelson.move.MoveRequest': MoveRequest
   readonly 'keelson.move.CopiedHistory': CopiedHistory
@@ -1778,6 +1793,7 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     wideTxn: undefined,
     time: undefined,
     expiry: undefined,
+    limitsSet: undefined,
   }),
   'etcdserverpb.RequestHeader': () => ({
     ID: 0n,
@@ -2326,6 +2342,11 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
     prefix: noBytes,
     behindRevisions: 0,
     isStalled: false,
+  }),
+  'keelson.load.GetLimitsRequest': () => ({}),
+  'keelson.load.Limits': () => ({
+    json: '',
+    revision: 0,
   }),
   'keelson.membership.ChangeContext': () => ({
     ID: 0n,
@@ -2891,6 +2912,18 @@ export interface Services {
     readonly Report: {
       readonly request: LoadRequest
       readonly response: LoadResponse
+      readonly requestStream: false
+      readonly responseStream: false
+    }
+    readonly GetLimits: {
+      readonly request: GetLimitsRequest
+      readonly response: Limits
+      readonly requestStream: false
+      readonly responseStream: false
+    }
+    readonly SetLimits: {
+      readonly request: Limits
+      readonly response: Limits
       readonly requestStream: false
       readonly responseStream: false
     }

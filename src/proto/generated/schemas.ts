@@ -139,6 +139,7 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     }),
     fieldSchema(20002, 'time', 'presence', 'message', { message: 'keelson.past.EntryTime' }),
     fieldSchema(20003, 'expiry', 'presence', 'message', { message: 'etcdserverpb.EmptyResponse' }),
+    fieldSchema(20004, 'limits_set', 'presence', 'message', { message: 'keelson.load.Limits' }),
   ],
   'etcdserverpb.RequestHeader': () => [
     fieldSchema(1, 'ID', 'single', 'uint64', { isId: true }),
@@ -708,6 +709,11 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
     fieldSchema(5, 'prefix', 'single', 'bytes'),
     fieldSchema(6, 'behind_revisions', 'single', 'int64'),
     fieldSchema(7, 'is_stalled', 'single', 'bool'),
+  ],
+  'keelson.load.GetLimitsRequest': () => [],
+  'keelson.load.Limits': () => [
+    fieldSchema(1, 'json', 'single', 'string'),
+    fieldSchema(2, 'revision', 'single', 'int64'),
   ],
   'keelson.membership.ChangeContext': () => [
     fieldSchema(1, 'ID', 'single', 'uint64', { isId: true }),
@@ -1352,6 +1358,22 @@ export const methodSchemas: readonly MethodSchema[] = [
     name: 'Report',
     request: 'keelson.load.LoadRequest',
     response: 'keelson.load.LoadResponse',
+    requestStream: false,
+    responseStream: false,
+  },
+  {
+    service: 'keelson.load.Load',
+    name: 'GetLimits',
+    request: 'keelson.load.GetLimitsRequest',
+    response: 'keelson.load.Limits',
+    requestStream: false,
+    responseStream: false,
+  },
+  {
+    service: 'keelson.load.Load',
+    name: 'SetLimits',
+    request: 'keelson.load.Limits',
+    response: 'keelson.load.Limits',
     requestStream: false,
     responseStream: false,
   },

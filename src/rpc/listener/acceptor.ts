@@ -11,8 +11,13 @@ import { servedEndpoint } from '../tls/options.ts'
 /** The server options that concern accepting connections. */
 export type AcceptorOptions = Pick<
   RpcServerOptions,
-  'isOwnerOnly' | 'onHttp1' | 'onAcceptorEvent' | 'sharesPorts' | 'tls'
+  'connectionsMax' | 'isOwnerOnly' | 'onHttp1' | 'onAcceptorEvent' | 'sharesPorts' | 'tls'
 >
+
+/** The open connections of all servers, which draw on one limit of descriptors. */
+let accepted = 0
+
+const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /** The transports that one address accepts. */
 interface PlainOrTlsAcceptance {
@@ -66,8 +71,13 @@ export class ConnectionAcceptor {
       return known.url.replace(/^(http|unix)s?:/, secure ? '$1s:' : '$1:')
     }
     const transports = { plain: !secure, secure }
-    const isGuarded = this.#options.isOwnerOnly === true && place.type === 'tcp'
+    const isGuarded = place.type === 'tcp' && this.#guards(place.host, secure)
     const enter = (socket: Socket): void => {
+      if (accepted >= (this.#options.connectionsMax ?? Infinity)) {
+        return this.#refuse(socket, 'the connections are near the limit of open files')
+      }
+      accepted += 1
+      socket.once('close', () => (accepted -= 1))
       if (isGuarded) void this.#enterIfOwner(socket, transports)
       else this.#enter(socket, transports)
     }
@@ -86,6 +96,13 @@ export class ConnectionAcceptor {
     for (const listener of this.#listeners) listener.close()
     for (const socket of this.#unknown) socket.destroy()
     this.#tls?.close()
+  }
+
+  #guards(host: string, isSecure: boolean): boolean {
+    const { isOwnerOnly = false, tls } = this.#options
+    if (isOwnerOnly !== 'loopback') return isOwnerOnly
+    const asksForCertificate = isSecure && tls?.clientCertRequired === true
+    return process.platform === 'linux' && LOOPBACK.test(host) && !asksForCertificate
   }
 
   async #enterIfOwner(socket: Socket, transports: PlainOrTlsAcceptance): Promise<void> {

@@ -36,7 +36,7 @@ export async function strangerRefusal(
   const own = process.geteuid?.()
   let uid: number | undefined
   for (let read = 0; uid === undefined && read < READS_MAX * TABLES.length; read++) {
-    const table = await readFile(TABLES[read % TABLES.length] ?? '', 'latin1').catch(() => '')
+    const table = await readTable(TABLES[read % TABLES.length] ?? '')
     uid = clientUid(table, ends)
   }
   if (uid === 0 || (uid !== undefined && uid === own)) return undefined
@@ -45,6 +45,13 @@ export async function strangerRefusal(
     detail: `only its owner (user ${own}) and root may use this port, and ${client}`,
     hasLeft: uid === undefined && remoteAddress === localAddress,
   }
+}
+
+let lastRead: Promise<string> = Promise.resolve('')
+
+/** One at a time, so that a burst of connections does not take two descriptors for each. */
+function readTable(path: string): Promise<string> {
+  return (lastRead = lastRead.then(() => readFile(path, 'latin1').catch(() => '')))
 }
 
 /** The uid of the client's socket in the text of /proc/net/tcp or tcp6. */

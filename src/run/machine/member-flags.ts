@@ -4,7 +4,7 @@ import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { likenessOf } from '../like/index.ts'
 import type { BackupSettings } from '../settings/backups.ts'
-import { historyGiven } from '../settings/history.ts'
+import { withDefaults } from '../settings/defaults.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import {
   readServerSetup,
@@ -22,8 +22,8 @@ import { FILES } from '../layout/machine-dir.ts'
 import { urlOf, type MachineMemberRecord } from '../layout/machine.ts'
 import { givenRanges, type ClusterCidrRanges } from '../layout/ranges.ts'
 
-/** An operator may override these. Learners that failed joins left must not block later ones. */
-const DEFAULTS: GivenSettingTexts = { ...historyGiven(), 'max-learners': ['8'] }
+/** An operator may override this. Learners that failed joins left must not block later ones. */
+const DEFAULTS: GivenSettingTexts = { 'max-learners': ['8'] }
 
 /** For a member whose operator has chosen no place for backups. The keys lie next door anyway. */
 const DAILY_BACKUPS: GivenSettingTexts = {
@@ -108,7 +108,9 @@ export function memberSetup(
 ): Promise<ServerSettingsWithWarnings> {
   const { ip, apiAddress, given } = record
   const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
-  if (record.isVoteOnly) return readServerSetup(joinGiven(DEFAULTS, given, ...own), env)
+  const setUp = (all: GivenSettingTexts): Promise<ServerSettingsWithWarnings> =>
+    readServerSetup(withDefaults('machine', all), env)
+  if (record.isVoteOnly) return setUp(joinGiven(DEFAULTS, given, ...own))
   const backups = backupDefaults(given, env)
   // The API server of such a member listens on all addresses, so it must be told its own.
   const advertised = listensEverywhere(record) ? { 'advertise-object-address': [ip] } : {}
@@ -124,7 +126,7 @@ export function memberSetup(
     names,
     ...own,
   )
-  return readServerSetup(all, env)
+  return setUp(all)
 }
 
 /** A place of the operator's own keeps the keys too, unless they would lie unencrypted in S3. */

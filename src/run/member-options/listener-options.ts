@@ -1,8 +1,11 @@
 import { ThrottledLog, type Clock, type Log } from '../../base/index.ts'
-import { realClock } from '../../os/index.ts'
+import { fileDescriptors, realClock } from '../../os/index.ts'
 import type { TlsAcceptorEvent, AcceptorOptions } from '../../rpc/index.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { serverTls } from './server-tls.ts'
+
+/** What etcd keeps for itself. Of a larger limit the store keeps an eighth, and uses more too. */
+const RESERVED_DESCRIPTORS_MIN = 150
 
 /** The options of the client or peer listeners: TLS, event logging and port sharing. */
 export async function acceptorOptions(
@@ -15,9 +18,20 @@ export async function acceptorOptions(
   return {
     ...(tls === undefined ? {} : { tls }),
     onAcceptorEvent: acceptorLog(side, realClock, log),
+    connectionsMax: connectionsMax(side),
     isOwnerOnly: flags.ownerOnly,
     sharesPorts: flags.socketReusePort,
   }
+}
+
+/**
+ * Leaves descriptors for the store's files. Peers may take half, so clients cannot shut them out.
+ */
+function connectionsMax(side: 'client' | 'peer'): number {
+  const { limit } = fileDescriptors()
+  if (!limit) return Infinity
+  const reserved = Math.min(Math.max(RESERVED_DESCRIPTORS_MIN, limit / 8), limit / 2)
+  return limit - (side === 'peer' ? reserved / 2 : reserved)
 }
 
 /** Logs certificate reloads and rejected connections. Tools match on etcd's text for the latter. */

@@ -16,7 +16,7 @@ const ANY_ADDRESS = ['0.0.0.0', '[::]']
 /** Whether every caller that reaches `/metrics` can also read all keys, unless auth is enabled. */
 export function isStoreAsOpenAsMetrics(flags: StoreAccessSettings): boolean {
   // As in etcd, a CA alone makes a client certificate required.
-  if (flags.clientCertAuth || flags.trustedCaFile !== '' || flags.ownerOnly) return false
+  if (flags.clientCertAuth || flags.trustedCaFile !== '' || flags.ownerOnly !== false) return false
   // A common setup serves clients on loopback, and metrics on all addresses.
   const clientHosts = flags.listenClientUrls.map(hostOf)
   if (clientHosts.some((host) => ANY_ADDRESS.includes(host))) return true

@@ -2,8 +2,9 @@ import { errorText, UsageError } from '../../base/index.ts'
 import type { PreparedBackupSchedule } from '../backups/member-backups.ts'
 import { checkChoices, checkRanges } from '../control-plane/check-settings.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
-import { refuseMoveFlags } from '../settings/move.ts'
-import { changed } from '../settings/setting.ts'
+import { CONTROL_PLANE_SETTINGS } from '../settings/control-plane.ts'
+import { MOVE_SETTINGS, refuseMoveFlags } from '../settings/move.ts'
+import { changed, without } from '../settings/setting.ts'
 import { refuseAuthFlags } from '../member-options/auth-options.ts'
 import type { ServerSettings } from '../settings/server.ts'
 import { refuseLogFlags } from '../log/server-log.ts'
@@ -44,15 +45,13 @@ export function refuseFlags(flags: ServerSettings): string | undefined {
   if (flags.maxConcurrentStreams < 1) {
     return '--max-concurrent-streams must be at least 1'
   }
-  if (flags.manifests !== '' && flags.listenObjectUrls.length === 0) {
-    return '--manifests needs --listen-object-urls'
-  }
   if (heartbeat < 1) return '--heartbeat-interval must be at least 1 ms'
   if (election < 5 * heartbeat) {
     return '--election-timeout must be at least 5 times --heartbeat-interval'
   }
   if (election > 50_000) return '--election-timeout must be at most 50000 ms'
   return (
+    refuseIdleFlags(flags) ??
     refuseDiscovery(flags) ??
     refuseTlsFlags(flags) ??
     refuseConsoleUrls(flags) ??
@@ -61,6 +60,21 @@ export function refuseFlags(flags: ServerSettings): string | undefined {
     refuseMoveFlags(flags) ??
     refuseUpkeepFlags(flags)
   )
+}
+
+/** A flag of a part that does not run would do nothing, although it may be meant as a guard. */
+function refuseIdleFlags({
+  given,
+  listenObjectUrls,
+  moveFrom,
+}: ServerSettings): string | undefined {
+  // Backups and the console read the keys too.
+  const [ofApi] = Object.keys(changed(without(CONTROL_PLANE_SETTINGS, 'object-keys-dir'), given))
+  if (ofApi !== undefined && listenObjectUrls.length === 0) {
+    return `--${ofApi} is a flag of the Kubernetes API, and needs --listen-object-urls`
+  }
+  const [ofMove] = Object.keys(changed(MOVE_SETTINGS, given))
+  return ofMove !== undefined && moveFrom.length === 0 ? `--${ofMove} needs --move-from` : undefined
 }
 
 function refuseConsoleUrls(flags: ServerSettings): string | undefined {

@@ -40,6 +40,7 @@ import { loadEngine } from '../settings/client-engine.ts'
 import { openClientSite } from './client-http.ts'
 import { crashPointWrappers } from './crash-points.ts'
 import { warnOfOpenFolders } from './folder-permissions.ts'
+import { certificateLives } from '../member-options/certificate-lives.ts'
 import { acceptorOptions } from '../member-options/listener-options.ts'
 import {
   callLimits,
@@ -192,6 +193,7 @@ export async function startComponents(
     traffic: () => rpc.traffic(),
     damagedAt: () => damagedAt,
     hasStaleDatabase: () => existsSync(join(folder, 'snap', 'db')),
+    certificates: () => certificateLives(flags),
     load: {
       report: (periodMs) => member.ownLoad(periodMs),
       mayShowPrefixes: () => !member.auth.enabled && isStoreAsOpenAsMetrics(flags),

@@ -153,7 +153,7 @@ export function absolutePath(path: string): string {
   return path === '' ? '' : resolve(path)
 }
 
-function readBool(given: string): boolean {
+export function readBool(given: string): boolean {
   if (/^(1|t|true)$/i.test(given)) return true
   return /^(0|f|false)$/i.test(given) ? false : want('true or false')
 }

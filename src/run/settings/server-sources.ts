@@ -1,8 +1,9 @@
-import { UsageError } from '../../base/index.ts'
+import { closestWord, UsageError } from '../../base/index.ts'
 import { ineffectiveGateWarnings } from './feature-gates.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_SETTINGS, type ServerSettings } from './server.ts'
 import { changed, readSettings, type GivenSettingTexts, type SettingsTable } from './setting.ts'
+import { ETCD_SETTINGS } from './store.ts'
 
 /** The settings of a member, and one line for each that is ignored or has no effect. */
 export interface ServerSettingsWithWarnings {
@@ -15,12 +16,15 @@ type ServerEnvironment = Readonly<Record<string, string | undefined>>
 /** The names that `keelson server` takes, with those of older etcd versions. */
 export const SERVER_NAMES: readonly string[] = Object.keys({ ...SERVER_SETTINGS, ...OLD_FLAGS })
 
+const OWN_NAMES = Object.keys(SERVER_SETTINGS).filter((name) => !Object.hasOwn(ETCD_SETTINGS, name))
+
 /** Variables that etcd accepts and that match no flag. */
 const OTHER_VARIABLES = ['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY', 'ETCD_VERSION']
 
 /**
- * Reads the flags, and the `ETCD_` variables of flags not given. With `--config-file`, only that
- * file counts. An unknown variable is a warning. Rejects with a `UsageError`.
+ * Reads the flags, and the `ETCD_` variables of flags not given. With `--config-file`, etcd's flags
+ * and variables do not count, as in etcd. An unknown variable or key is a warning, as in etcd,
+ * unless it is a misspelt one of Keelson's. Rejects with a `UsageError`.
  */
 export async function readServerSetup(
   flags: GivenSettingTexts,
@@ -28,28 +32,44 @@ export async function readServerSetup(
 ): Promise<ServerSettingsWithWarnings> {
   // An empty variable counts as unset; an empty flag does not.
   const set = SERVER_NAMES.filter((name) => environment[variableOf(name)])
-  const variables = set.map((name) => [name, [environment[variableOf(name)]]])
-  const given: GivenSettingTexts = { ...Object.fromEntries(variables), ...flags }
+  const variables: GivenSettingTexts = Object.fromEntries(
+    set.map((name) => [name, [environment[variableOf(name)] ?? '']]),
+  )
+  const unknown = unknownVariables(environment)
+  refuseMisspelt(unknown, OWN_NAMES.map(variableOf))
+  const given = { ...variables, ...flags }
   const path = given['config-file']?.at(-1)
   if (path === undefined) {
     // etcd refuses to start with both a flag and its variable.
     const overridden = set.filter((name) => name in flags).map(variableOf)
     return setupOf(given, [
       ...listed('variables whose flag is given are ignored', overridden),
-      ...listed('unknown variables are ignored', unknownVariables(environment)),
+      ...listed('unknown variables are ignored', unknown),
     ])
-  }
-  // Without it the member would serve an empty store beside etcd.
-  if (given['move-from']?.at(-1)) {
-    throw new UsageError(`--config-file overrides all flags: put the move-from settings in ${path}`)
   }
   // Loaded on demand: the YAML library adds milliseconds to the start.
   const file = (await import('./config-file.ts')).readConfigFile(path)
-  const hasOthers = Object.keys(given).length > 1
-  return setupOf(file.given, [
-    ...(hasOthers ? ['--config-file is given: all other flags are ignored'] : []),
+  refuseMisspelt(file.unknown, OWN_NAMES)
+  const ignored = Object.keys(given).filter(
+    (name) => name !== 'config-file' && !OWN_NAMES.includes(name),
+  )
+  return setupOf({ ...ownOf(variables), ...file.given, ...ownOf(flags) }, [
+    ...listed('--config-file is given, so these flags of etcd are ignored', ignored),
     ...file.unknown.map((key) => `${path}: unknown key ${key}`),
   ])
+}
+
+function ownOf(given: GivenSettingTexts): GivenSettingTexts {
+  return Object.fromEntries(Object.entries(given).filter(([name]) => OWN_NAMES.includes(name)))
+}
+
+function refuseMisspelt(unknown: readonly string[], known: readonly string[]): void {
+  // A name of one word is too close to the variables of other programs.
+  const long = known.filter((name) => /[-_]/.test(name.replace('ETCD_', '')))
+  for (const name of unknown) {
+    const meant = closestWord(name, long)
+    if (meant !== undefined) throw new UsageError(`unknown setting ${name}: did you mean ${meant}?`)
+  }
 }
 
 function setupOf(named: GivenSettingTexts, earlier: readonly string[]): ServerSettingsWithWarnings {

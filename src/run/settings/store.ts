@@ -1,5 +1,16 @@
 import { parseFeatureGates } from './feature-gates.ts'
-import { bool, count, duration, growingList, integer, list, oneOf, text, urls } from './kinds.ts'
+import {
+  bool,
+  count,
+  duration,
+  growingList,
+  integer,
+  list,
+  oneOf,
+  readBool,
+  text,
+  urls,
+} from './kinds.ts'
 import { declare } from './setting.ts'
 
 const ROTATION =
@@ -14,8 +25,8 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
 
 const gates = declare({ form: '<list>', parse: (given) => parseFeatureGates(given) })
 
-/** What a member reads: etcd's flags, and a few of Keelson's own. */
-export const STORE_SETTINGS = {
+/** The flags that etcd has. */
+export const ETCD_SETTINGS = {
   'advertise-client-urls': urls(
     'http://localhost:2379',
     'client URLs that this member publishes to clients',
@@ -29,18 +40,9 @@ export const STORE_SETTINGS = {
     'periodic',
     'whether --auto-compaction-retention is a time or a number of revisions',
   ),
-  'auto-compaction-near-quota': bool(
-    'false',
-    'compacts history when 80% of --quota-backend-bytes is in use',
-  ),
   'auto-compaction-retention': text(
     '0',
     'how much history to keep; 0 turns automatic compaction off',
-  ),
-  'auto-disarm-nospace': bool('true', 'clears the NOSPACE alarm once space is free again'),
-  'auto-promote-learners': bool(
-    'false',
-    'promotes a learner to a voting member once it has caught up',
   ),
   'auto-tls': bool('false', 'serves clients with a self-signed certificate'),
   'backend-batch-interval': duration('0s', { ignored: NO_BBOLT }),
@@ -53,10 +55,6 @@ export const STORE_SETTINGS = {
   ),
   'cert-file': text('', 'TLS certificate of the client port'),
   'cipher-suites': list('', 'allowed TLS cipher suites'),
-  'client-cert-allowed-cn': list(
-    '',
-    'common names allowed in client certificates (etcd has this only in its config file)',
-  ),
   'client-cert-allowed-hostname': list('', 'host names allowed in client certificates'),
   'client-cert-auth': bool(
     'false',
@@ -72,7 +70,10 @@ export const STORE_SETTINGS = {
   ),
   'compaction-batch-limit': integer('0', { ignored: TIME_SLICES }),
   'compaction-sleep-interval': duration('0s', { ignored: TIME_SLICES }),
-  'config-file': text('', 'YAML file with the settings; all other flags are then ignored'),
+  'config-file': text(
+    '',
+    "YAML file with the settings; etcd's other flags are then ignored, but not Keelson's",
+  ),
   'corrupt-check-time': duration(
     '0s',
     "time between comparisons of the members' data; 0 turns them off",
@@ -144,13 +145,8 @@ export const STORE_SETTINGS = {
   'key-file': text('', 'private key of --cert-file'),
   'listen-client-http-urls': urls('', 'separate URLs for clients that use HTTP instead of gRPC'),
   'listen-client-urls': urls('http://localhost:2379', 'URLs on which to listen for clients'),
-  'listen-console-urls': urls('', 'serves the web console on these URLs; https unless on loopback'),
   'listen-metrics-urls': urls('', 'extra URLs that serve /metrics and /health'),
   'listen-peer-urls': urls('http://localhost:2380', 'URLs on which to listen for other members'),
-  'local-origins-only': bool(
-    'false',
-    'serves HTTP requests of web pages only if the page is on localhost',
-  ),
   'log-format': oneOf('json', 'console')('json', 'format of the log'),
   'log-level': oneOf(
     'debug',
@@ -171,11 +167,6 @@ export const STORE_SETTINGS = {
   'memory-mlock': bool('false', { ignored: NO_BBOLT }),
   metrics: oneOf('basic', 'extensive')('basic', 'extensive adds histograms of gRPC latency'),
   name: text('default', 'name of this member'),
-  'owner-only': bool(
-    'false',
-    "the client and peer ports admit only local processes of the member's user and of " +
-      'root (Linux only)',
-  ),
   'peer-auto-tls': bool('false', 'uses self-signed certificates between members'),
   'peer-cert-allowed-cn': list('', 'common names allowed in peer certificates'),
   'peer-cert-allowed-hostname': list('', 'host names allowed in peer certificates'),
@@ -193,31 +184,13 @@ export const STORE_SETTINGS = {
     "does not compare a connecting peer's address with its certificate",
   ),
   'peer-trusted-ca-file': text('', `CA bundle that verifies peers; ${CA_SUBJECT}`),
-  'prefix-quota': growingList(
-    '',
-    'storage limits per key prefix, as PREFIX=BYTES; a bare PREFIX is measured but not limited',
-  ),
   'pre-vote': bool('true', 'starts an election only if this member could win it'),
-  'revoked-names-file': text(
-    '',
-    'JSON file that maps common names to times; the client and peer ports reject a ' +
-      'certificate issued to such a name up to that time',
-  ),
   'quota-backend-bytes': integer(
     '0',
     'limits the size of the retained history, not of the files on disk',
   ),
   'raft-read-timeout': duration('5s', { ignored: PEER_PINGS }),
   'raft-write-timeout': duration('5s', { ignored: PEER_PINGS }),
-  'read-mode': oneOf('safe', 'lease')(
-    'safe',
-    'safe confirms linearizable reads with a heartbeat round; lease skips the round, ' +
-      'assumes bounded clock drift, and must be set on all members',
-  ),
-  'rpc-engine': oneOf('http2', 'grpc-js')(
-    'http2',
-    'gRPC implementation: http2 (built in) or grpc-js (the @grpc/grpc-js library)',
-  ),
   'rpc-threads': count('0', { ignored: 'a member serves its clients on one thread' }),
   'self-signed-cert-validity': count('1', 'years until a self-signed certificate expires'),
   'snapshot-catchup-entries': count(
@@ -244,5 +217,58 @@ export const STORE_SETTINGS = {
   'watch-progress-notify-interval': duration(
     '10m0s',
     'time between progress notifications to idle watches',
+  ),
+}
+
+const owners = declare({
+  form: '[bool]',
+  parse: (given) => (given.toLowerCase() === 'loopback' ? 'loopback' : readBool(given)),
+})
+
+/** What a member reads: etcd's flags, and a few of Keelson's own. */
+export const STORE_SETTINGS = {
+  ...ETCD_SETTINGS,
+  'auto-compaction-near-quota': bool(
+    'false',
+    'compacts the oldest history from 80% of --quota-backend-bytes on, so that no write ' +
+      'fails while the current values fit',
+  ),
+  'auto-disarm-nospace': bool('true', 'clears the NOSPACE alarm once space is free again'),
+  'auto-promote-learners': bool(
+    'false',
+    'promotes a learner to a voting member once it has caught up',
+  ),
+  'client-cert-allowed-cn': list(
+    '',
+    'common names allowed in client certificates (etcd has this only in its config file)',
+  ),
+  'listen-console-urls': urls('', 'serves the web console on these URLs; https unless on loopback'),
+  'local-origins-only': bool(
+    'false',
+    'serves HTTP requests of web pages only if the page is on localhost, or --cors names it',
+  ),
+  'owner-only': owners(
+    'false',
+    "the client and peer ports admit only local processes of the member's user and of " +
+      'root (Linux only); with the value loopback, only those ports do that are on loopback ' +
+      'and ask for no certificate',
+  ),
+  'prefix-quota': growingList(
+    '',
+    'storage limits per key prefix, as PREFIX=BYTES; a bare PREFIX is measured but not limited',
+  ),
+  'read-mode': oneOf('safe', 'lease')(
+    'safe',
+    'safe confirms linearizable reads with a heartbeat round; lease skips the round, ' +
+      'assumes bounded clock drift, and must be set on all members',
+  ),
+  'revoked-names-file': text(
+    '',
+    'JSON file that maps common names to times; the client and peer ports reject a ' +
+      'certificate issued to such a name up to that time',
+  ),
+  'rpc-engine': oneOf('http2', 'grpc-js')(
+    'http2',
+    'gRPC implementation: http2 (built in) or grpc-js (the @grpc/grpc-js library)',
   ),
 }

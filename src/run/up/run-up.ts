@@ -8,8 +8,9 @@ import { LocalCluster, readRecord } from '../local-cluster/index.ts'
 import { rangesGiven } from '../layout/ranges.ts'
 import { likenessOf } from '../like/index.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
-import { historyGiven } from '../settings/history.ts'
-import { argumentsOf, flagsOf } from '../settings/setting.ts'
+import { CONTROL_PLANE_SETTINGS } from '../settings/control-plane.ts'
+import { withDefaults } from '../settings/defaults.ts'
+import { argumentsOf, changed, flagsOf, without } from '../settings/setting.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { close, Supervisor } from '../supervisor/index.ts'
 import { tuneEngineForSize } from '../supervisor/tune-engine.ts'
@@ -103,8 +104,9 @@ async function planCluster(
 ): Promise<Pick<PreparedUpCluster, 'cluster' | 'objects'>> {
   const { dataDir, members, json, backupTo, given } = settings
   const warn = (text: string): void => screen.warn(text)
-  if (!settings.objects && settings.manifests !== '') {
-    throw new UsageError('--manifests needs the Kubernetes API, which --no-objects turns off')
+  const [ofApi] = Object.keys(changed(without(CONTROL_PLANE_SETTINGS, 'addons'), given))
+  if (!settings.objects && ofApi !== undefined) {
+    throw new UsageError(`--${ofApi} needs the Kubernetes API, which --no-objects turns off`)
   }
   await assertNotRunning(dataDir)
   const layout = { members, clientPorts: json ? [] : CLIENT_PORTS, onPortTaken: warn }
@@ -122,7 +124,7 @@ async function planCluster(
   const cluster = await LocalCluster.open(dataDir, {
     ...layout,
     flags: [
-      ...flagsOf(historyGiven(settings.keepHistory)),
+      ...flagsOf(withDefaults('up', { 'auto-compaction-retention': [settings.keepHistory] })),
       ...(backupTo === '' ? [] : argumentsOf(BACKUP_SETTINGS, given)),
     ],
     ownFlags: (at) => objects?.flagsOf(at) ?? [],

@@ -3,7 +3,8 @@ import { factsOf } from '../../rpc/index.ts'
 import { text, type MemberHttpResponse } from './answer.ts'
 
 const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/
-const FOREIGN_PAGE = 'Only web pages on localhost may call this member (--local-origins-only).\n'
+const FOREIGN_PAGE =
+  'Only web pages on localhost, and those that --cors names, may call this member.\n'
 
 /** Access control for HTTP on the client URLs. The names follow etcd's flags. */
 export interface HttpAccessPolicy {
@@ -11,7 +12,7 @@ export interface HttpAccessPolicy {
   readonly cors: readonly string[]
   /** The allowed Host headers for requests without TLS. `*` or an empty list allows any. */
   readonly hostWhitelist: readonly string[]
-  /** Refuses pages that are not on localhost. CORS hides the answer, but lets a POST act. */
+  /** Refuses pages of other origins than localhost and `cors`, whose POST would still act. */
   readonly isLocalOriginsOnly?: boolean
   /** Whether client certificates currently identify users. As in etcd, the gateway ignores them. */
   readonly certificateNames?: () => boolean
@@ -68,11 +69,12 @@ const NAME_IGNORED =
   'CommonName of client sending a request against gateway will be ignored and not used as expected'
 
 function isForeignPage(
-  { isLocalOriginsOnly }: HttpAccessPolicy,
+  { cors, isLocalOriginsOnly }: HttpAccessPolicy,
   { headers }: IncomingMessage,
 ): boolean {
   const { origin } = headers
-  return isLocalOriginsOnly === true && origin !== undefined && !LOCAL_ORIGIN.test(origin)
+  if (isLocalOriginsOnly !== true || origin === undefined) return false
+  return !LOCAL_ORIGIN.test(origin) && !cors.includes(origin)
 }
 
 function hostOf({ headers }: IncomingMessage): string {

@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client'
+import { addCertificates, type CertificateLife } from './certificate-metrics.ts'
 import { addScraped } from './scraped.ts'
 import type { Member, MemberMetrics } from '../../member/index.ts'
 import type { RpcTrafficBytes } from '../../rpc/index.ts'
@@ -61,6 +62,7 @@ export interface MetricsOptions {
   readonly damagedAt?: () => number
   /** Reads whether the member's directory still has the database of an adopted etcd. */
   readonly hasStaleDatabase?: () => boolean
+  readonly certificates?: () => readonly CertificateLife[]
   /** Reads undefined while no backups are scheduled. */
   readonly backups?: () => BackupMetrics | undefined
   /** Without it, clients and prefixes have no series. */
@@ -81,6 +83,7 @@ export function createMetrics(
     load,
     damagedAt = () => 0,
     hasStaleDatabase = () => false,
+    certificates = () => [],
   }: MetricsOptions = {},
 ): MemberMetricsRegistry {
   const extensive = workTimes !== undefined
@@ -106,6 +109,7 @@ export function createMetrics(
   addForeign(read, registry)
   addDamage(damagedAt, registry)
   addStaleDatabase(hasStaleDatabase, registry)
+  addCertificates(certificates, registry)
   addFacts(member, registry)
   addAuth(member, registry)
   addFeatures(features, registry)

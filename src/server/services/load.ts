@@ -1,8 +1,14 @@
-import { latin1ToBytes, TimeSliceScheduler, type Clock } from '../../base/index.ts'
+import {
+  decodeLoadLimits,
+  latin1ToBytes,
+  TimeSliceScheduler,
+  type Clock,
+} from '../../base/index.ts'
 import {
   LOAD_HISTORY_MS,
   LOAD_STEP_MS,
   spanOfPrefix,
+  storedLimitsOf,
   type Caller,
   type Member,
   type MemberLoadAnswer,
@@ -17,7 +23,7 @@ import { summarizeLoad, type LoadViewer } from '../load-summary.ts'
 
 const DEFAULT_SECONDS = 60
 
-/** Keelson's own service for the clients and the prefixes that cause the load. */
+/** Keelson's own service for the clients and the prefixes that cause the load, and their limits. */
 export function createLoadService(
   member: Member,
   clock: Clock,
@@ -45,6 +51,22 @@ export function createLoadService(
       await turns.next(path)
       const summary = summarizeLoad(answers, viewerOf(member, call))
       return { ...summary, header: headerOf(member, member.store.revision) }
+    },
+
+    GetLimits: async () => {
+      await member.linearizable()
+      return storedLimitsOf(member) ?? {}
+    },
+
+    SetLimits: async (limitsSet, call) => {
+      const { problem } = decodeLoadLimits(limitsSet.json)
+      if (problem !== undefined) throw new RpcError('InvalidArgument', `keelson: ${problem}`)
+      // The store gets its identity when no member of an older release answers.
+      if (member.storeIdentity === undefined) {
+        const text = 'keelson: the limits can be changed once all members are upgraded'
+        throw new RpcError('FailedPrecondition', text)
+      }
+      return (await member.propose({ limitsSet }, call)).limitsSet ?? {}
     },
   }
 }

@@ -7,6 +7,7 @@ import type {
   CompactionResponse,
   DeleteRangeResponse,
   Init,
+  Limits,
   LeaseGrantResponse,
   LeaseRevokeResponse,
   PutResponse,
@@ -25,6 +26,7 @@ export interface ApplyReply {
   readonly leaseRevoke?: Init<LeaseRevokeResponse>
   readonly authenticate?: Init<AuthenticateResponse>
   /** The reply to any change of users, roles or auth, which is only a header. */
+  readonly limitsSet?: Init<Limits>
   readonly authChange?: Init<AuthUserAddResponse>
   readonly alarm?: Init<AlarmResponse>
 }

@@ -68,6 +68,10 @@ export function runRequest(
     return {}
   }
   if (request.authenticate !== undefined) return login(state, request.authenticate, index)
+  if (request.limitsSet !== undefined) {
+    if (auth.enabled) permitRoot(auth, authorOf(request))
+    return { limitsSet: auth.setLimits(request.limitsSet) }
+  }
   const change = authChangeOf(request)
   if (change !== undefined) {
     if (auth.enabled) permitRoot(auth, authorOf(request))

@@ -27,6 +27,7 @@ import {
   type AuthRole,
   type AuthState,
   type AuthUser,
+  type StoredLimits,
 } from './record.ts'
 
 /** The name of the user that auth requires, and of the role that may do everything. */
@@ -59,7 +60,11 @@ export class AuthStore {
     return this.#state.revision
   }
 
-  /** A checksum of everything but the logins, for comparison between members. */
+  get limits(): StoredLimits | undefined {
+    return this.#state.limits
+  }
+
+  /** A checksum for comparison between members, without the logins and the limits. */
   get sum(): number {
     return (this.#users.sum + this.#roles.sum + this.revision * 2 + Number(this.enabled)) >>> 0
   }
@@ -131,13 +136,21 @@ export class AuthStore {
   enable(): void {
     if (this.enabled) return
     checkRoot(this.#users.get(ROOT))
-    this.#setState({ enabled: true, revision: this.revision })
+    this.#setState({ enabled: true })
   }
 
   disable(): void {
     if (!this.enabled) return
     this.#setState({ enabled: false, revision: this.revision + 1 })
     this.logins.endAll()
+  }
+
+  /** Replaces the limits of that revision, and does nothing if newer ones are stored. */
+  setLimits({ json, revision }: StoredLimits): StoredLimits {
+    if (this.limits !== undefined && this.limits.revision > revision) return this.limits
+    const limits = { json, revision: revision + 1 }
+    this.#setState({ limits })
+    return limits
   }
 
   /** Registers a login with `token`. The proposing member has checked the password. */
@@ -257,12 +270,12 @@ export class AuthStore {
 
   #changed(): void {
     this.#spans.clear()
-    this.#setState({ enabled: this.enabled, revision: this.revision + 1 })
+    this.#setState({ revision: this.revision + 1 })
   }
 
-  #setState(state: AuthState): void {
-    this.#state = state
-    this.#backend.put(recordKey(RecordKind.state), encodeJson(state))
+  #setState(change: Partial<AuthState>): void {
+    this.#state = { ...this.#state, ...change }
+    this.#backend.put(recordKey(RecordKind.state), encodeJson(this.#state))
   }
 }
 

@@ -1,11 +1,14 @@
 import { bytesToText, encodeBase64 } from '../../base/index.ts'
 import type { CopiedAuth, Role, User } from '../../proto/generated/messages.ts'
 import type { AuthStore } from './auth.ts'
-import type { AuthRole, AuthUser } from './record.ts'
+import type { AuthRole, AuthState, AuthUser } from './record.ts'
 
 /** Replaces all users and roles by etcd's records of them. Throws like `AuthStore.enable`. */
-export function importAuth(auth: AuthStore, { enabled, revision, roles, users }: CopiedAuth): void {
-  auth.takeOver({ enabled, revision }, users.map(userOf), roles.map(roleOf))
+export function importAuth(
+  auth: AuthStore,
+  { enabled, revision, limits, roles, users }: CopiedAuth & Pick<AuthState, 'limits'>,
+): void {
+  auth.takeOver({ enabled, revision, limits }, users.map(userOf), roles.map(roleOf))
 }
 
 function userOf({ name, options, password, roles }: User): AuthUser {

@@ -26,3 +26,4 @@ export {
   type PermissionCheckState,
 } from './permit.ts'
 export { AUTH_PREFIX, type AuthRole, type AuthUser } from './record.ts'
+export { asLimits, type StoredLimits } from './record.ts'

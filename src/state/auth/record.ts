@@ -35,10 +35,17 @@ export interface AuthRole {
   readonly permissions: readonly Permission[]
 }
 
-/** Whether auth is enabled, and the auth revision. */
+/** The operator's limits for users and prefixes, as `decodeLoadLimits` reads them. */
+export interface StoredLimits {
+  readonly json: string
+  readonly revision: number
+}
+
+/** Whether auth is enabled, the auth revision, and the limits, which only root writes either. */
 export interface AuthState {
   readonly enabled: boolean
   readonly revision: number
+  readonly limits?: StoredLimits | undefined
 }
 
 /** The backend key of a record; the state has no name. */
@@ -80,9 +87,18 @@ export function decodeUser(value: Uint8Array): AuthUser {
 
 /** Reads the stored state. Throws `damaged`. */
 export function decodeState(value: Uint8Array): AuthState {
-  const { enabled, revision } = decodeJson(value) ?? {}
+  const { enabled, revision, limits } = decodeJson(value) ?? {}
   if (typeof enabled !== 'boolean' || typeof revision !== 'number') throw damaged('state')
-  return { enabled, revision }
+  return limits === undefined
+    ? { enabled, revision }
+    : { enabled, revision, limits: asLimits(limits) }
+}
+
+/** Throws `damaged` unless the JSON is that of {@link StoredLimits}. */
+export function asLimits(stored: unknown): StoredLimits {
+  const { json, revision }: Partial<Record<string, unknown>> = Object(stored)
+  if (typeof json !== 'string' || typeof revision !== 'number') throw damaged('limits')
+  return { json, revision }
 }
 
 /** A user's checksum, for comparison between members. */

@@ -116,7 +116,6 @@ void test('a member confirms a change once it has that revision or a later one',
       { error: 'no answer' },
     ],
   })
-  const confirmed = (isRemoval: boolean) => members.map((one) => hasConfirmed(one, 7, isRemoval))
-  t.strictSame(confirmed(false), [false, false, true, true, false, false])
-  t.strictSame(confirmed(true), [true, false, true, true, false, false])
+  const confirmed = members.map((one) => hasConfirmed(one, 7))
+  t.strictSame(confirmed, [false, false, true, true, false, false])
 })

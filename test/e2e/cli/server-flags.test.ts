@@ -185,7 +185,7 @@ test('--feature-gates sets single gates, and AllAlpha sets all the other alpha g
   t.same([all.featureGates.CompactHashCheck, all.featureGates.PriorityRequest], [true, false])
 })
 
-test('with --config-file, the server ignores other flags and environment variables', async (t) => {
+test("with --config-file, the server ignores etcd's other flags and variables", async (t) => {
   const path = join(folder, 'etcd.conf.yml')
   writeFileSync(
     path,
@@ -225,7 +225,7 @@ feature-gates: CompactHashCheck=true
   t.ok(flags.featureGates.CompactHashCheck)
   t.equal(flags.compactHashCheckTime, 120_000)
   t.same(warnings, [
-    '--config-file is given: all other flags are ignored',
+    '--config-file is given, so these flags of etcd are ignored: snapshot-count, name',
     `${path}: unknown key discovery-fallback`,
     '--proxy is obsolete and has no effect',
   ])
@@ -303,4 +303,21 @@ print(end=s.recv(99).decode())`
   await once(stdout, 'data')
   const [[message]] = await Promise.all([once(stdout, 'data'), notifyReady(`@${name}`, SILENT_LOG)])
   t.equal(String(message), 'READY=1')
+})
+
+test("a setting of Keelson's own works, or the start is refused", async (t) => {
+  const path = join(folder, 'own.yml')
+  writeFileSync(path, 'name: from-file\nread-mode: lease\n')
+  const variables = { ETCD_READ_MODE: 'safe', ETCD_LOCAL_ORIGINS_ONLY: 'true' }
+  const { flags, warnings } = await read(['--config-file', path, '--backup-to=/saved'], variables)
+  t.match(flags, { backupTo: '/saved', readMode: 'lease', localOriginsOnly: true })
+  t.same(warnings, [])
+
+  t.match(await refusal(['--audit-log-path=audit.log']), /audit-log-path .* needs --listen-object/)
+  t.match(await refusal(['--move-from-cacert=ca.crt']), /needs --move-from$/)
+  writeFileSync(path, 'backup-too: /saved\n')
+  t.match(await refusal(['--config-file', path]), /did you mean backup-to\?/)
+  await t.rejects(read([], { ETCD_BACKUPS_TO: '/saved' }), /did you mean ETCD_BACKUP_TO\?/)
+  const ofService = { ETCD_BACKUP_PORT: 'tcp://10.0.0.1:80', ETCD_BACKUP_SERVICE_HOST: '10.0.0.1' }
+  t.match((await read([], ofService)).warnings, [/unknown variables are ignored/])
 })

@@ -150,7 +150,7 @@ void test('a start that fails has a code, and leaves no thread or file', NEEDS_P
   const file = join(dir, 'file')
   writeFileSync(file, 'text')
   const taken = await occupy(t)
-  const tls = { certFile: file, keyFile: file }
+  const tls = { certFile: file, keyFile: file, caFile: file }
   const cases: readonly (readonly [Partial<EmbedOptions>, string, RegExp])[] = [
     [{ peerUrl: taken }, 'addressInUse', /cannot listen on http:/],
     [{ clientUrl: taken }, 'addressInUse', /cannot listen on http:/],

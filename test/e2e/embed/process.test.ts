@@ -8,7 +8,8 @@ import { test } from 'tap'
 import { embed } from '../../../src/embed/index.ts'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 import { freeAddress } from '../../harness/store/address.ts'
-import { descriptorsOf, embedIn, memberThreads, NEEDS_PROC } from './embedding.ts'
+import { until } from '../../harness/until.ts'
+import { checkReopening, descriptorsOf, embedIn, memberThreads, NEEDS_PROC } from './embedding.ts'
 import { Host } from './host.ts'
 
 const EMBED = new URL('../../../src/embed/index.js', import.meta.url).href
@@ -162,4 +163,20 @@ void test("the member's thread takes none of the program's flags and preloads", 
   const program = startProgram(t, process.execPath, flags, { cwd: dir, env })
   const { code: status } = await program.exited
   t.strictSame([status, program.stdout, program.stderr], [0, '2\n', ''])
+})
+
+void test('close and end leave no thread behind', NEEDS_PROC, (t) => checkReopening(t, 20, false))
+
+void test('a member closes cleanly under node --watch', async (t) => {
+  const dir = temporaryDir(t)
+  const script = join(dir, 'program.mjs')
+  writeFileSync(
+    script,
+    `const store = await (await import('${EMBED}')).embed({ dataDir: '${dir}/data' })
+    await store.close()
+    console.log('stopped with', await store.stopped)`,
+  )
+  const program = startProgram(t, process.execPath, ['--watch', script])
+  await until('the program has ended', () => program.stdout.includes('stopped with'))
+  t.match(program.stdout, 'stopped with undefined')
 })

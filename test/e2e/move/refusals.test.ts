@@ -56,7 +56,7 @@ test('keelson move check reports each obstacle, and changes nothing', NEEDS_ETCD
     [['--initial-cluster-state=existing'], /^1 failure: A move creates a new cluster/],
     [['--initial-cluster=k1=https://127.0.0.1:2380'], /^1 failure: the initial cluster has k1/],
     [['--listen-client-urls=https://127.0.0.2:2379'], /^1 failure: etcd also serves/],
-    [['--config-file=k.yml'], /^2 .*put the move-from settings in k.yml/],
+    [['--config-file=k.yml'], /^2 .*--config-file k.yml: ENOENT/],
     [['--max-wals=9'], /^0 warning: --max-wals has no effect/],
     [['--no-such-flag'], /^2 .*unknown option/],
     [['--move-from='], /^2 .*--move-from/],

@@ -99,3 +99,25 @@ void test(
     for (const { stderr } of launched) t.notMatch(stderr, /two stores|differ|damage/)
   },
 )
+
+void test(
+  `the limits that ${LAST_RELEASE} has kept in a key outlive that key`,
+  needsRelease(LAST_RELEASE),
+  async (t) => {
+    const dir = temporaryDir(t)
+    const address = present((await freeAddresses(['m0']))[0])
+    const client = clientOf(t, { endpoints: [address.url] })
+    const old = launchLoneMember(t, OLD, dir, address)
+    await old.says(READY)
+    const json = '{"limits":[{"prefix":"shut/","requestsPerSecond":0}]}'
+    const { revision } = await client.put('__keelson/limits', json)
+    await old.stop()
+
+    await launchLoneMember(t, 'keelson', dir, address).says(READY)
+    const limits = () => client.call(method('keelson.load.Load', 'GetLimits'), {}, { kind: 'read' })
+    await until('the limits are a record', async () => (await limits()).revision > revision)
+    await client.delete('__keelson/limits')
+    t.equal((await limits()).json, json)
+    await t.rejects(client.put('shut/a', '1', { timeoutMs: 1000 }), /too many requests/)
+  },
+)

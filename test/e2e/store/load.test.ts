@@ -1,7 +1,6 @@
 // `top --clients`, `limit` and `status` against real members.
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { LOAD_LIMITS_KEY } from '../../../src/base/index.ts'
 import { connect, prefix, type Client, type Login } from '../../../src/client/index.ts'
 import { method, PermissionType } from '../../../src/proto/index.ts'
 import { etcdMissing } from '../../harness/etcdctl.ts'
@@ -105,11 +104,25 @@ void test('an operator finds a load, limits it, and lifts the limit', async (t) 
     await t.rejects(store.get(down, '/jobs/1'), REFUSED)
   })
 
-  await t.test('status warns of an invalid value, and --all discards it', async (t) => {
-    await client.put(LOAD_LIMITS_KEY, 'nonsense')
-    const { findings } = JSON.parse((await run('status -w json')).out)
-    t.match(findings.at(-1), { code: 'LimitsInvalid', level: 'warning' })
-    t.match(await run('limit set --prefix /a --leases 1'), { code: 1, err: /limit remove --all/ })
+  await t.test('no change of keys touches the limits, and a backup has them', async (t) => {
+    const { out } = await run('limit list')
+    t.match(await run('limit remove --prefix /jobs/'), { code: 0 })
+    t.match(await run('limit set --for-user ann --requests 5'), { code: 0 })
+    await client.put('__keelson/limits', '{"limits":[]}')
+    await client.delete(prefix(''))
+    const listed = await run('limit list')
+    t.match(listed, { code: 0, out: /user ann/ })
+    t.not(listed.out, out)
+
+    const dir = temporaryDir(t)
+    const place = await freeAddress()
+    t.match(await run(`snapshot save ${dir}/saved.db`), { code: 0 })
+    const into = `--data-dir=${dir}/data --name=${place.name} --initial-cluster=${place.cluster}`
+    const peer = `--initial-advertise-peer-urls=${place.peer}`
+    t.match(await run(`snapshot restore ${dir}/saved.db ${into} ${peer}`), { code: 0 })
+    await startLoneMember(t, 'keelson', `${dir}/data`, place)
+    t.equal((await runnerOf(t, place.url)('limit list')).out, listed.out)
+
     t.match(await run('limit remove --all'), { code: 0, out: 'Removed all limits\n' })
     await t.resolves(client.get('/jobs/1'))
   })
@@ -142,7 +155,10 @@ void test('with auth, a user sees only its own load, and root limits it', async 
   t.match(JSON.parse(own), { clients: [{ user: ODD_USER }], prefixes: [{ prefix: '/e\u0007/' }] })
   t.notMatch(own, /root|secret/)
   t.match(await asEve('limit remove --all'), { code: 1, err: /permission denied/ })
-  t.notMatch((await runnerOf(t, url)('status -w json')).out, 'findings')
+  t.match(JSON.parse((await runnerOf(t, url)('status -w json')).out).findings, {
+    length: 1,
+    0: { code: 'StoreRefuses' },
+  })
 
   const limit = (bounds: string) => asRoot(`limit set ${bounds} --for-user`, ODD_USER)
   t.match(await limit('--watchers 0 --leases 1'), { code: 0 })
@@ -188,7 +204,6 @@ void test(
     for (const line of ['top --prefixes', 'limit set --prefix /a --requests 1']) {
       t.match(await run(line), { code: 4, err: /etcd or an older release/ })
     }
-    t.equal(await clientOf(t, url).get(LOAD_LIMITS_KEY), undefined)
     t.match(await run('status'), { code: 0, err: /^$/ })
   },
 )

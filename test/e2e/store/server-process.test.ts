@@ -1,13 +1,15 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { connect as connectTcp } from 'node:net'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test, type Test } from 'tap'
+import { connect } from '../../../src/client/index.ts'
 import { method, type PutResponse, type RangeResponse } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
 import { lockAgainstStarts } from '../../../src/run/member/start-lock.ts'
 import { countOf, errorsIn, parseLog, readLog } from './log-lines.ts'
-import { occupy, startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'
+import { MAIN, occupy, startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'
 import type { Program } from '../../harness/program.ts'
 import { until, eventually, PATIENCE_MS } from '../../harness/until.ts'
 import { bytes, text } from '../../harness/values.ts'
@@ -442,4 +444,26 @@ test('a member with another cluster token cannot join, and does not disturb the 
   for (const { name, logFile } of cluster.processes.members) {
     t.strictSame(errorsIn(readLog(logFile)), [], `${name} met no error`)
   }
+})
+
+void test('idle connections are refused before they take the descriptors of the store', async (t) => {
+  const place = await newPlace(t)
+  const line = ['--nofile=400:400', process.execPath, MAIN, 'server', ...flagsOf(place)]
+  const member = startProgram(t, 'prlimit', line)
+  await member.says(READY)
+  await using client = connect({ endpoints: [place.client] })
+  await client.put('first', 'v')
+  const idle = Array.from({ length: 450 }, () => {
+    const socket = connectTcp(Number(new URL(place.client).port), '127.0.0.1')
+    socket.on('error', () => {}).resume()
+    socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0')
+    return socket
+  })
+  t.teardown(() => idle.forEach((socket) => socket.destroy()))
+  await member.says('near the limit of open files')
+  // So much that both stores need new files.
+  for (let at = 0; at < 100; at++) await client.put(`k/${at}`, new Uint8Array(400_000))
+  for (const socket of idle) socket.destroy()
+  await eventually('a new client is served', () => put(place.client, 'last', 'v'))
+  t.equal(member.ending, undefined)
 })

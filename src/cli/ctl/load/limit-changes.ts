@@ -112,9 +112,9 @@ export function isLimitOf(limit: LoadLimit, { user, prefix }: LoadLimitSubject):
 }
 
 /** Whether a member has taken up the change at `revision`, or a later one. */
-export function hasConfirmed(member: MemberLoad, revision: number, isRemoval: boolean): boolean {
+export function hasConfirmed(member: MemberLoad, revision: number): boolean {
   if (member.error !== '' || member.limitsError !== '') return false
-  return member.limitsRevision >= revision || (isRemoval && member.limitsRevision === 0)
+  return member.limitsRevision >= revision
 }
 
 /** `user alice`, or `prefix /app/`. */

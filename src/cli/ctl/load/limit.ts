@@ -1,13 +1,6 @@
-import {
-  decodeLoadLimits,
-  encodeLoadLimits,
-  LOAD_LIMITS_KEY,
-  sleep,
-  OLDER_RELEASE_ERROR,
-  type LoadLimit,
-} from '../../../base/index.ts'
-import { compare, op } from '../../../client/index.ts'
-import type { MemberLoad } from '../../../proto/index.ts'
+import { decodeLoadLimits, encodeLoadLimits, sleep, type LoadLimit } from '../../../base/index.ts'
+import { unlessUnimplemented } from '../../../client/index.ts'
+import { method, type Limits, type MemberLoad } from '../../../proto/index.ts'
 import { bool } from '../args/flags.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
@@ -30,12 +23,14 @@ import {
 } from './limit-changes.ts'
 import { memberName, readLoad } from './report.ts'
 
+const getMethod = method('keelson.load.Load', 'GetLimits')
+const setMethod = method('keelson.load.Load', 'SetLimits')
 const FORMATS = ['simple', 'table', 'json']
 const SWAPS_MAX = 10
 const CONFIRM_MS = 3000
 const POLL_MS = 100
 
-/** The limits, and the revision at which the key was written or deleted. */
+/** The limits, and the count of their changes. */
 interface StoredLimits {
   readonly limits: readonly LoadLimit[]
   readonly revision: number
@@ -53,17 +48,9 @@ const setCommand = command('set', {
     checkCall('set', args, ctl)
     const subject = readSubject(flags, given)
     const bounds = readBounds(flags, given)
-    const older = (await readMembers(ctl)).filter(({ error }) => error === OLDER_RELEASE_ERROR)
-    if (older.length > 0) {
-      const names = older.map(memberName).join(', ')
-      throw new CtlError(
-        'badFeature',
-        `upgrade ${names} first: an older release enforces no limits`,
-      )
-    }
-    const stored = await swapLimits(ctl, (limits) => withBounds(limits, subject, bounds))
+    const stored = await swapLimits(ctl, (before) => withBounds(limitsIn(before), subject, bounds))
     const changed = stored.limits.filter((limit) => isLimitOf(limit, subject))
-    await showChange(ctl, 'set', stored, `Limited ${changed.map(limitText).join('; ')}`)
+    await showChange(ctl, stored, `Limited ${changed.map(limitText).join('; ')}`)
   },
 })
 
@@ -80,13 +67,11 @@ const removeCommand = command('remove', {
       throw badArguments('--all excludes --for-user and --prefix')
     }
     const subject = flags.all ? undefined : readSubject(flags, given)
-    await readMembers(ctl)
     if (subject === undefined) {
-      const { revision } = await (await ctl.client()).delete(LOAD_LIMITS_KEY)
-      return showChange(ctl, 'remove', { limits: [], revision }, 'Removed all limits')
+      return showChange(ctl, await swapLimits(ctl, () => []), 'Removed all limits')
     }
-    const stored = await swapLimits(ctl, (limits) => withoutLimit(limits, subject))
-    await showChange(ctl, 'remove', stored, `Removed the limit of ${subjectText(subject)}`)
+    const stored = await swapLimits(ctl, (before) => withoutLimit(limitsIn(before), subject))
+    await showChange(ctl, stored, `Removed the limit of ${subjectText(subject)}`)
   },
 })
 
@@ -94,8 +79,7 @@ const listCommand = command('list', {
   about: 'Lists all limits',
   run: async ({ args, ctl }) => {
     checkCall('list', args, ctl)
-    await readMembers(ctl)
-    await ctl.show(limitsView((await readLimits(ctl)).limits))
+    await ctl.show(limitsView(limitsIn(await readLimits(ctl))))
   },
 })
 
@@ -113,42 +97,36 @@ function checkCall(verb: string, args: readonly string[], { globals }: CtlComman
   throw new CtlError('badFeature', `${globals.writeOut} not supported as output format`)
 }
 
-/** Rejects for a store that would keep the key of the limits and ignore it. */
-async function readMembers(ctl: CtlCommandContext): Promise<readonly MemberLoad[]> {
-  return (await readLoad(ctl, 1)).members
+async function readLimits(ctl: CtlCommandContext): Promise<Limits> {
+  const client = await ctl.client()
+  const stored = await client.call(getMethod, {}, { kind: 'read' }).catch(unlessUnimplemented)
+  if (stored !== undefined) return stored
+  const reason = 'the endpoint is etcd or an older release of Keelson'
+  throw new CtlError('badFeature', `this store has no record of limits: ${reason}`)
 }
 
-async function readLimits(ctl: CtlCommandContext): Promise<StoredLimits> {
-  const stored = await (await ctl.client()).get(LOAD_LIMITS_KEY)
-  if (stored === undefined) return { limits: [], revision: 0 }
-  const { limits, problem } = decodeLoadLimits(stored.value)
-  if (problem === undefined) return { limits, revision: stored.modRevision }
-  throw new CtlError(
-    'failed',
-    `no limits apply, because the value of ${LOAD_LIMITS_KEY} is invalid: ${problem}\n` +
-      `Read it with keelson get ${LOAD_LIMITS_KEY}, and discard it with keelson limit remove --all`,
-  )
+function limitsIn({ json }: Limits): readonly LoadLimit[] {
+  const { limits, problem } = decodeLoadLimits(json)
+  if (problem === undefined) return limits
+  const advice = 'Discard them with keelson limit remove --all'
+  throw new CtlError('failed', `no limits apply, because they are invalid: ${problem}\n${advice}`)
 }
 
 /** Changes the limits by compare-and-swap, so that two operators do not undo each other. */
 async function swapLimits(
   ctl: CtlCommandContext,
-  change: (limits: readonly LoadLimit[]) => readonly LoadLimit[],
+  change: (before: Limits) => readonly LoadLimit[],
 ): Promise<StoredLimits> {
-  const client = await ctl.client()
   for (let swaps = 0; swaps < SWAPS_MAX; swaps++) {
     const before = await readLimits(ctl)
-    const limits = change(before.limits)
-    const write =
-      limits.length === 0
-        ? op.delete(LOAD_LIMITS_KEY)
-        : op.put(LOAD_LIMITS_KEY, encodeLoadLimits(limits))
-    const { succeeded, revision } = await client
-      .txn()
-      .if(compare.modRevision(LOAD_LIMITS_KEY).equals(before.revision))
-      .then(write)
-      .commit()
-    if (succeeded) return { limits, revision }
+    const limits = change(before)
+    const json = encodeLoadLimits(limits)
+    const after = await ctl.call(
+      setMethod,
+      { json, revision: before.revision },
+      { kind: 'repeatable' },
+    )
+    if (after.json === json) return { limits, revision: after.revision }
   }
   throw new CtlError('failed', 'another client keeps changing the limits; nothing was changed')
 }
@@ -156,11 +134,10 @@ async function swapLimits(
 /** Says `done` only once every member has confirmed the change. */
 async function showChange(
   ctl: CtlCommandContext,
-  verb: 'set' | 'remove',
   stored: StoredLimits,
   done: string,
 ): Promise<void> {
-  const unconfirmed = await awaitMembers(ctl, verb, stored).catch((error: unknown) => {
+  const unconfirmed = await awaitMembers(ctl, stored).catch((error: unknown) => {
     const message = `the change is stored, but no member has confirmed it: ${failureText(error)}`
     throw new CtlError('failed', message, { cause: error })
   })
@@ -181,26 +158,20 @@ async function showChange(
   throw new CtlError(
     'failed',
     `the change is stored, but these members have not confirmed it: ${reasons.join(', ')}\n` +
-      'A member follows the change as soon as it has caught up. ' +
-      'A member of an older release enforces no limits until you upgrade it.',
+      'A member follows the change as soon as it has caught up.',
   )
 }
 
 /** Resolves with the members that have not confirmed the change in time. */
 async function awaitMembers(
   ctl: CtlCommandContext,
-  verb: 'set' | 'remove',
-  { limits, revision }: StoredLimits,
+  { revision }: StoredLimits,
 ): Promise<readonly MemberLoad[]> {
   const { clock } = ctl.deps
   const deadline = clock.now() + CONFIRM_MS
   for (;;) {
-    // A member of an older release has no limit to lift.
-    const waiting = (await readMembers(ctl)).filter(
-      (member) =>
-        (verb === 'set' || member.error !== OLDER_RELEASE_ERROR) &&
-        !hasConfirmed(member, revision, limits.length === 0),
-    )
+    const { members } = await readLoad(ctl, 1)
+    const waiting = members.filter((member) => !hasConfirmed(member, revision))
     if (waiting.length === 0 || clock.now() >= deadline) return waiting
     await sleep(clock, POLL_MS)
   }

@@ -254,6 +254,18 @@ export class HistoryPages implements HistoryPutReader {
     return records
   }
 
+  /** The bytes of the pages that begin after revision `main`. */
+  bytesAfter(main: number): number {
+    return this.#slots.all.reduce((sum, slot) => (slot.main > main ? sum + slot.used : sum), 0)
+  }
+
+  /** The revision at which the newest pages begin that have at most `bytes` together, if any do. */
+  oldestWithin(bytes: number): number | undefined {
+    let left = bytes
+    const older = this.#slots.all.findLastIndex((slot) => (left -= slot.used) < 0)
+    return this.#slots.all[older + 1]?.main
+  }
+
   /** Counts the record at this position as dead. `tidy` may then remove it. */
   drop(main: number, sub: number): void {
     const slot = this.#slots.find(main, sub)
