@@ -1,5 +1,5 @@
 import { printable } from '../base/index.ts'
-import { NOT_CHECKED, remedyLabel, type HealthFinding } from '../kube/health/finding.ts'
+import { failsCheck, NOT_CHECKED, remedyLabel, type HealthFinding } from '../kube/health/finding.ts'
 import { colors, show, write, type OutputFormatFlag } from './printer.ts'
 
 const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }
@@ -12,7 +12,7 @@ export async function showFindings(
   { output, strict }: OutputFormatFlag & { readonly strict?: boolean },
 ): Promise<void> {
   const { findings } = report
-  const ok = findings.every(({ level }) => level === 'ok' || (level === 'warning' && !strict))
+  const ok = !findings.some((finding) => failsCheck(finding, strict))
   if (!ok) process.exitCode = 1
   if (output === 'simple') return write(findingLines(findings))
   const head = ['level', 'check', 'finding', 'remedy']

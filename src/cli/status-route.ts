@@ -2,9 +2,9 @@ import { isUpRunning, ownClusters } from '../admin/target/index.ts'
 import type { HealthFinding } from '../kube/health/finding.ts'
 
 /** Only the view of health has these. */
-const OWN_FLAG = /^(--data-dir(=.*)?|--strict|--help|-h)$/s
-/** The command with nothing but an output format that both have. */
-const PLAIN = /^( ?(status|(-w ?|-o ?|--output[= ])(simple|table|json)))+$/
+const OWN_FLAG = /^(--data-dir(=.*)?|--help|-h)$/s
+/** The command with nothing but flags that both have. */
+const PLAIN = /^( ?(status|--strict|(-w ?|-o ?|--output[= ])(simple|table|json)))+$/
 const CTL_VARIABLE = /^(ETCDCTL|KEELSON)_(ENDPOINTS|DISCOVERY|USER|CA|CERT|AUTH|WRITE_OUT)/
 
 /**

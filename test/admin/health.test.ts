@@ -124,7 +124,7 @@ void test('status names an API server that does not respond or has clock skew', 
   t.same(judge([], 0, HOUR, HOUR), ['ClockDiffers m0'], "this host's own clock is the odd one")
 })
 
-void test('status warns if backups are missing, overdue, failing or on the local disk', async (t) => {
+void test('status tells if backups are missing, overdue, failing or on the local disk', async (t) => {
   const good = { newestAt: NOW - HOUR, intervalMs: HOUR, failedAt: 0 }
   const judge = (facts: (typeof good)[], areOnOwnDisk = false) =>
     said(judgeBackups(facts, { isMachine: true, areOnOwnDisk }, NOW))
@@ -132,11 +132,11 @@ void test('status warns if backups are missing, overdue, failing or on the local
   t.match(judge([good]), /the setting backup-changes=2s saves them too$/)
   const saving = (unsavedMs: number) => ({ ...good, changesMs: 2000, unsavedMs })
   t.match(judge([saving(0), saving(1500)]), /^ok: .* would lose the last 2 s of changes$/)
-  t.match(judge([saving(0), saving(90_000)]), /^warning: The changes of the last \S+ are not saved/)
+  t.match(judge([saving(0), saving(90_000)]), /^failure: The changes of the last \S+ are not saved/)
   t.match(judge([]), /^warning: No backups are scheduled/)
   t.match(judge([{ ...good, newestAt: 0 }]), /^warning: No scheduled backup has succeeded/)
-  t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^warning: .*is missing/)
-  t.match(judge([{ ...good, failedAt: NOW }]), /^warning: .*an attempt has failed/)
+  t.match(judge([{ ...good, newestAt: NOW - 3 * HOUR }]), /^failure: .*is missing/)
+  t.match(judge([{ ...good, failedAt: NOW }]), /^failure: .*an attempt has failed/)
   t.match(judge([good, { ...good, failedAt: NOW - 2 * HOUR }]), /^ok/, 'a later success ends that')
   const never = [{ ...good, newestAt: 0, failedAt: NOW }]
   t.equal(judgeBackups(never, { isMachine: true, areOnOwnDisk: false }, NOW).code, 'BackupFailed')

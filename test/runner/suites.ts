@@ -47,7 +47,7 @@ export const SMOKE = [
  * do not show what they test.
  */
 export const AREAS: Readonly<Record<string, readonly string[]>> = {
-  'cluster-scripts/': ['e2e/package/', 'e2e/store/up', 'e2e/monitoring/'],
+  'cluster-scripts/': ['e2e/package/', 'e2e/store/up', 'e2e/monitoring/', 'e2e/ways/processes'],
   'docs/cluster/add-and-remove-machines.md': ['e2e/manual/former-member'],
   'docs/cluster/local-backups.md': ['e2e/manual/local'],
   'docs/cluster/lost-majority.md': ['e2e/manual/disasters'],

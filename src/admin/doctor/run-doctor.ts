@@ -31,18 +31,14 @@ import {
   verdictsOf,
   type HealthFinding,
 } from '../../kube/health/finding.ts'
-import {
-  clientOf,
-  gatherCertificates,
-  gatherReach,
-  judgeCertificates,
-  judgeReach,
-} from '../health/joined.ts'
+import { clientOf, gatherCertificates, gatherReach, judgeReach } from '../health/joined.ts'
 import { checkHost, checkNewHost, checkVoterHost } from '../../run/host-checks/machine-checks.ts'
 import { gatherKernel, judgeKernel, judgeResolver } from '../../run/host-checks/system.ts'
 import { gatherTrials, judgeTrials } from '../../run/host-checks/trials.ts'
 import { checkWithoutRoot } from '../../run/host-checks/rootless.ts'
 import { checkForRealNodes, NOT_LINUX } from '../../run/host-checks/up-checks.ts'
+import { judgeCertificates } from '../health/certificates.ts'
+import { readMetrics } from '../../run/read-metrics.ts'
 import { checkStore, type EtcdClusterHealth } from '../../kube/health/store.ts'
 
 /** What was checked, and what was found. */
@@ -179,7 +175,14 @@ async function checkOwnStore(dir: string, { ip }: MachineMemberRecord): Promise<
   const tls = { cert: pair, key: pair, ca: textOrEmpty(join(dir, FILES.storeKeys, 'ca.crt')) }
   const { withStore } = await import('../target/clients.ts')
   try {
-    return await withStore({ endpoints: [own], tls }, (store) => checkStore(store, own, true))
+    return await withStore({ endpoints: [own], tls }, (store) =>
+      checkStore(store, {
+        own,
+        reachesAll: true,
+        isMachine: true,
+        readMetrics: (at) => readMetrics(at, tls),
+      }),
+    )
   } catch (error) {
     const finding = notChecked('members', errorText(error))
     return { findings: [finding], members: [], quorum: 'unknown' }

@@ -18,19 +18,16 @@ import { FILES, readCa, readMemberRecord, readPair } from '../../run/layout/mach
 import { PORTS, urlOf, type MachineMemberRecord } from '../../run/layout/machine.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
+import type { CertificateValidity } from './certificates.ts'
 
 const CONNECT_MS = 3000
 /** The API server first waits for the port, and then shakes hands inside the tunnel. */
 const TUNNEL_MS = 10_000
-const DAY_MS = 86_400_000
-/** A running machine has renewed each certificate before this share of its life is left. */
-const LIFE_LEFT_LEAST = 0.05
+const ROTATE = 'run keelson certificate rotate on a member, before the CA expires'
+const RENEW =
+  'restart Keelson to renew the certificate; ' +
+  'a node whose client certificate has already expired needs a new join token'
 const AUTHORITIES: readonly string[] = [FILES.ca, join(FILES.storeKeys, 'ca.crt')]
-
-/** A certificate's life in Unix milliseconds, or why its file cannot be read. */
-export type CertificateValidity = { readonly file: string; readonly isAuthority: boolean } & (
-  { readonly from: number; readonly until: number } | { readonly error: string }
-)
 
 /** A port that this machine calls. */
 export interface ReachabilityTarget {
@@ -52,7 +49,8 @@ export interface PortReachability extends ReachabilityTarget {
 export function gatherCertificates(dir: string): CertificateValidity[] {
   const names = [...AUTHORITIES, FILES.client, FILES.serving, FILES.storeCertificate]
   return names.flatMap((name): CertificateValidity[] => {
-    const known = { file: join(dir, name), isAuthority: AUTHORITIES.includes(name) }
+    const remedy = AUTHORITIES.includes(name) ? ROTATE : RENEW
+    const known = { file: join(dir, name), remedy }
     if (!existsSync(known.file)) return []
     try {
       const { validFrom, validTo } = new X509Certificate(textOrEmpty(known.file))
@@ -61,50 +59,6 @@ export function gatherCertificates(dir: string): CertificateValidity[] {
       return [{ ...known, error: errorText(error) }]
     }
   })
-}
-
-/** Without a complaint, it names the certificate that expires first. */
-export function judgeCertificates(
-  facts: readonly CertificateValidity[],
-  now: number,
-): HealthFinding[] {
-  const { ok, warning, failure } = verdictsOf('certificates')
-  const findings = facts.flatMap((fact) => {
-    const { file, isAuthority } = fact
-    if ('error' in fact)
-      return failure(
-        'CertificateUnreadable',
-        `Keelson cannot read the certificate ${file}: ${fact.error}`,
-        'restore the file from a backup',
-      )
-    const { from, until } = fact
-    const remedy = isAuthority
-      ? 'run keelson certificate rotate on a member, before the CA expires'
-      : `restart Keelson to renew the certificate; a node whose client certificate has already expired needs a new join token`
-    if (now < from) {
-      return failure(
-        'CertificateNotYetValid',
-        `The certificate ${file} is valid only from ${dateOf(from)}, so this host's clock may be wrong.`,
-        'run sudo timedatectl set-ntp true',
-      )
-    }
-    if (now > until)
-      return failure(
-        'CertificateExpired',
-        `The certificate ${file} expired on ${dateOf(until)}.`,
-        remedy,
-      )
-    // A CA starts in 1970, and lasts ten years from its creation.
-    if (until - now > Math.min(until - from, 3650 * DAY_MS) * LIFE_LEFT_LEAST) return []
-    return warning(
-      'CertificateExpiresSoon',
-      `The certificate ${file} expires in ${Math.floor((until - now) / DAY_MS)} days.`,
-      remedy,
-    )
-  })
-  if (findings.length > 0) return findings
-  const ends = facts.flatMap((fact) => ('until' in fact ? fact.until : []))
-  return [ok(`The next certificate on this host expires on ${dateOf(Math.min(...ends))}.`)]
 }
 
 /** Connects to the known API servers and, from a member, to its peers and all agents. */
@@ -225,8 +179,4 @@ export async function reach<Port extends Pick<ReachabilityTarget, 'host' | 'port
   )
   socket.destroy()
   return { ...target, outcome }
-}
-
-function dateOf(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 10)
 }

@@ -17,8 +17,8 @@ export interface NodeReadinessFacts {
   readonly renewedAt?: number | undefined
 }
 
-/** A save that takes this much longer than two intervals is late. */
-const CHANGES_LATE_MS = 30_000
+/** A backup or a save that takes this much longer than two intervals is late. */
+const LATE_MS = 30_000
 
 /** The scheduled backups, by the metrics of one member. */
 export interface ScheduledBackupMetrics {
@@ -110,7 +110,7 @@ export function judgeBackups(
   { isMachine, areOnOwnDisk, unsaved = 0 }: BackupHealthContext,
   now: number,
 ): HealthFinding {
-  const { ok, warning } = verdictsOf('backups')
+  const { ok, warning, failure } = verdictsOf('backups')
   const choosePlace =
     'run keelson settings set backup-to=PLACE backup-keys=true backup-password-file=FILE'
   if (facts.length === 0) {
@@ -122,23 +122,25 @@ export function judgeBackups(
   const newestAt = Math.max(...facts.map((fact) => fact.newestAt))
   const hasFailed = facts.some(({ failedAt }) => failedAt > newestAt)
   if (newestAt === 0) {
-    const code = hasFailed ? 'BackupFailed' : 'NoBackupYet'
-    return warning(code, 'No scheduled backup has succeeded yet.', readLog)
+    const text = 'No scheduled backup has succeeded yet.'
+    return hasFailed
+      ? failure('BackupFailed', text, readLog)
+      : warning('NoBackupYet', text, readLog)
   }
   const age = `The newest backup known to the schedule is ${durationText(now - newestAt)} old`
   const changesMs = Math.max(...facts.map((fact) => fact.changesMs ?? 0))
   const lostMs = Math.max(...facts.map((fact) => fact.unsavedMs ?? 0))
   // The same rule as the alert KeelsonChangesNotSaved.
-  if (changesMs > 0 && lostMs > 2 * changesMs + CHANGES_LATE_MS) {
+  if (changesMs > 0 && lostMs > 2 * changesMs + LATE_MS) {
     const text = `The changes of the last ${durationText(lostMs)} are not saved in the backup.`
-    return warning('ChangesNotSaved', text, "look for errors in the leader's log")
+    return failure('ChangesNotSaved', text, "look for errors in the leader's log")
   }
-  // The same rule as the alert KeelsonBackupTooOld.
-  if (facts.every(({ intervalMs }) => now - newestAt > 2 * intervalMs)) {
-    return warning('BackupTooOld', `${age}, so at least one scheduled backup is missing.`, readLog)
+  // The rule of the alert KeelsonBackupTooOld, which waits too.
+  if (facts.every(({ intervalMs }) => now - newestAt > 2 * intervalMs + LATE_MS)) {
+    return failure('BackupTooOld', `${age}, so at least one scheduled backup is missing.`, readLog)
   }
   if (hasFailed) {
-    return warning(
+    return failure(
       'BackupFailed',
       `${age}, and an attempt has failed since that backup began.`,
       readLog,

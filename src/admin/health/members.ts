@@ -10,8 +10,9 @@ import type { MemberStatusResult } from '../../kube/health/quorum.ts'
 import { checkStore, type EtcdClusterHealth } from '../../kube/health/store.ts'
 import { realClock } from '../../os/index.ts'
 import { knownApiServers } from '../../run/agent/api-servers.ts'
-import { readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
+import { readNodeRecord } from '../../run/layout/machine-dir.ts'
 import { urlOf } from '../../run/layout/machine.ts'
+import { readMetrics } from '../../run/read-metrics.ts'
 import { storeAccess, withStore, type AdminStoreAccess } from '../target/clients.ts'
 import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
 
@@ -41,7 +42,13 @@ export async function askStore(cluster: LocalKeelsonInstallation): Promise<Store
   const local = await storeAccess(cluster)
   const [own = ''] = local.endpoints
   const ask = async (access: AdminStoreAccess): Promise<StoreHealthWithAccess> => {
-    const health = await withStore(access, (store) => checkStore(store, own, cluster.kind !== 'up'))
+    const options = {
+      own,
+      reachesAll: true,
+      isMachine: cluster.kind !== 'up',
+      readMetrics: (endpoint: string) => readMetrics(endpoint, access.tls),
+    }
+    const health = await withStore(access, (store) => checkStore(store, options))
     return { ...health, access }
   }
   const first = await ask(local)
@@ -51,13 +58,7 @@ export async function askStore(cluster: LocalKeelsonInstallation): Promise<Store
     .map((origin) => urlOf(hostOfUrl(origin), 'client'))
     .filter((endpoint) => endpoint !== own)
   const second = endpoints.length === 0 ? first : await ask({ ...local, endpoints })
-  if (second.quorum === 'unknown') return first
-  // A script on a machine expects a failure if that machine's own member is down.
-  const name = (await readMemberRecord(cluster.dir))?.name
-  const findings = second.findings.map((finding): HealthFinding => {
-    return finding.subject?.name === name ? { ...finding, level: 'failure' } : finding
-  })
-  return { ...second, findings }
+  return second.quorum === 'unknown' ? first : second
 }
 
 /** Calls the API server of each member of a cluster of machines, this machine's first. */

@@ -1,6 +1,6 @@
 // `keelson status`: asks the members and the API how the cluster is doing.
 import { join } from 'node:path'
-import { errorText, metricValue } from '../../base/index.ts'
+import { errorText } from '../../base/index.ts'
 import { readSurvival, type MachineLossSurvival } from '../../insight/plan/survival/index.ts'
 import type { ClaimBackupProtection } from '../../kube/api/backups/protection.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
@@ -12,22 +12,24 @@ import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/fi
 import { downFinding } from '../../kube/health/nodes.ts'
 import type { MemberStatusResult } from '../../kube/health/quorum.ts'
 import { readCluster } from '../../kube/health/read.ts'
+import type { CheckedMember } from '../../kube/health/store.ts'
 import { realClock } from '../../os/index.ts'
-import { readPlaceProofs, type BackupVerificationStatus } from '../../run/backups/verify/publish.ts'
+import { readPlaceProofs } from '../../run/backups/verify/publish.ts'
 import { readProtections } from '../../run/backups/volumes/protections.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import { FILES, readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
-import { readMetrics } from '../../run/read-metrics.ts'
 import { backupSettingsOf } from '../target/backup-settings.ts'
 import { adminClient, withStore, type AdminStoreAccess } from '../target/clients.ts'
 import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
 import { checkBackupPassword } from './backup-password.ts'
-import { clientOf, gatherCertificates, gatherReach, judgeCertificates } from './joined.ts'
+import { judgeCertificates } from './certificates.ts'
+import { clientOf, gatherCertificates, gatherReach } from './joined.ts'
 import { abridged, judgeBackups, judgeNodeCount, judgeSurvival } from './judgements.ts'
-import type { ScheduledBackupMetrics, NodeReadinessFacts } from './judgements.ts'
+import type { NodeReadinessFacts } from './judgements.ts'
 import { askServers, askStore, judgeServers, type ApiServerHealthFacts } from './members.ts'
 import { isUnsaved, judgeClaims, judgeProofs } from './protection-health.ts'
 import { checkServingCertificates } from './serving-certificates.ts'
+import { judgeMetrics, proofsOf, schedulesOf, unread } from './store-metrics.ts'
 
 /** The verdicts, and the facts behind them. */
 export interface ClusterHealthReport {
@@ -67,8 +69,7 @@ export async function readHealth(
     ? seenByNode(cluster)
     : seenByMember(cluster, scope))
   const certificates = gatherCertificates(cluster.kind === 'up' ? cluster.keysDir : cluster.dir)
-  const ofCertificates =
-    certificates.length === 0 ? [] : judgeCertificates(certificates, realClock.wallTime())
+  const ofCertificates = judgeCertificates(certificates, realClock.wallTime())
   return { ...health, findings: [...health.findings, ...ofCertificates] }
 }
 
@@ -76,7 +77,8 @@ async function seenByMember(
   cluster: LocalKeelsonInstallation,
   scope: HealthCheckScope,
 ): Promise<ClusterHealthReport> {
-  const { findings: ofStore, members, quorum, access } = await askStore(cluster)
+  const { findings: ofMembers, members, quorum, access } = await askStore(cluster)
+  const ofStore = [...ofMembers, ...judgeMetrics(members, realClock.wallTime())]
   if (quorum === 'unknown') return { findings: ofStore, members, nodes: [] }
   if ((await readMemberRecord(cluster.dir))?.isVoteOnly) {
     const advice = 'this machine is a vote-only member; run keelson status on another member'
@@ -90,9 +92,9 @@ async function seenByMember(
     : { findings: [notChecked('nodes', 'the API needs a quorum of the store')], nodes: [] }
   const { servers = [] } = (await api?.catch(() => undefined)) ?? {}
   const names = ofNodes.nodes.map(({ name }) => name)
-  const { claims, findings: ofBackups } = await checkBackups(cluster, access, members, open).catch(
+  const { claims, findings: ofBackups } = await checkBackups(cluster, members, open).catch(
     (error: unknown): BackupHealthReport => ({
-      findings: [notChecked('backups', errorText(error))],
+      findings: [unread('backups', errorText(error))],
     }),
   )
   const all = [
@@ -197,7 +199,7 @@ async function checkSurvival(
   } catch (error) {
     return {
       findings: [
-        notChecked('survives', errorText(error), 'The effect of losing a machine was not checked.'),
+        unread('survives', errorText(error), 'The effect of losing a machine was not checked.'),
       ],
     }
   }
@@ -205,24 +207,13 @@ async function checkSurvival(
 
 async function checkBackups(
   cluster: LocalKeelsonInstallation,
-  { tls }: AdminStoreAccess,
-  members: readonly MemberStatusResult[],
+  members: readonly CheckedMember[],
   open: () => Promise<KubeClient | undefined>,
 ): Promise<BackupHealthReport> {
-  const answering = members.filter(({ status }) => status !== undefined)
-  if (answering.length === 0) throw new Error('no member has reported its status')
-  const texts = await Promise.all(answering.map(({ endpoint }) => readMetrics(endpoint, tls)))
-  const facts = texts.flatMap((text): ScheduledBackupMetrics | [] => {
-    const read = (name: string): number => metricValue(text, `keelson_backup_${name}`) ?? 0
-    const intervalMs = read('interval_seconds') * 1000
-    const newestAt = read('last_success_timestamp_seconds') * 1000
-    // Keelson 0.4 only counts its failures.
-    const failedAt =
-      read('failures_total') && (read('last_failure_timestamp_seconds') * 1000 || Infinity)
-    const changesMs = read('changes_interval_seconds') * 1000
-    const unsavedMs = read('unsaved_seconds') * 1000
-    return intervalMs === 0 ? [] : { newestAt, intervalMs, failedAt, changesMs, unsavedMs }
-  })
+  if (members.every(({ metrics }) => metrics === undefined)) {
+    throw new Error('no member has reported its metrics')
+  }
+  const facts = schedulesOf(members)
   const { backupTo, backupVolumes } = await backupSettingsOf(cluster)
   const areOnOwnDisk = backupTo === join(cluster.dir, FILES.backups)
   const isMachine = cluster.kind !== 'up'
@@ -230,14 +221,14 @@ async function checkBackups(
   const ofSchedule = (unsaved: number): HealthFinding =>
     judgeBackups(facts, { isMachine, areOnOwnDisk, unsaved }, now)
   let claims: ClusterHealthReport['claims']
-  let proofs = texts.flatMap(proofInMetrics)
+  let proofs = proofsOf(members)
   try {
     const client = await open()
     claims = client && (await readProtections(client))
     // They have the result of a command too, and outlive a leader.
     if (client !== undefined) proofs = [...(await readPlaceProofs(client))]
   } catch (error) {
-    return { findings: [ofSchedule(0), notChecked('claims', errorText(error))] }
+    return { findings: [ofSchedule(0), unread('claims', errorText(error))] }
   }
   // `keelson up` does not remember its flags, so only a backup shows that it saves volumes.
   const savesVolumes = isMachine ? backupVolumes : claims?.some(({ savedAt }) => savedAt)
@@ -257,21 +248,4 @@ async function checkBackups(
     ...judgeClaims(claims ?? [], expectation, now),
   ]
   return { findings, claims }
-}
-
-/** What a member's own last round has found. A cluster without the API has no other record. */
-function proofInMetrics(text: string): BackupVerificationStatus[] {
-  const read = (name: string): number => metricValue(text, `keelson_backup_${name}`) ?? 0
-  const storeProvenAt = read('last_proof_timestamp_seconds') * 1000
-  const damaged = read('damaged_files')
-  const examples = ["the leader's log names a damaged file"]
-  return [
-    {
-      place: 'the destination of the backup schedule',
-      time: storeProvenAt,
-      storeProvenAt,
-      damaged,
-      examples,
-    },
-  ]
 }

@@ -23,10 +23,10 @@ It does not use $KUBECONFIG; for any other cluster, run keelson why -A.
 
 If this host has no such cluster, or if you pass an etcdctl flag such as
 --endpoints or --cluster, it runs keelson ctl status instead. That prints one
-line for each endpoint of the store. Both forms say why the store is slow.
+line for each endpoint, and runs the same checks of the store.
 
-Exit status: 0 the cluster works, perhaps with warnings; 1 a check failed;
-2 usage error.`
+Exit status: 0 all works, perhaps with warnings; 1 a check failed or could not
+read its facts, as when a member is down or backups fail; 2 usage error.`
 
 /** `keelson status`: the health of the cluster that runs on this host. */
 export function statusCommand(): Command {

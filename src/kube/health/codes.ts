@@ -81,6 +81,10 @@ export const CODES_BY_TOPIC = {
       advice:
         'Start or reconnect the missing members. If they are lost, see `keelson help recover`.',
     },
+    QuotaNearlyFull: {
+      meaning: 'The stored history takes more than 85 % of the quota, at which writes fail.',
+      advice: 'Compact, set `--auto-compaction-near-quota`, delete keys, or raise the quota.',
+    },
     StoreRefuses: {
       meaning: 'The store refused to list its members, for example because it requires a login.',
       advice: 'Run `keelson status --cluster --user NAME`.',
@@ -96,8 +100,7 @@ export const CODES_BY_TOPIC = {
       advice: 'If that is not intended, check `keelson limit list` and `keelson top --clients`.',
     },
     LimitsInvalid: {
-      meaning:
-        'The value of the key `__keelson/limits` is invalid, so the store enforces no limits.',
+      meaning: 'The stored limits are invalid, so the store enforces none.',
       advice: 'Run `keelson limit remove --all`, and set the limits again.',
     },
     LogSyncSlow: {

@@ -15,7 +15,9 @@ export interface HealthFindingSubject {
 /** What one check has found. */
 export interface HealthFinding {
   readonly check: string
-  /** A `failure` stops the cluster, a node or a volume. A `warning` may, or costs a feature. */
+  /**
+   * A `failure` stops a member, a node, a volume or the backups. A `warning` may, or costs less.
+   */
   readonly level: 'ok' | 'warning' | 'failure'
   /** A stable name for programs, the same in every view. Another release may send unknown ones. */
   readonly code: string
@@ -71,6 +73,11 @@ export function leftToStatus(checks: string): HealthFinding {
 /** Whether a check has run, and has found something that is broken now. Every view lists these. */
 export function isFault({ level, code }: HealthFinding): boolean {
   return level !== 'ok' && code !== NOT_CHECKED && FINDING_CODES[code]?.mark === undefined
+}
+
+/** Whether a finding makes `status` or `doctor` exit with 1. */
+export function failsCheck({ level }: HealthFinding, isStrict = false): boolean {
+  return level === 'failure' || (level === 'warning' && isStrict)
 }
 
 /** The same in all views of one fault. */

@@ -3,7 +3,8 @@ import { judgeAgent } from '../../../src/admin/health/agent.ts'
 import { judgeDisk } from '../../../src/run/host-checks/disk.ts'
 import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { judgeFirewall, judgeSavedRules } from '../../../src/run/host-checks/firewall.ts'
-import { judgeCertificates, judgeReach } from '../../../src/admin/health/joined.ts'
+import { judgeCertificates } from '../../../src/admin/health/certificates.ts'
+import { judgeReach } from '../../../src/admin/health/joined.ts'
 import { judgeNamespaces } from '../../../src/run/host-checks/namespaces.ts'
 import { judgePrograms, judgeRestic } from '../../../src/run/host-checks/programs.ts'
 import { judgeRuntime } from '../../../src/run/host-checks/runtime.ts'
@@ -120,7 +121,7 @@ void test('doctor warns of a slow disk or unsynced clock, and fails without the 
 })
 
 void test('doctor reports a certificate whose renewal is overdue', async (t) => {
-  const fact = { file: 'node.pem', isAuthority: false, from: 0, until: 365 * DAY_MS }
+  const fact = { file: 'node.pem', remedy: 'renew it', from: 0, until: 365 * DAY_MS }
   const on = (day: number) => judgeCertificates([fact], day * DAY_MS)
   t.equal(levels([-1, 330, 355, 366].flatMap(on)), 'failure,ok,warning,failure')
   t.equal(on(355)[0]?.message, 'The certificate node.pem expires in 10 days.')

@@ -68,7 +68,7 @@ void test(
       async (t) => {
         copyFileSync(join(dir, 'other'), file)
         const hasFailed = async () =>
-          /warning +backups .*(has failed|is missing)/.test(await status())
+          /failure +backups .*(has failed|is missing)/.test(await status())
         await until('status reports the failure', hasFailed, PATIENCE_MS)
         // A backup that began with the old password writes this ledger last, and may still run.
         const saved = () => readdirSync(place).filter((name) => !name.includes('verified.json'))

@@ -128,7 +128,7 @@ test('status and top show the leader, and status reports an unreachable endpoint
   t.match(await run(t, 'status -w table'), /│ +leader /)
   t.match(await run(t, 'top --interval 50ms'), /^leader default .*\n[^]*\ndefault +leader /)
   const nobody = await keelson(t, ['status', '--endpoints=127.0.0.1:1', '-w', 'json'])
-  t.match(nobody, { code: 1, err: /^Error: 127.0.0.1:1 did not answer: is the member up\?$/m })
+  t.match(nobody, { code: 1, err: /^Error: No member answers at http:..127.0.0.1:1\.$/m })
   t.match(JSON.parse(nobody.out), { endpoints: [{ endpoint: '127.0.0.1:1', error: /refused/i }] })
 })
 

@@ -182,7 +182,7 @@ void test(
         await statusShows(
           /m1 does not answer[^]*2 of 3 voting .* store stops[^]*m2 .* lasting outage: .*quorum/,
         )
-        t.equal((await run('status --strict')).code, 1)
+        t.equal((await run('status')).code, 1)
         const key = await run('get /registry/configmaps/default/kept --keys-only')
         // Another test may serve etcd's port, and the command then shows both.
         const members = up.endpoints.slice(1).map((url) => new URL(url).host)

@@ -1,10 +1,16 @@
 import { createColors } from 'picocolors'
 import { bytesText, errorText, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
-import { remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
-import { endpointFaults } from '../../../kube/health/quorum.ts'
-import { checkLoad } from '../../../kube/health/store.ts'
+import { failsCheck, remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
+import { hasClientPort } from '../../../kube/health/members.ts'
+import {
+  checkStore,
+  type CheckedMember,
+  type EtcdClusterHealth,
+  type StoreCheckOptions,
+} from '../../../kube/health/store.ts'
 import { readMetrics } from '../../../run/read-metrics.ts'
+import { bool } from '../args/flags.ts'
 import { CLUSTER, listMembers } from '../cluster-endpoints.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
@@ -38,51 +44,57 @@ const HEAD = [
   'errors',
 ]
 
-const METRICS_MS = 1000
 const STALE_DATABASE =
   "member/snap/db in the data directory is etcd's old file, and gets no new writes. Back up with " +
   'keelson snapshot save instead of a copy of it, and remove member/snap and member/wal.'
 
 /** `status` (not in etcdctl): shows every member's status, including unresponsive ones. */
 export const statusCommand = command('status', {
-  about:
-    'Shows the status of each endpoint, including unresponsive ones, and why the store is slow',
-  flags: CLUSTER,
+  about: 'Shows the status of each endpoint, including unresponsive ones, and checks their store',
+  flags: { ...CLUSTER, strict: bool('exit with status 1 on warnings as well as on failures') },
   run: async ({ flags, given, ctl }) => {
-    const members = flags.cluster ? await listMembers(ctl, false) : undefined
-    const endpoints = members?.flatMap(({ clientURLs }) => clientURLs) ?? (await ctl.endpoints())
+    const endpoints = flags.cluster
+      ? (await listMembers(ctl, false))
+          .flatMap(({ clientURLs }) => clientURLs)
+          .filter(hasClientPort)
+      : await ctl.endpoints()
     const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
     const rows = reports.map((report) => reportRow(report, ctl.io.colors))
-    const [metrics, findings] = await Promise.all([
-      Promise.all(reports.map((report) => metricsOf(ctl, report))),
-      loadFindings(ctl, reports, storeWords(ctl, given).map(shellWord)),
-    ])
-    const backups = backupsIn(reports, metrics)
+    const storeFlags = storeWords(ctl, given).map(shellWord)
+    const stores = await Promise.all(
+      (flags.cluster ? [reports] : byCluster(reports)).map((named) =>
+        checkEndpoints(ctl, named, { reachesAll: flags.cluster, storeFlags }),
+      ),
+    )
+    const members = stores.flatMap((store) => store.members)
+    const findings = stores.flatMap((store) => store.findings).filter(({ code }) => code !== 'Ok')
+    const faults = findings.filter((finding) => failsCheck(finding, flags.strict))
+    const backups = backupsIn(members)
     await ctl.show({
       simple: () => rows.map(simpleLine),
       table: () => ({ head: HEAD, rows }),
       json: () => ({
+        ok: faults.length === 0,
         endpoints: reports.map(reportJson),
         backups,
-        findings: findings?.map(findingJson),
+        findings: findings.map(findingJson),
       }),
     })
     if (backups !== undefined) ctl.io.warn(`${backupText(backups)}\n`)
-    for (const [at, { endpoint }] of reports.entries()) {
+    for (const { endpoint, metrics = '' } of members) {
       // It is a metric, because health checks take any of the status's `errors` for a failure.
-      if (metricValue(metrics[at] ?? '', 'keelson_stale_etcd_database') !== 1) continue
-      ctl.io.warn(`Warning: at ${endpoint}, ${STALE_DATABASE}\n`)
+      if (metricValue(metrics, 'keelson_stale_etcd_database') !== 1) continue
+      ctl.io.warn(`Warning: at ${printable(endpoint)}, ${STALE_DATABASE}\n`)
     }
     // Scripts read stdout as one line for each endpoint.
-    if (ctl.globals.writeOut !== 'json') ctl.io.warn((findings ?? []).map(findingText).join(''))
-    const silent = reports.filter(({ status }) => status === undefined)
-    const unstarted = (members ?? [])
-      .filter(({ clientURLs }) => clientURLs.length === 0)
-      .map(({ peerURLs }) => `the member at ${peerURLs.join()} has never served in this store`)
-    const faults = [...unstarted, ...endpointFaults(reports, flags.cluster)]
+    if (ctl.globals.writeOut !== 'json') {
+      const notes = findings.filter((finding) => !faults.includes(finding))
+      const label = ({ level }: HealthFinding): string => (level === 'ok' ? 'Note' : 'Warning')
+      ctl.io.warn(notes.map((note) => `${label(note)}: ${findingText(note)}\n`).join(''))
+    }
     if (faults.length === 0) return
-    const cause = new AggregateError(silent.map((report) => report.cause))
-    throw new CtlError('failed', faults.map((fault) => printable(fault)).join('\n'), { cause })
+    const cause = new AggregateError(reports.flatMap((report) => report.cause ?? []))
+    throw new CtlError('failed', faults.map(findingText).join('\n'), { cause })
   },
 })
 
@@ -100,48 +112,47 @@ export async function askStatus(
   }
 }
 
-async function metricsOf(
-  ctl: CtlCommandContext,
-  { endpoint, status }: EndpointStatusReport,
-): Promise<string> {
-  if (status === undefined) return ''
-  const { urlOf, tls } = await ctl.connection()
-  return readMetrics(urlOf(endpoint), tls, METRICS_MS).catch(() => '')
+/** The endpoints of each cluster. Those that do not answer go with the first. */
+function byCluster(reports: readonly EndpointStatusReport[]): EndpointStatusReport[][] {
+  const first = reports.find(({ status }) => status !== undefined)?.status
+  return [...Map.groupBy(reports, ({ status }) => (status ?? first)?.clusterId).values()]
 }
 
-/** Asks one endpoint of each cluster. Undefined if none counts its load. */
-async function loadFindings(
+/** Runs the checks of `keelson status` that need no file of a member and no Kubernetes API. */
+async function checkEndpoints(
   ctl: CtlCommandContext,
   reports: readonly EndpointStatusReport[],
-  storeFlags: readonly string[],
-): Promise<readonly HealthFinding[] | undefined> {
-  const answering = reports.filter(({ status }) => status !== undefined)
-  const clusters = [...Map.groupBy(answering, ({ status }) => status?.clusterId).values()]
-  const results = await Promise.all(
-    clusters.map(async ([first]) => {
-      const { client, urlOf } = await ctl.connection()
-      return checkLoad(client, { endpoint: urlOf(first?.endpoint ?? '') }, storeFlags)
-    }),
-  )
-  return results.some(Boolean) ? results.flatMap((findings) => findings ?? []) : undefined
+  options: Pick<StoreCheckOptions, 'reachesAll' | 'storeFlags'>,
+): Promise<EtcdClusterHealth> {
+  const { client, urlOf, tls } = await ctl.connection()
+  const health = await checkStore(client, {
+    ...options,
+    named: reports.map((report) => ({ ...report, endpoint: urlOf(report.endpoint) })),
+    isMachine: false,
+    readMetrics: (endpoint) => readMetrics(endpoint, tls),
+  })
+  // Imported late, because every command loads this file.
+  const { judgeKeyBackups, judgeMetrics } = await import('../../../admin/health/store-metrics.ts')
+  const { findings, members } = health
+  const now = ctl.deps.clock.wallTime()
+  return {
+    ...health,
+    findings: [...findings, ...judgeMetrics(members, now), ...judgeKeyBackups(members, now)],
+  }
 }
 
 function findingJson({ subject, ...finding }: HealthFinding): GoJsonObject {
   return { ...finding, subject: subject && { ...subject } }
 }
 
-function findingText({ level, code, message, remedy }: HealthFinding): string {
-  const label = remedyLabel({ code })
-  const advice = remedy === undefined ? '' : `  ${label}: ${printable(remedy)}\n`
-  return `${level === 'ok' ? 'Note' : 'Warning'}: ${message}\n${advice}`
+function findingText({ code, message, remedy }: HealthFinding): string {
+  const advice = remedy === undefined ? '' : `\n  ${remedyLabel({ code })}: ${printable(remedy)}`
+  return `${printable(message)}${advice}`
 }
 
-/** Undefined unless the leader is among the endpoints, and takes backups. */
-function backupsIn(
-  reports: readonly EndpointStatusReport[],
-  metrics: readonly string[],
-): StoreBackupExposure | undefined {
-  const ofLeader = metrics[reports.findIndex(({ status }) => status?.isLeader)] ?? ''
+/** Undefined unless the leader has answered, and takes backups. */
+function backupsIn(members: readonly CheckedMember[]): StoreBackupExposure | undefined {
+  const ofLeader = members.find(({ status }) => status?.isLeader)?.metrics ?? ''
   const unsavedSeconds = metricValue(ofLeader, 'keelson_backup_unsaved_seconds')
   const interval = metricValue(ofLeader, 'keelson_backup_changes_interval_seconds') ?? 0
   return unsavedSeconds === undefined ? undefined : { unsavedSeconds, savesChanges: interval > 0 }

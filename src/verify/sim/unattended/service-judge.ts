@@ -1,6 +1,7 @@
 import { TWO_STORES } from '../../../base/index.ts'
 import { ClientError, connect, type Client } from '../../../client/index.ts'
-import { endpointFaults } from '../../../kube/health/quorum.ts'
+import { judgeMembers } from '../../../kube/health/quorum.ts'
+import type { EndpointStatus } from '../../../kube/health/store.ts'
 import type { SimHost } from '../host.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import { peerUrl, type SimMachine, type SimSite } from './site.ts'
@@ -14,7 +15,7 @@ interface MachineView {
   readonly sees: readonly string[]
   /** The peer URLs of its members. */
   readonly lists: readonly string[]
-  readonly status: Parameters<typeof endpointFaults>[0][number]
+  readonly status: EndpointStatus
 }
 
 /** The verdict on a site, and whether it serves as one store. */
@@ -53,13 +54,8 @@ export async function judgeService(
   for (const view of views) {
     const cluster = views.filter((other) => other === view || calls(view, other))
     for (const asked of [[view], cluster]) {
-      if (
-        endpointFaults(
-          asked.map(({ status }) => status),
-          true,
-        ).length > 0
-      )
-        continue
+      const members = asked.map(({ status }) => ({ ...status, name: '', isLearner: false }))
+      if (judgeMembers(members).some(({ level }) => level === 'failure')) continue
       if (asked.every((each) => sideOf(view).includes(each))) continue
       const names = asked.map(({ machine }) => machine.process.name).join()
       violations.push(`status exits with 0 for ${names}, which do not serve one store`)

@@ -1,0 +1,103 @@
+// What the members' metrics say of backups and certificates, for every kind of store. Pure.
+import { errorText, metricSeries, metricValue } from '../../base/index.ts'
+import { notChecked, type HealthFinding } from '../../kube/health/finding.ts'
+import type { CheckedMember } from '../../kube/health/store.ts'
+import type { BackupVerificationStatus } from '../../run/backups/verify/publish.ts'
+import { judgeCertificates } from './certificates.ts'
+import { judgeBackups, type ScheduledBackupMetrics } from './judgements.ts'
+import { judgeProofs } from './protection-health.ts'
+
+/** A check that has failed to read its facts fails `status`, because they may be bad. */
+export function unread(check: string, reason: string, message?: string): HealthFinding {
+  return { ...notChecked(check, reason, message), level: 'failure' }
+}
+
+/** The findings on backups of a store without Kubernetes objects. */
+export function judgeKeyBackups(members: readonly CheckedMember[], now: number): HealthFinding[] {
+  const schedules = schedulesOf(members)
+  const hasBackups = schedules.some(({ newestAt }) => newestAt > 0)
+  return [
+    judgeBackups(schedules, { isMachine: false, areOnOwnDisk: false }, now),
+    ...judgeProofs(proofsOf(members), hasBackups, now),
+  ]
+}
+
+/** The members' certificates, and what their metrics could not tell. */
+export function judgeMetrics(members: readonly CheckedMember[], now: number): HealthFinding[] {
+  return [
+    ...members.flatMap(judgeMetricsError),
+    ...judgeUnseenLeader(members),
+    ...members.flatMap((member) => judgeMemberCertificates(member, now)),
+  ]
+}
+
+export function schedulesOf(members: readonly CheckedMember[]): ScheduledBackupMetrics[] {
+  return members.flatMap(({ metrics = '' }): ScheduledBackupMetrics | [] => {
+    const ms = (name: string): number => backupMetric(metrics, `${name}_seconds`) * 1000
+    const intervalMs = ms('interval')
+    if (intervalMs === 0) return []
+    return {
+      intervalMs,
+      newestAt: ms('last_success_timestamp'),
+      failedAt: ms('last_failure_timestamp'),
+      changesMs: ms('changes_interval'),
+      unsavedMs: ms('unsaved'),
+    }
+  })
+}
+
+/** What each member's own last round has found. A cluster without the API has no other record. */
+export function proofsOf(members: readonly CheckedMember[]): BackupVerificationStatus[] {
+  return members.map(({ metrics = '' }) => {
+    const storeProvenAt = backupMetric(metrics, 'last_proof_timestamp_seconds') * 1000
+    return {
+      place: 'the destination of the backup schedule',
+      time: storeProvenAt,
+      storeProvenAt,
+      damaged: backupMetric(metrics, 'damaged_files'),
+      examples: ["the leader's log names a damaged file"],
+    }
+  })
+}
+
+function backupMetric(metrics: string, name: string): number {
+  return metricValue(metrics, `keelson_backup_${name}`) ?? 0
+}
+
+function judgeMetricsError({ name, status, metricsError }: CheckedMember): HealthFinding[] {
+  // etcd has neither backups nor metrics of its certificates.
+  if (metricsError === undefined || status?.store === undefined) return []
+  const message = `The backups, quota and certificates of the member ${name} were not checked.`
+  // With --listen-client-http-urls, the port of gRPC hangs up on HTTP/1, in a healthy store too.
+  const isGrpcOnly = /^(ECONNRESET|HPE_|EPROTO|ERR_SSL_)/.test(Object(metricsError).code)
+  const finding = isGrpcOnly
+    ? notChecked('metrics', 'its client URL serves only gRPC', message)
+    : unread('metrics', errorText(metricsError), message)
+  return [finding]
+}
+
+function judgeUnseenLeader(members: readonly CheckedMember[]): HealthFinding[] {
+  const isLeaderUnseen = members.some(
+    ({ id, isLinked }) => isLinked && members.some(({ status }) => status?.leader === id),
+  )
+  if (!isLeaderUnseen || schedulesOf(members).length === 0) return []
+  return [unread('backups', 'only the leader knows of a failure; add its address to --endpoints')]
+}
+
+function judgeMemberCertificates(
+  { name, metrics = '' }: CheckedMember,
+  now: number,
+): HealthFinding[] {
+  const starts = metricSeries(metrics, 'keelson_certificate_start_timestamp_seconds')
+  const facts = metricSeries(metrics, 'keelson_certificate_expiry_timestamp_seconds').map(
+    ({ labels, value }, at) => ({
+      file: `of --${labels['flag']} at the member ${name}`,
+      from: (starts[at]?.value ?? 0) * 1000,
+      until: value * 1000,
+      remedy: 'replace the file, which the member reads again without a restart',
+    }),
+  )
+  return judgeCertificates(facts, now)
+    .filter(({ level }) => level !== 'ok')
+    .map((finding) => ({ ...finding, subject: { kind: 'Member', name } }))
+}
