@@ -14,7 +14,7 @@ import {
   type EncryptionRule,
 } from '../../kube/apiserver/storage/encryption/encryption.ts'
 import { textToStore } from '../../kube/apiserver/storage/stored-object.ts'
-import { storedObject } from '../../kube/apiserver/storage/stored-value.ts'
+import { storedObject, valueToStore } from '../../kube/apiserver/storage/stored-value.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { RANGES } from '../../run/layout/published.ts'
 import type { ClusterCidrRanges } from '../../run/layout/ranges.ts'
@@ -92,7 +92,7 @@ export function encodeCluster(
   const rewritten = (kv: TakeoverStoreKeyValue, object: JsonObject): TakeoverStoreKeyValue => {
     const schema = kindSchema(textIn(object, 'apiVersion'), textIn(object, 'kind'))
     const text = textToStore(schema ? canonicalObject(schema, object) : object)
-    const value = encryption.seal(bytesToText(kv.key).slice(ROOT.length), text)
+    const value = encryption.seal(bytesToText(kv.key).slice(ROOT.length), valueToStore(text))
     return { ...kv, value, modRevision: revision, version: kv.version + 1 }
   }
   const rangesKey = `${ROOT}${ConfigMap.plural}/${keyOf(RANGES)}`

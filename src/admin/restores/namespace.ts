@@ -32,6 +32,8 @@ import { recheck } from './recheck.ts'
 import { findNamespace, type BackedUpNamespace } from './saved-namespace.ts'
 import type { OpenedVolumeBackups, RestoreCommandDeps } from './session.ts'
 
+const INERT = "the copy's Jobs and CronJobs are suspended, and its Ingresses and routes are off"
+
 /** These start no pod, and a claim may need them. */
 const BEFORE_CLAIMS = new Set([
   'Namespace',
@@ -104,6 +106,7 @@ export async function prepareNamespace(
     ...unsaved.map(({ metadata: { name } }) => {
       return { type: 'left', text: `the files of ${name}, which the backup lacks` } as const
     }),
+    ...(to === from ? [] : [{ type: 'left', text: INERT } as const]),
   ]
   const lines = [...reportLines({ ...report, notes }), ...plans.flatMap(planLines)]
   return {

@@ -6,18 +6,22 @@ import type {
   PastObjectList,
   ObjectHistoryScope,
 } from '../../kube/api/history/index.ts'
-import { objectsOf, withFields } from '../../kube/api/json.ts'
+import { objectsOf, partOf, withFields } from '../../kube/api/json.ts'
+import { metadataOf, withMetadata } from '../../kube/api/metadata.ts'
 import { asJson } from '../../kube/api/objects/resource.ts'
 import type { KubeObject, ObjectName, Resource } from '../../kube/api/objects/resource.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { isOwned, typeOf } from './declared.ts'
-import { CLAIM } from './volumes.ts'
+import { CLAIM, withSpec } from './volumes.ts'
 import { withoutAddresses } from './write.ts'
 
 /** On a namespace that was restored under a new name: its name in the backup. */
 export const RESTORED_FROM = 'keelson.io/restored-from'
 
+/** On an Ingress or a route of a copy: the merge patch that makes it serve its hosts. */
+const ACTIVATE = 'keelson.io/activate'
+const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 
 /** Which namespace comes back, and under which name. */
@@ -79,7 +83,10 @@ export class RestoredNamespaceHistory implements ObjectHistorySource {
   }
 }
 
-/** Pure. The copy must take neither the addresses of the original nor give rights to its pods. */
+/**
+ * Pure. The copy must not take the original's addresses or hosts, repeat its jobs, or give rights
+ * to its pods.
+ */
 export function renamed<Type extends KubeObject>(object: Type, from: string, to: string): Type {
   const { metadata } = object
   if (typeOf(object) === typeOf(Namespace)) {
@@ -94,10 +101,29 @@ export function renamed<Type extends KubeObject>(object: Type, from: string, to:
 }
 
 function withoutTies(type: string, object: JsonObject, from: string, to: string): JsonObject {
-  if (type === 'v1 Service') return withoutAddresses(object)
+  if (type === 'v1 Service') {
+    return withSpec(withoutAddresses(object), { externalIPs: undefined, loadBalancerIP: undefined })
+  }
+  if (/^batch\/v1 (Cron)?Job$/.test(type)) return withSpec(object, { suspend: true })
+  if (type === 'networking.k8s.io/v1 Ingress') {
+    const { [CLASS_ANNOTATION]: named, ...annotations } = partOf(metadataOf(object), 'annotations')
+    const spec = { ...partOf(object, 'spec'), ...(named && { ingressClassName: named }) }
+    const plain = withFields(withMetadata(object, { annotations }), { spec })
+    return switchedOff(plain, 'ingressClassName', 'restored-copy')
+  }
+  if (/^gateway\.networking\.k8s\.io\/\w+ \w+Route$/.test(type)) {
+    return switchedOff(object, 'parentRefs', undefined)
+  }
   if (type !== 'rbac.authorization.k8s.io/v1 RoleBinding' || !object['subjects']) return object
   const subjects = objectsOf(object['subjects']).map((one) => {
     return one['namespace'] === from ? withFields(one, { namespace: to }) : one
   })
   return withFields(object, { subjects })
+}
+
+/** Replaces a field of the spec. An annotation keeps the merge patch that puts it back. */
+function switchedOff(object: JsonObject, field: string, value: string | undefined): JsonObject {
+  const patch = JSON.stringify({ spec: { [field]: partOf(object, 'spec')[field] ?? null } })
+  const annotations = { ...partOf(metadataOf(object), 'annotations'), [ACTIVATE]: patch }
+  return withSpec(withMetadata(object, { annotations }), { [field]: value })
 }

@@ -1,5 +1,6 @@
 import { Node, Pod } from '../api/generated/core.ts'
 import type { KubeObject } from '../api/objects/resource.ts'
+import { FALLBACK_LABEL } from '../api/objects/simulated.ts'
 import type { Informer, InformerChangeHandler } from '../client/cache/informer.ts'
 import type { KubeComponentDeps } from '../client/cache/informers.ts'
 import { runNodeAgent, type NodeObjectFeed, type NodeAgentOptions } from './agent.ts'
@@ -19,7 +20,7 @@ export async function runSimulatedNodes(
   const podsOf = splitByNode(deps.informers.of(Pod), ({ spec }) => [spec.nodeName ?? ''])
   const nodeOf = splitByNode(deps.informers.of(Node), ({ metadata }) => [metadata.name])
   const run = async (name: string): Promise<void> => {
-    const runtime = new SimulatedRuntime(deps.clock, name)
+    const runtime = new SimulatedRuntime(deps.clock, name, labels?.[FALLBACK_LABEL] === 'true')
     const feeds = { pods: podsOf(name), node: nodeOf(name) }
     await runNodeAgent(deps, { name, runtime, capacity, labels, feeds })
     runtime.close()

@@ -72,9 +72,6 @@ export class UpKube {
     const lanFlags = [
       `--advertise-object-address=${GATEWAYS[primaryFamily(ranges)]}`,
       `--object-egress-socket=${join(dir, MACHINES_DIR, EGRESS_SOCKET)}`,
-      // A client that writes to the store can run a pod that mounts this host's files.
-      '--local-origins-only',
-      '--owner-only',
     ]
     this.#flags = isSimulated ? flags : flags.map((own) => [...own, ...lanFlags])
     this.#wantedPort = wantedPort
@@ -89,6 +86,7 @@ export class UpKube {
       names: nodes.names,
       ranges,
       isSimulated,
+      isFallback: isSimulated && nodes.warning !== undefined,
       isOffline,
       agentFlags,
       roleLabels,

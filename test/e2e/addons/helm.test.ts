@@ -186,7 +186,7 @@ async function checkFailures(scene: Scene): Promise<void> {
   await reaches(scene, 'HelmFailed', /the failurePolicy is abort/)
   await change({ failurePolicy: 'reinstall', set: { broken: 'true' } })
   await reaches(scene, 'HelmFailed', /the chart is told to fail/)
-  await change({ failurePolicy: 'retry', set: { broken: null } })
+  await change({ failurePolicy: null, set: { broken: null } })
   await reaches(scene, 'Deployed')
   t.equal(uidOfService(), first, 'nothing was uninstalled so far')
 

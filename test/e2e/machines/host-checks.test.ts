@@ -11,7 +11,8 @@ import {
 import { subordinateRange } from '../../../src/run/isolation/namespaces.ts'
 import { runcWrapper } from '../../../src/run/up/lan/runc-wrapper.ts'
 import { keelson } from '../../harness/run-keelson.ts'
-import { startKeelson, temporaryDir } from '../../harness/processes.ts'
+import { startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'
+import { until } from '../../harness/until.ts'
 
 const skip = process.platform === 'linux' ? false : 'containers need Linux'
 
@@ -43,6 +44,19 @@ test(
     await fallback.says('"leader"')
     t.match(JSON.parse(fallback.stdout), { runtime: 'simulated', nodes: ['sim-1'] })
     t.match(fallback.stderr, /^keelson up: pods are simulated: .*; run sudo [^\n]*\n$/)
+    const kubectl = async (line: string) => {
+      const flags = [
+        `--kubeconfig=${JSON.parse(fallback.stdout).kubeconfig}`,
+        `--cache-dir=${used}`,
+      ]
+      const program = startProgram(t, 'kubectl', [...flags, ...line.split(' ')])
+      await program.exited
+      return program.stdout + program.stderr
+    }
+    t.match(await kubectl('create job fails --image=a -- false'), /Warning: pods are simulated/)
+    await until('the pod says so too', async () =>
+      /Warning +Simulated .*nothing executes/.test(await kubectl('describe pods')),
+    )
   },
 )
 

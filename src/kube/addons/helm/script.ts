@@ -25,15 +25,24 @@ if command -v helm_v3; then helm() { helm_v3 "$@"; }; fi`
 
 const UNINSTALL = 'helm uninstall "$name" --wait --timeout "$timeout"'
 
-/** A pod that was killed has left its revision pending, which blocks every upgrade. */
-const RECOVER = `if [ -n "$pending" ]; then
+/**
+ * A pod that was killed has left its revision pending, which blocks every upgrade. If no revision
+ * was ever deployed, `first` runs.
+ */
+function recovery(first: string): string {
+  return `if [ -n "$pending" ]; then
   if helm history "$name" | grep -Eq '[[:space:]](deployed|superseded)[[:space:]]'; then
     helm rollback "$name" --no-hooks --timeout "$timeout"
   else
-    ${UNINSTALL}
+    ${first}
   fi
 fi
 if [ -n "$uninstalling" ]; then ${UNINSTALL}; fi`
+}
+
+/** Ends the pending revision without deleting anything. If this fails, the revision has failed. */
+const FINISH = `helm rollback "$name" "$(helm history "$name" --max 1 | grep -Eo '^[0-9]+')" \\
+      --no-hooks --timeout "$timeout" || :`
 
 const ON_FAILURE: Readonly<Record<HelmFailurePolicy, string>> = {
   abort: `if [ -n "$failed$pending$uninstalling" ]; then
@@ -41,8 +50,8 @@ const ON_FAILURE: Readonly<Record<HelmFailurePolicy, string>> = {
     "repair the release with helm rollback or helm uninstall" >&2
   exit ${ABORTED}
 fi`,
-  retry: RECOVER,
-  reinstall: `${RECOVER}
+  retry: recovery(FINISH),
+  reinstall: `${recovery(UNINSTALL)}
 if [ -n "$failed" ]; then
   # A chart that cannot be rendered must not cost the release that is there.
   helm template "$name" "$chart" --validate --is-upgrade "$@"
@@ -72,7 +81,8 @@ export function installFiles(chart: HelmChart, input: HelmInstallInput): HelmJob
       (state) => `${state}=$(helm list --short --filter "$pattern" --${state})`,
     ),
     `set -- ${quote(...valueFlags)}`,
-    ON_FAILURE[spec.failurePolicy ?? 'reinstall'],
+    // k3s reinstalls by default, which deletes the chart's claims.
+    ON_FAILURE[spec.failurePolicy ?? 'retry'],
     ...applyLines(spec),
     upgrade.join(' '),
     'printf %s "${note-}" >/dev/termination-log',

@@ -5,6 +5,14 @@ import { NANO, parseQuantity } from '../quantity.ts'
 /** The label, with the value `true`, of a Node whose containers are only simulated. */
 export const SIMULATED_LABEL = 'keelson.io/simulated'
 
+/** `true` on a simulated Node whose user wanted containers, which the host cannot run. */
+export const FALLBACK_LABEL = 'keelson.io/simulated-fallback'
+
+/** What the user of such a node is told, at a write and on the pod. */
+export const NOTHING_RUNS =
+  'pods are simulated because this host cannot run containers: they report success, but nothing ' +
+  'executes; run keelson doctor --for up'
+
 /** The prefix of the annotations that say how a simulated pod behaves. */
 export const SIMULATED_PREFIX = 'simulated.keelson.io/'
 

@@ -22,7 +22,7 @@ import { priority } from './priority.ts'
 import { resourceQuota } from './quota/resource-quota.ts'
 import { runtimeClass } from './runtime-class.ts'
 import { serviceAccount } from './service-account.ts'
-import { simulatedNetworkPolicy } from './simulated-network-policy.ts'
+import { simulatedNodes } from './simulated-nodes.ts'
 import { storageObjectInUseProtection } from './storage-object-in-use-protection.ts'
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts'
 import { mutatingWebhooks } from './webhook/mutating.ts'
@@ -40,7 +40,7 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   priority,
   defaultTolerationSeconds,
   defaultStorageClass,
-  simulatedNetworkPolicy,
+  simulatedNodes,
   nodeDeletion,
   storageObjectInUseProtection,
   claimResize,

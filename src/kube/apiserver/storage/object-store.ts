@@ -11,7 +11,7 @@ import {
 import type { EncryptionAtRest } from './encryption/encryption.ts'
 import type { EventTtlLeases } from './event-lease.ts'
 import { StoredObject } from './stored-object.ts'
-import { storedObject } from './stored-value.ts'
+import { storedObject, valueToStore } from './stored-value.ts'
 
 const ATTEMPTS_MAX = 5
 
@@ -144,7 +144,7 @@ export class EtcdObjectStore implements ObjectReadWriter {
   }
 
   #put(path: string, text: Buffer, lease?: bigint): Op {
-    return op.put(this.#keyOf(path), this.#encryption.seal(path, text), { lease })
+    return op.put(this.#keyOf(path), this.#encryption.seal(path, valueToStore(text)), { lease })
   }
 
   #guards(

@@ -2,8 +2,9 @@ import type { KeyValue } from '../../../client/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
+import { textIn } from '../../api/json.ts'
 import { kindSchema } from '../../api/kind-schema.ts'
-import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
+import { decodeObject, encodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import type { EncryptionAtRest } from './encryption/encryption.ts'
 import type { IndexedCacheObject } from './indexed.ts'
 import { indexed } from './object-index.ts'
@@ -19,6 +20,8 @@ const BETA_HEAD = Buffer.from(
   `{"kind":"CustomResourceDefinition","apiVersion":"${BETA_DEFINITION}"`,
 )
 const PROTOBUF = Buffer.from('k8s\0')
+/** A little below the store's default limit of a request. */
+const JSON_BYTES_MAX = 1_500_000
 
 /** The versions that were not written with the current encryption key or storage version. */
 const stale = new WeakSet<StoredObject>()
@@ -39,6 +42,17 @@ export function storedObject(
   const stored = new StoredObject(path, modRevision, text)
   if (isStale) stale.add(stored)
   return stored
+}
+
+/**
+ * What is stored for an object's JSON. Escapes can make that too large for the store, where
+ * kube-apiserver's protobuf fits. Such an object is stored in that form, if its kind has one.
+ */
+export function valueToStore(text: Buffer): Buffer {
+  if (text.length <= JSON_BYTES_MAX) return text
+  const object = parseExact(text.toString()) as JsonObject
+  const type = kindSchema(textIn(object, 'apiVersion'), textIn(object, 'kind'))
+  return type === undefined ? text : Buffer.from(encodeObject(type, object))
 }
 
 /** Whether even a write that changes nothing must be stored, which is how keys are rotated. */

@@ -74,10 +74,13 @@ export function markDeleted(
   const isHeld = finalizers.length > 0 || isDelayed
   if (!isHeld && grace === 0 && rules.graceSeconds === undefined) return undefined
   const start = Date.parse(isFirst ? writer.time : textOf(deletionTimestamp)) - earlier * 1000
+  const now = Date.parse(writer.time)
+  // A shortened period that is over already ends now, and stays graceful for the node's sake.
+  const isOver = grace < earlier && start + grace * 1000 < now
   const marked = withMetadata(live, {
     generation: isFirst && Number(generation ?? 0) > 0 ? Number(generation) + 1 : generation,
-    deletionTimestamp: timeText(Math.min(start + grace * 1000, TIME_MAX)),
-    deletionGracePeriodSeconds: grace,
+    deletionTimestamp: timeText(isOver ? now : Math.min(start + grace * 1000, TIME_MAX)),
+    deletionGracePeriodSeconds: isOver ? Math.min(grace, 1) : grace,
     finalizers: finalizers.length === 0 ? undefined : finalizers,
   })
   return rules.completeMark?.(marked) ?? marked

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod } from '../../api/generated/core.ts'
-import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { NOTHING_RUNS, SIMULATED_LABEL } from '../../api/objects/simulated.ts'
 import { warning, type KubeEventDraft } from '../../client/events.ts'
 import type {
   PodChangeCause,
@@ -25,6 +25,7 @@ interface SimulatedPod {
 /** A runtime in which nothing executes. A pod's annotations say how its containers behave. */
 export class SimulatedRuntime implements ContainerRuntime {
   readonly info: RuntimeInfo
+  readonly #notices: readonly KubeEventDraft[]
   readonly #clock: Clock
   readonly #network: SimulatedNodeAddresses
   readonly #pods = new Map<string, SimulatedPod>()
@@ -32,7 +33,8 @@ export class SimulatedRuntime implements ContainerRuntime {
   readonly #owners = new Map<string, SimulatedPod>()
   readonly #watchers = new Set<(podUid: string, cause: PodChangeCause) => void>()
 
-  constructor(clock: Clock, nodeName: string) {
+  constructor(clock: Clock, nodeName: string, isFallback = false) {
+    this.#notices = isFallback ? [warning('Simulated', NOTHING_RUNS)] : []
     this.#clock = clock
     this.#network = new SimulatedNodeAddresses(nodeName)
     this.info = {
@@ -70,7 +72,8 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   review(pod: Pod): readonly KubeEventDraft[] {
     for (const one of this.#pods.get(pod.metadata.uid)?.containers.values() ?? []) one.reread(pod)
-    return scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
+    const problems = scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
+    return [...this.#notices, ...problems]
   }
 
   /** A simulated pod has nothing but its sandboxes. */

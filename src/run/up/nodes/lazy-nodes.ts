@@ -22,6 +22,7 @@ const RESUME_MS = 30_000
 export interface LazyNodeStarterOptions extends Omit<UpContainerNodesOptions, 'serveApi'> {
   readonly isSimulated: boolean
   readonly roleLabels: UpNodesOptions['roleLabels']
+  readonly isFallback: boolean
 }
 
 /**

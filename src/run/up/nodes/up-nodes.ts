@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { errorText, retryUntilAborted, type Log } from '../../../base/index.ts'
+import { FALLBACK_LABEL } from '../../../kube/api/objects/simulated.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import type { ObjectLabels } from '../../../kube/api/objects/selectors.ts'
 import { UP_NODES } from '../../../kube/api/rbac/default-roles/keelson.ts'
@@ -29,6 +30,8 @@ export interface UpNodesOptions {
   readonly names: readonly string[]
   /** The first node gets these. */
   readonly roleLabels?: ObjectLabels | undefined
+  /** Whether the nodes are simulated although the user has not asked for that. */
+  readonly isFallback: boolean
   /** Undefined if the nodes are simulated. */
   readonly real: UpContainerNodes | undefined
 }
@@ -45,7 +48,7 @@ export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal)
   const deps = remoteDeps(await issueAccess(options, log, signal), 'kubelet', { log, signal })
   if (real !== undefined) real.follow(deps)
   else {
-    simulate(deps, names).catch((error: unknown) => {
+    simulate(deps, options).catch((error: unknown) => {
       stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
     })
   }
@@ -66,9 +69,15 @@ export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal)
   ])
 }
 
-async function simulate(deps: KubeComponentDeps, names: readonly string[]): Promise<void> {
+async function simulate(
+  deps: KubeComponentDeps,
+  { names, isFallback }: UpNodesOptions,
+): Promise<void> {
   const { runSimulatedNodes } = await import('../../../kube/node/simulated-nodes.ts')
-  await runSimulatedNodes(deps, { names, labels: { [OWN_LABEL]: 'true' } })
+  await runSimulatedNodes(deps, {
+    names,
+    labels: { [OWN_LABEL]: 'true', [FALLBACK_LABEL]: String(isFallback) },
+  })
 }
 
 async function issueAccess(

@@ -1,3 +1,5 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { test } from 'tap'
 import { objectsOf, valueAt } from '../../../../src/kube/api/json.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
@@ -51,6 +53,27 @@ void test("a pod's generation rises with its spec and its deletion, not its bind
   t.match(await box.delete('pods/a?gracePeriodSeconds=x'), { code: 400 })
   await box.delete('pods/a?gracePeriodSeconds=0')
   t.match(await box.get('pods/a'), { code: 404 })
+})
+
+void test('a grace period that is shortened into the past ends now', async (t) => {
+  const box = await startSandbox(t)
+  await box.pod('a', { nodeName: 'n' })
+  const start = deletedAt(await box.delete('pods/a')) - 30_000
+  await wait(start + 3000 - Date.now())
+  const second = await box.delete('pods/a?gracePeriodSeconds=2')
+  t.ok(deletedAt(second) >= start + 3000)
+  t.match(second, { metadata: { deletionGracePeriodSeconds: 1 } })
+})
+
+void test('a ConfigMap of a megabyte is stored, however many escapes its JSON has', async (t) => {
+  const box = await startSandbox(t)
+  const data = { 'table.csv': '"a","b"\n'.repeat(130_000) }
+  const created = await box.create('configmaps', 'csv', { data })
+  t.ok(valueAt(created, 'metadata.uid'))
+  t.ok(isDeepStrictEqual(await box.get('configmaps/csv'), created))
+  const version = (object: JsonObject) => valueAt(object, 'metadata.resourceVersion')
+  t.equal(version(await box.patch('configmaps/csv', {})), version(created), 'a no-op is none')
+  t.match(await box.patch('configmaps/csv', { metadata: { labels } }), { metadata: { labels } })
 })
 
 void test('a binding respects scheduling gates and its preconditions', async (t) => {

@@ -27,7 +27,7 @@ import {
 } from './policy.ts'
 
 /** Where each workload has its pod template. */
-const TEMPLATES: ReadonlyMap<string, string> = new Map([
+export const TEMPLATES: ReadonlyMap<string, string> = new Map([
   ['podtemplates', 'template'],
   ['replicationcontrollers', 'spec.template'],
   ['replicasets.apps', 'spec.template'],
