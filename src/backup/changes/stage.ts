@@ -33,6 +33,8 @@ export interface BackupSource {
   readonly env: BackupEnvironmentVariables
   /** Empty for none. */
   readonly passwordFile: string
+  /** The flag that gives it, if that is not `--password-file`. */
+  readonly passwordFlag?: string
   /** Whether an S3 URL may name a file although it does not end with `.db`. */
   readonly isFileFirst?: boolean
   /** Gets progress and warnings. */
@@ -158,10 +160,8 @@ export async function writeReplayed(
   compactAt?: number,
 ): Promise<Pick<StagedSnapshot, 'file' | 'replayed'>> {
   for (const warning of plan.warnings) source.tell(warning)
-  const password = await passwordOf(
-    source,
-    plan.chains.some((chain) => chain.isEncrypted),
-  )
+  const locked = plan.chains.find((chain) => chain.isEncrypted)
+  const password = locked && (await passwordFor(source, place.locate(locked.snapshot)))
   const chains = await Promise.all(
     plan.chains.map(async (chain) => ({
       ...chain,
@@ -225,13 +225,7 @@ async function plainCopy(
   const isLocked = start !== undefined && isEncrypted(start)
   const isRemote = isS3Url(source.location.url)
   if (!isLocked && !isRemote) return place.locate(name)
-  const password = await passwordOf(source, isLocked)
-  if (isLocked && password === undefined) {
-    throw new ArchiveError(
-      'noCredentials',
-      `${place.locate(name)} is encrypted; pass --password-file`,
-    )
-  }
+  const password = isLocked ? await passwordFor(source, place.locate(name)) : undefined
   const download = downloadPath(stage, name)
   if (password === undefined && existsSync(download)) return download
   const isLocal = !isRemote || existsSync(download)
@@ -243,8 +237,10 @@ async function plainCopy(
   return file
 }
 
-async function passwordOf(source: BackupSource, isNeeded: boolean): Promise<string | undefined> {
-  return isNeeded && source.passwordFile !== '' ? readPassword(source.passwordFile) : undefined
+async function passwordFor(source: BackupSource, file: string): Promise<string> {
+  const { passwordFile, passwordFlag = '--password-file' } = source
+  if (passwordFile !== '') return readPassword(passwordFile)
+  throw new ArchiveError('noCredentials', `the backup ${file} is encrypted; pass ${passwordFlag}`)
 }
 
 /** Only the owner may read the file. */

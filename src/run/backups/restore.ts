@@ -87,7 +87,8 @@ export async function backupOfVolumes(
 /** Chooses a backup, and checks all of it. */
 export async function openBackup(order: OpenBackupOptions): Promise<StagedBackup> {
   const { from, stage, passwordFile, tell, signal } = order
-  const source = { location: from, env: process.env, passwordFile, tell, signal }
+  const passwordFlag = '--backup-password-file'
+  const source = { location: from, env: process.env, passwordFile, passwordFlag, tell, signal }
   const { place, name, file, highestRevision = 0 } = await stageSnapshot(source, order.to, stage)
   const archive = order.readsKeys && (await readKeysBeside(place, name))
   const keys = archive && (await keysOf(place, name, archive, passwordFile))

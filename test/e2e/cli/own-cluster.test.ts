@@ -222,7 +222,7 @@ void test(
       t.match(await run('certificate list'), { code: 0, out: /ca.crt/ })
 
       const restore = 'restore local saved --data-dir=new --members=1 --json --offline'
-      t.match(await run(restore), { code: 1, err: /keys are encrypted/ })
+      t.match(await run(restore), { code: 1, err: /is encrypted; pass --backup-password-file/ })
       const again = startKeelson(t, `${restore} --password-file=password`.split(' '), { cwd })
       await until('it serves', () => again.stdout.includes('\n'), PATIENCE_MS)
       t.equal((await run('kubectl --data-dir=new get cm/kept -o=jsonpath={.data.a}')).out, 'b')

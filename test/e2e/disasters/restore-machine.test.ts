@@ -45,7 +45,15 @@ void test(
       'restore machine --keep-volumes restores an older store and keeps current volumes',
       async (t) => {
         const restore = (file: string, ...flags: readonly string[]) =>
-          b.keelson('restore', 'machine', file, '--keep-volumes', '--output=json', ...flags)
+          b.keelson(
+            'restore',
+            'machine',
+            file,
+            '--keep-volumes',
+            withPassword,
+            '--output=json',
+            ...flags,
+          )
         await a.kubectl('create configmap today')
         await a.kubectl('create -f -', statefulSet('late', 'worker'))
         for (const name of ['left', 'late']) await inPod(a, name, 'echo today | tee /data/day')
@@ -132,7 +140,7 @@ void test(
       const saved = join(dir, 'changes')
       const access = [`--backup-password-file=${join(dir, 'password')}`]
       const saving = [`--backup-to=${saved}`, '--backup-keys', '--backup-changes=200ms', ...access]
-      await first.keelson('init', '--install', ...NODE_FLAGS, ...saving, '--backup-encrypt')
+      await first.keelson('init', '--install', ...NODE_FLAGS, ...saving)
       const savedUntil = async (): Promise<number> => {
         const all = JSON.parse(await first.keelson('snapshot', 'list', saved, '-w', 'json'))
         return all.at(-1)?.hasKeys ? Date.parse(all.at(-1).changesUntil?.time) : 0
@@ -160,7 +168,7 @@ void test(
       await stop(worker)
       const [file = ''] = readdirSync(place).filter((name) => name.endsWith('.db'))
       await t.rejects(
-        worker.keelson('restore', 'machine', join(place, file), '--keep-volumes'),
+        worker.keelson('restore', 'machine', join(place, file), '--keep-volumes', withPassword),
         /nothing was changed: the backup belongs to another cluster/,
       )
     })

@@ -152,10 +152,7 @@ void test(
     const keys = readdirSync(place).find((name) => name.endsWith('.keys.tar')) ?? ''
     t.notMatch(readFileSync(join(place, keys), 'latin1'), '-----BEGIN')
     const restore = ['init', `--restore=${place}`]
-    await t.rejects(
-      first.keelson(...restore),
-      /keys are encrypted; pass its --backup-password-file/,
-    )
+    await t.rejects(first.keelson(...restore), /is encrypted; pass --backup-password-file/)
     await install(first, 'restore', 'machine', place, `--password-file=${password}`)
     await install(worker, ...(await first.keelson('token', 'create')).split(' ').slice(1))
 

@@ -51,7 +51,11 @@ void test('rewind restores a namespace from a backup in S3', { skip: WITHOUT_S3 
   const { kubeconfig } = await startUp(t, temporaryDir(t), flags)
   client = await clientOf(kubeconfig)
   const rewind = (more: readonly string[], ownEnv = env) => {
-    const from = [`--from-backup=${PLACE}`, `--s3-endpoint=${s3Endpoint}`]
+    const from = [
+      `--from-backup=${PLACE}`,
+      `--s3-endpoint=${s3Endpoint}`,
+      `--password-file=${passwordFile}`,
+    ]
     const args = ['rewind', 'namespace/shop', '--yes', `--kubeconfig=${kubeconfig}`, ...from]
     return keelson(t, [...args, ...more], { env: ownEnv })
   }
