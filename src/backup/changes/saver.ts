@@ -28,6 +28,8 @@ export interface ChangeSaverParts {
   readonly member: RunningMember
   readonly archive: ChangeArchiveCalls
   readonly intervalMs: number
+  /** What `close` returned when this member last stopped. */
+  readonly saved?: NamedPosition | undefined
   readonly clock: Clock
   readonly log: Log
   /** `needsSnapshot` has become true. */
@@ -41,8 +43,6 @@ export interface ChangeSaverParts {
 export class ChangeSaver {
   /** The attempts that have failed since this member started. */
   failures = 0
-  /** When the last of them failed, in Unix milliseconds. */
-  failedAt = 0
   /** Whether the last attempt has failed. */
   isFailing = false
   /** When the last attempt began that succeeded, by the monotonic clock. */
@@ -69,6 +69,7 @@ export class ChangeSaver {
 
   constructor(parts: ChangeSaverParts) {
     this.#parts = parts
+    this.#saved = parts.saved
     this.#turns = new TimeSliceScheduler(parts.clock)
     this.#hold = new HistoryHold(parts.clock, () => this.#hurry())
     parts.member.journal.keep()
@@ -119,7 +120,6 @@ export class ChangeSaver {
       } catch (error) {
         if (signal.aborted) break
         this.failures += 1
-        this.failedAt = clock.wallTime()
         if (++failures === 1)
           log.error('cannot save changes; retrying', { error: errorText(error) })
       }
@@ -147,10 +147,12 @@ export class ChangeSaver {
     }
   }
 
-  /** Call it once `lead` and `follow` have returned. */
-  close(): void {
+  /** Call it once `lead` and `follow` have returned. Returns what is known to be saved. */
+  close(): NamedPosition | undefined {
+    const saved = this.#saved
     this.#hold.release()
     this.#saved = undefined
+    return saved
   }
 
   /** Makes `lead` save what is left, and return. */

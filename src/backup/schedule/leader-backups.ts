@@ -65,8 +65,9 @@ export class LeaderBackups {
   constructor(parts: LeaderBackupParts) {
     const { member, changes, clock, log } = parts
     this.#parts = parts
+    const { saved } = parts.last
     const onBroken = (): void => this.scheduler.wake()
-    this.saver = changes && new ChangeSaver({ ...changes, member, clock, log, onBroken })
+    this.saver = changes && new ChangeSaver({ ...changes, saved, member, clock, log, onBroken })
     const jobs: BackupSchedulerOperations = {
       ...parts,
       survey: async (verified, signal) => parts.survey(await this.#present(), verified, signal),
@@ -103,7 +104,9 @@ export class LeaderBackups {
     this.#unsubscribe()
     this.#role?.stop.abort()
     await Promise.all([this.scheduler.close(), this.#saving])
-    this.saver?.close()
+    const saved = this.saver?.close()
+    // Without it, the next start reports the age of the snapshot until the place has answered.
+    if (saved) await this.#parts.remember({ ...this.scheduler.last, saved }).catch(() => undefined)
   }
 
   #setLeading(isLeading: boolean): void {

@@ -1,5 +1,6 @@
 import { backoffMs, errorText, nap, sleep, type Clock, type Log } from '../../base/index.ts'
 import type { VerifiedBackup, BackupLocationScanResult } from '../archive/index.ts'
+import type { NamedPosition } from '../changes/index.ts'
 import type { BackupSchedule } from './schedule.ts'
 
 const RETRY_FIRST_MS = 1000
@@ -25,7 +26,10 @@ export interface BackupSchedulerOperations {
 }
 
 /** When the newest good backup began, and its size. Both are 0 if there is none. */
-export type LastBackup = Pick<VerifiedBackup, 'time' | 'bytes'>
+export interface LastBackup extends Pick<VerifiedBackup, 'time' | 'bytes'> {
+  /** How far the changes were saved when the member stopped. */
+  readonly saved?: NamedPosition | undefined
+}
 
 /** Takes backups by a schedule while its member leads. */
 export class BackupScheduler {

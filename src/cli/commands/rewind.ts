@@ -55,6 +55,7 @@ function withPast(command: Command): Command {
       '--encryption-provider-config <file>',
       'the EncryptionConfiguration that decrypts the objects in the backup',
     )
+    .option('--password-file <file>', 'file with the password of an encrypted backup')
     .option('--s3-endpoint <url>', S3_HELP.endpoint)
     .option('--s3-region <name>', S3_HELP.region)
 }

@@ -187,8 +187,7 @@ async function startBackups(
       // A former leader's backup may be larger than the newest.
       lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
       failures: scheduler.failures + volumes.failures + (saver?.failures ?? 0),
-      lastFailureSeconds:
-        Math.max(scheduler.failedAt, volumes.failedAt, saver?.failedAt ?? 0) / 1000,
+      lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
       lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
       damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
       intervalSeconds: schedule.longestGapMs / 1000,
@@ -207,7 +206,8 @@ async function startBackups(
 }
 
 async function recall(record: string, url: string): Promise<LastBackup> {
-  const { time, bytes, to } = decodeJson(await readFile(record).catch(() => EMPTY_BYTES)) ?? {}
+  const { time, bytes, saved, to } =
+    decodeJson(await readFile(record).catch(() => EMPTY_BYTES)) ?? {}
   const isValid = to === url && typeof time === 'number' && typeof bytes === 'number'
-  return isValid ? { time, bytes } : { time: 0, bytes: 0 }
+  return isValid ? { time, bytes, saved: saved as LastBackup['saved'] } : { time: 0, bytes: 0 }
 }

@@ -63,7 +63,7 @@ void test('an idle store writes nothing, and a restart continues the same chain'
   const files = filesIn(place, /./)
   await store.member(0).end('SIGTERM')
   await store.start()
-  await untilSaved(store)
+  t.equal(await backupMetric(store.member(0), 'unsaved_seconds'), 0, 'it knows that at once')
   await wait(500)
   t.same(filesIn(place, /./), files)
   await save('b')
