@@ -1,7 +1,15 @@
 // Builds cluster-scripts/Dockerfile with buildah, and runs the image. Its base image is made here,
 // from this host's Node, npm and BusyBox, since no test pulls from a registry.
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
@@ -20,7 +28,8 @@ function outputOf(program: string, ...args: string[]): string {
 function writeBase(root: string): void {
   const copy = (from: string, to = from) =>
     cpSync(from, join(root, to), { recursive: true, dereference: true })
-  for (const library of outputOf('ldd', process.execPath).match(/\/\S+/g) ?? []) {
+  const programs = [process.execPath, ...globSync('node_modules/@rolldown/*-gnu/*.node')]
+  for (const library of outputOf('ldd', ...programs).match(/(?<=\s)\/\S+(?= \()/g) ?? []) {
     copy(library, library.includes('/ld-') ? library : `/usr/lib/${basename(library)}`)
   }
   copy(process.execPath, '/usr/local/bin/node')
