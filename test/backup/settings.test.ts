@@ -46,12 +46,13 @@ void test("a machine's own place of backups does not end the saving of the keys"
     return memberBackupSettings('/data', { ...member, given: givenBy(flags) }, {})
   }
   const bucket = '--backup-to=s3://shop'
-  t.match(await ofMachine('--backup-to=/mnt/backups'), { backupKeys: true })
   t.match(await ofMachine(bucket, '--backup-password-file=password'), { backupKeys: true })
   const declined = await ofMachine(bucket, '--backup-keys=false')
   t.notOk(declined.backupKeys)
   t.doesNotThrow(() => assertKeysDecided(declined))
-  const open = await ofMachine(bucket)
-  t.notOk(open.backupKeys, 'they never reach a bucket unencrypted by default')
-  t.throws(() => assertKeysDecided(open), /backups in S3 need backup-password-file/)
+  for (const place of [bucket, '--backup-to=/mnt/backups']) {
+    const open = await ofMachine(place)
+    t.notOk(open.backupKeys, 'they never leave the machine unencrypted by default')
+    t.throws(() => assertKeysDecided(open), /backup-to needs backup-password-file/)
+  }
 })

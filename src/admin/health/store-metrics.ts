@@ -26,7 +26,6 @@ export function judgeKeyBackups(members: readonly CheckedMember[], now: number):
 export function judgeMetrics(members: readonly CheckedMember[], now: number): HealthFinding[] {
   return [
     ...members.flatMap(judgeMetricsError),
-    ...judgeUnseenLeader(members),
     ...members.flatMap((member) => judgeMemberCertificates(member, now)),
   ]
 }
@@ -68,20 +67,15 @@ function judgeMetricsError({ name, status, metricsError }: CheckedMember): Healt
   // etcd has neither backups nor metrics of its certificates.
   if (metricsError === undefined || status?.store === undefined) return []
   const message = `The backups, quota and certificates of the member ${name} were not checked.`
-  // With --listen-client-http-urls, the port of gRPC hangs up on HTTP/1, in a healthy store too.
-  const isGrpcOnly = /^(ECONNRESET|HPE_|EPROTO|ERR_SSL_)/.test(Object(metricsError).code)
-  const finding = isGrpcOnly
-    ? notChecked('metrics', 'its client URL serves only gRPC', message)
+  // A healthy member may serve no metrics here: with --listen-client-http-urls this port hangs up
+  // on HTTP/1, and with --host-whitelist it answers 421.
+  const isWithheld =
+    /^(ECONNRESET|HPE_|EPROTO|ERR_SSL_)/.test(Object(metricsError).code) ||
+    errorText(metricsError).endsWith('status 421')
+  const finding = isWithheld
+    ? notChecked('metrics', 'the member serves no metrics at this URL', message)
     : unread('metrics', errorText(metricsError), message)
   return [finding]
-}
-
-function judgeUnseenLeader(members: readonly CheckedMember[]): HealthFinding[] {
-  const isLeaderUnseen = members.some(
-    ({ id, isLinked }) => isLinked && members.some(({ status }) => status?.leader === id),
-  )
-  if (!isLeaderUnseen || schedulesOf(members).length === 0) return []
-  return [unread('backups', 'only the leader knows of a failure; add its address to --endpoints')]
 }
 
 function judgeMemberCertificates(

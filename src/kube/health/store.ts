@@ -87,7 +87,10 @@ export async function checkStore(
   ])
   const rank = ({ endpoint }: MemberStatusResult): number => Number(endpoint !== own)
   members.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name))
-  const strays = named.filter(({ endpoint }) => !members.some((one) => one.endpoint === endpoint))
+  const strays = named.filter(
+    ({ endpoint, status }) =>
+      !members.some((one) => (status ? one.status === status : one.endpoint === endpoint)),
+  )
   const findings = [
     ...judgeMembers([...members, ...strays.map(asMember)]),
     judgeQuorum(members, isHeld, isMachine),
@@ -136,13 +139,13 @@ async function askMembers(
     const { id, clientUrls, isLearner } = member
     const report =
       named.find(({ status }) => status?.memberId === id) ??
-      named.find(({ endpoint }) => clientUrls.includes(endpoint))
+      named.find(({ endpoint, status }) => status === undefined && clientUrls.includes(endpoint))
     if (report !== undefined) return { ...report, id, name: nameOf(member), isLearner }
     const { status, ...asked } = await askMember(store, member)
-    // From here, an address such as localhost may lead to some other member.
-    const isOwn = status !== undefined && (reachesAll || status.memberId === id)
-    if (isOwn) return { ...asked, status }
-    const mayWork = clientUrls.length > 0 && !(reachesAll && hasClientPort(asked.endpoint))
+    if (status?.memberId === id) return { ...asked, status }
+    // An address such as localhost, or that of a load balancer, may lead to another member.
+    const mustAnswer = reachesAll && hasClientPort(asked.endpoint) && status === undefined
+    const mayWork = clientUrls.length > 0 && !mustAnswer
     return { ...asked, isLinked: mayWork }
   }
   const withMetrics = async (member: MemberStatusResult): Promise<CheckedMember> => {

@@ -13,16 +13,15 @@ export interface LimitedState {
 }
 
 export function storedLimitsOf(state: LimitedState): StoredLimits | undefined {
-  return state.auth.limits ?? unmigratedLimits(state)
+  if (!mayHaveKey(state)) return state.auth.limits
+  const kv = readKey(state.store, FORMER_KEY, state.store.revision)
+  return kv && { json: bytesToText(kv.value), revision: kv.modRevision }
 }
 
-/** The limits in the key, until the leader has copied them to the record. */
-export function unmigratedLimits({
-  store,
-  auth,
-  storeIdentity,
-}: LimitedState): StoredLimits | undefined {
-  if (auth.limits !== undefined || storeIdentity?.origin === 'founded') return undefined
-  const kv = readKey(store, FORMER_KEY, store.revision)
-  return kv && { json: bytesToText(kv.value), revision: kv.modRevision }
+/**
+ * Whether the store may have data of Keelson 0.6, and its leader has not written the record yet.
+ */
+export function mayHaveKey({ auth, storeIdentity }: LimitedState): boolean {
+  const origin = storeIdentity?.origin
+  return auth.limits === undefined && origin !== 'founded' && origin !== 'moved'
 }

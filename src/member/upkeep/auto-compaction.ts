@@ -1,6 +1,11 @@
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { errorText, type Clock, type Log, type Timer } from '../../base/index.ts'
-import { MvccError, revisionAt, type StampedHistory } from '../../state/mvcc/index.ts'
+import {
+  CLOCK_TOLERANCE_MS,
+  MvccError,
+  revisionAt,
+  type StampedHistory,
+} from '../../state/mvcc/index.ts'
 import type { ProposedRequest } from '../api.ts'
 import type { AutoCompaction } from '../options.ts'
 
@@ -27,12 +32,12 @@ export function compactionTimes({ mode, retention }: AutoCompaction): {
 export function expiredRevision(
   { mode, retention }: AutoCompaction,
   history: StampedHistory,
-  wallTime: number,
+  time: number,
 ): number | undefined {
   const revision =
     mode === 'revision'
       ? history.revision - retention
-      : revisionAt(history, wallTime - retention, wallTime).revision
+      : revisionAt(history, time - retention, time).revision
   return revision !== undefined && revision > Math.max(history.compactRevision, 0)
     ? revision
     : undefined
@@ -40,6 +45,8 @@ export function expiredRevision(
 
 export interface AutoCompactorHost {
   history(): StampedHistory
+  /** The members' common time, which dates the revisions. */
+  time(): number
   leading(): boolean
   propose(request: ProposedRequest): PromiseLike<ApplyReply>
 }
@@ -52,6 +59,8 @@ export class AutoCompactor {
   readonly #options: AutoCompaction
   #timer: Timer | undefined
   #pausedUntil = -Infinity
+  /** A revision that the store had at a monotonic time. */
+  #sample: { readonly revision: number; readonly at: number } | undefined
 
   constructor(clock: Clock, log: Log, options: AutoCompaction, host: AutoCompactorHost) {
     this.#clock = clock
@@ -72,6 +81,21 @@ export class AutoCompactor {
     this.#timer?.cancel()
   }
 
+  #expired(): number | undefined {
+    const history = this.#host.history()
+    const time = this.#host.time()
+    const isDated = (history.stamps.newest?.time ?? 0) <= time + CLOCK_TOLERANCE_MS
+    if (isDated || this.#options.mode === 'revision') {
+      return expiredRevision(this.#options, history, time)
+    }
+    // Times never run backwards, so after a clock was ahead they stand still, and tell no age.
+    const now = this.#clock.now()
+    const sample = (this.#sample ??= { revision: history.revision, at: now })
+    if (now - sample.at < this.#options.retention) return undefined
+    this.#sample = { revision: history.revision, at: now }
+    return sample.revision > history.compactRevision ? sample.revision : undefined
+  }
+
   /** A failed compaction is retried at the next look. */
   async #compact(): Promise<void> {
     const what = `auto ${this.#options.mode} compaction`
@@ -79,7 +103,7 @@ export class AutoCompactor {
     if (started < this.#pausedUntil) return
     let revision: number | undefined
     try {
-      revision = expiredRevision(this.#options, this.#host.history(), this.#clock.wallTime())
+      revision = this.#expired()
       if (revision === undefined) return
       this.#log.info(`starting ${what}`, { revision })
       await this.#host.propose({ compaction: { revision, physical: false } })

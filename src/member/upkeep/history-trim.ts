@@ -4,6 +4,8 @@ import { KEY_COST_BYTES, type MvccStore } from '../../state/mvcc/index.ts'
 /** Trimming begins between these fractions of the quota: later, the more of it is live data. */
 export const NEARLY_FULL = 0.8
 const FULL = 0.95
+/** History may always take this fraction of the quota. */
+const LEAST_ROOM = 0.05
 /** The most that a record takes beyond its key and value: revisions, version, lease and tags. */
 const RECORD_OVERHEAD_BYTES = 40
 
@@ -26,7 +28,11 @@ export function trimRevision(store: TrimmedStore, quota: number): number | undef
   const live = liveRecordBytes(store)
   const dueAt = Math.min(Math.max(quota * NEARLY_FULL, (live + quota) / 2), quota * FULL)
   if (historyBytes < dueAt || compactRevision >= revision) return undefined
-  const room = Math.max(dueAt - live, quota * (1 - FULL))
-  const keptBytes = Math.min(pages.bytesAfter(compactRevision), room) / 2
+  const keepableBytes = pages.bytesAfter(compactRevision)
+  // Live data near the quota must not cause a compaction every few writes.
+  if (keepableBytes < quota * LEAST_ROOM && historyBytes - live < 2 * quota * LEAST_ROOM) {
+    return undefined
+  }
+  const keptBytes = Math.min(keepableBytes, Math.max(dueAt - live, quota * LEAST_ROOM)) / 2
   return Math.max(pages.oldestWithin(keptBytes) ?? revision, compactRevision + 1)
 }

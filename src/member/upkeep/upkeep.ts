@@ -17,7 +17,7 @@ import { writeRebuildMarker } from '../disk/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
 import type { StorageHousekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
-import { unmigratedLimits } from '../load/stored-limits.ts'
+import { mayHaveKey, storedLimitsOf } from '../load/stored-limits.ts'
 import type { MemberContext } from '../context.ts'
 import { BACKGROUND_CALLER, InternalRootCaller } from '../loop/root-call.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
@@ -31,6 +31,7 @@ export interface MemberUpkeepHost {
   /** Whether the member is the leader and tracks lease deadlines. */
   readonly leading: boolean
   readonly snapshots: Pick<RaftSnapshotTransfer, 'awaited'>
+  time(): number
   linearizable(): SyncListenerPromise<void>
   propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply>
   resign(): Promise<void>
@@ -97,6 +98,7 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     if (options.autoCompaction.retention > 0) {
       this.#compactor = new AutoCompactor(clock, log, options.autoCompaction, {
         history: () => this.#machine.store,
+        time: () => member.time(),
         // During a move, the source's compactions apply.
         leading: () => member.leading && !this.#machine.move.isUnderWay,
         propose,
@@ -239,15 +241,17 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     await this.#migrateLimits()
   }
 
-  /** Once the store has an identity, no member that is up is of a release without that record. */
+  /**
+   * Writes the record of limits once, if need be without any, so that their former key never counts
+   * again. With an identity and all peers up, every member knows the record.
+   */
   async #migrateLimits(): Promise<void> {
     const { identityKeeper, transport } = this.#context
-    const storeIdentity = identityKeeper.identity
-    if (!this.#member.leading || storeIdentity === undefined) return
     const { store, auth } = this.#machine
-    const limitsSet = unmigratedLimits({ store, auth, storeIdentity })
-    if (limitsSet === undefined || transport.peers().some(({ upSince }) => upSince === undefined))
-      return
+    const state = { store, auth, storeIdentity: identityKeeper.identity }
+    if (!this.#member.leading || state.storeIdentity === undefined || !mayHaveKey(state)) return
+    if (transport.peers().some(({ upSince }) => upSince === undefined)) return
+    const limitsSet = storedLimitsOf(state) ?? {}
     await this.#member.propose(
       { limitsSet },
       new InternalRootCaller(new AbortController().signal, auth),

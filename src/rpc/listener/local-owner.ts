@@ -47,11 +47,21 @@ export async function strangerRefusal(
   }
 }
 
-let lastRead: Promise<string> = Promise.resolve('')
+let lastRead: Promise<unknown> = Promise.resolve()
+/** The reads that have not begun, and will therefore show a connection that exists now. */
+const waitingReads = new Map<string, Promise<string>>()
 
-/** One at a time, so that a burst of connections does not take two descriptors for each. */
+/** One read at a time, which a burst of connections shares. */
 function readTable(path: string): Promise<string> {
-  return (lastRead = lastRead.then(() => readFile(path, 'latin1').catch(() => '')))
+  const read =
+    waitingReads.get(path) ??
+    lastRead.then(() => {
+      waitingReads.delete(path)
+      return readFile(path, 'latin1').catch(() => '')
+    })
+  if (!waitingReads.has(path)) lastRead = read
+  waitingReads.set(path, read)
+  return read
 }
 
 /** The uid of the client's socket in the text of /proc/net/tcp or tcp6. */

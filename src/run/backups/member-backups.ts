@@ -23,6 +23,7 @@ import { OWN_LEASE } from '../control-plane/api-in-use.ts'
 import type { BackupSettings } from '../settings/backups.ts'
 import { checkAccess, planBackups, type CheckedBackupSettings } from './backup-plan.ts'
 import { ChangesProcess } from './changes-process.ts'
+import { withLeaderMetrics } from './leader-metrics.ts'
 import { runJob } from './run-job.ts'
 import { BackgroundBackupVerifier } from './verify/background.ts'
 import { BackgroundVolumeBackups } from './volumes/background.ts'
@@ -181,20 +182,23 @@ async function startBackups(
   })
   const { scheduler, saver } = backups
   const unsubscribe = member.onLeaderChange(() => leads(member) || archive?.kill())
+  const closing = new AbortController()
+  const ownMetrics = (): BackupMetrics => ({
+    lastSuccessSeconds: scheduler.last.time / 1000,
+    // A former leader's backup may be larger than the newest.
+    lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
+    failures: scheduler.failures + volumes.failures + (saver?.failures ?? 0),
+    lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
+    lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
+    damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
+    intervalSeconds: schedule.longestGapMs / 1000,
+    changesIntervalSeconds: changesMs / 1000,
+    unsavedSeconds: backups.unsavedMs() / 1000,
+  })
   return {
-    metrics: () => ({
-      lastSuccessSeconds: scheduler.last.time / 1000,
-      // A former leader's backup may be larger than the newest.
-      lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
-      failures: scheduler.failures + volumes.failures + (saver?.failures ?? 0),
-      lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
-      lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
-      damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
-      intervalSeconds: schedule.longestGapMs / 1000,
-      changesIntervalSeconds: changesMs / 1000,
-      unsavedSeconds: backups.unsavedMs() / 1000,
-    }),
+    metrics: withLeaderMetrics(member, ownMetrics, closing.signal),
     close: async () => {
+      closing.abort()
       await backups.close()
       unsubscribe()
       archive?.kill()

@@ -129,20 +129,19 @@ export function memberSetup(
   return setUp(all)
 }
 
-/** A place of the operator's own keeps the keys too, unless they would lie unencrypted in S3. */
+/** A place of the operator's own keeps the keys too, if a password encrypts them. */
 function backupDefaults(given: GivenSettingTexts, env: NodeJS.ProcessEnv): GivenSettingTexts {
   const place = given['backup-to']?.at(-1) ?? (env['ETCD_BACKUP_TO'] || undefined)
   if (place === undefined) return given['backup-schedule']?.at(-1) === '' ? {} : DAILY_BACKUPS
   const hasPassword = given['backup-password-file']?.at(-1) ?? env['ETCD_BACKUP_PASSWORD_FILE']
-  const isSafe = Boolean(hasPassword) || !place.startsWith('s3://')
-  return place !== '' && isSafe && !env['ETCD_BACKUP_KEYS'] ? { 'backup-keys': ['true'] } : {}
+  return place !== '' && hasPassword && !env['ETCD_BACKUP_KEYS'] ? { 'backup-keys': ['true'] } : {}
 }
 
 /** Throws if a new place would end the saving of the cluster's keys unasked. */
 export function assertKeysDecided({ backupTo, given }: BackupSettings): void {
   if (backupTo === '' || 'backup-keys' in given) return
   throw new UsageError(
-    "backups in S3 need backup-password-file, which encrypts the cluster's private keys there; " +
+    "backup-to needs backup-password-file, which encrypts the cluster's private keys there; " +
       'or set backup-keys to true to save them unencrypted, or to false to leave them out',
   )
 }

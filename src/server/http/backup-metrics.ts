@@ -39,7 +39,7 @@ export function backupMetricDefinitions(
     {
       name: 'keelson_backup_last_failure_timestamp_seconds',
       type: 'gauge',
-      help: 'When an attempt at a backup last failed on this member; 0 if none has.',
+      help: 'When an attempt at a backup last failed on this member or its leader; 0 if none has.',
       read: () => read().lastFailureSeconds,
     },
     {
@@ -51,7 +51,7 @@ export function backupMetricDefinitions(
     {
       name: 'keelson_backup_damaged_files',
       type: 'gauge',
-      help: 'Number of files of the backups that are damaged or missing; 0 except on the leader.',
+      help: 'Number of files of the backups that are damaged or missing.',
       read: () => read().damaged,
     },
     {
@@ -69,7 +69,7 @@ export function backupMetricDefinitions(
     {
       name: 'keelson_backup_unsaved_seconds',
       type: 'gauge',
-      help: 'Seconds of changes that a loss of all disks would lose now; 0 on a follower.',
+      help: 'Seconds of changes that a loss of all disks would lose now.',
       read: () => read().unsavedSeconds,
     },
   ]

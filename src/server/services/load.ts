@@ -61,9 +61,10 @@ export function createLoadService(
     SetLimits: async (limitsSet, call) => {
       const { problem } = decodeLoadLimits(limitsSet.json)
       if (problem !== undefined) throw new RpcError('InvalidArgument', `keelson: ${problem}`)
-      // The store gets its identity when no member of an older release answers.
-      if (member.storeIdentity === undefined) {
-        const text = 'keelson: the limits can be changed once all members are upgraded'
+      // The leader of an upgraded store writes the first record when all members know it.
+      const { origin = 'upgraded' } = member.storeIdentity ?? {}
+      if (origin === 'upgraded' && member.auth.limits === undefined) {
+        const text = 'keelson: the limits can be changed once all members are upgraded and running'
         throw new RpcError('FailedPrecondition', text)
       }
       return (await member.propose({ limitsSet }, call)).limitsSet ?? {}

@@ -75,7 +75,7 @@ test('only the leader takes scheduled backups, and the next leader continues the
   t.same(others.flatMap(saved), [])
   t.equal(await metric(leader, 'interval_seconds'), 1)
   t.ok((await metric(leader, 'last_size_bytes')) > 10_000)
-  for (const name of ['last_success_timestamp_seconds', 'last_size_bytes', 'failures_total']) {
+  for (const name of ['last_size_bytes', 'failures_total']) {
     t.equal(await metric(present(others[0]), name), 0, `a follower's ${name}`)
   }
   await cluster.member(leader).end('SIGKILL')

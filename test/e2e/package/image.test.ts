@@ -28,7 +28,9 @@ function outputOf(program: string, ...args: string[]): string {
 function writeBase(root: string): void {
   const copy = (from: string, to = from) =>
     cpSync(from, join(root, to), { recursive: true, dereference: true })
-  const programs = [process.execPath, ...globSync('node_modules/@rolldown/*-gnu/*.node')]
+  const install = findProgram('install') ?? ''
+  copy(install, '/usr/bin/install')
+  const programs = [process.execPath, install, ...globSync('node_modules/@rolldown/*-gnu/*.node')]
   for (const library of outputOf('ldd', ...programs).match(/(?<=\s)\/\S+(?= \()/g) ?? []) {
     copy(library, library.includes('/ld-') ? library : `/usr/lib/${basename(library)}`)
   }
@@ -37,8 +39,7 @@ function writeBase(root: string): void {
   copy(npm, '/usr/local/lib/node_modules/npm')
   symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(root, 'usr/local/bin/npm'))
   copy(findProgram('busybox') ?? '', '/usr/bin/busybox')
-  for (const name of ['sh', 'env', 'rm', 'install'])
-    symlinkSync('busybox', `${root}/usr/bin/${name}`)
+  for (const name of ['sh', 'env', 'rm']) symlinkSync('busybox', `${root}/usr/bin/${name}`)
   symlinkSync('usr/bin', join(root, 'bin'))
   for (const folder of ['etc', 'root', 'tmp', 'var/lib']) {
     mkdirSync(join(root, folder), { recursive: true })

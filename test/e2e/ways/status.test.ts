@@ -1,5 +1,8 @@
 // What a script learns from the exit status of `keelson status` about members of `keelson server`.
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test, type Test } from 'tap'
+import { unlessThrown } from '../../../src/base/index.ts'
 import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'
@@ -18,7 +21,7 @@ async function statusIs(t: Test, flags: string, exitCode: number, ...codes: stri
     const { code, out } = await keelson(t, line.split(' '))
     const findings: HealthFinding[] = out === '' ? [] : JSON.parse(out).findings
     const found = findings
-      .filter(({ level, check }) => level !== 'ok' && check !== 'load')
+      .filter(({ level, check }) => level !== 'ok' && check !== 'load' && check !== 'proofs')
       .map((finding) => finding.code)
     seen = [code, ...new Set(found)].join()
     return seen === [exitCode, ...codes].join()
@@ -56,23 +59,54 @@ void test('one endpoint is enough to notice another member', async (t) => {
   await statusIs(t, one, 1, 'MemberSilent')
 })
 
-void test('embedded members without a client port count while they run', async (t) => {
+void test('embedded members without a client port count, and so do their backups', async (t) => {
   const addresses = await freeAddresses(['a', 'b', 'c'])
   const cluster = Object.fromEntries(addresses.map(({ name, peer }) => [name, peer]))
-  const [, , last] = await Promise.all(
-    addresses.map(({ name, url }) =>
+  const place = join(temporaryDir(t), 'place')
+  const socket = `unix://${temporaryDir(t)}/a.sock`
+  const stores = await Promise.all(
+    addresses.map(({ name }) =>
       embedIn(t, {
         dataDir: temporaryDir(t),
         name,
         cluster,
-        ...(name === 'a' && { clientUrl: url }),
+        flags: { 'backup-to': place, 'backup-schedule': '3s' },
+        ...(name === 'a' && { clientUrl: socket }),
       }),
     ),
   )
-  const flags = `--endpoints=${addresses[0]?.url} --cluster`
-  await statusIs(t, `${flags} --strict`, 0)
+  const [first, , last] = stores
+  const { isLeader } = await present(first).status(present(first).endpoints.join())
+  const portless = (await first?.members())?.find(({ name }) => name === 'b')
+  if (isLeader) await first?.moveLeader(first.endpoints.join(), present(portless).id)
+  const flags = `--endpoints=${socket} --cluster`
+  await statusIs(t, flags, 0)
+  await until('the place is a file', () => {
+    rmSync(place, { recursive: true, force: true, maxRetries: 3 })
+    return unlessThrown(() => (writeFileSync(place, ''), true))
+  })
+  await statusIs(t, flags, 1, 'BackupFailed')
+  rmSync(place)
+  await statusIs(t, flags, 0)
   await last?.close()
   await statusIs(t, flags, 1, 'MemberSilent', 'QuorumAtRisk')
+})
+
+void test('a dead member is noticed if all advertise one address', async (t) => {
+  const addresses = await freeAddresses(['a', 'b', 'c'])
+  const shared = present(addresses[0]).url
+  const members = addresses.map((address) =>
+    startKeelson(t, [
+      'server',
+      ...addressFlags(temporaryDir(t), address),
+      `--advertise-client-urls=${shared}`,
+    ]),
+  )
+  await statusIs(t, `--endpoints=${shared} --cluster`, 0)
+  await members[2]?.end('SIGKILL')
+  for (const more of ['', ' --cluster']) {
+    await statusIs(t, `--endpoints=${shared}${more}`, 1, 'MemberSilent', 'QuorumAtRisk')
+  }
 })
 
 void test('status tells of a certificate that expires soon, or has', async (t) => {

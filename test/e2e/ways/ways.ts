@@ -121,7 +121,14 @@ export const WAYS = {
     const host = await (await startHosts(t))('first')
     const place = '/var/lib/place'
     const quota = `--server-flag=--quota-backend-bytes=${QUOTA}`
-    await host.keelson('init', '--install', ...NODE_FLAGS, quota, ...flagsOf(backupsTo(place)))
+    await host.keelson(
+      'init',
+      '--install',
+      ...NODE_FLAGS,
+      quota,
+      '--backup-keys',
+      ...flagsOf(backupsTo(place)),
+    )
     const { members } = JSON.parse(await host.keelsonOutput('status', '--output=json'))
     const { endpoint } = members[0]
     const tls = [`${MACHINE}/keys/store/ca.crt`, `${MACHINE}/store.pem`] as const
