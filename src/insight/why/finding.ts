@@ -72,10 +72,12 @@ const LEVELS: readonly HealthFinding['level'][] = ['failure', 'warning', 'ok']
 /** Warnings of these checks follow all other warnings, in this order. */
 const LATE_CHECKS = [REFERENCES_CHECK, WARNINGS_CHECK, UNREAD_CHECK]
 
-/** Sorts findings by their level, and warnings by their check. */
+/** Sorts findings by their level, and warnings by their check. A lost quorum explains the rest. */
 export function worstFirst(a: HealthFinding, b: HealthFinding): number {
   const byCheck = LATE_CHECKS.indexOf(a.check) - LATE_CHECKS.indexOf(b.check)
-  return LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level) || (a.level === 'warning' ? byCheck : 0)
+  const byQuorum = Number(b.code === 'QuorumLost') - Number(a.code === 'QuorumLost')
+  const byLevel = LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level)
+  return byQuorum || byLevel || (a.level === 'warning' ? byCheck : 0)
 }
 
 /** A finding with an earlier link in its chain. Undefined stays so. */

@@ -161,7 +161,15 @@ export function choose(
     throw new RecoverError('mixed', `${other.dir} and ${first.dir} belong to different clusters`)
   }
   const storeOf = ({ survivor }: RecoveryCandidateDir) => identityOf(survivor)
-  const foreign = candidates.find((each) => !isSameIdentity(storeOf(each), storeOf(first)))
+  // A recovery that is repeated also gets the directories that it has left in the parent store.
+  const { origin, ancestors = [] } = storeOf(first) ?? {}
+  const isLeftBehind = (each: RecoveryCandidateDir): boolean =>
+    origin === 'recovered' &&
+    storeOf(each)?.id === ancestors[0]?.id &&
+    first.survivor.removed.has(each.survivor.memberId)
+  const foreign = candidates.find(
+    (each) => !isSameIdentity(storeOf(each), storeOf(first)) && !isLeftBehind(each),
+  )
   if (foreign !== undefined) {
     const [one, two] = [first, foreign].map((each) => {
       return `${each.dir} (store ${storeOf(each)?.id ?? 'without an identity'})`

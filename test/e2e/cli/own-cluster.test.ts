@@ -171,38 +171,35 @@ void test(
       },
     )
 
-    await t.test(
-      'status reports a lost member as a warning, and a lost quorum as a failure',
-      async (t) => {
-        await run('cluster pause m3')
-        await run('cluster start')
-        await statusShows(/^ok +quorum +3 of 3/m)
-        await run('cluster kill m1')
-        t.match((await run('doctor --for=up')).out, /The member m1 does not answer/)
-        await statusShows(
-          /m1 does not answer[^]*2 of 3 voting .* store stops[^]*m2 .* lasting outage: .*quorum/,
-        )
-        t.equal((await run('status')).code, 1)
-        const key = await run('get /registry/configmaps/default/kept --keys-only')
-        // Another test may serve etcd's port, and the command then shows both.
-        const members = up.endpoints.slice(1).map((url) => new URL(url).host)
-        if (key.code === 0) t.match(key.out, /kept/, 'ctl reaches the other members')
-        else t.match(key, { code: 128, err: `--endpoints=${members.join()}` })
-        await run('cluster kill m2')
-        t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*^unknown +nodes/m })
-        const { findings } = JSON.parse((await run('status -o json')).out) as {
-          findings: HealthFinding[]
-        }
-        const codes = findings.map(({ check, code }) => `${check} ${code}`)
-        t.match(codes.join(), /members MemberSilent,.*quorum QuorumLost,nodes NotChecked/)
-        t.match((await run('doctor --for=up')).out, /^unknown +nodes/m)
-        t.match(await run('plan --lose=sim-1'), { code: 1, err: /keelson status shows whether/ })
-        t.match(await run('why -A', { KUBECONFIG: join(cwd, 'data/kubeconfig') }), {
-          code: 3,
-          out: /^failure +cluster +The store has no quorum/,
-        })
-      },
-    )
+    await t.test('status fails for a lost member, and names a lost quorum', async (t) => {
+      await run('cluster pause m3')
+      await run('cluster start')
+      await statusShows(/^ok +quorum +3 of 3/m)
+      await run('cluster kill m1')
+      t.match((await run('doctor --for=up')).out, /The member m1 does not answer/)
+      await statusShows(
+        /m1 does not answer[^]*2 of 3 voting .* store stops[^]*m2 .* lasting outage: .*quorum/,
+      )
+      t.equal((await run('status')).code, 1)
+      const key = await run('get /registry/configmaps/default/kept --keys-only')
+      // Another test may serve etcd's port, and the command then shows both.
+      const members = up.endpoints.slice(1).map((url) => new URL(url).host)
+      if (key.code === 0) t.match(key.out, /kept/, 'ctl reaches the other members')
+      else t.match(key, { code: 128, err: `--endpoints=${members.join()}` })
+      await run('cluster kill m2')
+      t.match(await run('status'), { code: 1, out: /^failure +quorum[^]*^unknown +nodes/m })
+      const { findings } = JSON.parse((await run('status -o json')).out) as {
+        findings: HealthFinding[]
+      }
+      const codes = findings.map(({ check, code }) => `${check} ${code}`)
+      t.match(codes.join(), /members MemberSilent,.*quorum QuorumLost,nodes NotChecked/)
+      t.match((await run('doctor --for=up')).out, /^unknown +nodes/m)
+      t.match(await run('plan --lose=sim-1'), { code: 1, err: /keelson status shows whether/ })
+      t.match(await run('why -A', { KUBECONFIG: join(cwd, 'data/kubeconfig') }), {
+        code: 3,
+        out: /^failure +cluster +The store has no quorum/,
+      })
+    })
 
     await t.test('a backup taken without quorum restores the cluster and its CA', async (t) => {
       const [first = ''] = readdirSync(join(cwd, 'saved'))

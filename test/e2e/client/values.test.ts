@@ -78,7 +78,7 @@ void test('typed values, namespaces and transactions', (t) =>
       )
       t.equal((await client.get('old/a'))?.valueText, stored)
       await client.put('old/a', '{"n":1,"id":9007199254740993}')
-      await t.rejects(update(z.looseObject({ n: z.number() })), /field "id"/)
+      await t.rejects(update(z.looseObject({ n: z.number() })), /integer beyond 2\^53/)
       await client.put('old/a', stored)
       await update(z.looseObject({ n: z.number(), size: z.number().default(3) }))
       t.strictSame((await client.get('old/a'))?.json(), { n: 2, size: 3, added: { email: 'a@b' } })

@@ -44,7 +44,7 @@ void test('a survivor and a store on empty disks report each other, and either c
     t.match(member.log(), /keelson recover --apply.*keelson member rejoin/)
     const status = await keelson(t, 'status', '--cluster', `--endpoints=${member.url}`)
     t.equal(status.code, 1)
-    t.match(status.output, /two stores claim the same members.*keelson recover --apply/)
+    t.match(status.output, /two stores claim the same members.*keelson recover --apply/s)
     t.match(status.output, `${member.url} belongs to store ${(await identityAt(member))?.id}`)
     const metrics = await (await fetch(`${member.metrics}/metrics`)).text()
     t.match(metrics, /^keelson_other_store_members [12]$/m)

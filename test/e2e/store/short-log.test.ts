@@ -105,7 +105,7 @@ test('a single member that lost synced writes starts only after keelson recover 
   const folder = join(dataDir, 'member')
   const identity = ['member.json', 'member.json.copy']
   for (const name of identity) renameSync(join(folder, name), join(dataDir, name))
-  await isRefused(/member.json in the data directory is unreadable/)
+  await isRefused(/member.json and its copy are missing, so nothing was changed/)
   for (const name of identity) renameSync(join(dataDir, name), join(folder, name))
 
   rmSync(join(folder, 'log', 'CURRENT'))

@@ -50,6 +50,6 @@ async function check(
   if (members.every(({ tone }) => tone === 'good')) return []
   return (await call('store.findings', null, signal))
     .filter(({ code }) => CODES.has(code))
-    .toSorted((a, b) => Number(b.level === 'failure') - Number(a.level === 'failure'))
+    .toSorted((a, b) => Number(b.code === 'QuorumLost') - Number(a.code === 'QuorumLost'))
     .map((finding) => ({ ...finding, chain: [], objects: [] }))
 }
