@@ -41,7 +41,8 @@ function world(schedule: string) {
     const last = { time: 0, bytes: 0 }
     return new BackupScheduler(parseSchedule(schedule, 0), jobs, last, { clock, log })
   }
-  return { clock, member, faults, keys, ...state }
+  const wipe = () => (newest = undefined)
+  return { clock, member, wipe, faults, keys, ...state }
 }
 
 test('a backup schedule computes its next run and its longest gap', (t) => {
@@ -85,6 +86,18 @@ test('the backup schedule survives leader changes, and catches up with one backu
   t.same(taken, ['one at 430', 'one at 480'])
   await one.close()
   t.equal(clock.pending, 0)
+})
+
+test('a backup that vanishes from its place is replaced within minutes', async (t) => {
+  const { clock, member, taken, wipe } = world('24h')
+  const one = member('one')
+  one.setLeading(true)
+  await clock.advanceAtRest(HOUR + MINUTE)
+  t.equal(taken.length, 1)
+  wipe()
+  await clock.advanceAtRest(6 * MINUTE)
+  t.equal(taken.length, 2)
+  await one.close()
 })
 
 test("a change of the cluster's key files triggers one backup, not before the change", async (t) => {

@@ -7,7 +7,7 @@ import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import type { MemberStatusResult } from '../../kube/health/quorum.ts'
-import { checkStore, type EtcdClusterHealth } from '../../kube/health/store.ts'
+import { askEndpoint, checkStore, type EtcdClusterHealth } from '../../kube/health/store.ts'
 import { realClock } from '../../os/index.ts'
 import { knownApiServers } from '../../run/agent/api-servers.ts'
 import { readNodeRecord } from '../../run/layout/machine-dir.ts'
@@ -48,7 +48,12 @@ export async function askStore(cluster: LocalKeelsonInstallation): Promise<Store
       isMachine: cluster.kind !== 'up',
       readMetrics: (endpoint: string) => readMetrics(endpoint, access.tls),
     }
-    const health = await withStore(access, (store) => checkStore(store, options))
+    const health = await withStore(access, async (store) => {
+      // Any member of `up` may hang, and a call without a named endpoint could wait for that one.
+      const asked = cluster.kind === 'up' ? access.endpoints : []
+      const named = await Promise.all(asked.map((endpoint) => askEndpoint(store, endpoint)))
+      return checkStore(store, { ...options, named })
+    })
     return { ...health, access }
   }
   const first = await ask(local)

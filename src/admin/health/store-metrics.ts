@@ -31,6 +31,8 @@ export function judgeMetrics(members: readonly CheckedMember[], now: number): He
 }
 
 export function schedulesOf(members: readonly CheckedMember[]): ScheduledBackupMetrics[] {
+  // A follower's copy of the leader's figures may be a moment old.
+  const leader = members.find(({ status, metrics }) => status?.isLeader && metrics !== undefined)
   return members.flatMap(({ metrics = '' }): ScheduledBackupMetrics | [] => {
     const ms = (name: string): number => backupMetric(metrics, `${name}_seconds`) * 1000
     const intervalMs = ms('interval')
@@ -40,7 +42,7 @@ export function schedulesOf(members: readonly CheckedMember[]): ScheduledBackupM
       newestAt: ms('last_success_timestamp'),
       failedAt: ms('last_failure_timestamp'),
       changesMs: ms('changes_interval'),
-      unsavedMs: ms('unsaved'),
+      unsavedMs: backupMetric(leader?.metrics ?? metrics, 'unsaved_seconds') * 1000,
     }
   })
 }

@@ -7,6 +7,8 @@ const RETRY_FIRST_MS = 1000
 const RETRY_MAX_MS = 5 * 60_000
 /** Timers stand still while a machine is suspended, so a long wait checks the wall clock. */
 const WAIT_MAX_MS = 60_000
+/** How long the leader trusts that the newest backup is still in its place. */
+const RESURVEY_MS = 5 * 60_000
 /** Backups that the changes ask for leave the member alone for this many times their duration. */
 const REST_FACTOR = 5
 /** The name of a backup has no finer time. */
@@ -85,13 +87,18 @@ export class BackupScheduler {
 
   async #lead(signal: AbortSignal): Promise<void> {
     let known: BackupLocationScanResult | undefined
+    // A failure between two backups is over only when a new one has succeeded.
+    let isInDoubt = false
     for (let failures = 0; !signal.aborted;) {
       try {
         known = await this.#jobs.survey(known?.newest?.name, signal)
         await this.#note(known)
         for (; ; failures = 0) {
-          await this.#untilDue(known.newest, signal)
-          known = await this.#take(known, signal)
+          const isDue: boolean = isInDoubt || (await this.#untilDue(known.newest, signal))
+          isInDoubt ||= !isDue
+          if (isDue) known = await this.#take(known, signal)
+          else await this.#note((known = await this.#jobs.survey(known.newest?.name, signal)))
+          isInDoubt = false
         }
       } catch (error) {
         if (signal.aborted) return
@@ -129,18 +136,23 @@ export class BackupScheduler {
     }
   }
 
-  /** Any number of missed backups makes one due at once. So does a clock that was set back. */
-  async #untilDue(last: VerifiedBackup | undefined, signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves with false if it is time to look at the place instead. Any number of missed backups
+   * makes one due at once. So does a clock that was set back.
+   */
+  async #untilDue(last: VerifiedBackup | undefined, signal: AbortSignal): Promise<boolean> {
     const due = last === undefined ? 0 : this.#schedule.next(last.time)
+    const surveyAt = this.#clock.now() + RESURVEY_MS
     for (;;) {
       signal.throwIfAborted()
       const now = this.#clock.wallTime()
       const changedAt = this.#jobs.keysChangedAt?.() ?? 0
       // A time in the future would make every backup seem outdated.
-      if (changedAt > (last?.time ?? 0) && changedAt <= now) return
+      if (changedAt > (last?.time ?? 0) && changedAt <= now) return true
       const isNeeded = this.#jobs.isNeeded?.() === true
       const left = Math.min(due - now, isNeeded ? this.#restsUntil - this.#clock.now() : Infinity)
-      if (left <= 0 || left > this.#schedule.longestGapMs + WAIT_MAX_MS) return
+      if (left <= 0 || left > this.#schedule.longestGapMs + WAIT_MAX_MS) return true
+      if (this.#clock.now() >= surveyAt) return false
       await nap(this.#clock, Math.min(left, WAIT_MAX_MS), signal, (wake) => (this.#wake = wake))
     }
   }

@@ -36,11 +36,13 @@ export function judgeMembers(members: readonly MemberStatusResult[]): HealthFind
 
 function memberFinding(member: MemberStatusResult): HealthFinding | undefined {
   const { name, endpoint, status, isLinked } = member
-  const { failure } = verdictsOf('members')
+  const { warning, failure } = verdictsOf('members')
   if (isLinked) return undefined
   if (member.error === NEVER_STARTED) {
     const remedy = 'start the member, or remove it'
-    return failure('MemberSilent', `The member ${name} has never served in this store.`, remedy)
+    // A learner that was just added is a step of a planned change, and no vote depends on it.
+    const verdict = member.isLearner ? warning : failure
+    return verdict('MemberSilent', `The member ${name} has never served in this store.`, remedy)
   }
   if (status === undefined) {
     return failure(

@@ -100,6 +100,14 @@ export async function checkStore(
   return { findings, members, quorum: isHeld ? 'held' : 'lost' }
 }
 
+/** Never rejects. */
+export function askEndpoint(store: Client, endpoint: string): Promise<EndpointStatus> {
+  return store.status(endpoint).then(
+    (status) => ({ endpoint, status }),
+    (cause: unknown) => ({ endpoint, error: errorText(cause), cause }),
+  )
+}
+
 /** Why the store is slow. Undefined for etcd and older releases, which do not count their load. */
 export async function checkLoad(
   store: Client,

@@ -92,6 +92,9 @@ export class StoreGuard {
 
   /** Reports a foreign member, and finds out whether this member has taken a place in its store. */
   met(member: ForeignMember): void {
+    // A caller that is unknown and names no address is no evidence of a store.
+    const isKnown = this.#context.storage.machine.cluster.member(member.id) !== undefined
+    if (member.urls.length === 0 && !isKnown) return
     this.#foreign.note(member)
     if (this.#displacing !== undefined || !this.#mayBeUsurper(member)) return
     this.#displacing = this.#yieldTo(member).then(

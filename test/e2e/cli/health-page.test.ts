@@ -27,8 +27,10 @@ void test(
       const { command, shown } = example
       if (command.includes('| jq') && !findProgram('jq')) continue
       // An election takes a moment. If the output never settles, the reader reports the difference.
-      const isSettled = async () => isShownBy((await shell(`${command} 2>&1`, '')).stdout, shown)
-      if (command === 'keelson status') await until(command, isSettled, PATIENCE_MS).catch(() => {})
+      const isSettled = async () =>
+        isShownBy((await shell(`exec 2>&1; ${command}`, '')).stdout, shown)
+      if (/^keelson status( +#|$)/.test(command))
+        await until(command, isSettled, PATIENCE_MS).catch(() => {})
       await type([example])
     }
   },

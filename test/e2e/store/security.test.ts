@@ -2,6 +2,7 @@ import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test } from 'tap'
+import { connect } from '../../../src/client/index.ts'
 import { realClock } from '../../../src/os/index.ts'
 import type { Message } from '../../../src/raft/core/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
@@ -58,10 +59,13 @@ test('the peer port rejects Raft messages and calls from a non-member', async (t
   const { header, raftTerm } = await cluster.status(leader)
   const ids = await Promise.all([0, 1, 2].map(async (at) => (await cluster.status(at)).header))
   const entries = [{ type: 'normal', index: 1000, term: 1000, data: new Uint8Array(9) }] as const
+  await using client = connect({ endpoints: [cluster.member(0).url] })
+  const identity = (await client.status(cluster.member(0).url)).store
+  const store = { id: BigInt(`0x${identity?.id}`), isUpgraded: false }
   const never = new AbortController().signal
   for (const [at, member] of cluster.processes.members.entries()) {
     const to = ids[at]?.memberId ?? 0n
-    const says = { cluster: header?.clusterId ?? 0n, from: 0xbadn, to }
+    const says = { cluster: header?.clusterId ?? 0n, from: 0xbadn, to, store }
     const head = { from: says.from, to, term: raftTerm + 1000 }
     const place = { prevIndex: 999, prevTerm: 1000, commit: 1000, quiet: false }
     const voteFields = { lastIndex: 1e6, lastTerm: 1e6, commit: 0, commitTerm: 0, transfer: true }
