@@ -93,7 +93,7 @@ void test('a member that waits for its first majority keeps its directory', asyn
   const [a, b] = await optionsOfThree(t)
   const listening = Promise.withResolvers<void>()
   const hear = (message: string): void => {
-    if (message === 'cannot reach a peer') listening.resolve()
+    if (message === 'waiting for a quorum of the founding members') listening.resolve()
   }
   const waiting = embedIn(t, { ...a, log: { debug: hear, info: hear, warn: hear, error: hear } })
   await listening.promise
