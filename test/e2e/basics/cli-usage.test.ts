@@ -23,7 +23,10 @@ const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['up --nodes 2 --no-objects', /--nodes needs the Kubernetes API/],
   ['up --runtime docker', /'docker' is invalid.*want auto or containerd or simulated/],
   ['up --controllers *,-jobs', /no controller "jobs"; the controllers are .*job-controller/],
-  ['server --controllers=jobs', /--controllers: there is no controller "jobs"/],
+  [
+    'server --controllers=jobs --listen-object-urls=http://127.0.0.1:1',
+    /--controllers: there is no controller "jobs"/,
+  ],
   ['object nodes --prefix Big', /--prefix.*lower-case/],
   ['agent --eviction-hard cpu<1', /--eviction-hard.*one of memory\.available/],
   ['agent --capacity memory=much', /--capacity.*want a quantity/],

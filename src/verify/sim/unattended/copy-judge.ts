@@ -1,4 +1,4 @@
-import { bytesToLatin1 } from '../../../base/index.ts'
+import { bytesToLatin1, EMPTY_BYTES } from '../../../base/index.ts'
 import type { SimPlace, SimSite } from './site.ts'
 
 const MARK = /<write [a-z]+-\d+>/g
@@ -18,7 +18,8 @@ export function marksIn(bytes: Uint8Array): readonly string[] {
  * It searches all disks and backups for the bytes of each write, and knows nothing of identities.
  *
  * After a fault, a write that is left only in a log is excused: its member cannot know that the
- * entry was committed, and Raft must be free to replace such entries.
+ * entry was committed, and Raft must be free to replace such entries. So is a write in a snapshot
+ * that a member was still receiving, which it cannot know to be whole.
  */
 export class CopyJudge {
   readonly violations: string[] = []
@@ -36,7 +37,7 @@ export class CopyJudge {
   around(fault: () => void): void {
     this.check()
     fault()
-    this.#owed = this.#owed.intersection(this.#copies((path) => !path.endsWith('log')))
+    this.#owed = this.#owed.intersection(this.#copies(isSettled))
   }
 
   check(): void {
@@ -46,7 +47,7 @@ export class CopyJudge {
     this.#owed = this.#owed.difference(lost)
   }
 
-  #copies(counts: (storePath: string) => boolean): ReadonlySet<string> {
+  #copies(counts: (storePath: string, current: string) => boolean): ReadonlySet<string> {
     const found = new Set<string>()
     const search = (bytes: Uint8Array): void => {
       const marks = this.#searched.get(bytes) ?? marksIn(bytes)
@@ -55,12 +56,19 @@ export class CopyJudge {
     }
     for (const { files } of this.places) files.values().forEach(search)
     for (const { process } of this.sites.flatMap(({ machines }) => machines)) {
-      for (const [path, { records, valueFiles }] of process.disk.image().stores) {
-        if (!counts(path)) continue
+      const { files, stores } = process.disk.image()
+      const current = /state-\d+/.exec(bytesToLatin1(files.get('CURRENT') ?? EMPTY_BYTES))?.[0]
+      for (const [path, { records, valueFiles }] of stores) {
+        if (!counts(path, current ?? 'state-1')) continue
         for (const [, value] of records) search(value)
         for (const appends of valueFiles.values()) appends.forEach(search)
       }
     }
     return found
   }
+}
+
+/** Whether a store is a member's `current` state, or one that it has set aside. */
+function isSettled(path: string, current: string): boolean {
+  return !path.endsWith('log') && (!path.startsWith('state-') || path === current)
 }
