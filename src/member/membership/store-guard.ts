@@ -94,7 +94,7 @@ export class StoreGuard {
   met(member: ForeignMember): void {
     // A caller that is unknown and names no address is no evidence of a store.
     const isKnown = this.#context.storage.machine.cluster.member(member.id) !== undefined
-    if (member.urls.length === 0 && !isKnown) return
+    if (!isKnown && !member.urls.some((url) => /^(http|unix)s?:/.test(url))) return
     this.#foreign.note(member)
     if (this.#displacing !== undefined || !this.#mayBeUsurper(member)) return
     this.#displacing = this.#yieldTo(member).then(
