@@ -266,7 +266,9 @@ export class S3Client {
 
 /** Where a response begins in its object. A server may ignore `Range`, and send all. */
 function offsetOf(response: IncomingMessage, asked: number): number {
-  return response.statusCode === 206 ? asked : 0
+  // rclone sends a range with the status 200.
+  const isPart = response.statusCode === 206 || response.headers['content-range'] !== undefined
+  return isPart ? asked : 0
 }
 
 /** The signature covers the body. A bucket with Object Lock also requires its MD5. */
