@@ -339,7 +339,7 @@ test("a member's error fails the simulation with its seed and trace", async (t) 
   await t.rejects(other.runFor(10), { message: /seed 11, at 5 ms: a member threw: .*broken/ })
   await t.rejects(
     createWorld(12).runUntil(() => false, 100),
-    { message: /within 100 ms/ },
+    { message: /waited 100 ms in vain for \(\) => false/ },
   )
 })
 
