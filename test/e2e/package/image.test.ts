@@ -88,7 +88,7 @@ void test('the Dockerfile builds, and its image serves', { skip, timeout: 900_00
   const container = await buildah('from', '--pull-never', 'keelson')
   const script = `${[...config.Entrypoint, ...config.Cmd].join(' ')} 2>/dev/null &
     until keelson put greeting hello; do :; done
-    keelson get greeting --print-value-only; keelson status >/dev/null; kill $!; wait $!`
+    keelson get greeting --print-value-only; keelson status >/dev/null; kill $!; wait`
   const inside = ['buildah', ...storage, 'run', '--network=host', container, 'sh', '-ec', script]
   const output = await run(
     'unshare',
