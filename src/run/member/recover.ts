@@ -171,11 +171,11 @@ export function choose(
     (each) => !isSameIdentity(storeOf(each), storeOf(first)) && !isLeftBehind(each),
   )
   if (foreign !== undefined) {
-    const [one, two] = [first, foreign].map((each) => {
-      return `${each.dir} (store ${storeOf(each)?.id ?? 'without an identity'})`
-    })
+    const nameOf = (each: RecoveryCandidateDir): string =>
+      `${each.dir} (store ${storeOf(each)?.id ?? 'without an identity'})`
     const advice = 'pass only the directories of the store to keep'
-    throw new RecoverError('mixed', `${one} and ${two} belong to different stores: ${advice}`)
+    const text = `${nameOf(first)} and ${nameOf(foreign)} belong to different stores: ${advice}`
+    throw new RecoverError('mixed', text)
   }
   const forked = candidates.find(({ survivor }) =>
     haveParted(survivor.history, first.survivor.history),
