@@ -131,7 +131,7 @@ export interface MemberDataDisk {
    * the order of the calls.
    */
   writeFile(path: string, bytes: Uint8Array): Promise<void>
-  /** Bytes that can still be written, about. */
+  /** Bytes that can still be written, about. Throws `deleted` if the open log has no folder. */
   freeBytes(): Promise<number>
 }
 
@@ -141,8 +141,12 @@ export interface MemberDataDisk {
  * - `damaged`: the data read differs from the data written; the message names the file and the
  *   remedy.
  * - `locked`: another process holds the directory.
+ * - `deleted`: the directory was deleted while it was open, so writes succeed and do not last.
  */
-export type DiskErrorCode = 'io' | 'noSpace' | 'damaged' | 'locked'
+export type DiskErrorCode = 'io' | 'noSpace' | 'damaged' | 'locked' | 'deleted'
+
+/** Begins the entry of a status's `errors` that tells of damage which is not repaired yet. */
+export const DISK_DAMAGED = 'damage on its disk'
 
 /** Any failure of a disk. */
 export class DiskError extends KeelsonError<DiskErrorCode> {}

@@ -252,6 +252,7 @@ export class RunningMember implements Member {
       alarms: alarms.active,
       aside: alarms.aside,
       foreign: this.#storeGuard.foreign(),
+      damage: this.#keeper.damage,
       downgrade: cluster.downgrade,
       proposalsPending: proposals.pending,
       proposalsFailed: proposals.failed,

@@ -449,6 +449,7 @@ test('a member needed for quorum keeps running if it finds damage while sending 
   await rig.world.runUntil(said('found damage'), 60_000)
   await rig.up('m3')
   t.equal(rig.member(asked), before)
+  t.match(before.status().damage, /state-1 is damaged/)
   t.strictSame(await rig.faults('m3'), [])
 })
 

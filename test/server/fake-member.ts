@@ -92,6 +92,7 @@ export class FakeMember {
       alarms,
       aside: this.aside,
       foreign: this.foreign,
+      damage: undefined,
       downgrade: undefined,
       proposalsPending: 2,
       proposalsFailed: 3,

@@ -55,6 +55,11 @@ export const CODES_BY_TOPIC = {
         'A member reports an alarm, such as NOSPACE or CORRUPT, so the store refuses writes.',
       advice: 'Run `keelson alarm list`, and fix the cause of the alarm.',
     },
+    DiskDamaged: {
+      meaning: "A member's data is damaged or deleted, and it runs on because the store needs it.",
+      advice:
+        'Run `keelson snapshot save` now. Then start the missing members, or restore a lone one.',
+    },
     TwoStores: {
       meaning: 'A member has met another store that claims it, as after the loss of several disks.',
       advice: 'Neither store changes the other. Choose one, as the finding and the log describe.',

@@ -1,6 +1,6 @@
 // The checks of the store's members and of their quorum. Pure.
 import type { MemberStatus } from '../../client/index.ts'
-import { KEEP_ONE_STORE, TWO_STORES } from '../../base/index.ts'
+import { DISK_DAMAGED, KEEP_ONE_STORE, TWO_STORES } from '../../base/index.ts'
 import { verdictsOf, type HealthFinding } from './finding.ts'
 
 export const NEVER_STARTED = 'it has never started'
@@ -57,6 +57,10 @@ function memberFinding(member: MemberStatusResult): HealthFinding | undefined {
   }
   if (status.errors.length === 0) return undefined
   const message = `The member ${name} reports ${status.errors.join(', ')}.`
+  if (status.errors.some((error) => error.startsWith(DISK_DAMAGED))) {
+    const remedy = 'save a snapshot; then start the missing members, or restore a lone member'
+    return failure('DiskDamaged', message, remedy)
+  }
   return failure('MemberAlarm', message, 'run keelson alarm list')
 }
 

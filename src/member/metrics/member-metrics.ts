@@ -102,6 +102,8 @@ export interface MemberStatus {
   readonly aside: readonly bigint[]
   /** The members of another store with this cluster id that this member has met lately. */
   readonly foreign: readonly ForeignMember[]
+  /** Damage on the disk that the member runs on with. */
+  readonly damage: string | undefined
   /** The version that the cluster is being downgraded to. */
   readonly downgrade: string | undefined
   /**

@@ -48,6 +48,8 @@ export interface DiskScrubberHost {
  * needed for quorum logs the damage and keeps running.
  */
 export class DiskScrubber {
+  /** The last damage that the member runs on with, until a whole pass finds none. */
+  damage: { readonly text: string } | undefined
   readonly #clock: MemberDeps['clock']
   readonly #disk: MemberDataDisk
   readonly #log: Log
@@ -83,10 +85,15 @@ export class DiskScrubber {
 
   /** Logs damage, and stops the member for repair if the others have a quorum without it. */
   handleDamage(error: Error): void {
-    this.#report('found damage', { damage: damageText(error) })
+    this.noteDamage(damageText(error))
     void this.#host.isSpare().then((isSpare) => {
       if (isSpare) this.#host.fatal(error)
     })
+  }
+
+  noteDamage(damage: string): void {
+    this.damage = { text: damage }
+    this.#report('found damage', { damage })
   }
 
   #report(message: string, fields: LogFields): void {
@@ -96,6 +103,7 @@ export class DiskScrubber {
 
   async #run(): Promise<void> {
     for (;;) {
+      const known = this.damage
       await this.#lookAtLog()
       await this.#lookAtState()
       await sleep(this.#clock, REST_MS, this.#stop.signal)
@@ -103,6 +111,8 @@ export class DiskScrubber {
       for (const file of this.#host.smallFiles) await this.#lookAtSmallFile(file)
       await this.#lookAtFiles(() => this.#host.raftLog)
       await this.#lookAtFiles(() => this.#host.state().store)
+      // A snapshot may have replaced the damaged state.
+      if (this.damage === known) this.damage = undefined
     }
   }
 

@@ -136,6 +136,15 @@ export class StorageHousekeeper {
     else this.#replication.fatal(error)
   }
 
+  /** Damage that the member has found and not repaired. */
+  get damage(): string | undefined {
+    return this.#scrubber.damage?.text
+  }
+
+  noteDamage(damage: string): void {
+    this.#scrubber.noteDamage(damage)
+  }
+
   sizes(): { dbSize: number; dbSizeInUse: number } {
     const now = this.#deps.clock.now()
     if (now - this.#dbSizeAt > SIZE_REFRESH_MS) {

@@ -232,13 +232,28 @@ export class MemberUpkeepTasks implements MemberMaintenance {
   }
 
   async #look(): Promise<void> {
-    if (this.#options.mendsDisk) await this.space.look()
+    if (this.#options.mendsDisk) await this.space.look().catch((error) => this.#failedLook(error))
     this.quota.look()
     void this.#attempt(() => this.#freeCompacted())
     this.#quietLooks += 1
     this.#isIdle = this.#quietLooks >= QUIET_LOOKS && this.#hasNothingToWatch()
     await this.#agreeOnVersion()
     await this.#migrateLimits()
+  }
+
+  /**
+   * A member without its directory must acknowledge no more writes. If it is the only voter, its
+   * open files are the last copy, so it stays up for a snapshot, and an alarm stops the writes.
+   */
+  async #failedLook(error: unknown): Promise<void> {
+    if (!(error instanceof DiskError && error.code === 'deleted')) throw error
+    const { id: memberID } = this.#context.identity
+    const { alarms, confState } = this.#machine
+    if (confState.voters.some((id) => id !== memberID)) return this.#keeper.handleFault(error)
+    if (alarms.active.some(({ alarm }) => alarm === AlarmType.CORRUPT)) return
+    this.#keeper.noteDamage(`${error.message}: run keelson snapshot save before the member stops`)
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT, memberID }
+    await this.#member.propose({ alarm }, BACKGROUND_CALLER)
   }
 
   /**

@@ -1,4 +1,4 @@
-import { TWO_STORES } from '../../base/index.ts'
+import { DISK_DAMAGED, TWO_STORES } from '../../base/index.ts'
 import { describeForeign, type Member } from '../../member/index.ts'
 import {
   AlarmAction,
@@ -86,6 +86,7 @@ function statusReply(member: Member): Init<StatusResponse> {
   const noLeader = raft.leader === 0n || raft.isLeaderSilent ? ['etcdserver: no leader'] : []
   const foreign =
     status.foreign.length > 0 ? [`${TWO_STORES}: ${describeForeign(status.foreign)}`] : []
+  const damage = status.damage === undefined ? [] : [`${DISK_DAMAGED}: ${status.damage}`]
   return {
     header: headerOf(member, member.store.revision),
     version: API_VERSION,
@@ -94,7 +95,7 @@ function statusReply(member: Member): Init<StatusResponse> {
     raftIndex: raft.commit,
     raftTerm: raft.term,
     raftAppliedIndex: raft.applied,
-    errors: [...noLeader, ...shownAlarms(status).map(alarmText), ...foreign],
+    errors: [...noLeader, ...shownAlarms(status).map(alarmText), ...foreign, ...damage],
     dbSizeInUse,
     isLearner: learner,
     // The storage version follows the cluster version.

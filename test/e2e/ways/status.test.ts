@@ -59,6 +59,27 @@ void test('one endpoint is enough to notice another member', async (t) => {
   await statusIs(t, one, 1, 'MemberSilent')
 })
 
+void test('a member whose directory is deleted leaves the store to the others', async (t) => {
+  const store = await startStore(t, 3)
+  await store.leader()
+  rmSync(store.member(2).dataDir, { recursive: true })
+  await statusIs(t, `--endpoints=${store.member(0).url}`, 1, 'MemberSilent', 'QuorumAtRisk')
+})
+
+void test('a lone member whose directory is deleted takes no write, and gives a snapshot', async (t) => {
+  const store = await startStore(t, 1)
+  const one = `--endpoints=${store.member(0).url}`
+  await store.put(await store.leader(), 'key', 'value')
+  rmSync(store.member(0).dataDir, { recursive: true })
+  await statusIs(t, one, 1, 'DiskDamaged')
+  t.match(await keelson(t, ['put', 'key', 'lost', one]), { code: 1, err: /corrupt/ })
+
+  const file = join(temporaryDir(t), 'snapshot')
+  t.match(await keelson(t, ['snapshot', 'save', file, one]), { code: 0 })
+  const { out } = await keelson(t, ['snapshot', 'status', file, '-w', 'json'])
+  t.match(JSON.parse(out), { revision: 2 })
+})
+
 void test('embedded members without a client port count, and so do their backups', async (t) => {
   const addresses = await freeAddresses(['a', 'b', 'c'])
   const cluster = Object.fromEntries(addresses.map(({ name, peer }) => [name, peer]))

@@ -61,6 +61,8 @@ class LevelDisk implements MemberDataDisk {
   readonly #neverSync: boolean
   readonly #valueLimits: ValueLimits
   readonly #opened = new Set<string>()
+  /** Whether the log has been opened, and not removed since. */
+  #hasLog = false
   /** The last queued file write. Writes are serialised because they share temporary names. */
   #lastFile: Promise<void> = Promise.resolve()
 
@@ -76,7 +78,9 @@ class LevelDisk implements MemberDataDisk {
     if (this.#opened.has(path)) throw new DiskError('locked', `${folder} is open already`)
     this.#opened.add(path)
     try {
-      return await asDiskError(folder, () => this.#open(path, folder, visit))
+      const store = await asDiskError(folder, () => this.#open(path, folder, visit))
+      if (path === LOG) this.#hasLog = true
+      return store
     } catch (error) {
       this.#opened.delete(path)
       throw error
@@ -118,6 +122,7 @@ class LevelDisk implements MemberDataDisk {
       const within = opened === path || opened.startsWith(`${path}/`)
       if (within) throw new DiskError('locked', `${this.#resolve(opened)} is open: not removed`)
     }
+    if (path === LOG) this.#hasLog = false
     await asDiskError(at, async () => {
       // Keep a symlink, so that the next store is created in the same place.
       const place = await linkedFolder(at)
@@ -161,6 +166,9 @@ class LevelDisk implements MemberDataDisk {
   }
 
   async freeBytes(): Promise<number> {
+    if (this.#hasLog && !(await this.exists(LOG))) {
+      throw new DiskError('deleted', `${this.#resolve(LOG)} was deleted or moved while in use`)
+    }
     return asDiskError(this.#root, () => freeAt(this.#root))
   }
 
