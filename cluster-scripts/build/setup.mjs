@@ -170,7 +170,7 @@ if (isForRunning && !hasAllPackages) {
   compileEdited()
 } else {
   if (!hasAllPackages) npmCi(root)
-  compile(...(goal === 'all' || goal === 'edited' ? ['.'] : ['src/cli', 'src/console/page']))
+  compile(...(goal === 'all' || goal === 'edited' ? ['.'] : ['src', 'src/console/page']))
 }
 await bundle()
 if (args.includes('--warm')) await warm()

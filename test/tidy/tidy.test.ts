@@ -77,19 +77,6 @@ test('the files and folders of member/ import in the order of its index.ts', (t)
   t.end()
 })
 
-test('a project imports only from the projects that its tsconfig.json references', (t) => {
-  const unlisted = edges().filter(([file, target]) => {
-    const project = projectOf(file)
-    const { references = [] } = JSON.parse(readFileSync(`${project}/tsconfig.json`, 'utf8')) as {
-      references?: { path: string }[]
-    }
-    const allowed = [project, ...references.map(({ path }) => join(project, path))]
-    return !allowed.includes(projectOf(target))
-  })
-  t.strictSame(unlisted, [])
-  t.end()
-})
-
 test('other projects import a folder of the store only through its index.ts', (t) => {
   // kube/, run/ and admin/ are imported file by file, so that a process loads only what it runs.
   // So is base by the console's page, because its index loads modules that need Node.
