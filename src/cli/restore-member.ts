@@ -9,7 +9,7 @@ import { configOf, UNIT_FILE } from '../run/layout/unit.ts'
 import { reinstall } from '../admin/life/upgrade.ts'
 import type { RestorePointChoice } from '../run/settings/backups.ts'
 import { INIT_SETTINGS } from '../run/settings/machine.ts'
-import { readSettings, type GivenSettingTexts } from '../run/settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../base/settings/setting.ts'
 import { show, type OutputFormatFlag, type CliOutputFormat } from './printer.ts'
 
 /** The flags that can be given with `--keep-volumes`. `--install` has no effect. */

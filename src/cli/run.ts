@@ -9,7 +9,7 @@ import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/layout/machine.ts'
-import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../run/program-path.ts'
+import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../os/program/program-path.ts'
 
 const EXIT_USAGE = 2
 

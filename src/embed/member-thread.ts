@@ -1,6 +1,6 @@
 import { Worker, type MessagePort } from 'node:worker_threads'
 import { errorText } from '../base/index.ts'
-import type { GivenSettingTexts } from '../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../base/settings/setting.ts'
 import { EmbedError } from './error.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from './messages.ts'
 import type { EmbedLog } from './options.ts'

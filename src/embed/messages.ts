@@ -1,6 +1,6 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { LogFields } from '../base/index.ts'
-import type { GivenSettingTexts } from '../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../base/settings/setting.ts'
 import type { EmbedErrorCode } from './error.ts'
 import type { EmbedLog } from './options.ts'
 

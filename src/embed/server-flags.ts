@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { withDefaults } from '../run/settings/defaults.ts'
-import type { GivenSettingTexts } from '../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../base/settings/setting.ts'
 import { EmbedError } from './error.ts'
 import { REFUSED_FLAGS, type EmbedFlags, type EmbedOptions } from './options.ts'
 

@@ -27,4 +27,4 @@
  * It is imported file by file, so that a process loads only what it runs. It parses no command line
  * and prints no results, which is the job of cli/.
  */
-export { KEELSON_VERSION } from './version.ts'
+export { KEELSON_VERSION } from '../os/program/version.ts'

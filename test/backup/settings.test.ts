@@ -2,7 +2,7 @@ import { test } from 'tap'
 import { locationOf, planBackups } from '../../src/run/backups/backup-plan.ts'
 import { assertKeysDecided, memberBackupSettings } from '../../src/run/machine/member-flags.ts'
 import { BACKUP_SETTINGS } from '../../src/run/settings/backups.ts'
-import { argumentsOf, givenBy, readSettings } from '../../src/run/settings/setting.ts'
+import { argumentsOf, givenBy, readSettings } from '../../src/base/settings/setting.ts'
 
 const settingsOf = (...flags: readonly string[]) => readSettings(BACKUP_SETTINGS, givenBy(flags))
 

@@ -10,7 +10,7 @@ import {
   makeCgroup,
   parseHierarchies,
   removalScript,
-} from '../../src/run/isolation/cgroups.ts'
+} from '../../src/os/isolation/cgroups.ts'
 import type { Contender } from '../harness/store/contender.ts'
 
 /** With -D the server keeps the process id. strace itself stays outside of the limit. */

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'tap'
 import { FEATURE_GATES } from '../../src/run/settings/feature-gates.ts'
-import { readValue, type SettingsTable } from '../../src/run/settings/setting.ts'
+import { readValue, type SettingsTable } from '../../src/base/settings/setting.ts'
 import { SERVER_SETTINGS } from '../../src/run/settings/server.ts'
 import type { RunningMember } from '../../src/member/index.ts'
 import { createServices } from '../../src/server/index.ts'

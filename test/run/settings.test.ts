@@ -17,7 +17,7 @@ import {
   readSettings,
   type ParsedSettings,
   type SettingsTable,
-} from '../../src/run/settings/setting.ts'
+} from '../../src/base/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 import { controlPlaneFlags } from '../../src/run/up/member-flags.ts'
 import { setVariables } from '../rpc/forward-proxy.ts'

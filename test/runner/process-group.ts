@@ -5,7 +5,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { parseHierarchies, removalScript } from '../../src/run/isolation/cgroups.ts'
+import { parseHierarchies, removalScript } from '../../src/os/isolation/cgroups.ts'
 import type { Cost, Job } from './job.ts'
 
 /** After SIGTERM, a test gets this long to end its clusters. */

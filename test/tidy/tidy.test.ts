@@ -227,7 +227,7 @@ test('only four known files in the repository mention a PEM private key', (t) =>
   t.strictSame(found.stdout.split('\n').filter(Boolean), [
     // All but the harness's name the type of a PEM block, and hold no key.
     'src/kube/apiserver/validation/kinds/core/warnings.ts',
-    'src/kube/pki/certificates.ts',
+    'src/base/pki/certificates.ts',
     'test/harness/certificates.ts',
     'test/kube/differential/cases/core/secrets.ts',
   ])

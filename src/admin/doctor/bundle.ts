@@ -12,7 +12,7 @@ import { runProgram, textOrEmpty } from '../../os/index.ts'
 import { ownAccess } from '../../run/machine/certificates/member-credentials.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import { readMemberRecord, readNodeRecord } from '../../run/layout/machine-dir.ts'
-import { KEELSON_VERSION } from '../../run/version.ts'
+import { KEELSON_VERSION } from '../../os/program/version.ts'
 import type { HealthFinding } from '../../kube/health/finding.ts'
 import { clientOf, gatherReach } from '../health/joined.ts'
 

@@ -5,7 +5,7 @@ import { ApiCertificateAuthority } from '../../kube/pki/authority.ts'
 import { isWithin, replaceFile } from '../../os/index.ts'
 import { BACKUP_SETTINGS } from '../../run/settings/backups.ts'
 import { CLUSTER_SETTINGS, type InitCommandSettings } from '../../run/settings/machine.ts'
-import { flagsOf, type GivenSettingTexts } from '../../run/settings/setting.ts'
+import { flagsOf, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { FILES, readUnfinishedRestore } from '../../run/layout/machine-dir.ts'
 import type { MachineRecord } from '../../run/layout/machine.ts'
 import {

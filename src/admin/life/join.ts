@@ -9,7 +9,7 @@ import { findingText } from '../../kube/health/finding.ts'
 import { realClock, textOrEmpty } from '../../os/index.ts'
 import { prepareMachine } from '../../run/agent/host.ts'
 import type { JoinSettings } from '../../run/settings/machine.ts'
-import { givenBy } from '../../run/settings/setting.ts'
+import { givenBy } from '../../base/settings/setting.ts'
 import {
   commandClient,
   discoverCa,

@@ -11,7 +11,7 @@ import { refuseK3sFlags } from '../../run/like/k3s-verdict.ts'
 import { inForce, NO_SETTINGS } from '../../run/settings/cluster-values.ts'
 import { K3S_FILE_SETTINGS, NO_K3S_CONFIG } from '../../run/settings/like.ts'
 import { JOIN_SETTINGS, type JoinSettings } from '../../run/settings/machine.ts'
-import { readSettings, type GivenSettingTexts } from '../../run/settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /**
  * The flags of `init` or `join`, with those of k3s's files if the cluster is like k3s. Rejects with

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ADDRESS_BITS, familyOf } from '../../kube/api/addresses.ts'
+import { ADDRESS_BITS, familyOf } from '../../base/net/addresses.ts'
 import { heldAddresses, releaseAddress } from '../../kube/network/host/lan-address.ts'
 import { hasAddress, listLinks } from '../../kube/network/iproute.ts'
 import { listTables, transact } from '../../kube/network/nft.ts'

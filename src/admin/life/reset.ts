@@ -18,7 +18,7 @@ import { removeSocketLink } from '../../run/like/host-links.ts'
 import { K3S } from '../../run/like/index.ts'
 import { CONFIG_KEYS } from '../../run/settings/machine.ts'
 import { readMachineConfig } from '../../run/settings/machine-config.ts'
-import { readSettings, type GivenSettingTexts } from '../../run/settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import {
   FILES,
   lockMachine,

@@ -14,7 +14,7 @@ import {
   type OpenBackupOptions,
 } from '../../run/backups/restore.ts'
 import type { InitCommandSettings } from '../../run/settings/machine.ts'
-import type { GivenSettingTexts } from '../../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { FILES, writeUnfinishedRestore } from '../../run/layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../../run/layout/machine.ts'
 import { givenRanges } from '../../run/layout/ranges.ts'

@@ -17,7 +17,7 @@ import {
   readSettings,
   type GivenSettingTexts,
   type SettingsTable,
-} from '../../run/settings/setting.ts'
+} from '../../base/settings/setting.ts'
 import { ownAccess } from '../../run/machine/certificates/member-credentials.ts'
 import { REPORT } from '../../run/machine/certificates/order.ts'
 import { commandClient } from '../../run/layout/discovery.ts'

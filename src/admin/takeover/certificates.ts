@@ -9,7 +9,7 @@ import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { textOrEmpty } from '../../os/index.ts'
 import { MEMBER_FILES } from '../../run/layout/machine.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
-import { readSettings } from '../../run/settings/setting.ts'
+import { readSettings } from '../../base/settings/setting.ts'
 import { oneOf } from '../foreign/origin.ts'
 import type { TakeoverSourceControlPlane } from './old-machine.ts'
 

@@ -4,7 +4,7 @@ import { rmdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { FILES } from '../../run/layout/machine-dir.ts'
 import { INIT_SETTINGS } from '../../run/settings/machine.ts'
-import { readSettings } from '../../run/settings/setting.ts'
+import { readSettings } from '../../base/settings/setting.ts'
 import { CNI_CONF_DIR } from './old-network.ts'
 import {
   JOURNAL_DIR,

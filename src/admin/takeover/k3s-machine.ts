@@ -10,7 +10,7 @@ import { systemctl } from '../../run/layout/systemctl.ts'
 import { K3S } from '../../run/like/index.ts'
 import type { UnusedK3sKey } from '../../run/like/translation.ts'
 import { readK3sSettings, registriesFileOf, type K3sSettings } from '../../run/like/k3s-settings.ts'
-import type { GivenSettingTexts } from '../../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { uninstalledDirsOf } from '../foreign/origin.ts'
 import { judgeOmissions } from './k3s-omissions.ts'
 import {

@@ -1,6 +1,6 @@
 // A machine of k3s or kubeadm, as plain data. It names files, and holds none of their secrets.
 import type { HealthFinding } from '../../kube/health/finding.ts'
-import type { GivenSettingTexts } from '../../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { TakeoverDistribution } from '../foreign/origin.ts'
 
 /** Where a server keeps its objects. */

@@ -1,5 +1,5 @@
 // Removes the links, routes and rules of flannel, kube-proxy and k3s's network policies.
-import { familyOf } from '../../kube/api/addresses.ts'
+import { familyOf } from '../../base/net/addresses.ts'
 import { listLinks, query } from '../../kube/network/iproute.ts'
 import { listTables, transact } from '../../kube/network/nft.ts'
 import { contains, parseClusterCidrs, parseSubnet } from '../../kube/network/subnets.ts'

@@ -1,7 +1,7 @@
 // What works on a machine before a move, and whether it works again afterwards.
 import { networkInterfaces } from 'node:os'
 import { errorText, hostAndPort, sleep } from '../../base/index.ts'
-import { isLoopback } from '../../kube/api/addresses.ts'
+import { isLoopback } from '../../base/net/addresses.ts'
 import { Pod, Service } from '../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'

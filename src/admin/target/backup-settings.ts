@@ -3,7 +3,7 @@ import { serviceVariablesIfInstalled } from '../../run/layout/service-environmen
 import { readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { memberBackupSettings } from '../../run/machine/member-flags.ts'
 import { BACKUP_SETTINGS, type BackupSettings } from '../../run/settings/backups.ts'
-import { readSettings } from '../../run/settings/setting.ts'
+import { readSettings } from '../../base/settings/setting.ts'
 import type { LocalKeelsonInstallation } from './own-cluster.ts'
 
 /** What a member machine's schedule runs with. `keelson up` does not remember its flags. */

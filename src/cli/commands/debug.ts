@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { KeelsonError } from '../../base/index.ts'
-import { askLines } from '../../run/json-socket.ts'
+import { askLines } from '../../rpc/json-socket/index.ts'
 import { write } from '../printer.ts'
 import { directory } from '../flags/read-argument.ts'
 

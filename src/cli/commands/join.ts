@@ -17,7 +17,7 @@ import {
 } from '../../run/settings/machine.ts'
 import type { RestorePointChoice } from '../../run/settings/backups.ts'
 import { NODE_SETTINGS } from '../../run/settings/node.ts'
-import { readSettings, type GivenSettingTexts } from '../../run/settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'
@@ -109,7 +109,7 @@ export function joinCommand(): Command {
     const own = readSettings(JOIN_SETTINGS, await withConfig(line, line.given))
     const server = checkJoin(own)
     // Before the member's code is loaded, which would grow the heap for good.
-    if (own.voteOnly) (await import('../../run/supervisor/tune-engine.ts')).tuneEngineForSize()
+    if (own.voteOnly) (await import('../../os/supervisor/tune-engine.ts')).tuneEngineForSize()
     const { prepareJoin } = await import('../../admin/life/join.ts')
     const { withLike } = await import('../../admin/life/like.ts')
     const flags = readSettings(JOIN_SETTINGS, await withLike(own.given, console.error))

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, shellLine, UsageError } from '../../base/index.ts'
 import { S3_HELP } from '../../run/settings/backups.ts'
-import { numberReader } from '../../run/settings/kinds.ts'
+import { numberReader } from '../../base/settings/kinds.ts'
 import { withCluster } from '../flags/cluster.ts'
 
 // Imported late, because every command loads this file.

@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText } from '../../base/index.ts'
-import { runInForeground } from '../../run/foreground.ts'
+import { runInForeground } from '../../os/program/foreground.ts'
 import { NODES_MAX } from '../../run/settings/up.ts'
 import type { ClusterOptions } from '../../testing/index.ts'
 import { between, directory } from '../flags/read-argument.ts'

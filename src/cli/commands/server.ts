@@ -1,6 +1,6 @@
 import { errorText, UsageError } from '../../base/index.ts'
 import { runMember } from '../../run/member/run-member.ts'
-import { KEELSON_VERSION } from '../../run/version.ts'
+import { KEELSON_VERSION } from '../../os/program/version.ts'
 import { API_VERSION } from '../../server/index.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
 

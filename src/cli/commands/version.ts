@@ -1,4 +1,4 @@
-import { KEELSON_VERSION } from '../../run/version.ts'
+import { KEELSON_VERSION } from '../../os/program/version.ts'
 import { runCtlHere } from './ctl.ts'
 
 /** `keelson version`. etcdctl's lines stay first, where scripts read them. */

@@ -1,6 +1,6 @@
 import { Command, CommanderError, Option } from 'commander'
 import { UsageError } from '../../base/index.ts'
-import { bool } from '../../run/settings/kinds.ts'
+import { bool } from '../../base/settings/kinds.ts'
 import { OLD_FLAGS } from '../../run/settings/old-flags.ts'
 import {
   readServerSetup,

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 import { errorText } from '../../base/index.ts'
-import { numberReader, readDirectory, readDuration, want } from '../../run/settings/kinds.ts'
+import { numberReader, readDirectory, readDuration, want } from '../../base/settings/kinds.ts'
 
 /** A parser for commander, which then names the flag in the error. */
 export function parser<Value>(read: (text: string) => Value): (text: string) => Value {

@@ -5,7 +5,7 @@ import {
   type SettingDeclaration,
   type ParsedSettings,
   type SettingsTable,
-} from '../../run/settings/setting.ts'
+} from '../../base/settings/setting.ts'
 import { parser } from './read-argument.ts'
 
 /** Gives a command a table's flags, and an action that gets their values and its arguments. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HealthFinding } from '../../kube/health/finding.ts'
-import { ask } from '../../run/json-socket.ts'
+import { ask } from '../../rpc/json-socket/index.ts'
 import { CHECK_MS, MOVE_SOCKET, MoveError } from '../../run/move/protocol.ts'
 import type {
   EtcdMoveMemberReport,

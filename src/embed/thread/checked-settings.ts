@@ -5,7 +5,7 @@ import { checkCaFile, checkKeyPair } from '../../rpc/index.ts'
 import { checkSettings, type CheckedMemberSettings } from '../../run/member/check-settings.ts'
 import { BACKUP_SETTINGS } from '../../run/settings/backups.ts'
 import { readServerSetup } from '../../run/settings/server-sources.ts'
-import type { GivenSettingTexts } from '../../run/settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { STORE_SETTINGS } from '../../run/settings/store.ts'
 import { EmbedError } from '../error.ts'
 

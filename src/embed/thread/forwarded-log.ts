@@ -1,5 +1,5 @@
 import { plainFields, type LogFields } from '../../base/index.ts'
-import type { ServerLog } from '../../run/log/server-log.ts'
+import type { ServerLog } from '../../os/log/server-log.ts'
 import type { ServerSettings } from '../../run/settings/server.ts'
 import type { MemberThreadReport } from '../messages.ts'
 import type { EmbedLog } from '../options.ts'

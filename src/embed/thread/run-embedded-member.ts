@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, UsageError } from '../../base/index.ts'
 import { superviseMember, type MemberStopRequest } from '../../run/member/supervise-member.ts'
-import { LiveSettingValue } from '../../run/supervisor/index.ts'
+import { LiveSettingValue } from '../../os/supervisor/index.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from '../messages.ts'
 import { checkedSettingsOf } from './checked-settings.ts'
 import { lockDataDir } from './data-dir-lock.ts'

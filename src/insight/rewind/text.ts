@@ -2,7 +2,7 @@
 import { printable } from '../../base/index.ts'
 import { tellingFields, type FieldChange } from '../../kube/api/history/index.ts'
 import { timeText } from '../../kube/api/times.ts'
-import { fieldLines } from './field-diff.ts'
+import { fieldLines } from '../../base/diff/field-diff.ts'
 import type { ObjectHistoryEntry } from './history.ts'
 import type { RewindObjectChange, RewindReport } from './report.ts'
 

@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { hostOfUrl } from '../../base/index.ts'
-import { addressText } from '../api/addresses.ts'
+import { addressText } from '../../base/net/addresses.ts'
 import type { ServiceIpAndPortRanges } from '../apiserver/index.ts'
 import type { KubernetesServiceAddresses } from '../controllers/apiserver/bootstrap.ts'
 

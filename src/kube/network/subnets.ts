@@ -1,4 +1,4 @@
-import { addressText, boundsOf, parseNetwork, type IpAddressFamily } from '../api/addresses.ts'
+import { addressText, boundsOf, parseNetwork, type IpAddressFamily } from '../../base/net/addresses.ts'
 
 /** An address range. Its texts are computed from numbers, so they are safe in a rule or command. */
 export interface Subnet {

@@ -27,7 +27,7 @@ import {
   readKeys,
   signingAlgorithmOf,
   validFor,
-} from './certificates.ts'
+} from '../../base/pki/certificates.ts'
 import { grantedLeaf, literalName, signLeaf, type LeafCertificateFields } from './leaf.ts'
 
 const MAIN_NAME = 'keelson-objects'

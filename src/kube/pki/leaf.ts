@@ -20,7 +20,7 @@ import {
   BACKDATE_MS,
   type CertificateToIssue,
 } from '../api/objects/credentials/signing-requests.ts'
-import { signingAlgorithmOf, validFor } from './certificates.ts'
+import { signingAlgorithmOf, validFor } from '../../base/pki/certificates.ts'
 
 const DAY_SECONDS = 86_400
 

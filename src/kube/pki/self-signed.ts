@@ -1,7 +1,7 @@
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { X509CertificateGenerator } from '@peculiar/x509'
-import { algorithm, authorityValidity, keyText, newKeys } from './certificates.ts'
+import { algorithm, authorityValidity, keyText, newKeys } from '../../base/pki/certificates.ts'
 import { literalName } from './leaf.ts'
 
 /** A server's certificate for no host, and its key, as PEM. Nothing renews it, so it lasts long. */

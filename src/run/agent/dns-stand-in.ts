@@ -2,7 +2,7 @@
 import { errorText, SILENT_LOG, sleep, type Log } from '../../base/index.ts'
 import { standIn, type DnsStateSnapshot } from '../../kube/network/dns/stand-in.ts'
 import { RpcChildProcess, realClock, realRandom, serveParent } from '../../os/index.ts'
-import { DNS_STAND_IN_COMMAND, MAIN } from '../program-path.ts'
+import { DNS_STAND_IN_COMMAND, MAIN } from '../../os/program/program-path.ts'
 
 /** A machine kills its agent if a stop takes much longer. */
 const START_MS = 4000

@@ -11,7 +11,7 @@ import { parseSchedule, type BackupSchedule } from '../../backup/schedule/index.
 import { errorText, placeMistake, UsageError } from '../../base/index.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
 import { BACKUP_SETTINGS, type BackupSettings } from '../settings/backups.ts'
-import { changed } from '../settings/setting.ts'
+import { changed } from '../../base/settings/setting.ts'
 
 const CHANGES_MIN_MS = 100
 const CHANGES_MAX_MS = 3_600_000

@@ -1,7 +1,7 @@
 import type { BackupLocationConfig } from '../../backup/archive/index.ts'
 import type { ChangeArchiveCalls } from '../../backup/changes/index.ts'
 import { RpcChildProcess } from '../../os/index.ts'
-import { MAIN } from '../program-path.ts'
+import { MAIN } from '../../os/program/program-path.ts'
 import { CHANGES_JOB_COMMAND } from './jobs.ts'
 
 /** A call may take this long, and a millisecond more for each 50 bytes that it writes. */

@@ -1,7 +1,7 @@
 import { pipeline } from 'node:stream/promises'
 import { RpcChildProcess } from '../../os/index.ts'
 import { BACKUP_JOB_COMMAND, type BackupJobCalls } from './jobs.ts'
-import { MAIN } from '../program-path.ts'
+import { MAIN } from '../../os/program/program-path.ts'
 
 /** The time to abort an upload, after which the process is killed. */
 const STOP_GRACE_MS = 3000

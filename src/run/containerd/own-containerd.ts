@@ -9,7 +9,7 @@ import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '..
 import { withoutProxyFor } from '../../rpc/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { ContainerRuntimeSettings } from '../settings/runtime.ts'
-import { keepRunning } from '../supervisor/index.ts'
+import { keepRunning } from '../../os/supervisor/index.ts'
 import { findCniPlugins } from '../../kube/network/pod-network/plugins.ts'
 import { CHOOSE_SNAPSHOTTER, configText } from './config.ts'
 import { hostsFiles } from './hosts.ts'

@@ -10,8 +10,8 @@ import { ConfigSectionReader } from '../../kube/client/config-section.ts'
 import type { ApiSecurityOptions } from '../../kube/control-plane/control-plane.ts'
 import { realClock } from '../../os/index.ts'
 import { SECURITY_SETTINGS, type ApiSecuritySettings } from '../settings/control-plane.ts'
-import { changed, keyOf, readSettings } from '../settings/setting.ts'
-import { RotatingFile, rotationOf } from '../log/rotating-file.ts'
+import { changed, keyOf, readSettings } from '../../base/settings/setting.ts'
+import { RotatingFile, rotationOf } from '../../os/log/rotating-file.ts'
 
 const ALGORITHMS = /^(RS|ES|PS)(256|384|512)$/
 

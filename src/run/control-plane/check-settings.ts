@@ -1,6 +1,6 @@
 import { errorText, SILENT_LOG, UsageError } from '../../base/index.ts'
 import { SECURITY_SETTINGS, type ControlPlaneSettings } from '../settings/control-plane.ts'
-import { changed } from '../settings/setting.ts'
+import { changed } from '../../base/settings/setting.ts'
 
 // For a process that only starts a control plane. With the defaults, these load none of its code.
 

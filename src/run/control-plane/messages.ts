@@ -1,5 +1,5 @@
 import type { ApiListenerUrls } from '../../kube/control-plane/listener.ts'
-import type { GivenSettingTexts } from '../settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /** The internal `keelson` command that a member starts its control plane with. */
 export const CONTROL_PLANE_COMMAND = '__control-plane'

@@ -9,7 +9,7 @@ import { KubeClient } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import type { KubeTransport } from '../../kube/client/transport.ts'
 import { realClock, realRandom } from '../../os/index.ts'
-import { createStderrLog } from '../log/server-log.ts'
+import { createStderrLog } from '../../os/log/server-log.ts'
 
 /** The flags that choose a cluster. */
 export interface ClusterSelectionFlags {

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { quote } from '../../base/index.ts'
 import { findProgram, hasCode, ifExists } from '../../os/index.ts'
 import { checkChoices } from '../control-plane/check-settings.ts'
-import { MAIN } from '../program-path.ts'
+import { MAIN } from '../../os/program/program-path.ts'
 import { KUBE_APISERVER_COMMAND } from './index.ts'
 
 const HEAD = '#!/bin/sh\n# Written by keelson envtest.\n'

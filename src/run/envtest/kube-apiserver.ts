@@ -11,7 +11,7 @@ import { kubeLog } from '../control-plane/remote-deps.ts'
 import { serveAlone } from '../control-plane/serve-alone.ts'
 import { SHARED_SETTINGS, type KubeApiserverSettings } from '../settings/kube-apiserver.ts'
 import { OBJECT_SERVE_SETTINGS } from '../settings/object-serve.ts'
-import { readSettings, type GivenSettingTexts } from '../settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 
 const MODES = ['AlwaysAllow', 'Node', 'RBAC']
 

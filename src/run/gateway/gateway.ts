@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises'
 import { endpointUrl, KeelsonError } from '../../base/index.ts'
 import { realClock } from '../../os/index.ts'
-import { createStderrLog } from '../log/server-log.ts'
-import { notifyReady } from '../supervisor/notify-ready.ts'
+import { createStderrLog } from '../../os/log/server-log.ts'
+import { notifyReady } from '../../os/supervisor/notify-ready.ts'
 import { TcpGateway, type GatewayTcpAddress } from './tcp-gateway.ts'
 
 /** The gateway's endpoints include its own address. */

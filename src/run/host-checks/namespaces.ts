@@ -1,7 +1,7 @@
 import { errorText, quote } from '../../base/index.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
-import { isRoot } from '../isolation/namespaces.ts'
-import { withProgramDirs } from '../isolation/script.ts'
+import { isRoot } from '../../os/isolation/namespaces.ts'
+import { withProgramDirs } from '../../os/isolation/script.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 
 const APPARMOR = 'kernel.apparmor_restrict_unprivileged_userns'

@@ -1,6 +1,6 @@
 import { accessSync, constants } from 'node:fs'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
-import { isRoot, openNamespaces } from '../isolation/namespaces.ts'
+import { isRoot, openNamespaces } from '../../os/isolation/namespaces.ts'
 
 const TUN = '/dev/net/tun'
 

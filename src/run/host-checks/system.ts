@@ -1,7 +1,7 @@
 // The kernel, its cgroups, the resolver and the clock.
 import { existsSync } from 'node:fs'
 import { release } from 'node:os'
-import { isLoopback } from '../../kube/api/addresses.ts'
+import { isLoopback } from '../../base/net/addresses.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
 import { NOT_CHECKED, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'

@@ -9,7 +9,7 @@ import { hookCommands, tableCommands } from '../../kube/network/proxy/layout.ts'
 import { parseClusterCidrs, type Subnet } from '../../kube/network/subnets.ts'
 import { systemdOwnsCgroups } from '../../kube/node/cri/systemd-driver.ts'
 import { findProgram, runProgram } from '../../os/index.ts'
-import { isRoot } from '../isolation/namespaces.ts'
+import { isRoot } from '../../os/isolation/namespaces.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import type { HostProgramName } from './programs.ts'
 

@@ -1,4 +1,4 @@
-import { isRoot } from '../isolation/namespaces.ts'
+import { isRoot } from '../../os/isolation/namespaces.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { gatherNamespaces, judgeNamespaces } from './namespaces.ts'
 import { gatherPrograms, judgePrograms } from './programs.ts'

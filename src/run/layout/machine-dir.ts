@@ -7,7 +7,7 @@ import { ifExists, replaceFile, tryNamedLock, type ReleaseLock } from '../../os/
 import { anchorsIn } from '../../rpc/index.ts'
 import { ISSUED_USERS_FILE } from './issued-users.ts'
 import type { NodeSettings } from '../settings/node.ts'
-import { flagsOf, givenBy } from '../settings/setting.ts'
+import { flagsOf, givenBy } from '../../base/settings/setting.ts'
 import { MEMBER_FILES, type MachineRecord, type MachineMemberRecord } from './machine.ts'
 import type { CachedClusterSettings } from '../settings/cluster-values.ts'
 

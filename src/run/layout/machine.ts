@@ -1,7 +1,7 @@
 import { endpointUrl, UsageError } from '../../base/index.ts'
 import type { NodeSettings } from '../settings/node.ts'
 import type { ContainerRuntimeSettings } from '../settings/runtime.ts'
-import type { GivenSettingTexts } from '../settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { CachedClusterSettings } from '../settings/cluster-values.ts'
 
 /** The internal `keelson` command with which a machine starts the agent of its node. */

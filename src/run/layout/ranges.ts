@@ -1,6 +1,6 @@
 // The address ranges of pods and Services. They must not hide anything that the host routes.
 import { UsageError } from '../../base/index.ts'
-import { ADDRESS_BITS, familyOf, type IpAddressFamily } from '../../kube/api/addresses.ts'
+import { ADDRESS_BITS, familyOf, type IpAddressFamily } from '../../base/net/addresses.ts'
 import {
   contains,
   parseClusterCidrs,
@@ -10,7 +10,7 @@ import {
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 import { ROUTE_PROTOCOL } from '../../kube/network/pod-network/routes.ts'
 import { runProgram, textOrEmpty } from '../../os/index.ts'
-import type { GivenSettingTexts } from '../settings/setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { OWN_LINKS } from '../../kube/network/pod-network/backends.ts'
 
 /** The values of `--cluster-cidr` and `--service-cluster-ip-range`: one CIDR, or two. */

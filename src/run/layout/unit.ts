@@ -1,7 +1,7 @@
 // The systemd unit of a machine. Pure.
 import { basename } from 'node:path'
 import { RUNTIME_DIR } from './shutdown.ts'
-import { SERVER_ENV } from '../program-path.ts'
+import { SERVER_ENV } from '../../os/program/program-path.ts'
 import { STOP_COMMAND } from './machine.ts'
 
 /** The name that `systemctl` and `journalctl` take. */

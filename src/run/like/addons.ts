@@ -1,6 +1,6 @@
 // The add-ons of a cluster with `--like`. They differ only in the objects that they bring along,
 // which are created if they are missing, and never changed.
-import { addressText, boundsOf, parseNetwork } from '../../kube/api/addresses.ts'
+import { addressText, boundsOf, parseNetwork } from '../../base/net/addresses.ts'
 import { defaultObject, type Addon, type AddonDefaultObject } from '../../kube/addons/addon.ts'
 import { HelmChart } from '../../kube/addons/helm/resources.ts'
 import { Service } from '../../kube/api/generated/core.ts'

@@ -4,7 +4,7 @@ import { errorText, UsageError } from '../../base/index.ts'
 import { entryOf } from '../../kube/api/json.ts'
 import { SECURITY_SETTINGS } from '../settings/control-plane.ts'
 import { CONFIG_KEYS } from '../settings/machine.ts'
-import { readSettings, type SettingsTable } from '../settings/setting.ts'
+import { readSettings, type SettingsTable } from '../../base/settings/setting.ts'
 import { flag, guard, harmless, type K3sFlagTranslation } from './translation.ts'
 
 interface K3sComponentFlagRules {

@@ -6,7 +6,7 @@ import { UsageError } from '../../base/index.ts'
 import { makeFolder, replaceFile, textOrEmpty } from '../../os/index.ts'
 import { FILES, parseFile } from '../layout/machine-dir.ts'
 import { CONFIG_KEYS } from '../settings/machine.ts'
-import { joinGiven, readSettings, type GivenSettingTexts } from '../settings/setting.ts'
+import { joinGiven, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import {
   k3sRegistries,
   keepK3sFiles,

@@ -1,5 +1,5 @@
 // What becomes of k3s's settings here. Pure.
-import { joinGiven, type GivenSettingTexts } from '../settings/setting.ts'
+import { joinGiven, type GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /** A key of k3s that has no effect. */
 export interface UnusedK3sKey {

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { KeelsonError } from '../../base/index.ts'
 import { makeFolderNow } from './durable-names.ts'
-import { MAIN, SERVER_ENV } from '../program-path.ts'
+import { MAIN, SERVER_ENV } from '../../os/program/program-path.ts'
 
 /** The message that a member logs once it serves. It is etcd's, which test harnesses wait for. */
 const READY = 'ready to serve client requests'

@@ -17,7 +17,7 @@ import {
   joinGiven,
   readSettings,
   type GivenSettingTexts,
-} from '../settings/setting.ts'
+} from '../../base/settings/setting.ts'
 import { FILES } from '../layout/machine-dir.ts'
 import { urlOf, type MachineMemberRecord } from '../layout/machine.ts'
 import { givenRanges, type ClusterCidrRanges } from '../layout/ranges.ts'

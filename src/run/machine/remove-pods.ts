@@ -17,7 +17,7 @@ import {
   OWN_SOCKET,
   snapshotterIn,
 } from '../containerd/own-containerd.ts'
-import { removalScript } from '../isolation/cgroups.ts'
+import { removalScript } from '../../os/isolation/cgroups.ts'
 import type { MachineNodeRecord } from '../layout/machine-dir.ts'
 import { systemctl } from '../layout/systemctl.ts'
 

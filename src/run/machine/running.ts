@@ -1,6 +1,6 @@
 import type { Log } from '../../base/index.ts'
-import type { ProcessExitCause } from '../supervisor/ending.ts'
-import type { LiveSettingValue } from '../supervisor/index.ts'
+import type { ProcessExitCause } from '../../os/supervisor/ending.ts'
+import type { LiveSettingValue } from '../../os/supervisor/index.ts'
 import type { MachineRecord } from '../layout/machine.ts'
 
 /** What the components of a machine share. */

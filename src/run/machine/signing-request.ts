@@ -10,7 +10,7 @@ import {
   verdictOf,
 } from '../../kube/api/objects/credentials/signing-requests.ts'
 import type { PemCertAndKey } from '../../kube/pki/authority.ts'
-import { algorithm, alternativeName, keyText, newKeys } from '../../kube/pki/certificates.ts'
+import { algorithm, alternativeName, keyText, newKeys } from '../../base/pki/certificates.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'
 import type { KubeClientDeps } from '../../kube/client/deps.ts'
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { textOrEmpty } from '../../os/index.ts'
 import type { CertificateLife } from '../../server/http/index.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { keyOf } from '../settings/setting.ts'
+import { keyOf } from '../../base/settings/setting.ts'
 
 const LEAVES = ['cert-file', 'peer-cert-file', 'peer-client-cert-file'] as const
 const AUTHORITIES = ['trusted-ca-file', 'peer-trusted-ca-file'] as const

@@ -3,7 +3,7 @@ import { MEMBER_DEFAULTS, type MemberOptions } from '../../member/index.ts'
 import { serverHeldBytesMax, type RpcServerOptions } from '../../rpc/index.ts'
 import { CLUSTER_VERSION } from '../../server/index.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { memoryLimitBytes } from '../supervisor/heap-limit.ts'
+import { memoryLimitBytes } from '../../os/supervisor/heap-limit.ts'
 import { upkeepOptions } from './upkeep-options.ts'
 
 /** As in etcd, gRPC accepts this much more than the request limit, so the error is etcd's own. */

@@ -18,7 +18,7 @@ import {
   keyText,
   newKeys,
   validFor,
-} from '../../kube/pki/certificates.ts'
+} from '../../base/pki/certificates.ts'
 
 const YEAR_DAYS = 365
 

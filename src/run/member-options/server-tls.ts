@@ -9,7 +9,7 @@ import {
 } from '../../rpc/index.ts'
 import type { RpcServerTls, TlsVersionsAndCiphers } from '../../rpc/index.ts'
 import { opensslCiphers, refuseSuites, unavailableSuites } from './cipher-suites.ts'
-import { keyOf } from '../settings/setting.ts'
+import { keyOf } from '../../base/settings/setting.ts'
 import type { ServerSettings } from '../settings/server.ts'
 
 /** The TLS flags of the client side and of the peer side. */

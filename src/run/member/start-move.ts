@@ -1,7 +1,7 @@
 import { DataDirError } from '../../member/index.ts'
 import type { EtcdMoveService } from '../move/index.ts'
 import type { EtcdMoveHost } from '../move/target.ts'
-import { close, type Supervisor } from '../supervisor/index.ts'
+import { close, type Supervisor } from '../../os/supervisor/index.ts'
 
 /** Starts a member's part in a move from etcd. Its code is imported only with `--move-from`. */
 export async function startMove(

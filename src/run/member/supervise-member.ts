@@ -6,10 +6,10 @@ import { realClock } from '../../os/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
 import { damageText } from '../../raft/log/index.ts'
 import { MembershipError } from '../../state/membership/index.ts'
-import type { ServerLog } from '../log/server-log.ts'
+import type { ServerLog } from '../../os/log/server-log.ts'
 import { dataDirOf } from '../member-options/member-options.ts'
 import type { ServerSettings } from '../settings/server.ts'
-import { keepRunning, Supervisor } from '../supervisor/index.ts'
+import { keepRunning, Supervisor } from '../../os/supervisor/index.ts'
 import { startComponents, type MemberComponentInputs } from './components.ts'
 
 /** After a fault, whatever has not closed within this time is left to the end of the thread. */

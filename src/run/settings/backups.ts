@@ -1,7 +1,7 @@
 import type { BackupPoint } from '../../backup/changes/index.ts'
 import { placeMistake } from '../../base/index.ts'
-import { absolutePath, bool, count, duration, file, named, want } from './kinds.ts'
-import { declare, grouped, type ParsedSettings } from './setting.ts'
+import { absolutePath, bool, count, duration, file, named, want } from '../../base/settings/kinds.ts'
+import { declare, grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The help of the flags that choose an S3 server. */
 export const S3_HELP = {

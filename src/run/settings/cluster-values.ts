@@ -1,5 +1,5 @@
 // The settings of a cluster as data, and the rules by which they change. Pure.
-import type { GivenSettingTexts } from './setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /** The text of each setting that has been chosen for all machines. Null stands for its default. */
 export type ClusterSettingValues = Readonly<Record<string, string | null>>

@@ -3,7 +3,7 @@ import { errorText, UsageError } from '../../base/index.ts'
 import { readYaml, type YamlValue } from '../../base/yaml/index.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_SETTINGS, type ServerFlagName } from './server.ts'
-import type { GivenSettingTexts } from './setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /** The flag of each key inside a section. Top-level keys have the names of their flags. */
 const NESTED: Readonly<Record<string, ServerFlagName>> = {

@@ -16,9 +16,9 @@ import {
   text,
   urls,
   want,
-} from './kinds.ts'
+} from '../../base/settings/kinds.ts'
 import { LIKE_SETTINGS } from './like.ts'
-import { declare, grouped, type ParsedSettings } from './setting.ts'
+import { declare, grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 const address = declare({ form: '<ip>', parse: (given) => given && readAddress(given) })
 const hosts = declare<readonly string[]>({

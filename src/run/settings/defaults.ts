@@ -1,5 +1,5 @@
 // The defaults of a member, however it is started.
-import type { GivenSettingTexts } from './setting.ts'
+import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 
 /**
  * `server` is a bare `keelson server`. `service` is the shipped unit, image and example, which name

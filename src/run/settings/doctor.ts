@@ -1,6 +1,6 @@
-import { oneOf, toggle } from './kinds.ts'
+import { oneOf, toggle } from '../../base/settings/kinds.ts'
 import { INIT_SETTINGS } from './machine.ts'
-import type { ParsedSettings } from './setting.ts'
+import type { ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The flags of `keelson doctor`. It takes those flags of `init` that change what a host needs. */
 export const DOCTOR_SETTINGS = {

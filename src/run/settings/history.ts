@@ -1,6 +1,6 @@
 import { STORE_DEFAULTS } from './defaults.ts'
-import { readDuration, want } from './kinds.ts'
-import { declare, grouped } from './setting.ts'
+import { readDuration, want } from '../../base/settings/kinds.ts'
+import { declare, grouped } from '../../base/settings/setting.ts'
 
 /** A compaction could otherwise take the revision of a list between two of its pages. */
 const KEPT_MS_MIN = 60_000

@@ -11,4 +11,4 @@ export type {
   SettingDeclaration,
   ParsedSettings,
   SettingsTable,
-} from './setting.ts'
+} from '../../base/settings/setting.ts'

@@ -1,7 +1,7 @@
 import { CONTROL_PLANE_SETTINGS, SECURITY_SETTINGS } from './control-plane.ts'
-import { address, between, bool, file, growingList, list, named } from './kinds.ts'
+import { address, between, bool, file, growingList, list, named } from '../../base/settings/kinds.ts'
 import { ETCD_SETTINGS } from './object-serve.ts'
-import { grouped, type ParsedSettings } from './setting.ts'
+import { grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The flags that mean the same to kube-apiserver and to `keelson object serve`. */
 export const SHARED_SETTINGS = {

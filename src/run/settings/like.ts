@@ -1,5 +1,5 @@
-import { absolutePath, directoryOrNone, growingList, want } from './kinds.ts'
-import { declare, grouped } from './setting.ts'
+import { absolutePath, directoryOrNone, growingList, want } from '../../base/settings/kinds.ts'
+import { declare, grouped } from '../../base/settings/setting.ts'
 
 /** The value of `--k3s-config` with which none of k3s's files of settings is read. */
 export const NO_K3S_CONFIG = 'none'

@@ -9,7 +9,7 @@ import {
   type GivenSettingTexts,
   type SettingDeclaration,
   type SettingsTable,
-} from './setting.ts'
+} from '../../base/settings/setting.ts'
 
 const BOOL_FORMS = ['', '[bool]']
 /** A repeated flag of these forms may replace the earlier one, so a list becomes one text. */

@@ -1,5 +1,5 @@
-import { bool, file, named, urls } from './kinds.ts'
-import { grouped, type ParsedSettings } from './setting.ts'
+import { bool, file, named, urls } from '../../base/settings/kinds.ts'
+import { grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** How a member reaches the etcd that it takes over. */
 export const MOVE_SETTINGS = grouped('Moving from etcd:', {

@@ -20,9 +20,9 @@ import {
   splitList,
   toggle,
   want,
-} from './kinds.ts'
+} from '../../base/settings/kinds.ts'
 import { LIKE_SETTINGS } from './like.ts'
-import { declare, grouped, type ParsedSettings } from './setting.ts'
+import { declare, grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** Where an agent serves the cluster's DNS: a link-local address, the same on every node. */
 export const NODE_DNS_IP = '169.254.20.10'

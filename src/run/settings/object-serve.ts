@@ -1,6 +1,6 @@
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
-import { directory, duration, file, named, toggle, want } from './kinds.ts'
-import { declare, grouped, type ParsedSettings } from './setting.ts'
+import { directory, duration, file, named, toggle, want } from '../../base/settings/kinds.ts'
+import { declare, grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 const stores = declare({ form: '<urls>', parse: (given) => readUrls(given) })
 const overrides = declare({ form: '<list>', parse: (given) => readOverrides(given) })

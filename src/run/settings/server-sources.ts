@@ -2,7 +2,7 @@ import { closestWord, UsageError } from '../../base/index.ts'
 import { ineffectiveGateWarnings } from './feature-gates.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_SETTINGS, type ServerSettings } from './server.ts'
-import { changed, readSettings, type GivenSettingTexts, type SettingsTable } from './setting.ts'
+import { changed, readSettings, type GivenSettingTexts, type SettingsTable } from '../../base/settings/setting.ts'
 import { ETCD_SETTINGS } from './store.ts'
 
 /** The settings of a member, and one line for each that is ignored or has no effect. */

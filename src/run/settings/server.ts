@@ -1,7 +1,7 @@
 import { BACKUP_SETTINGS } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { MOVE_SETTINGS } from './move.ts'
-import type { ParsedSettings } from './setting.ts'
+import type { ParsedSettings } from '../../base/settings/setting.ts'
 import { STORE_SETTINGS } from './store.ts'
 
 /** The flags of `keelson server`. */

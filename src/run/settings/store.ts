@@ -10,8 +10,8 @@ import {
   readBool,
   text,
   urls,
-} from './kinds.ts'
-import { declare } from './setting.ts'
+} from '../../base/settings/kinds.ts'
+import { declare } from '../../base/settings/setting.ts'
 
 const ROTATION =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'

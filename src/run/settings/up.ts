@@ -1,10 +1,10 @@
 import { BACKUP_SETTINGS, type RestorePointChoice } from './backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { HISTORY_SETTINGS } from './history.ts'
-import { between, directory, named, oneOf, toggle } from './kinds.ts'
+import { between, directory, named, oneOf, toggle } from '../../base/settings/kinds.ts'
 import { K3S_FILE_SETTINGS } from './like.ts'
 import { AGENT_SETTINGS } from './node.ts'
-import { argumentsOf, declare, readSettings, without, type ParsedSettings } from './setting.ts'
+import { argumentsOf, declare, readSettings, without, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The largest cluster that Kubernetes supports. */
 export const NODES_MAX = 5000

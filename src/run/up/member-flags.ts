@@ -5,7 +5,7 @@ import { errorText, UsageError } from '../../base/index.ts'
 import { makeFolder, textOrEmpty } from '../../os/index.ts'
 import { checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { CONTROL_PLANE_SETTINGS } from '../settings/control-plane.ts'
-import { argumentsOf, readSettings, type GivenSettingTexts } from '../settings/setting.ts'
+import { argumentsOf, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { UpSettings } from '../settings/up.ts'
 
 const ENCRYPTION = 'encryption-provider-config'

@@ -10,7 +10,7 @@ import { LIKE_FILE } from '../layout/node-names.ts'
 import { K3S } from '../like/index.ts'
 import { overriddenLines, refuseK3sFlags, unusedLines } from '../like/k3s-verdict.ts'
 import { NO_K3S_CONFIG } from '../settings/like.ts'
-import { flagsOf, joinGiven, readSettings, type GivenSettingTexts } from '../settings/setting.ts'
+import { flagsOf, joinGiven, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { UP_SETTINGS, type UpSettings } from '../settings/up.ts'
 
 type UpWarningCallback = (text: string) => void

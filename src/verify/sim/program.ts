@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import { avoidFastApiCalls } from '../../run/supervisor/tune-engine.ts'
+import { avoidFastApiCalls } from '../../os/supervisor/tune-engine.ts'
 import { replayMembers, runMembers } from './members/command.ts'
 import { runModelSeeds, type ProtocolSimulation } from './model-command.ts'
 import { replayCores, runCores } from './raft/command.ts'

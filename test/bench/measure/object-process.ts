@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
 import { freePort } from '../../../src/os/index.ts'
-import { MAIN } from '../../../src/run/program-path.ts'
+import { MAIN } from '../../../src/os/program/program-path.ts'
 import { until } from '../../harness/until.ts'
 
 /** A shared buffer for data that is received but never read. */

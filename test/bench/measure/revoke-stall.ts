@@ -5,7 +5,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { fillKeys, keyFor } from './fill-keys.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import type { Measurement } from './measurement.ts'
-import { MAIN } from '../../../src/run/program-path.ts'
+import { MAIN } from '../../../src/os/program/program-path.ts'
 
 /** The length of the baseline, and of the pauses before and after the revoke. */
 const WINDOW_MS = 3000

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { test, type Test } from 'tap'
 import type { ConsoleLink } from '../../../src/run/console/links.ts'
-import { ask as askUp } from '../../../src/run/json-socket.ts'
+import { ask as askUp } from '../../../src/rpc/json-socket/index.ts'
 import {
   Gateway,
   GRPCRoute,

@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import type { ConsoleLink } from '../../../src/run/console/links.ts'
-import { ask } from '../../../src/run/json-socket.ts'
+import { ask } from '../../../src/rpc/json-socket/index.ts'
 import { connect, type Client } from '../../../src/client/index.ts'
 import { ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import { Role, RoleBinding } from '../../../src/kube/api/generated/rbac.ts'

@@ -7,8 +7,8 @@ import {
   delegatingAncestor,
   mountScript,
   parseHierarchies,
-} from '../../../src/run/isolation/cgroups.ts'
-import { subordinateRange } from '../../../src/run/isolation/namespaces.ts'
+} from '../../../src/os/isolation/cgroups.ts'
+import { subordinateRange } from '../../../src/os/isolation/namespaces.ts'
 import { runcWrapper } from '../../../src/run/up/lan/runc-wrapper.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'

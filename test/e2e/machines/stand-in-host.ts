@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
-import { isRoot } from '../../../src/run/isolation/namespaces.ts'
+import { isRoot } from '../../../src/os/isolation/namespaces.ts'
 import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
 import { runningCommands, startProgram } from '../../harness/processes.ts'
 

@@ -3,7 +3,7 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { KEELSON_VERSION } from '../../../src/run/version.ts'
+import { KEELSON_VERSION } from '../../../src/os/program/version.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { temporaryDir } from '../../harness/processes.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { tell } from '../../../src/run/json-socket.ts'
+import { tell } from '../../../src/rpc/json-socket/index.ts'
 import type { Member } from '../../harness/store/member.ts'
 
 /** Tells a running member to cut itself off its peers, or to join them again. */

@@ -1,6 +1,6 @@
 import { test } from 'tap'
 import { withDefaults } from '../../../src/run/settings/defaults.ts'
-import { flagsOf } from '../../../src/run/settings/setting.ts'
+import { flagsOf } from '../../../src/base/settings/setting.ts'
 import { checkWay } from './scenarios.ts'
 import { SHIPPED } from './ways.ts'
 

@@ -16,7 +16,7 @@ import { withDescendants } from '../usage.ts'
 import { apiServerCommand, controllerCommands, type Place } from './commands.ts'
 import { connectTo } from './connection.ts'
 import { until } from '../until.ts'
-import { SERVER_ENV } from '../../../src/run/program-path.ts'
+import { SERVER_ENV } from '../../../src/os/program/program-path.ts'
 
 const READY_MS = 180_000
 const POLL_MS = 50

@@ -4,7 +4,7 @@ import { processTree } from '../../../src/os/index.ts'
 import { keelsonCommand } from '../store/contender.ts'
 import { Program } from '../program.ts'
 import type { Launched } from './launched.ts'
-import { SERVER_ENV } from '../../../src/run/program-path.ts'
+import { SERVER_ENV } from '../../../src/os/program/program-path.ts'
 
 const START_MS = 600_000
 const STOP_MS = 60_000

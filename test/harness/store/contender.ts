@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { etcdVersion } from '../../../src/verify/chaos/usage.ts'
-import { MAIN } from '../../../src/run/program-path.ts'
+import { MAIN } from '../../../src/os/program/program-path.ts'
 
 /** One of the compared servers. All run with the same flags and their own defaults. */
 export interface Contender {

@@ -1,7 +1,7 @@
 // The one launcher of members, Keelson's and etcd's, for tests and for the benchmark.
 import { readFileSync } from 'node:fs'
 import type { RpcChannel, RpcClientTls } from '../../../src/rpc/index.ts'
-import { SERVER_ENV } from '../../../src/run/program-path.ts'
+import { SERVER_ENV } from '../../../src/os/program/program-path.ts'
 import { Program, type ProgramOptions } from '../program.ts'
 import { addressFlags, type MemberAddress } from './address.ts'
 import { connect } from './connect.ts'

@@ -1,7 +1,7 @@
 // What a rewind writes, as a table: objects as they were and as they are in, steps out.
 import { test } from 'tap'
 import { decide } from '../../../src/insight/rewind/decide.ts'
-import { fieldLines } from '../../../src/insight/rewind/field-diff.ts'
+import { fieldLines } from '../../../src/base/diff/field-diff.ts'
 import { labelOf, type RewindDecision } from '../../../src/insight/rewind/step.ts'
 import type { RewindStorageState } from '../../../src/insight/rewind/volumes.ts'
 import type {

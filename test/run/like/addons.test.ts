@@ -6,7 +6,7 @@ import { StorageClass } from '../../../src/kube/api/generated/storage.ts'
 import { addonsLike } from '../../../src/run/like/addons.ts'
 import { K3S } from '../../../src/run/like/index.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../../src/run/settings/control-plane.ts'
-import { givenBy, readSettings } from '../../../src/run/settings/setting.ts'
+import { givenBy, readSettings } from '../../../src/base/settings/setting.ts'
 import { startApi } from '../../harness/api/api.ts'
 import { worldOf } from '../../harness/api/world.ts'
 

@@ -8,7 +8,7 @@ import { k3sRegistries, readK3sSettings } from '../../../src/run/like/k3s-settin
 import { withK3sFiles } from '../../../src/run/like/machine-flags.ts'
 import type { K3sFlagTranslation } from '../../../src/run/like/translation.ts'
 import { INIT_SETTINGS } from '../../../src/run/settings/machine.ts'
-import { readSettings, type GivenSettingTexts } from '../../../src/run/settings/setting.ts'
+import { readSettings, type GivenSettingTexts } from '../../../src/base/settings/setting.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const SECRET = 'marlin'

@@ -19,8 +19,8 @@ import {
   type CachedClusterSettings,
 } from '../../../src/run/settings/cluster-values.ts'
 import { INIT_SETTINGS } from '../../../src/run/settings/machine.ts'
-import { givenBy, readSettings } from '../../../src/run/settings/setting.ts'
-import { LiveSettingValue } from '../../../src/run/supervisor/index.ts'
+import { givenBy, readSettings } from '../../../src/base/settings/setting.ts'
+import { LiveSettingValue } from '../../../src/os/supervisor/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { startWorld } from '../../harness/api/world.ts'
 

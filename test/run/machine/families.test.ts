@@ -4,7 +4,7 @@ import { test } from 'tap'
 import { routedIpv6 } from '../../../src/run/agent/addresses.ts'
 import { chooseRanges, networksIn, widens } from '../../../src/run/layout/ranges.ts'
 import { NODE_SETTINGS } from '../../../src/run/settings/node.ts'
-import { readSettings } from '../../../src/run/settings/setting.ts'
+import { readSettings } from '../../../src/base/settings/setting.ts'
 import { UP_SETTINGS } from '../../../src/run/settings/up.ts'
 import { keepRanges, upRanges } from '../../../src/run/up/up-ranges.ts'
 

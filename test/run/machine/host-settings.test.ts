@@ -7,7 +7,7 @@ import { pathOf, unitText } from '../../../src/run/layout/unit.ts'
 import { chooseRanges, networksIn } from '../../../src/run/layout/ranges.ts'
 import { readMachineConfig, updateMachineConfig } from '../../../src/run/settings/machine-config.ts'
 import { CONFIG_KEYS } from '../../../src/run/settings/machine.ts'
-import { readSettings } from '../../../src/run/settings/setting.ts'
+import { readSettings } from '../../../src/base/settings/setting.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const file = join(temporaryDir(t), 'config.yaml')

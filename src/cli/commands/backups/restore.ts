@@ -7,14 +7,14 @@ import {
   RESTORE_TO_HELP,
   type RestorePointChoice,
 } from '../../../run/settings/backups.ts'
-import { named, toggle } from '../../../run/settings/kinds.ts'
+import { named, toggle } from '../../../base/settings/kinds.ts'
 import { INIT_SETTINGS } from '../../../run/settings/machine.ts'
 import {
   readSettings,
   without,
   type GivenSettingTexts,
   type SettingsTable,
-} from '../../../run/settings/setting.ts'
+} from '../../../base/settings/setting.ts'
 import { UP_SETTINGS } from '../../../run/settings/up.ts'
 import { withMachineDir } from '../../flags/machine-dir.ts'
 import { withSettings } from '../../flags/setting-options.ts'

@@ -1,4 +1,4 @@
-import { addressText, parseIpv4 } from '../../../kube/api/addresses.ts'
+import { addressText, parseIpv4 } from '../../../base/net/addresses.ts'
 import { Namespace, Pod, Service } from '../../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import { isActive, podIpsOf } from '../../../kube/api/objects/pods.ts'

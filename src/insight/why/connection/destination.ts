@@ -1,5 +1,5 @@
 import { UsageError } from '../../../base/index.ts'
-import { addressText, parseAddress } from '../../../kube/api/addresses.ts'
+import { addressText, parseAddress } from '../../../base/net/addresses.ts'
 import { isPort } from '../../../kube/network/proxy/service-ports.ts'
 
 /** The protocols that policies and Services know. */

@@ -2,7 +2,7 @@
 import { AccessPolicy, type AccessPolicyCaller } from '../../../kube/addons/mesh/access-policy.ts'
 import { accountOf, isMember, type MeshServiceAccount } from '../../../kube/addons/mesh/members.ts'
 import { accessTo, type MeshInboundAccess } from '../../../kube/addons/mesh/policies.ts'
-import { familyOf } from '../../../kube/api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Namespace } from '../../../kube/api/generated/core.ts'
 import { hasMeshSidecar, MESH_MODE_LABEL, MESH_PORTS } from '../../../kube/api/objects/mesh.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'

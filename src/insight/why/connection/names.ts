@@ -1,5 +1,5 @@
 // Whether a pod can look the name of a Service up.
-import { familyOf } from '../../../kube/api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Pod, Service } from '../../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import { isNodeDns, KUBE_DNS } from '../../../kube/api/objects/cluster-dns.ts'

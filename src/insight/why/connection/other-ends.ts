@@ -1,5 +1,5 @@
 // Connections to what is neither a Service nor another pod.
-import { familyOf } from '../../../kube/api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Service, type Pod } from '../../../kube/api/generated/core.ts'
 import { Ingress, NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import type { DiagnosisClusterView } from '../evidence.ts'

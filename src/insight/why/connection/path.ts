@@ -2,7 +2,7 @@
 import { HTTPRoute } from '../../../kube/addons/gateway-api/types.ts'
 import { isMember } from '../../../kube/addons/mesh/members.ts'
 import { serviceParents } from '../../../kube/addons/mesh/routes.ts'
-import { familyOf, type IpAddressFamily } from '../../../kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Node, Pod, Service, type ServicePort } from '../../../kube/api/generated/core.ts'
 import { isNodeDns } from '../../../kube/api/objects/cluster-dns.ts'
 import { pathProblemOf, POD_NETWORK_DEGRADED } from '../../../kube/api/objects/pod-network.ts'

@@ -1,6 +1,6 @@
 // Which NetworkPolicy decides a flow. The node agent's own code compiles each rule alone, so that
 // the answer can name it.
-import { familyOf, numberOf } from '../../../kube/api/addresses.ts'
+import { familyOf, numberOf } from '../../../base/net/addresses.ts'
 import { Namespace, type Pod } from '../../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import { podIpsOf } from '../../../kube/api/objects/pods.ts'

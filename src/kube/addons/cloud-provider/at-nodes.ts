@@ -1,5 +1,5 @@
 // Load balancers without a pool, which share the nodes' own addresses by port. Pure.
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../base/net/addresses.ts'
 import type { Node, Service } from '../../api/generated/core.ts'
 import { AT_NODES, isAtNodes, portName, servedPortsOf } from '../../api/objects/cloud.ts'
 import { isReady } from '../../api/objects/pods.ts'

@@ -1,4 +1,4 @@
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../base/net/addresses.ts'
 import { ConfigMap, Node, Service } from '../../api/generated/core.ts'
 import {
   CLOUD_SETTINGS,

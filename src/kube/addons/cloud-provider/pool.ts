@@ -1,4 +1,4 @@
-import { addressText, boundsOf, parseIpv4, parseNetwork } from '../../api/addresses.ts'
+import { addressText, boundsOf, parseIpv4, parseNetwork } from '../../../base/net/addresses.ts'
 import { LOOPBACK_BALANCER_CIDR } from '../../api/objects/cloud.ts'
 
 /** The first and the last address of a range. */

@@ -1,5 +1,5 @@
 // What a Service asks of its load balancer, also in the words of MetalLB and kube-vip. Pure.
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../base/net/addresses.ts'
 import { Pod, type Service } from '../../api/generated/core.ts'
 import { portName } from '../../api/objects/cloud.ts'
 import { isTerminal } from '../../api/objects/pods.ts'

@@ -1,4 +1,4 @@
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Node, Service } from '../../api/generated/core.ts'
 import { ServiceCIDR } from '../../api/generated/networking.ts'
 import { GATEWAY_DNS, KUBE_DNS } from '../../api/objects/cluster-dns.ts'

@@ -1,4 +1,4 @@
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Endpoints, Node, Service, type EndpointAddress } from '../../api/generated/core.ts'
 import {
   GATEWAY_DNS,

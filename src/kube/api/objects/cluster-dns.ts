@@ -1,5 +1,5 @@
 // The objects by which programs and users reach the DNS that each node serves.
-import { addressText, boundsOf, parseNetwork } from '../addresses.ts'
+import { addressText, boundsOf, parseNetwork } from '../../../base/net/addresses.ts'
 import type { Service } from '../generated/core.ts'
 import type { ObjectLabels } from './selectors.ts'
 

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../base/net/addresses.ts'
 import { isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 
 /**

@@ -11,7 +11,7 @@ import {
   parseAddress,
   parseNetwork,
   type IpAddressFamily,
-} from '../../api/addresses.ts'
+} from '../../../base/net/addresses.ts'
 import { objectsOf, partOf, textOf } from '../../api/json.ts'
 import type { ApiKind } from '../../api/kinds.ts'
 import { ServiceIpPortReserver, type ServiceAllocationContext } from './claimant.ts'

@@ -5,7 +5,7 @@ import {
   type ParsedIpAddress,
   type IpAddressFamily,
   type ParsedCidr,
-} from '../../api/addresses.ts'
+} from '../../../base/net/addresses.ts'
 import { staticBandOf, type IpOrNodePortRange } from './pool.ts'
 
 /** The ranges from which Services get cluster IPs and node ports. */

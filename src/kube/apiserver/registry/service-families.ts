@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { parseAddress, type IpAddressFamily } from '../../api/addresses.ts'
+import { parseAddress, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { textsIn, withFields } from '../../api/json.ts'
 import { invalidValue, type FieldProblem } from '../validation/problem.ts'
 import { addressProblems } from '../validation/kinds/network/service-addresses.ts'

@@ -1,4 +1,4 @@
-import { parseAddress, type IpAddressFamily } from '../../api/addresses.ts'
+import { parseAddress, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { Lease } from '../../api/generated/coordination.ts'
 import { Endpoints } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'

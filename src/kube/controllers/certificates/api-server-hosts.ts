@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { addressText, isMapped, parseAddress } from '../../api/addresses.ts'
+import { addressText, isMapped, parseAddress } from '../../../base/net/addresses.ts'
 import { ConfigMap } from '../../api/generated/core.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import { narrowed } from '../../client/cache/informers.ts'

@@ -1,4 +1,4 @@
-import { familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import type {
   EndpointAddress,
   EndpointPort,

@@ -1,5 +1,5 @@
 // The endpoints of Services that select the scheduler, the controller manager or kube-proxy.
-import { familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import {
   Endpoints,
   Node,

@@ -1,4 +1,4 @@
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Endpoints, Node, Pod, Service } from '../../api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
 import { isReady } from '../../api/objects/pods.ts'

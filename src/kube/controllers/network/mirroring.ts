@@ -1,4 +1,4 @@
-import { addressText, parseAddress } from '../../api/addresses.ts'
+import { addressText, parseAddress } from '../../../base/net/addresses.ts'
 import { Endpoints, Service, type EndpointSubset } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import type { ObjectName } from '../../api/objects/resource.ts'

@@ -5,7 +5,7 @@ import {
   boundsOf,
   parseNetwork,
   type IpAddressFamily,
-} from '../../api/addresses.ts'
+} from '../../../base/net/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
 import { warning, type KubeEventDraft } from '../../client/events.ts'

@@ -1,4 +1,4 @@
-import { addressText, parseAddress } from '../../api/addresses.ts'
+import { addressText, parseAddress } from '../../../base/net/addresses.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf } from '../../api/objects/resource.ts'

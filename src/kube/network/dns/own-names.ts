@@ -1,6 +1,6 @@
 // The names of the node's machine. Pure.
 import type { Question } from 'dns-packet'
-import { isLoopback } from '../../api/addresses.ts'
+import { isLoopback } from '../../../base/net/addresses.ts'
 import type { DnsResponseContent } from './resolve.ts'
 import { hostReply, nameIn } from './settings.ts'
 

@@ -2,7 +2,7 @@
 // from a copy of its objects. That has a port of its own, so that any next agent can bind the usual
 // one. A table swaps the two ports outside conntrack's sight, so all flows and policies hold.
 import { sleep, type Clock } from '../../../base/index.ts'
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { InformerCache } from '../../client/cache/cache.ts'
 import { viewOf } from '../../client/cache/view.ts'

@@ -1,5 +1,5 @@
 // What one node believes about all nodes. It steers its traffic, and never reaches the API.
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../base/net/addresses.ts'
 import type { PodNetworkPeer } from '../pod-network/peers.ts'
 
 /** What a node says about itself in its answers to probes. */

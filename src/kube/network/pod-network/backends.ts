@@ -1,4 +1,4 @@
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 
 /** How packets can reach the pods of another node, the cheapest first. */
 export const CARRIERS = ['routes', 'vxlan', 'wireguard'] as const

@@ -1,7 +1,7 @@
 // The settings of a node's network namespace that make it a router for its pods.
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { ifExists } from '../../../os/index.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { BRIDGE } from './node-config.ts'
 
 const NET = '/proc/sys/net'

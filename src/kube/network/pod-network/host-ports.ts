@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgram } from '../../../os/index.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { NodeNetworkDeps } from '../host/host-watch.ts'
 import { NFT } from '../nft.ts'
 import { namespaceOf, wiredSandboxes, type CniCachedSandbox } from './cni-cache.ts'

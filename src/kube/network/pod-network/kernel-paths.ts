@@ -1,6 +1,6 @@
 // Reads and writes the kernel's entries that lead to other nodes.
 import { ProgramError } from '../../../os/index.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { query, runBatch } from '../iproute.ts'
 import { parseSubnet, type Subnet } from '../subnets.ts'
 import {

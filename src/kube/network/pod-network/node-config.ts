@@ -1,6 +1,6 @@
 import { hostAndPort } from '../../../base/index.ts'
 import { gatewayIn } from '../../api/objects/cluster-dns.ts'
-import { familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { LOOPBACK_BALANCER_CIDR } from '../../api/objects/cloud.ts'
 import type { Subnet } from '../subnets.ts'
 import { chain, NFT } from '../nft.ts'

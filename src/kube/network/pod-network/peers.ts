@@ -1,4 +1,4 @@
-import { addressText, numberOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { addressText, numberOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { Node } from '../../api/generated/core.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
 import { warning, type KubeEventDraft } from '../../client/events.ts'

@@ -1,7 +1,7 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { aborted, assert } from '../../../base/index.ts'
-import { familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { gatewayIn } from '../../api/objects/cluster-dns.ts'
 import { EventRecorder } from '../../client/events.ts'

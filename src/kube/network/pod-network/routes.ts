@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { addressText, familyOf } from '../../api/addresses.ts'
+import { addressText, familyOf } from '../../../base/net/addresses.ts'
 import type { Subnet } from '../subnets.ts'
 import { innerMtu, isSteered, PROBE_PORTS, TUNNELS, type PodNetworkCarrier } from './backends.ts'
 import type { PodNetworkPath } from './paths/choice.ts'

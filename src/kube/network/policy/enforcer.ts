@@ -1,5 +1,5 @@
 import { errorText } from '../../../base/index.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { NetworkPolicy } from '../../api/generated/networking.ts'
 import type { Informer } from '../../client/cache/informer.ts'

@@ -1,7 +1,7 @@
 // The table that judges connections. Each packet, in either direction, is judged by the ends that
 // conntrack holds for its connection. So replies pass, a Service counts as its endpoint, and no
 // connection outlives its permission or passes to the next owner of an address.
-import { addressText, familyOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { addressText, familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { chain, NFT } from '../nft.ts'
 import { BRIDGE, DNS_LISTEN_PORT } from '../pod-network/node-config.ts'
 import type {

@@ -1,5 +1,5 @@
 // From one rule of a policy to the connections that it allows. Pure.
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort } from '../../api/generated/networking.ts'
 import { isSidecar } from '../../api/objects/pods.ts'

@@ -1,7 +1,7 @@
 // The table on the bridge, which closes the ways around the filter tables and the mesh: a pod sends
 // only the node's families with their ARP or neighbour discovery, without a VLAN tag, and only from
 // its own addresses.
-import { addressText, numberOf, type IpAddressFamily } from '../../api/addresses.ts'
+import { addressText, numberOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { chain, NFT } from '../nft.ts'
 import { NEIGHBOUR_DISCOVERY } from './filter-table.ts'
 import type { PodBridgePort, NodeNetworkPolicyRules } from './model.ts'

@@ -1,5 +1,5 @@
 // From the cluster's objects to what each pod of one node may do. Pure.
-import { numberOf } from '../../api/addresses.ts'
+import { numberOf } from '../../../base/net/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { NetworkPolicy } from '../../api/generated/networking.ts'
 import { isTerminal, podIpsOf } from '../../api/objects/pods.ts'

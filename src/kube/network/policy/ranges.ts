@@ -1,4 +1,4 @@
-import { ADDRESS_BITS, addressText, type IpAddressFamily } from '../../api/addresses.ts'
+import { ADDRESS_BITS, addressText, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { IPBlock } from '../../api/generated/networking.ts'
 import { parseSubnet } from '../subnets.ts'
 

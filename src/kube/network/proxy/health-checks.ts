@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { Service } from '../../api/generated/core.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'

@@ -2,7 +2,7 @@
 // maps, so its cost does not depend on the number of Services. Conntrack handles later packets.
 import { chain, NFT } from '../nft.ts'
 import type { Subnet } from '../subnets.ts'
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 
 /** The sets and maps that all Services share, with their types. */
 const SHARED_SETS = {

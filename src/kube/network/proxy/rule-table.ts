@@ -1,4 +1,4 @@
-import type { IpAddressFamily } from '../../api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { NFT } from '../nft.ts'
 import type { NftSetElement, ServiceNftRules } from './service-rules.ts'

@@ -1,5 +1,5 @@
 import { aborted } from '../../../base/index.ts'
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import { Node, Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf, keysOf } from '../../api/objects/resource.ts'

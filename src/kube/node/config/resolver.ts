@@ -1,4 +1,4 @@
-import { isLoopback } from '../../api/addresses.ts'
+import { isLoopback } from '../../../base/net/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { warning, type KubeEventDraft } from '../../client/events.ts'
 

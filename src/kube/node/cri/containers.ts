@@ -1,5 +1,5 @@
 import { errorText } from '../../../base/index.ts'
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import { hasMeshSidecar, MESH_SIDECAR } from '../../api/objects/mesh.ts'
 import { containerResources, podResources } from '../config/resources.ts'

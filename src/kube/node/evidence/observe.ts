@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs'
 import { text } from 'node:stream/consumers'
-import { addressText, parseAddress } from '../../api/addresses.ts'
+import { addressText, parseAddress } from '../../../base/net/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { PodObservations, SocketAddressAndPort } from '../../api/observations.ts'
 import type { CriRuntime } from '../cri/cri-runtime.ts'

@@ -1,4 +1,4 @@
-import { familyOf } from '../../api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import type { PodStatus } from '../../api/generated/core.ts'
 
 /** A pod's addresses in the kubelet's order: the family of the node's first address leads. */

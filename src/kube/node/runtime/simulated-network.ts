@@ -1,4 +1,4 @@
-import { addressText, boundsOf, familyOf, parseNetwork } from '../../api/addresses.ts'
+import { addressText, boundsOf, familyOf, parseNetwork } from '../../../base/net/addresses.ts'
 import { podIpsOf } from '../../api/objects/pods.ts'
 import type { SandboxConfig } from './runtime.ts'
 

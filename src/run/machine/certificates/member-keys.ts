@@ -10,7 +10,7 @@ import {
   CLIENT_CA_FILE,
   type PemCertAndKey,
 } from '../../../kube/pki/authority.ts'
-import { keyText, newKeys } from '../../../kube/pki/certificates.ts'
+import { keyText, newKeys } from '../../../base/pki/certificates.ts'
 import { replaceFile } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
 import { FILES } from '../../layout/machine-dir.ts'

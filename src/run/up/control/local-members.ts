@@ -8,7 +8,7 @@ import { ISSUED_USERS_FILE } from '../../layout/issued-users.ts'
 import { readRecord, type UpClusterFile } from '../../local-cluster/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from './data-lock.ts'
-import { ask, JsonSocketError, tell } from '../../json-socket.ts'
+import { ask, JsonSocketError, tell } from '../../../rpc/json-socket/index.ts'
 import { findMembers, memberState, type UpMemberWithProcessState } from './member-pid.ts'
 import { removeNodeFiles } from '../nodes/node-files.ts'
 import {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { ask } from '../../json-socket.ts'
+import { ask } from '../../../rpc/json-socket/index.ts'
 import { CONTROL_SOCKET, type UpNodeAction } from './control-socket.ts'
 import { REAL_NODE_PREFIX, type UpNodeView } from '../../layout/node-names.ts'
 

@@ -1,4 +1,4 @@
-import type { IpAddressFamily } from '../../../kube/api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 
 /** The LAN's own address, which is every machine's default gateway. */
 export const GATEWAY_IP = '10.243.0.1'

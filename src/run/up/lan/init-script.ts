@@ -1,7 +1,7 @@
 import { quote } from '../../../base/index.ts'
 import { CHOOSE_SNAPSHOTTER } from '../../containerd/config.ts'
 import { GATEWAY_IP, GATEWAYS } from './addresses.ts'
-import { mountScript, type CgroupHierarchy } from '../../isolation/cgroups.ts'
+import { mountScript, type CgroupHierarchy } from '../../../os/isolation/cgroups.ts'
 import { CNI_CONF_DIR } from './containerd-config.ts'
 
 /** The folders that each machine has for itself, and their sources in its directory. */

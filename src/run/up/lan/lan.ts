@@ -6,22 +6,22 @@ import { BlockList, connect, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
-import { familyOf, type IpAddressFamily } from '../../../kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, GATEWAYS, LAN_CIDRS, macOf } from './addresses.ts'
 import {
   delegateControllers,
   makeCgroup,
   planCgroups,
   removalScript,
-} from '../../isolation/cgroups.ts'
+} from '../../../os/isolation/cgroups.ts'
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { LanMachine, type LanMachineEnvironment, type LanMachineSpec } from './machine.ts'
-import { openNamespaces, runIp, type IsolationNamespaces } from '../../isolation/namespaces.ts'
+import { openNamespaces, runIp, type IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
-import { programDirs, type ScriptProcess } from '../../isolation/script.ts'
+import { programDirs, type ScriptProcess } from '../../../os/isolation/script.ts'
 import { LanSocketMaker } from './socket-maker.ts'
 
 const KEEP_ALIVE_MS = 60_000

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { runProgram } from '../../../os/index.ts'
-import { removalScript } from '../../isolation/cgroups.ts'
-import { openNamespaces } from '../../isolation/namespaces.ts'
+import { removalScript } from '../../../os/isolation/cgroups.ts'
+import { openNamespaces } from '../../../os/isolation/namespaces.ts'
 
 const RECORD = 'cgroups'
 const OWN_FOLDER = /^\/sys\/fs\/cgroup\/(.*\/)?keelson-\d+-\w+$/

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText, quote } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
-import type { IpAddressFamily } from '../../../kube/api/addresses.ts'
+import type { IpAddressFamily } from '../../../base/net/addresses.ts'
 import { BRIDGE, machineIp, macOf } from './addresses.ts'
 import {
   cgroupOf,
@@ -12,14 +12,14 @@ import {
   removalScript,
   thawScript,
   type MachineCgroupLayout,
-} from '../../isolation/cgroups.ts'
+} from '../../../os/isolation/cgroups.ts'
 import { containerdConfigFile, writeContainerdConfig } from './containerd-config.ts'
 import { initScript, pidFile } from './init-script.ts'
 import { keepRotating } from './log-rotation.ts'
-import { runIp, userFlags, type IsolationNamespaces } from '../../isolation/namespaces.ts'
+import { runIp, userFlags, type IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
 import { processTree } from '../../../os/index.ts'
 import { describeExit } from './processes.ts'
-import { ScriptProcess, withProgramDirs } from '../../isolation/script.ts'
+import { ScriptProcess, withProgramDirs } from '../../../os/isolation/script.ts'
 
 const NAMESPACES = ['--net', '--mount', '--uts', '--ipc', '--cgroup', '--pid']
 

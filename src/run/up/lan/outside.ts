@@ -3,8 +3,8 @@ import { transact } from '../../../kube/network/nft.ts'
 import { findProgram } from '../../../os/index.ts'
 import { hostManager, installCommand } from '../../host-checks/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
-import type { IsolationNamespaces } from '../../isolation/namespaces.ts'
-import { ScriptProcess } from '../../isolation/script.ts'
+import type { IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
+import { ScriptProcess } from '../../../os/isolation/script.ts'
 
 const TAP = 'tap0'
 const MASQUERADE = `table ip outside {

@@ -1,6 +1,6 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
-import { familyOf } from '../../../kube/api/addresses.ts'
+import { familyOf } from '../../../base/net/addresses.ts'
 import type { NamespaceLan } from './lan.ts'
 import { splice } from './relay.ts'
 

@@ -1,6 +1,6 @@
 // Edits what containerd asks of runc. containerd writes a spec as one line, in a fixed order.
 import { quote } from '../../../base/index.ts'
-import type { UserNamespaceIdMapping } from '../../isolation/namespaces.ts'
+import type { UserNamespaceIdMapping } from '../../../os/isolation/namespaces.ts'
 
 /** With a single id, runc must not be asked for other groups, nor for the pause image's user. */
 const SINGLE_ID = [

@@ -1,5 +1,5 @@
 import { errorText } from '../../../base/index.ts'
-import { familyOf, type IpAddressFamily } from '../../../kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Service } from '../../../kube/api/generated/core.ts'
 import type { KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
 import type { NamespaceLan } from '../lan/lan.ts'

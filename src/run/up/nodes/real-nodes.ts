@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { errorText, hostAndPort } from '../../../base/index.ts'
 import { pullProxy, type ImagePullProxy } from '../../../kube/addons/registry/pull-proxy.ts'
-import { familyOf, type IpAddressFamily } from '../../../kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
@@ -22,7 +22,7 @@ import {
 } from '../../layout/node-names.ts'
 import { publishNodePorts } from './node-ports.ts'
 import type { UpRegistry } from '../up-registry.ts'
-import { MAIN } from '../../program-path.ts'
+import { MAIN } from '../../../os/program/program-path.ts'
 
 /** The package, or the outermost node_modules around it, which may hold its dependencies. */
 const CODE_DIR = join(MAIN, '../../../..').replace(/(\/node_modules)\/.*/, '$1')

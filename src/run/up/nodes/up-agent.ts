@@ -10,7 +10,7 @@ import type { MachineRecord } from '../../layout/machine.ts'
 import { NO_SETTINGS } from '../../settings/cluster-values.ts'
 import type { AgentSettings } from '../../settings/node.ts'
 import { RUNTIME_SETTINGS } from '../../settings/runtime.ts'
-import { readSettings } from '../../settings/setting.ts'
+import { readSettings } from '../../../base/settings/setting.ts'
 
 /**
  * Runs the machine in `dir` as a node of `keelson up`, until SIGINT or SIGTERM. It follows neither

@@ -1,6 +1,6 @@
 import type { ProcessClusterOptions } from '../../local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../settings/backups.ts'
-import { changed } from '../../settings/setting.ts'
+import { changed } from '../../../base/settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
 import { refuseKilledRestore } from './restore-folder.ts'
 import type { UpRestoreOutcome } from './up-backups.ts'

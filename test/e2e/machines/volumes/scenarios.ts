@@ -16,7 +16,7 @@ import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placeme
 import { evictPod } from '../../../../src/kube/client/drain.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { FILES } from '../../../../src/run/layout/machine-dir.ts'
-import { MAIN } from '../../../../src/run/program-path.ts'
+import { MAIN } from '../../../../src/os/program/program-path.ts'
 import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import { JOURNAL } from '../../../../src/verify/chaos/machines/images.ts'
 import type { ChaosMachineCluster } from '../../../../src/verify/chaos/machines/site.ts'

@@ -5,7 +5,7 @@ import { PersistentVolumeClaim, Pod } from '../../../../src/kube/api/generated/c
 import { isReady } from '../../../../src/kube/api/objects/pods.ts'
 import { isDeleting } from '../../../../src/kube/api/objects/resource.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
-import { MAIN } from '../../../../src/run/program-path.ts'
+import { MAIN } from '../../../../src/os/program/program-path.ts'
 import {
   DISK,
   type ChaosHost,

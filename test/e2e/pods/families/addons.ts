@@ -1,6 +1,6 @@
 // The add-ons that use addresses, in a cluster with IPv6.
 import { readFileSync } from 'node:fs'
-import type { IpAddressFamily } from '../../../../src/kube/api/addresses.ts'
+import type { IpAddressFamily } from '../../../../src/base/net/addresses.ts'
 import { Gateway, HTTPRoute } from '../../../../src/kube/addons/gateway-api/types.ts'
 import { HelmChart } from '../../../../src/kube/addons/helm/resources.ts'
 import * as core from '../../../../src/kube/api/generated/core.ts'

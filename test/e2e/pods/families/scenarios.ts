@@ -1,4 +1,4 @@
-import { familyOf, type IpAddressFamily } from '../../../../src/kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../../src/base/net/addresses.ts'
 import { Node, Pod, Service } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import { podIpsOf } from '../../../../src/kube/api/objects/pods.ts'

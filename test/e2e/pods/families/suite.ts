@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { familyOf, type IpAddressFamily } from '../../../../src/kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../../src/base/net/addresses.ts'
 import type { PodCluster } from '../../../harness/index.ts'
 import { SCENARIO_IMAGES } from '../images.ts'
 import { ask } from '../pod-box.ts'

@@ -1,6 +1,6 @@
 // Policies, each with what Kubernetes' documentation says that it does. The pods are a and b in
 // each of the namespaces x, y and z. The port `web` is TCP 80 in each a, and TCP 81 in each b.
-import { ADDRESS_BITS, familyOf } from '../../../../src/kube/api/addresses.ts'
+import { ADDRESS_BITS, familyOf } from '../../../../src/base/net/addresses.ts'
 import type { NetworkPolicySpec } from '../../../../src/kube/api/generated/networking.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 

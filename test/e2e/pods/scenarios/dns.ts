@@ -1,4 +1,4 @@
-import { familyOf, type IpAddressFamily } from '../../../../src/kube/api/addresses.ts'
+import { familyOf, type IpAddressFamily } from '../../../../src/base/net/addresses.ts'
 import { AS_ROOT, ask, IDLE, shell, type PodScenario } from '../pod-box.ts'
 
 /** A script that prints the sorted addresses of a name. */

@@ -15,7 +15,7 @@ import {
 import { SIGNERS } from '../../../../src/kube/api/objects/credentials/signing-requests.ts'
 import { REVOCATIONS } from '../../../../src/kube/api/objects/revocations.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
-import { algorithm, newKeys } from '../../../../src/kube/pki/certificates.ts'
+import { algorithm, newKeys } from '../../../../src/base/pki/certificates.ts'
 import { startUnloaded } from '../../../harness/api/api.ts'
 import { present } from '../../../harness/values.ts'
 

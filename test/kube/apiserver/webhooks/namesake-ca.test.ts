@@ -7,7 +7,7 @@ import { createServer } from 'node:tls'
 import * as x509 from '@peculiar/x509'
 import { test, type Test } from 'tap'
 import { connectTo, dialDirectly } from '../../../../src/kube/apiserver/connect/dialer.ts'
-import { algorithm, keyText, newKeys, validFor } from '../../../../src/kube/pki/certificates.ts'
+import { algorithm, keyText, newKeys, validFor } from '../../../../src/base/pki/certificates.ts'
 import { finalTlsOptions } from '../../../../src/rpc/index.ts'
 
 const NAME = 'hooks.default.svc'

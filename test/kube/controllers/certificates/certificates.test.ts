@@ -25,7 +25,7 @@ import {
   withVerdict,
 } from '../../../../src/kube/api/objects/credentials/signing-requests.ts'
 import { entryOf, REVOCATIONS } from '../../../../src/kube/api/objects/revocations.ts'
-import * as pki from '../../../../src/kube/pki/certificates.ts'
+import * as pki from '../../../../src/base/pki/certificates.ts'
 import {
   collectionPath,
   hasStatus,

@@ -1,6 +1,6 @@
 import { BlockList } from 'node:net'
 import { test } from 'tap'
-import { parseIpv4 } from '../../../../src/kube/api/addresses.ts'
+import { parseIpv4 } from '../../../../src/base/net/addresses.ts'
 import { seededRandom } from '../../../../src/base/index.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import type {

@@ -1,7 +1,7 @@
 import 'reflect-metadata'
 import { Pkcs10CertificateRequest, X509CertificateGenerator } from '@peculiar/x509'
 import type { PodCertificateRequest } from '../../../../src/kube/api/generated/certificates.ts'
-import { algorithm, newKeys } from '../../../../src/kube/pki/certificates.ts'
+import { algorithm, newKeys } from '../../../../src/base/pki/certificates.ts'
 
 const MINUTE_MS = 60_000
 

@@ -6,7 +6,7 @@ import {
   parseNetwork,
   type ParsedIpAddress,
   type ParsedCidr,
-} from '../../../api/addresses.ts'
+} from '../../../../base/net/addresses.ts'
 import { fail } from '../errors.ts'
 import { CelOpaque } from '../run/values.ts'
 import type { CelLibrary } from './overload.ts'

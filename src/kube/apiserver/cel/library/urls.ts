@@ -1,5 +1,5 @@
 import { unlessThrown } from '../../../../base/index.ts'
-import { parseAddress } from '../../../api/addresses.ts'
+import { parseAddress } from '../../../../base/net/addresses.ts'
 import { CelError } from '../errors.ts'
 import { CelBuiltMap } from '../run/maps.ts'
 import { CelOpaque } from '../run/values.ts'

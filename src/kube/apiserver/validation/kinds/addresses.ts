@@ -5,7 +5,7 @@ import {
   isMapped,
   parseAddress,
   parseNetwork,
-} from '../../../api/addresses.ts'
+} from '../../../../base/net/addresses.ts'
 import { invalidIf, invalidValue, type FieldProblems } from '../problem.ts'
 
 type SpecialIpRange = readonly [network: string, prefix: number, type: 'ipv4' | 'ipv6']

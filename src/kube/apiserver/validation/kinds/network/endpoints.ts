@@ -6,7 +6,7 @@ import {
   textsOf,
   type UnvalidatedFields,
 } from '../../fields.ts'
-import { addressText, parseAddress } from '../../../../api/addresses.ts'
+import { addressText, parseAddress } from '../../../../../base/net/addresses.ts'
 import { labelValueProblem, subdomainProblem } from '../../names.ts'
 import {
   duplicate,

@@ -7,7 +7,7 @@ import {
   valueAt,
   type UnvalidatedFields,
 } from '../../fields.ts'
-import { parseAddress } from '../../../../api/addresses.ts'
+import { parseAddress } from '../../../../../base/net/addresses.ts'
 import { annotationsIn } from '../../../../api/metadata.ts'
 import { subdomainProblem } from '../../names.ts'
 import { forbidden, invalidIf, unsupported, type FieldProblems } from '../../problem.ts'

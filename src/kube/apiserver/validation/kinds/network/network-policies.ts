@@ -1,5 +1,5 @@
 import { isObject, textOf, textsOf, type UnvalidatedFields } from '../../fields.ts'
-import { boundsOf, parseNetwork, type ParsedCidr } from '../../../../api/addresses.ts'
+import { boundsOf, parseNetwork, type ParsedCidr } from '../../../../../base/net/addresses.ts'
 import { forbidden, invalidIf, invalidValue, required } from '../../problem.ts'
 import type { FieldProblems, TypeValidationRules } from '../../problem.ts'
 import { networkProblem } from '../addresses.ts'

@@ -1,5 +1,5 @@
 import { textsOf, type UnvalidatedFields } from '../../fields.ts'
-import { parseAddress } from '../../../../api/addresses.ts'
+import { parseAddress } from '../../../../../base/net/addresses.ts'
 import { duplicate, invalidIf, invalidValue, required, unsupported } from '../../problem.ts'
 import type { FieldProblem, FieldProblems } from '../../problem.ts'
 import { repeats } from '../../repeated-names.ts'

@@ -2,7 +2,7 @@ import type { ApiWarningRules } from '../../problem.ts'
 import { CLASS_ANNOTATION } from './ingresses.ts'
 import { topologyWarnings } from './services.ts'
 import { textIn, textOf, valueAt, type UnvalidatedFields } from '../../fields.ts'
-import { addressText, parseAddress } from '../../../../api/addresses.ts'
+import { addressText, parseAddress } from '../../../../../base/net/addresses.ts'
 import { annotationsIn } from '../../../../api/metadata.ts'
 
 function serviceWarnings(spec: UnvalidatedFields<'core.ServiceSpec'>): readonly string[] {

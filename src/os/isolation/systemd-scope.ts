@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { runProgram } from '../../os/index.ts'
+import { runProgram } from '../index.ts'
 import { cleanEnvironment } from './script.ts'
 
 const PRINT_CONTROLLERS = `cat "/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.controllers"`

@@ -1,5 +1,5 @@
-import { plainFields, type Log, type LogFields } from '../../base/index.ts'
-import { tellParent } from '../../os/index.ts'
+import { plainFields, type Log, type LogFields } from '../../../base/index.ts'
+import { tellParent } from '../../../os/index.ts'
 import type { LogLevel, MemberChildReport } from './messages.ts'
 
 /** A log whose lines the member writes to its own outputs. */

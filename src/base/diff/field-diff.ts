@@ -1,6 +1,6 @@
 // The change of one field, as lines for a terminal. Only what is equal on both sides is left out.
 import { structuredPatch, type StructuredPatch } from 'diff'
-import { printable } from '../../base/index.ts'
+import { printable } from '../index.ts'
 import type { FieldChange } from '../../kube/api/history/index.ts'
 import type { JsonValue } from '../../proto/index.ts'
 import { exactText } from '../../kube/api/numbers/exact-json.ts'

@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 import { sleep } from '../../base/index.ts'
-import { realClock } from '../../os/index.ts'
+import { realClock } from '../index.ts'
 
 /** The longest wait for a signal that the process sends to itself. */
 const SIGNAL_LIMIT_MS = 1_000

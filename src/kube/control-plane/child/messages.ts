@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { LogFields } from '../../base/index.ts'
+import type { LogFields } from '../../../base/index.ts'
 
 /** The child's descriptor of the socket pair that carries its calls to the member's store. */
 export const STORE_FD = 3

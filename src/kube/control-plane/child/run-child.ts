@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
-import { errorText } from '../../base/index.ts'
-import { adjustOomScore, oomScoreAdjustment, serveParent, tellParent } from '../../os/index.ts'
+import { errorText } from '../../../base/index.ts'
+import { adjustOomScore, oomScoreAdjustment, serveParent, tellParent } from '../../../os/index.ts'
 import type { MemberChildReport, MemberChildCalls } from './messages.ts'
 
 const EXIT_FAILED = 1

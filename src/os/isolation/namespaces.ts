@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
-import { runProgram } from '../../os/index.ts'
+import { runProgram } from '../index.ts'
 import { ScriptProcess, withProgramDirs } from './script.ts'
 
 /**

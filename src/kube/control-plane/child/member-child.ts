@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net'
-import type { Log } from '../../base/index.ts'
-import { WAITING_CONNECTIONS_MAX, type ApiListener } from '../../kube/control-plane/listener.ts'
-import { RpcChildProcess, realClock } from '../../os/index.ts'
-import { MAIN, SERVER_ENV } from '../program-path.ts'
-import { heapFlags, memoryLimitBytes } from './heap-limit.ts'
-import { keepRunning } from './keep-running.ts'
-import { FROZEN_MS, untilFrozen } from './liveness.ts'
+import type { Log } from '../../../base/index.ts'
+import { WAITING_CONNECTIONS_MAX, type ApiListener } from '../listener.ts'
+import { RpcChildProcess, realClock } from '../../../os/index.ts'
+import { MAIN, SERVER_ENV } from '../../../os/program/program-path.ts'
+import { heapFlags, memoryLimitBytes } from '../../../os/supervisor/heap-limit.ts'
+import { keepRunning } from '../../../os/supervisor/keep-running.ts'
+import { FROZEN_MS, untilFrozen } from '../../../os/supervisor/liveness.ts'
 import { STORE_FD, type MemberChildReport, type MemberChildCalls } from './messages.ts'
 
 /** A member that runs under one of Node's profilers has its children profiled too. */

@@ -1,5 +1,5 @@
 import { backoffMs, errorText, sleep, type BackoffDelays, type Log } from '../../base/index.ts'
-import { realClock, realRandom } from '../../os/index.ts'
+import { realClock, realRandom } from '../index.ts'
 
 const RESTART: BackoffDelays = { firstMs: 200, maxMs: 30_000 }
 /** A run that lasts this long resets the back-off. */

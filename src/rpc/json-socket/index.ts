@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
-import { errorText, KeelsonError, splitLines } from '../base/index.ts'
-import { openSocketPath, serveLines, type SocketPath } from '../rpc/index.ts'
+import { errorText, KeelsonError, splitLines } from '../../base/index.ts'
+import { openSocketPath, serveLines, type SocketPath } from '../index.ts'
 
 /** `refused`: the server replied with an error. `broken`: it closed without a reply. */
 export class JsonSocketError extends KeelsonError<'refused' | 'broken'> {}

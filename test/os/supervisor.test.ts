@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import { backoffMs, KeyedLock, seededRandom, SILENT_LOG, sleep } from '../../src/base/index.ts'
-import { keepRunning, Supervisor } from '../../src/run/supervisor/index.ts'
-import { FROZEN_MS, untilFrozen } from '../../src/run/supervisor/liveness.ts'
+import { keepRunning, Supervisor } from '../../src/os/supervisor/index.ts'
+import { FROZEN_MS, untilFrozen } from '../../src/os/supervisor/liveness.ts'
 import { ManualClock } from '../harness/manual-clock.ts'
 
 test('the supervisor starts components in order and stops all in reverse order', async (t) => {

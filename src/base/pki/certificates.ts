@@ -2,7 +2,7 @@ import 'reflect-metadata'
 import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 import { PemConverter } from '@peculiar/x509'
-import { timedSerial } from '../../base/index.ts'
+import { timedSerial } from '../index.ts'
 
 const DAY_MS = 24 * 3_600_000
 /** Certificates are backdated, because a client's clock may be behind. */

@@ -1,4 +1,4 @@
-import { errorText, UsageError } from '../../base/index.ts'
+import { errorText, UsageError } from '../index.ts'
 
 /** How the text of a setting becomes its value. */
 export interface SettingValueParser<Value> {
